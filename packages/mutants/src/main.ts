@@ -17,7 +17,7 @@ if (parsed.kind === 'command') {
   process.exitCode = interrupted.signal.aborted ? 130 : code;
 } else if (parsed.kind === 'list') {
   const lines = parsed.chosen.map(
-    ({ rule, name, does }) => `${rule.padEnd(3)} ${name.padEnd(27)} ${does}\n`,
+    ({ rule, name, does: description }) => `${rule.padEnd(3)} ${name.padEnd(27)} ${description}\n`,
   );
   // Use a single write. `| head` closes the pipe, and a later write would fail with EPIPE.
   process.stdout.write(lines.join(''));

@@ -10,7 +10,7 @@ const options = { budgetS: 60, signal: new AbortController().signal };
 describe('runMutant', { timeout: 300_000 }, () => {
   // One mutant for each kind of checker.
   it.each(['vote-before-save', 'lost-probe', 'no-lease'])('catches the mutant %s', async (name) => {
-    const mutant = mutants.find((one) => one.name === name) as Mutant;
+    const mutant = mutants.find((candidate) => candidate.name === name) as Mutant;
 
     expect(await tryMutant(mutant, options)).toMatchObject({ outcome: 'caught' });
   });
@@ -18,7 +18,7 @@ describe('runMutant', { timeout: 300_000 }, () => {
   it('reports a mutant that changes nothing as survived', async () => {
     const text = 'return Math.floor(size / 2) + 1;';
     const file = 'raft/src/quorum.ts';
-    const nothing = {
+    const noOpMutant = {
       name: 'nothing',
       rule: 'R1',
       does: 'nothing wrong',
@@ -27,7 +27,7 @@ describe('runMutant', { timeout: 300_000 }, () => {
       to: text,
     };
 
-    const verdict = await tryMutant({ ...nothing, violates: /./ }, { ...options, budgetS: 1 });
+    const verdict = await tryMutant({ ...noOpMutant, violates: /./ }, { ...options, budgetS: 1 });
 
     expect(verdict).toMatchObject({ outcome: 'survived' });
   });

@@ -17,9 +17,9 @@ describe('mutant catalog', () => {
 
   it('has a mutant for every rule', () => {
     const rules = new Set(mutants.map(({ rule }) => rule));
-    const wanted = [...numbered('R', 31), ...numbered('S', 17), ...numbered('V', 5)];
+    const allRules = [...listRules('R', 31), ...listRules('S', 17), ...listRules('V', 5)];
 
-    expect(wanted.filter((rule) => !rules.has(rule))).toEqual([]);
+    expect(allRules.filter((rule) => !rules.has(rule))).toEqual([]);
   });
 
   it("has a row in the README's results table for every mutant", () => {
@@ -35,12 +35,12 @@ describe('mutant catalog', () => {
   });
 
   it('lists all mutants, or those of one rule, with --list', () => {
-    const listed = parseCommand(['--list', 'S9'], mutants) as {
+    const parsed = parseCommand(['--list', 'S9'], mutants) as {
       readonly chosen: readonly Mutant[];
     };
 
-    expect(listed.chosen.map(({ rule }) => rule)).toContain('S9');
-    expect(new Set(listed.chosen.map(({ rule }) => rule)).size).toBe(1);
+    expect(parsed.chosen.map(({ rule }) => rule)).toContain('S9');
+    expect(new Set(parsed.chosen.map(({ rule }) => rule)).size).toBe(1);
     expect(parseCommand(['--list'], mutants)).toMatchObject({ kind: 'list', chosen: mutants });
   });
 
@@ -58,6 +58,6 @@ describe('mutant catalog', () => {
   });
 });
 
-function numbered(letter: string, count: number): readonly string[] {
+function listRules(letter: string, count: number): readonly string[] {
   return Array.from({ length: count }, (_, i) => `${letter}${i + 1}`);
 }

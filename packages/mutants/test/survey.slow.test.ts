@@ -6,11 +6,11 @@ import { expect, it } from 'vitest';
 it.each(['--killed', '--noticed'])(
   'lists a mutant that crashes the process as killed with %s',
   (flag) => {
-    const folder = 'packages/mutants/test/surveyed';
+    const dir = 'packages/mutants/test/surveyed';
     const command = join(import.meta.dirname, '../dist/survivors/main.js');
-    const words = [`${folder}/cautious.ts`, '--tests', `${folder}/cautious.judge.ts`, flag];
+    const args = [`${dir}/cautious.ts`, '--tests', `${dir}/cautious.judge.ts`, flag];
 
-    const { status, stdout } = spawnSync(process.execPath, [command, ...words], {
+    const { status, stdout } = spawnSync(process.execPath, [command, ...args], {
       encoding: 'utf8',
     });
 

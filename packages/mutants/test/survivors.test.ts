@@ -10,25 +10,28 @@ import { EndOfTry, Switch } from '../src/survivors/switch.js';
 import { repository } from '../src/trial/plant.js';
 
 /** Runs a JavaScript function unmodified and with each mutation that it reaches, and returns the results. */
-function resultsOf(source: string, ...words: readonly unknown[]): Record<string, unknown> {
-  const { code, changes } = changesOf(source, 1);
-  const change = new Switch();
-  const make = runInThisContext(`($change) => ${countingSteps(code)}`) as (
-    given: Switch,
-  ) => (...words: readonly unknown[]) => unknown;
-  const run = make(change);
-  const resultWith = (id: number): unknown => {
-    change.begin(id, 1_000);
+function runWithMutations(source: string, ...args: readonly unknown[]): Record<string, unknown> {
+  const { code, changes: mutations } = changesOf(source, 1);
+  const mutationSwitch = new Switch();
+  const factory = runInThisContext(`($change) => ${countingSteps(code)}`) as (
+    mutationSwitch: Switch,
+  ) => (...args: readonly unknown[]) => unknown;
+  const run = factory(mutationSwitch);
+  const runWith = (id: number): unknown => {
+    mutationSwitch.begin(id, 1_000);
     try {
-      return run(...structuredClone(words));
+      return run(...structuredClone(args));
     } catch (error) {
       return error instanceof EndOfTry ? 'endless' : 'error';
     }
   };
-  const unchanged = resultWith(0);
-  const reached = new Set(change.reached.keys());
-  const rest = changes.filter(({ id }) => reached.has(id));
-  const results = rest.map((each) => [textOfChange({ file: '', ...each }), resultWith(each.id)]);
+  const unchanged = runWith(0);
+  const reached = new Set(mutationSwitch.reached.keys());
+  const reachedMutations = mutations.filter(({ id }) => reached.has(id));
+  const results = reachedMutations.map((mutation) => [
+    textOfChange({ file: '', ...mutation }),
+    runWith(mutation.id),
+  ]);
   return { unchanged, ...(Object.fromEntries(results) as Record<string, unknown>) };
 }
 
@@ -39,7 +42,7 @@ describe('instrument', () => {
       return log.commit;
     }`;
 
-    expect(resultsOf(source, { commit: 4, last: 9 })).toEqual({
+    expect(runWithMutations(source, { commit: 4, last: 9 })).toEqual({
       unchanged: 5,
       'log.commit < 5 -> true': 5,
       'log.commit < 5 -> false': 4,
@@ -53,7 +56,7 @@ describe('instrument', () => {
   it('replaces a number with another property of the same object', () => {
     const source = '({ log, last }) => { const all = log.last; return { index: log.commit }; }';
 
-    expect(resultsOf(source, { log: { commit: 4, last: 9 } })).toMatchObject({
+    expect(runWithMutations(source, { log: { commit: 4, last: 9 } })).toMatchObject({
       unchanged: { index: 4 },
       'log.commit -> another number of log': { index: 9 },
     });
@@ -66,7 +69,7 @@ describe('instrument', () => {
       return a + b - c;
     }`;
 
-    const results = resultsOf(source, 4);
+    const results = runWithMutations(source, 4);
 
     expect(results).toMatchObject({ unchanged: 9, 'a + b - c -> a + b + c': 17 });
     expect(Object.values(results)).not.toContain('endless');
@@ -75,7 +78,7 @@ describe('instrument', () => {
   it('stops a loop that a mutation has made infinite', () => {
     const source = '(n) => { let i = 0; while (i < n) { i += 1; } return i; }';
 
-    expect(resultsOf(source, 3)).toMatchObject({
+    expect(runWithMutations(source, 3)).toMatchObject({
       'i < n -> true': 'endless',
       'i += 1; -> nothing': 'endless',
     });
@@ -90,20 +93,20 @@ describe('instrument', () => {
 });
 
 it('identifies an accepted survivor by the text of its source line', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-accepted-'));
+  const dir = mkdtempSync(join(tmpdir(), 'corral-accepted-'));
   try {
-    const file = join(folder, 'accepted.txt');
+    const file = join(dir, 'accepted.txt');
     writeFileSync(
       file,
       '# why\n\na.ts\n  return a < b;\n    a < b -> a <= b\n      They\n      differ.\n',
     );
-    const change = { file: 'a.ts', lineText: 'return a < b;', from: 'a < b', to: 'a <= b' };
+    const mutation = { file: 'a.ts', lineText: 'return a < b;', from: 'a < b', to: 'a <= b' };
 
     expect(readAccepted(file)).toEqual([
-      { key: keyOfChange(change), file: 'a.ts', why: 'They differ.' },
+      { key: keyOfChange(mutation), file: 'a.ts', why: 'They differ.' },
     ]);
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(dir, { recursive: true });
   }
 });
 

@@ -2,8 +2,8 @@
 // S15-S17).
 import type { Mutant } from './mutant.js';
 
-const recovery = 'kv-raft/test/disk/recovery.test.ts';
-const crashPoints = 'kv-raft/test/disk/crash-points.test.ts';
+const recoveryTests = 'kv-raft/test/disk/recovery.test.ts';
+const crashPointTests = 'kv-raft/test/disk/crash-points.test.ts';
 
 export const dataFolder: readonly Mutant[] = [
   {
@@ -14,7 +14,7 @@ export const dataFolder: readonly Mutant[] = [
     from: 'await wal.removeSegmentsBefore(fallback.index + 1, maxWals);',
     to: 'await wal.removeSegmentsBefore(newest.index + 1, maxWals);',
     judge: 'tests',
-    tests: recovery,
+    tests: recoveryTests,
     violates: /snapshot/,
   },
   {
@@ -44,7 +44,7 @@ export const dataFolder: readonly Mutant[] = [
     from: '.filter((name) => markedNames.has(name))',
     to: ".filter((name) => name.endsWith('.snap'))",
     judge: 'tests',
-    tests: recovery,
+    tests: recoveryTests,
     violates: /marker/,
   },
   {
@@ -55,7 +55,7 @@ export const dataFolder: readonly Mutant[] = [
     from: 'await this.#options.wal.markSnapshot({ index: meta.index, term: meta.term });\n    this.#committedSnapshots.add(snapshotName(meta));\n    await this.#purge();',
     to: 'this.#committedSnapshots.add(snapshotName(meta));\n    await this.#purge();\n    await this.#options.wal.markSnapshot({ index: meta.index, term: meta.term });',
     judge: 'tests',
-    tests: recovery,
+    tests: recoveryTests,
     violates: /only after the marker of its replacement is durable/,
   },
   {
@@ -97,7 +97,7 @@ export const dataFolder: readonly Mutant[] = [
     from: 'await file.sync();\n  await file.close();\n  await fs.rename(tempPath, join(walDir, segmentName(0, firstIndex)));',
     to: 'await file.close();\n  await fs.rename(tempPath, join(walDir, segmentName(0, firstIndex)));',
     judge: 'tests',
-    tests: crashPoints,
+    tests: crashPointTests,
     violates: /recovers all acknowledged writes and continues/,
   },
   {
@@ -159,7 +159,7 @@ export const dataFolder: readonly Mutant[] = [
     from: "if (hardState.term < state.hardState.term) throw new Error('the term decreases');",
     to: '',
     judge: 'tests',
-    tests: recovery,
+    tests: recoveryTests,
     violates: /decreasing term/,
   },
   {
@@ -170,7 +170,7 @@ export const dataFolder: readonly Mutant[] = [
     from: 'if (format > formatLevel.learners) {',
     to: 'if (format < 0) {',
     judge: 'tests',
-    tests: recovery,
+    tests: recoveryTests,
     violates: /segment/,
   },
   {

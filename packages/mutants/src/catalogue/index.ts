@@ -9,11 +9,22 @@ import { replication } from './replication.js';
 import { requests } from './requests.js';
 import { v3 } from './v3.js';
 
-const all = [elections, replication, membership, reads, requests, logFiles, dataFolder, v3].flat();
+const unsorted = [
+  elections,
+  replication,
+  membership,
+  reads,
+  requests,
+  logFiles,
+  dataFolder,
+  v3,
+].flat();
 
 /** All planted bugs, sorted by rule: R1, R2 and so on, then the S rules, then the V rules. */
-export const mutants: readonly Mutant[] = all.sort((a, b) => place(a.rule) - place(b.rule));
+export const mutants: readonly Mutant[] = unsorted.sort(
+  (a, b) => ruleSortKey(a.rule) - ruleSortKey(b.rule),
+);
 
-function place(rule: string): number {
+function ruleSortKey(rule: string): number {
   return 1_000 * 'RSV'.indexOf(rule.charAt(0)) + Number(rule.slice(1));
 }

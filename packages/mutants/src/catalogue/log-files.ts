@@ -1,7 +1,7 @@
 // Planted bugs in writing and replaying the WAL (S1-S7, S10-S14).
 import type { Mutant } from './mutant.js';
 
-const recovery = 'kv-raft/test/disk/recovery.test.ts';
+const recoveryTests = 'kv-raft/test/disk/recovery.test.ts';
 
 export const logFiles: readonly Mutant[] = [
   {
@@ -12,7 +12,7 @@ export const logFiles: readonly Mutant[] = [
     from: 'record?.sequence !== state.sequence || record.previousCrc !== state.crc',
     to: 'record === undefined',
     judge: 'tests',
-    tests: recovery,
+    tests: recoveryTests,
     violates: /breaks the checksum chain|different history/,
   },
   {
@@ -23,7 +23,7 @@ export const logFiles: readonly Mutant[] = [
     from: 'if (crc !== bytes.readUInt32BE(end)) return undefined;',
     to: '',
     judge: 'tests',
-    tests: recovery,
+    tests: recoveryTests,
     violates: /corrupt|torn/,
   },
   {
@@ -34,7 +34,7 @@ export const logFiles: readonly Mutant[] = [
     from: 'if (actual.clusterId === expected.clusterId && actual.memberId === expected.memberId) return;',
     to: 'if (expected !== undefined) return;',
     judge: 'tests',
-    tests: recovery,
+    tests: recoveryTests,
     violates: /segment/,
   },
   {
@@ -45,7 +45,7 @@ export const logFiles: readonly Mutant[] = [
     from: 'if (record.type !== recordType.batch) {',
     to: 'if (record.type !== recordType.batch) return;\n  if (record.type === 0) {',
     judge: 'tests',
-    tests: recovery,
+    tests: recoveryTests,
     violates: /last record of an unknown type/,
   },
   {
@@ -81,7 +81,7 @@ export const logFiles: readonly Mutant[] = [
     from: 'if (laterOffset !== undefined) throw',
     to: 'if (laterOffset === -1) throw',
     judge: 'tests',
-    tests: recovery,
+    tests: recoveryTests,
     violates: /WAL corruption/,
   },
   {
@@ -93,7 +93,7 @@ export const logFiles: readonly Mutant[] = [
     from: 'return { path, offset, bytes: used - offset };',
     to: "throw corruptionError(path, offset, state, 'the record there is damaged');",
     judge: 'tests',
-    tests: recovery,
+    tests: recoveryTests,
     violates: /torn tail/,
   },
   {
@@ -104,7 +104,7 @@ export const logFiles: readonly Mutant[] = [
     from: 'if (replay.torn !== undefined) await clearTornTail(fs, replay.torn, logger);',
     to: '',
     judge: 'tests',
-    tests: recovery,
+    tests: recoveryTests,
     violates: /torn tail/,
   },
   {
@@ -122,7 +122,7 @@ export const logFiles: readonly Mutant[] = [
       },
     ],
     judge: 'tests',
-    tests: recovery,
+    tests: recoveryTests,
     violates: /missing segment|never treated as a torn tail/,
   },
   {
@@ -181,7 +181,7 @@ export const logFiles: readonly Mutant[] = [
     from: 'if (readRecord(bytes, offset) !== undefined) {',
     to: 'if (readRecord(bytes, offset)?.type === 0) {',
     judge: 'tests',
-    tests: recovery,
+    tests: recoveryTests,
     violates: /different history|breaks the checksum chain/,
   },
   {

@@ -14,7 +14,7 @@ export type Edit = {
  * only the Raft core in packages/raft/test/simulation, which reaches rare schedules sooner. `tests`
  * runs a test file, for bugs that no simulation reaches.
  */
-export type JudgeName = 'cluster' | 'core' | 'tests';
+export type CheckerName = 'cluster' | 'core' | 'tests';
 
 export type Mutant = Edit & {
   /** The mutant's name on the command line. */
@@ -31,7 +31,7 @@ export type Mutant = Edit & {
   /** Additional edits. */
   readonly also?: readonly Edit[];
   /** The checker that must catch the bug. Default: `cluster`. */
-  readonly judge?: JudgeName;
+  readonly judge?: CheckerName;
   /**
    * Named settings for the checker. For `core` they make a rare schedule more likely, and for
    * `cluster` this is a profile.

@@ -5,7 +5,7 @@ import type { Edit, Mutant } from './mutant.js';
  * Makes the leader probe for the last common entry in small steps. This is slow but correct, and
  * exposes more bugs.
  */
-const smallSteps: Edit = {
+const probeInSmallSteps: Edit = {
   file: 'raft/src/leader.ts',
   from: 'progress.onRejected(message.index, nextProbe)',
   to: 'progress.onRejected(message.index, Math.max(0, nextProbe - 4))',
@@ -52,7 +52,7 @@ export const replication: readonly Mutant[] = [
     file: 'raft/src/follower.ts',
     from: '{\n    accepted: true,\n    index: lastVerified,\n    hintIndex',
     to: '{ accepted: true, index: core.log.lastIndex, hintIndex',
-    also: [smallSteps],
+    also: [probeInSmallSteps],
     judge: 'core',
     aim: 'leftovers',
     violates:
@@ -65,7 +65,7 @@ export const replication: readonly Mutant[] = [
     file: 'raft/src/follower.ts',
     from: '{\n      accepted: true,\n      index: core.commit,\n      hintIndex: 0,\n      hintTerm: 0,\n    });\n    return;',
     to: '{ accepted: true, index: core.log.lastIndex, hintIndex: 0, hintTerm: 0 });\n    return;',
-    also: [smallSteps],
+    also: [probeInSmallSteps],
     judge: 'core',
     aim: 'leftovers',
     violates: /an acknowledgement is true/,
@@ -88,7 +88,7 @@ export const replication: readonly Mutant[] = [
     file: 'raft/src/follower.ts',
     from: 'core.advanceCommit(Math.min(commit, lastVerified));',
     to: 'core.advanceCommit(Math.min(commit, core.log.lastIndex));',
-    also: [smallSteps],
+    also: [probeInSmallSteps],
     judge: 'core',
     aim: 'leftovers',
     violates: /state machine safety|committed/,

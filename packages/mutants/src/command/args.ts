@@ -12,7 +12,7 @@ export type Command = {
   readonly output: 'text' | 'json';
 };
 
-export type Parsed =
+export type ParseResult =
   | { readonly kind: 'command'; readonly command: Command }
   | { readonly kind: 'help' }
   | { readonly kind: 'list'; readonly chosen: readonly Mutant[] }
@@ -45,17 +45,17 @@ Exit codes:
   9   The unmodified code fails too
 `;
 
-export function parseCommand(words: readonly string[], mutants: readonly Mutant[]): Parsed {
+export function parseCommand(args: readonly string[], mutants: readonly Mutant[]): ParseResult {
   try {
-    return parse(words, mutants);
+    return parse(args, mutants);
   } catch (error) {
     return { kind: 'mistake', message: parseArgsErrorMessage(error) };
   }
 }
 
-function parse(words: readonly string[], mutants: readonly Mutant[]): Parsed {
+function parse(args: readonly string[], mutants: readonly Mutant[]): ParseResult {
   const { values, positionals } = parseArgs({
-    args: [...words],
+    args: [...args],
     allowPositionals: true,
     options: {
       jobs: { type: 'string', default: '1' },
@@ -67,37 +67,37 @@ function parse(words: readonly string[], mutants: readonly Mutant[]): Parsed {
     },
   });
   if (values.help) return { kind: 'help' };
-  if (values.list) return { kind: 'list', chosen: choose(positionals, mutants) };
+  if (values.list) return { kind: 'list', chosen: selectMutants(positionals, mutants) };
   const { output, update } = values;
   if (output !== 'text' && output !== 'json') {
     throw new Error(`unknown output "${output}". Choose one of: text, json`);
   }
   const command = {
-    chosen: choose(positionals, mutants),
-    jobs: wholeNumber('jobs', values.jobs),
-    budgetS: wholeNumber('budget', values.budget),
+    chosen: selectMutants(positionals, mutants),
+    jobs: parsePositiveInteger('jobs', values.jobs),
+    budgetS: parsePositiveInteger('budget', values.budget),
     update,
     output,
   } as const;
   return { kind: 'command', command };
 }
 
-function choose(words: readonly string[], mutants: readonly Mutant[]): readonly Mutant[] {
-  if (words.length === 0) return mutants;
-  const named = (word: string, { name, rule }: Mutant): boolean => word === name || word === rule;
-  for (const word of words) {
-    if (mutants.some((mutant) => named(word, mutant))) continue;
-    const alike = mutants.filter(({ name }) => name.includes(word)).map(({ name }) => name);
+function selectMutants(args: readonly string[], mutants: readonly Mutant[]): readonly Mutant[] {
+  if (args.length === 0) return mutants;
+  const matches = (arg: string, { name, rule }: Mutant): boolean => arg === name || arg === rule;
+  for (const arg of args) {
+    if (mutants.some((mutant) => matches(arg, mutant))) continue;
+    const similarNames = mutants.filter(({ name }) => name.includes(arg)).map(({ name }) => name);
     const hint =
-      alike.length === 0
+      similarNames.length === 0
         ? 'Run corral-mutants --list to see all of them.'
-        : `Did you mean ${alike.join(' or ')}?`;
-    throw new Error(`no mutant has the name or rule "${word}". ${hint}`);
+        : `Did you mean ${similarNames.join(' or ')}?`;
+    throw new Error(`no mutant has the name or rule "${arg}". ${hint}`);
   }
-  return mutants.filter((mutant) => words.some((word) => named(word, mutant)));
+  return mutants.filter((mutant) => args.some((arg) => matches(arg, mutant)));
 }
 
-function wholeNumber(name: string, text: string): number {
+function parsePositiveInteger(name: string, text: string): number {
   const value = Number(text);
   if (Number.isInteger(value) && value >= 1) return value;
   throw new Error(`--${name} must be an integer of at least 1, not "${text}"`);

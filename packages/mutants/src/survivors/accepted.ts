@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import type { ChangeInFile } from './survey.js';
 
 /** Identifies a mutation independently of its ID and line number. */
-export type Named = Pick<ChangeInFile, 'file' | 'lineText' | 'from' | 'to'>;
+export type MutationIdentity = Pick<ChangeInFile, 'file' | 'lineText' | 'from' | 'to'>;
 
 export type Accepted = { readonly key: string; readonly file: string; readonly why: string };
 
@@ -26,10 +26,10 @@ export function readAccepted(path: string): readonly Accepted[] {
   return accepted;
 }
 
-export function keyOfChange(change: Named): string {
-  return `${change.file}\n${change.lineText}\n${textOfChange(change)}`;
+export function keyOfChange(mutation: MutationIdentity): string {
+  return `${mutation.file}\n${mutation.lineText}\n${textOfChange(mutation)}`;
 }
 
-export function textOfChange({ from, to }: Named): string {
+export function textOfChange({ from, to }: MutationIdentity): string {
   return `${from} -> ${to === '' ? 'nothing' : to}`;
 }

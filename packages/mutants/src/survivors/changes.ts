@@ -16,9 +16,9 @@ export type Change = {
   readonly such: string | undefined;
 };
 
-export type Changeable = { readonly changes: readonly Change[]; readonly code: string };
+export type InstrumentedSource = { readonly changes: readonly Change[]; readonly code: string };
 
-type Node = { readonly type: string; readonly start: number; readonly end: number } & Readonly<
+type AstNode = { readonly type: string; readonly start: number; readonly end: number } & Readonly<
   Record<string, unknown>
 >;
 
@@ -28,15 +28,15 @@ type Node = { readonly type: string; readonly start: number; readonly end: numbe
  * with false. A `value` is passed on to other code. A `link` is part of an optional chain such as
  * `a?.b.c`, and cannot be wrapped on its own.
  */
-type Place = 'condition' | 'with' | 'without' | 'value' | 'link' | 'other';
+type NodeContext = 'condition' | 'with' | 'without' | 'value' | 'link' | 'other';
 
-const boundaries = new Map([
+const boundaryMutations = new Map([
   ['<', '<='],
   ['<=', '<'],
   ['>', '>='],
   ['>=', '>'],
 ]);
-const calculations = new Map([
+const arithmeticMutations = new Map([
   ['+', '-'],
   ['-', '+'],
   ['*', '/'],
@@ -48,13 +48,13 @@ const calculations = new Map([
   ['>>', '<<'],
   ['>>>', '<<'],
 ]);
-const methods = new Map([
+const methodMutations = new Map([
   ['min', 'max'],
   ['max', 'min'],
   ['some', 'every'],
   ['every', 'some'],
 ]);
-const changeableValues = new Set([
+const valueNodeTypes = new Set([
   'AwaitExpression',
   'ChainExpression',
   'Identifier',
@@ -63,54 +63,55 @@ const changeableValues = new Set([
   'BinaryExpression',
   'UnaryExpression',
 ]);
-const comparisons = /^([<>]=?|[!=]==?|in|instanceof)$/;
+const comparisonPattern = /^([<>]=?|[!=]==?|in|instanceof)$/;
 /** TypeScript-only nodes that wrap runtime code. All other TypeScript nodes are types. */
-const wrappers = /^TS(AsExpression|NonNullExpression|SatisfiesExpression|ParameterProperty)$/;
-const functions = /Function|^MethodDefinition$|^PropertyDefinition$/;
+const tsExpressionPattern =
+  /^TS(AsExpression|NonNullExpression|SatisfiesExpression|ParameterProperty)$/;
+const functionPattern = /Function|^MethodDefinition$|^PropertyDefinition$/;
 /** Binding patterns, template strings and throw statements are not mutated. */
-const unchanged = /^(ObjectPattern|ArrayPattern|TemplateLiteral|ThrowStatement)$/;
-const loops = /^(While|DoWhile|For|ForOf)Statement$/;
+const skippedNodePattern = /^(ObjectPattern|ArrayPattern|TemplateLiteral|ThrowStatement)$/;
+const loopPattern = /^(While|DoWhile|For|ForOf)Statement$/;
 /** Log calls are not mutated, because no test should depend on them. */
-const telling = /^(debug|info|warn|error|log)$/;
+const logMethodPattern = /^(debug|info|warn|error|log)$/;
 
 /**
  * Returns the mutations of a source and its instrumented code. `firstId` must be positive, because
  * ID 0 means no mutation.
  */
-export function changesOf(text: string, firstId: number): Changeable {
+export function changesOf(text: string, firstId: number): InstrumentedSource {
   const { program, errors } = parseSync('source.ts', text);
   if (errors[0] !== undefined) throw new Error(errors[0].message);
-  return new Finder(text, firstId).find(program as unknown as Node);
+  return new Instrumenter(text, firstId).find(program as unknown as AstNode);
 }
 
 /** Adds a step counter to every loop, so that a loop that a mutation has made infinite can be stopped. */
 export function countingSteps(text: string): string {
-  const pieces: { readonly at: number; readonly text: string }[] = [];
-  const look = (node: Node): void => {
-    const body = node['body'] as Node | undefined;
-    if (loops.test(node.type) && body !== undefined) {
+  const insertions: { readonly at: number; readonly text: string }[] = [];
+  const visit = (node: AstNode): void => {
+    const body = node['body'] as AstNode | undefined;
+    if (loopPattern.test(node.type) && body !== undefined) {
       const isBlock = body.type === 'BlockStatement';
-      pieces.push({
+      insertions.push({
         at: isBlock ? body.start + 1 : body.start,
         text: `${isBlock ? '' : '{'}$change.step();`,
       });
-      if (!isBlock) pieces.push({ at: body.end, text: '}' });
+      if (!isBlock) insertions.push({ at: body.end, text: '}' });
     }
-    for (const child of below(node)) look(child);
+    for (const child of getChildren(node)) visit(child);
   };
-  look(parseSync('source.ts', text).program as unknown as Node);
+  visit(parseSync('source.ts', text).program as unknown as AstNode);
   let code = '';
-  let done = 0;
-  for (const { at, text: piece } of pieces.sort((one, other) => one.at - other.at)) {
-    code += text.slice(done, at) + piece;
-    done = at;
+  let copiedUpTo = 0;
+  for (const { at: offset, text: insertion } of insertions.sort((a, b) => a.at - b.at)) {
+    code += text.slice(copiedUpTo, offset) + insertion;
+    copiedUpTo = offset;
   }
-  return code + text.slice(done);
+  return code + text.slice(copiedUpTo);
 }
 
-class Finder {
+class Instrumenter {
   readonly #text: string;
-  readonly #changes: Change[] = [];
+  readonly #mutations: Change[] = [];
   /**
    * The text to insert before and after nodes, by source offset. Outer nodes are visited first, so
    * their text encloses that of inner nodes.
@@ -122,7 +123,7 @@ class Finder {
    * also grouped by class.
    */
   readonly #paths = new Map<string, Set<string>>();
-  #class = 0;
+  #classStart = 0;
   #nextId: number;
 
   constructor(text: string, firstId: number) {
@@ -130,30 +131,30 @@ class Finder {
     this.#nextId = firstId;
   }
 
-  find(program: Node): Changeable {
-    this.#findPaths(program, program);
+  find(program: AstNode): InstrumentedSource {
+    this.#collectPaths(program, program);
     // Mutate only function bodies. Code that runs once at module load cannot be switched afterward.
-    for (const node of below(program)) this.#findFunctions(node);
-    const places = new Set([...this.#before.keys(), ...this.#after.keys()]);
+    for (const node of getChildren(program)) this.#visitFunctions(node);
+    const offsets = new Set([...this.#before.keys(), ...this.#after.keys()]);
     let code = '';
-    let done = 0;
-    for (const place of [...places].sort((a, b) => a - b)) {
-      code += this.#text.slice(done, place);
-      code += (this.#after.get(place) ?? '') + (this.#before.get(place) ?? '');
-      done = place;
+    let copiedUpTo = 0;
+    for (const offset of [...offsets].sort((a, b) => a - b)) {
+      code += this.#text.slice(copiedUpTo, offset);
+      code += (this.#after.get(offset) ?? '') + (this.#before.get(offset) ?? '');
+      copiedUpTo = offset;
     }
-    return { changes: this.#changes, code: code + this.#text.slice(done) };
+    return { changes: this.#mutations, code: code + this.#text.slice(copiedUpTo) };
   }
 
-  #findPaths(node: Node, parent: Node): void {
-    const isPart = parent.type === 'MemberExpression' || parent['callee'] === node;
+  #collectPaths(node: AstNode, parent: AstNode): void {
+    const isPartOfPathOrCall = parent.type === 'MemberExpression' || parent['callee'] === node;
     const leave = this.#enter(node);
-    if (!isPart && isPath(node)) {
-      const paths = this.#pathsLike(node);
-      paths.add(this.#textOf(node));
-      this.#paths.set(this.#rootOf(node), paths);
+    if (!isPartOfPathOrCall && isPath(node)) {
+      const paths = this.#getSiblingPaths(node);
+      paths.add(this.#getText(node));
+      this.#paths.set(this.#getRootKey(node), paths);
     }
-    for (const child of below(node)) this.#findPaths(child, node);
+    for (const child of getChildren(node)) this.#collectPaths(child, node);
     leave();
   }
 
@@ -161,281 +162,304 @@ class Finder {
    * Tracks the enclosing class, since each class has its own private fields. Returns a function to
    * call when leaving the node.
    */
-  #enter(node: Node): () => void {
-    const outer = this.#class;
-    if (node.type === 'ClassBody') this.#class = node.start;
-    return () => (this.#class = outer);
+  #enter(node: AstNode): () => void {
+    const outer = this.#classStart;
+    if (node.type === 'ClassBody') this.#classStart = node.start;
+    return () => (this.#classStart = outer);
   }
 
-  #pathsLike(path: Node): Set<string> {
-    return this.#paths.get(this.#rootOf(path)) ?? new Set();
+  #getSiblingPaths(path: AstNode): Set<string> {
+    return this.#paths.get(this.#getRootKey(path)) ?? new Set();
   }
 
-  #rootOf(path: Node): string {
-    const root = this.#textOf(path).split('.')[0] ?? '';
-    return root === 'this' ? `this ${this.#class}` : root;
+  #getRootKey(path: AstNode): string {
+    const root = this.#getText(path).split('.')[0] ?? '';
+    return root === 'this' ? `this ${this.#classStart}` : root;
   }
 
-  #findFunctions(node: Node): void {
-    if (node.type.startsWith('TS') && !wrappers.test(node.type)) return;
+  #visitFunctions(node: AstNode): void {
+    if (node.type.startsWith('TS') && !tsExpressionPattern.test(node.type)) return;
     const leave = this.#enter(node);
-    if (functions.test(node.type) && node['static'] !== true) this.#visit(node, 'other');
-    else for (const child of below(node)) this.#findFunctions(child);
+    if (functionPattern.test(node.type) && node['static'] !== true) this.#visit(node, 'other');
+    else for (const child of getChildren(node)) this.#visitFunctions(child);
     leave();
   }
 
-  #visit(node: Node, place: Place): void {
-    if (node.type.startsWith('TS') && !wrappers.test(node.type)) return;
-    if (unchanged.test(node.type) || (node.type === 'NewExpression' && isError(node))) return;
+  #visit(node: AstNode, context: NodeContext): void {
+    if (node.type.startsWith('TS') && !tsExpressionPattern.test(node.type)) return;
+    if (skippedNodePattern.test(node.type) || (node.type === 'NewExpression' && isError(node)))
+      return;
     // Skip `satisfies never`, which marks code that the types make unreachable.
-    if ((node['typeAnnotation'] as Node | undefined)?.type === 'TSNeverKeyword') return;
-    if (place !== 'link') this.#change(node, place);
+    if ((node['typeAnnotation'] as AstNode | undefined)?.type === 'TSNeverKeyword') return;
+    if (context !== 'link') this.#mutate(node, context);
     const leave = this.#enter(node);
-    const places = new Map(placesBelow(node, place));
-    for (const child of below(node)) {
-      if (this.#isTold(node, child)) continue;
+    const contexts = new Map(getChildContexts(node, context));
+    for (const child of getChildren(node)) {
+      if (this.#isMessage(node, child)) continue;
       if (node.type === 'Property' && child === node['key']) continue;
-      this.#visit(child, places.get(child) ?? 'other');
+      this.#visit(child, contexts.get(child) ?? 'other');
     }
     leave();
   }
 
   /** Whether `child` only produces a message, as part of a log call or as the text of an invariant. */
-  #isTold(node: Node, child: Node): boolean {
+  #isMessage(node: AstNode, child: AstNode): boolean {
     if (node.type !== 'CallExpression') return false;
-    if (isInvariant(node)) return list(node['arguments']).indexOf(child) > 0;
-    return telling.test(this.#methodOf(node));
+    if (isInvariant(node)) return asNodes(node['arguments']).indexOf(child) > 0;
+    return logMethodPattern.test(this.#getMethodName(node));
   }
 
-  #change(node: Node, place: Place): void {
+  #mutate(node: AstNode, context: NodeContext): void {
     switch (node.type) {
       case 'ExpressionStatement':
-        this.#removable(node, node['expression'] as Node);
+        this.#mutateStatement(node, node['expression'] as AstNode);
         return;
       case 'ContinueStatement':
-        this.#removal(node);
+        this.#addRemoval(node);
         return;
       case 'ReturnStatement':
-        if (node['argument'] === null) this.#removal(node);
+        if (node['argument'] === null) this.#addRemoval(node);
         return;
       case 'Property':
-        this.#shorthand(node);
+        this.#expandShorthand(node);
         return;
       default:
-        this.#expression(node, place);
+        this.#mutateExpression(node, context);
     }
   }
 
-  #removable(node: Node, expression: Node): void {
+  #mutateStatement(node: AstNode, expression: AstNode): void {
     if (node['directive'] !== undefined && node['directive'] !== null) return;
     if (expression.type === 'CallExpression') {
-      const isSuper = (expression['callee'] as Node).type === 'Super';
-      if (isSuper || telling.test(this.#methodOf(expression))) return;
+      const isSuper = (expression['callee'] as AstNode).type === 'Super';
+      if (isSuper || logMethodPattern.test(this.#getMethodName(expression))) return;
     }
-    this.#removal(node);
+    this.#addRemoval(node);
   }
 
-  #removal(node: Node): void {
-    this.#insert(node, `{if(!${this.#wake(node, '')}){`, '}}');
+  #addRemoval(node: AstNode): void {
+    this.#wrap(node, `{if(!${this.#addCondition(node, '')}){`, '}}');
   }
 
-  #expression(node: Node, place: Place): void {
-    const others = this.#others(node, place);
-    if (others.length > 0) {
-      const cases = others.map((to) => `${this.#wake(node, to)}?(${to}):`);
-      this.#insert(node, `(${cases.join('')}(`, '))');
+  #mutateExpression(node: AstNode, context: NodeContext): void {
+    const replacements = this.#listReplacements(node, context);
+    if (replacements.length > 0) {
+      const cases = replacements.map((to) => `${this.#addCondition(node, to)}?(${to}):`);
+      this.#wrap(node, `(${cases.join('')}(`, '))');
     }
-    if (place === 'value' && this.#isValue(node)) this.#value(node);
+    if (context === 'value' && this.#isValue(node)) this.#mutateValue(node);
   }
 
   /** Returns the source texts that can replace an expression. */
-  #others(node: Node, place: Place): readonly string[] {
-    const others: string[] = [];
+  #listReplacements(node: AstNode, context: NodeContext): readonly string[] {
+    const replacements: string[] = [];
     const { type } = node;
     const operator = String(node['operator']);
     const isLiteral = type === 'Literal';
-    if (!isLiteral && (place === 'condition' || place === 'with')) others.push('true');
-    if (!isLiteral && (place === 'condition' || place === 'without')) others.push('false');
-    if (type === 'LogicalExpression' && (place === 'value' || place === 'other')) {
-      others.push(this.#textOf(node['left']), this.#textOf(node['right']));
+    if (!isLiteral && (context === 'condition' || context === 'with')) replacements.push('true');
+    if (!isLiteral && (context === 'condition' || context === 'without'))
+      replacements.push('false');
+    if (type === 'LogicalExpression' && (context === 'value' || context === 'other')) {
+      replacements.push(this.#getText(node['left']), this.#getText(node['right']));
     }
     if (type === 'BinaryExpression') {
-      const other =
-        boundaries.get(operator) ?? (this.#isText(node) ? undefined : calculations.get(operator));
-      if (other !== undefined) {
-        others.push(`${this.#textOf(node['left'])} ${other} ${this.#textOf(node['right'])}`);
+      const replacement =
+        boundaryMutations.get(operator) ??
+        (this.#isStringConcatenation(node) ? undefined : arithmeticMutations.get(operator));
+      if (replacement !== undefined) {
+        replacements.push(
+          `${this.#getText(node['left'])} ${replacement} ${this.#getText(node['right'])}`,
+        );
       }
     }
-    if (type === 'CallExpression') others.push(...this.#otherCalls(node));
-    return others;
+    if (type === 'CallExpression') replacements.push(...this.#listCallReplacements(node));
+    return replacements;
   }
 
-  #otherCalls(node: Node): readonly string[] {
-    const callee = node['callee'] as Node;
-    const other = methods.get(this.#methodOf(node));
+  #listCallReplacements(node: AstNode): readonly string[] {
+    const callee = node['callee'] as AstNode;
+    const replacement = methodMutations.get(this.#getMethodName(node));
     if (callee.type !== 'MemberExpression' || callee['optional'] === true) return [];
-    const object = this.#textOf(callee['object']);
-    const rest = this.#text.slice((callee['property'] as Node).end, node.end);
-    if (other !== undefined) return [`${object}.${other}${rest}`];
-    return this.#methodOf(node) === 'filter' ? [object] : [];
+    const object = this.#getText(callee['object']);
+    const rest = this.#text.slice((callee['property'] as AstNode).end, node.end);
+    if (replacement !== undefined) return [`${object}.${replacement}${rest}`];
+    return this.#getMethodName(node) === 'filter' ? [object] : [];
   }
 
   /**
    * Whether the node may be a number or a boolean. A number is mutated by ±1 and a boolean is
    * negated, and only a run shows which of the two it is.
    */
-  #isValue(node: Node): boolean {
+  #isValue(node: AstNode): boolean {
     if (node.type === 'Literal') return typeof node['value'] === 'boolean';
-    if (node.type === 'BinaryExpression') return comparisons.test(String(node['operator']));
+    if (node.type === 'BinaryExpression') return comparisonPattern.test(String(node['operator']));
     if (node.type === 'UnaryExpression') return node['operator'] === '!';
-    return changeableValues.has(node.type) && this.#textOf(node) !== 'undefined';
+    return valueNodeTypes.has(node.type) && this.#getText(node) !== 'undefined';
   }
 
-  #value(node: Node): void {
-    const text = this.#textOf(node);
-    const more = this.#id(node, `${text} + 1`);
-    const less = changeableValues.has(node.type) ? this.#id(node, `${text} - 1`) : more;
-    const paths = isPath(node) ? [...this.#pathsLike(node)].filter((path) => path !== text) : [];
+  #mutateValue(node: AstNode): void {
+    const text = this.#getText(node);
+    const incrementId = this.#register(node, `${text} + 1`);
+    const decrementId = valueNodeTypes.has(node.type)
+      ? this.#register(node, `${text} - 1`)
+      : incrementId;
+    const paths = isPath(node)
+      ? [...this.#getSiblingPaths(node)].filter((path) => path !== text)
+      : [];
     const to = `another number of ${text.split('.')[0] ?? ''}`;
-    const ids = paths.map((path) => this.#id(node, to, path));
-    const others = ids.length === 0 ? '' : `,${ids[0] ?? 0},${ids.length},()=>[${paths.join()}]`;
-    this.#insert(node, `$change.value(${more},${less},`, `${others})`);
+    const ids = paths.map((path) => this.#register(node, to, path));
+    const siblingArgs =
+      ids.length === 0 ? '' : `,${ids[0] ?? 0},${ids.length},()=>[${paths.join()}]`;
+    this.#wrap(node, `$change.value(${incrementId},${decrementId},`, `${siblingArgs})`);
   }
 
-  #shorthand(node: Node): void {
-    const value = node['value'] as Node;
+  #expandShorthand(node: AstNode): void {
+    const value = node['value'] as AstNode;
     if (node['shorthand'] !== true || value.type !== 'Identifier') return;
-    this.#put(this.#before, node.start, `${this.#textOf(value)}: `);
+    this.#append(this.#before, node.start, `${this.#getText(value)}: `);
   }
 
-  #isText(node: Node): boolean {
-    const sides = [node['left'], node['right']] as readonly Node[];
+  #isStringConcatenation(node: AstNode): boolean {
+    const sides = [node['left'], node['right']] as readonly AstNode[];
     return sides.some(
       (side) =>
         side.type === 'TemplateLiteral' ||
         (side.type === 'Literal' && typeof side['value'] === 'string') ||
-        (side.type === 'BinaryExpression' && this.#isText(side)),
+        (side.type === 'BinaryExpression' && this.#isStringConcatenation(side)),
     );
   }
 
-  #methodOf(call: Node): string {
-    const callee = call['callee'] as Node;
-    return callee.type === 'MemberExpression' ? this.#textOf(callee['property']) : '';
+  #getMethodName(call: AstNode): string {
+    const callee = call['callee'] as AstNode;
+    return callee.type === 'MemberExpression' ? this.#getText(callee['property']) : '';
   }
 
-  #textOf(node: unknown): string {
-    const { start, end } = node as Node;
+  #getText(node: unknown): string {
+    const { start, end } = node as AstNode;
     return this.#text.slice(start, end);
   }
 
-  #wake(node: Node, to: string): string {
-    return `$change.isActive(${this.#id(node, to)})`;
+  #addCondition(node: AstNode, to: string): string {
+    return `$change.isActive(${this.#register(node, to)})`;
   }
 
-  #id(node: Node, to: string, such?: string): number {
+  #register(node: AstNode, to: string, example?: string): number {
     const id = this.#nextId;
     this.#nextId += 1;
     const line = this.#text.slice(0, node.start).split('\n').length;
-    const lineText = oneLine(this.#text.split('\n')[line - 1] ?? '');
-    this.#changes.push({
+    const lineText = collapseWhitespace(this.#text.split('\n')[line - 1] ?? '');
+    this.#mutations.push({
       id,
       line,
       lineText,
-      from: oneLine(this.#textOf(node)),
-      to: oneLine(to),
-      such,
+      from: collapseWhitespace(this.#getText(node)),
+      to: collapseWhitespace(to),
+      such: example,
     });
     return id;
   }
 
-  #insert(node: Node, before: string, after: string): void {
-    this.#put(this.#before, node.start, before);
+  #wrap(node: AstNode, before: string, after: string): void {
+    this.#append(this.#before, node.start, before);
     this.#after.set(node.end, after + (this.#after.get(node.end) ?? ''));
   }
 
-  #put(where: Map<number, string>, place: number, text: string): void {
-    where.set(place, (where.get(place) ?? '') + text);
+  #append(insertions: Map<number, string>, offset: number, text: string): void {
+    insertions.set(offset, (insertions.get(offset) ?? '') + text);
   }
 }
 
 /** Returns the context of each child for which the context matters. */
-function placesBelow(node: Node, place: Place): readonly (readonly [unknown, Place])[] {
-  const at = (key: string, its: Place): readonly [unknown, Place] => [node[key], its];
+function getChildContexts(
+  node: AstNode,
+  context: NodeContext,
+): readonly (readonly [unknown, NodeContext])[] {
+  const child = (key: string, childContext: NodeContext): readonly [unknown, NodeContext] => [
+    node[key],
+    childContext,
+  ];
   switch (node.type) {
     case 'IfStatement':
     case 'WhileStatement':
     case 'DoWhileStatement':
     case 'ForStatement':
-      return [at('test', 'condition')];
+      return [child('test', 'condition')];
     case 'ConditionalExpression':
-      return [at('test', 'condition'), at('consequent', place), at('alternate', place)];
+      return [
+        child('test', 'condition'),
+        child('consequent', context),
+        child('alternate', context),
+      ];
     case 'LogicalExpression':
-      return logicalPlaces(node, place).map((its, index) =>
-        at(index === 0 ? 'left' : 'right', its),
+      return getOperandContexts(node, context).map((childContext, index) =>
+        child(index === 0 ? 'left' : 'right', childContext),
       );
     case 'ParenthesizedExpression':
     case 'TSAsExpression':
     case 'TSNonNullExpression':
     case 'TSSatisfiesExpression':
-      return [at('expression', place)];
+      return [child('expression', context)];
     case 'ChainExpression':
-      return [at('expression', 'link')];
+      return [child('expression', 'link')];
     case 'MemberExpression':
-      return place === 'link' ? [at('object', 'link')] : [];
+      return context === 'link' ? [child('object', 'link')] : [];
     case 'ReturnStatement':
-      return [at('argument', 'value')];
+      return [child('argument', 'value')];
     case 'ArrowFunctionExpression':
-      return [at('body', 'value')];
+      return [child('body', 'value')];
     case 'Property':
-      return [at('value', 'value')];
+      return [child('value', 'value')];
     case 'VariableDeclarator':
-      return [at('init', 'value')];
+      return [child('init', 'value')];
     case 'AssignmentExpression':
-      return [at('right', 'value')];
+      return [child('right', 'value')];
     case 'CallExpression':
       return [
-        ...(place === 'link' ? [at('callee', 'link')] : []),
-        ...list(node['arguments']).map((argument) => [argument, 'value'] as const),
+        ...(context === 'link' ? [child('callee', 'link')] : []),
+        ...asNodes(node['arguments']).map((argument) => [argument, 'value'] as const),
       ];
     default:
       return [];
   }
 }
 
-function logicalPlaces(node: Node, place: Place): readonly [Place, Place] {
+function getOperandContexts(
+  node: AstNode,
+  context: NodeContext,
+): readonly [NodeContext, NodeContext] {
   const operator = node['operator'];
-  const isCondition = place === 'condition' || place === 'with' || place === 'without';
-  if (operator === '??' || !isCondition) return ['other', place === 'value' ? 'value' : 'other'];
+  const isCondition = context === 'condition' || context === 'with' || context === 'without';
+  if (operator === '??' || !isCondition) return ['other', context === 'value' ? 'value' : 'other'];
   return operator === '&&' ? ['with', 'with'] : ['without', 'without'];
 }
 
 /** Returns a node's direct children, in order. */
-function below(node: Node): readonly Node[] {
+function getChildren(node: AstNode): readonly AstNode[] {
   return Object.values(node)
     .flat()
-    .filter((value): value is Node => typeof (value as Node | null)?.type === 'string');
+    .filter((value): value is AstNode => typeof (value as AstNode | null)?.type === 'string');
 }
 
 /** Whether the node is a chain of plain property names, such as `core.log.lastIndex`. */
-function isPath(node: Node): boolean {
+function isPath(node: AstNode): boolean {
   if (node.type !== 'MemberExpression' || node['computed'] === true || node['optional'] === true)
     return false;
-  const object = node['object'] as Node;
+  const object = node['object'] as AstNode;
   return object.type === 'Identifier' || object.type === 'ThisExpression' || isPath(object);
 }
 
-function list(value: unknown): readonly Node[] {
-  return value as readonly Node[];
+function asNodes(value: unknown): readonly AstNode[] {
+  return value as readonly AstNode[];
 }
 
-function isInvariant(call: Node): boolean {
-  return (call['callee'] as Node)['name'] === 'invariant';
+function isInvariant(call: AstNode): boolean {
+  return (call['callee'] as AstNode)['name'] === 'invariant';
 }
 
-function isError(node: Node): boolean {
-  return /Error$/.test(String((node['callee'] as Node)['name']));
+function isError(node: AstNode): boolean {
+  return /Error$/.test(String((node['callee'] as AstNode)['name']));
 }
 
-function oneLine(text: string): string {
+function collapseWhitespace(text: string): string {
   return text.replace(/\s+/g, ' ').trim();
 }

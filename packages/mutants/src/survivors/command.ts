@@ -32,11 +32,11 @@ Exit codes: 0 every mutant was killed or is accepted, 1 new survivors or outdate
 
 /** Runs the command and returns the exit code. */
 export async function runSurvey(
-  words: readonly string[],
-  say: (text: string) => void,
+  args: readonly string[],
+  print: (text: string) => void,
 ): Promise<number> {
   const { values, positionals: files } = parseArgs({
-    args: [...words],
+    args: [...args],
     allowPositionals: true,
     options: {
       tests: { type: 'string', multiple: true, default: [] },
@@ -47,30 +47,30 @@ export async function runSurvey(
     },
   });
   if (values.help) {
-    say(usage);
+    print(usage);
     return 0;
   }
   const missing = [...files, ...values.tests].find((path) => !existsSync(join(repository, path)));
   if (missing !== undefined) throw new Error(`${missing} does not exist in ${repository}`);
   if (files.length === 0)
     throw new Error('specify a source file, such as packages/raft/src/log.ts');
-  const tests = values.tests.length > 0 ? values.tests : [...new Set(files.map(testsOf))];
+  const tests = values.tests.length > 0 ? values.tests : [...new Set(files.map(findTestPath))];
   const accepted = readAccepted(join(repository, acceptedFile));
   const keys = new Set(accepted.map(({ key }) => key));
-  const isAccepted = (change: ChangeInFile): boolean => keys.has(keyOfChange(change));
-  const options = { tests, steps: Number(values.steps), isAccepted, say };
-  const found = await surveyAll(files, options, (file) =>
-    accepted.filter((one) => one.file === file),
+  const isAccepted = (mutation: ChangeInFile): boolean => keys.has(keyOfChange(mutation));
+  const options = { tests, steps: Number(values.steps), isAccepted, say: print };
+  const result = await testAllFiles(files, options, (file) =>
+    accepted.filter((entry) => entry.file === file),
   );
   if (values.killed || values.noticed) {
-    for (const { where, test, why } of found.noticed) {
-      say(`${where.file}:${where.line}: ${textOfChange(where)}\n    ${test}: ${why}`);
+    for (const { where: mutation, test, why: reason } of result.noticed) {
+      print(`${mutation.file}:${mutation.line}: ${textOfChange(mutation)}\n    ${test}: ${reason}`);
     }
   }
-  return report(
-    found,
+  return printReport(
+    result,
     accepted.filter(({ file }) => files.includes(file)),
-    say,
+    print,
   );
 }
 
@@ -79,83 +79,87 @@ export async function runSurvey(
  * outdated entries. When many files count their steps, long tests reach the step limit before they
  * finish.
  */
-async function surveyAll(
+async function testAllFiles(
   files: readonly string[],
   options: SurveyOptions,
-  acceptedIn: (file: string) => readonly Accepted[],
+  getAccepted: (file: string) => readonly Accepted[],
 ): Promise<Survey> {
-  const all = await survey(files, options);
-  if (files.length === 1) return all;
-  const unclear = files.filter((file) => {
-    const survivors = all.survivors.filter((change) => change.file === file);
+  const combined = await survey(files, options);
+  if (files.length === 1) return combined;
+  const unresolvedFiles = files.filter((file) => {
+    const survivors = combined.survivors.filter((mutation) => mutation.file === file);
     const keys = new Set(survivors.map(keyOfChange));
-    const isLeft = survivors.some((change) => !options.isAccepted(change));
-    return isLeft || acceptedIn(file).some(({ key }) => !keys.has(key));
+    const hasNewSurvivor = survivors.some((mutation) => !options.isAccepted(mutation));
+    return hasNewSurvivor || getAccepted(file).some(({ key }) => !keys.has(key));
   });
-  const clear = ({ file }: ChangeInFile): boolean => !unclear.includes(file);
-  const parts: Survey[] = [
+  const isResolved = ({ file }: ChangeInFile): boolean => !unresolvedFiles.includes(file);
+  const results: Survey[] = [
     {
-      ...all,
-      survivors: all.survivors.filter(clear),
-      noticed: all.noticed.filter(({ where }) => clear(where)),
+      ...combined,
+      survivors: combined.survivors.filter(isResolved),
+      noticed: combined.noticed.filter(({ where: mutation }) => isResolved(mutation)),
     },
   ];
-  for (const file of unclear) parts.push(await survey([file], options));
+  for (const file of unresolvedFiles) results.push(await survey([file], options));
   return {
-    tried: all.tried,
-    survivors: parts.flatMap(({ survivors }) => survivors),
-    unfit: [...new Set(parts.flatMap(({ unfit }) => unfit))],
-    noticed: parts.flatMap(({ noticed }) => noticed),
+    tried: combined.tried,
+    survivors: results.flatMap(({ survivors }) => survivors),
+    unfit: [...new Set(results.flatMap(({ unfit: unreliableTests }) => unreliableTests))],
+    noticed: results.flatMap(({ noticed: killed }) => killed),
   };
 }
 
-function testsOf(file: string): string {
-  const [, name = '', folder = ''] = /^packages\/([^/]+)\/src\/(.*)\/[^/]*$/.exec(file) ?? [];
-  const own = `packages/${name}/test/${folder}`;
-  if (name !== '' && existsSync(join(repository, own))) return own;
+function findTestPath(file: string): string {
+  const [, name = '', dir = ''] = /^packages\/([^/]+)\/src\/(.*)\/[^/]*$/.exec(file) ?? [];
+  const matchingDir = `packages/${name}/test/${dir}`;
+  if (name !== '' && existsSync(join(repository, matchingDir))) return matchingDir;
   return `packages/${file.split('/')[1] ?? ''}/test`;
 }
 
-function report(
-  { tried, survivors, unfit, noticed }: Survey,
+function printReport(
+  { tried: testedCount, survivors, unfit: unreliableTests, noticed: killed }: Survey,
   accepted: readonly Accepted[],
-  say: (text: string) => void,
+  print: (text: string) => void,
 ): number {
   const keys = new Set(accepted.map(({ key }) => key));
-  const left = new Map<string, ChangeInFile[]>();
-  for (const change of survivors) {
-    const key = keyOfChange(change);
-    left.set(key, [...(left.get(key) ?? []), change]);
+  const unaccepted = new Map<string, ChangeInFile[]>();
+  for (const mutation of survivors) {
+    const key = keyOfChange(mutation);
+    unaccepted.set(key, [...(unaccepted.get(key) ?? []), mutation]);
   }
   // An accepted entry covers only one source line, and the same text may occur on several.
-  for (const [key, changes] of left) {
-    const reasons = accepted.filter((one) => one.key === key).length;
-    if (new Set(changes.map(({ line }) => line)).size <= reasons) left.delete(key);
+  for (const [key, mutations] of unaccepted) {
+    const reasonCount = accepted.filter((entry) => entry.key === key).length;
+    if (new Set(mutations.map(({ line }) => line)).size <= reasonCount) unaccepted.delete(key);
   }
-  for (const test of unfit)
-    say(`test ignored, because it does not pass twice in a row without mutations: ${test}`);
-  for (const changes of left.values()) {
-    const [change] = changes;
-    if (change === undefined) continue;
-    const lines = [...new Set(changes.map(({ line }) => line))].join(', ');
-    say(`${change.file}:${lines}\n  ${change.lineText}\n    ${textOfChange(change)}`);
-    const such = changes.flatMap((each) => each.such ?? []);
-    if (such.length > 0) say(`      such as ${such.slice(0, 3).join(', ')}`);
+  for (const test of unreliableTests)
+    print(`test ignored, because it does not pass twice in a row without mutations: ${test}`);
+  for (const mutations of unaccepted.values()) {
+    const [mutation] = mutations;
+    if (mutation === undefined) continue;
+    const lines = [...new Set(mutations.map(({ line }) => line))].join(', ');
+    print(`${mutation.file}:${lines}\n  ${mutation.lineText}\n    ${textOfChange(mutation)}`);
+    const examples = mutations.flatMap((mutation) => mutation.such ?? []);
+    if (examples.length > 0) print(`      such as ${examples.slice(0, 3).join(', ')}`);
   }
-  const alive = new Set(survivors.map(keyOfChange));
-  const testOf = new Map(noticed.map(({ where, test }) => [keyOfChange(where), test]));
-  const outdated = accepted.flatMap(({ key, why }) => {
+  const survivorKeys = new Set(survivors.map(keyOfChange));
+  const killerByKey = new Map(
+    killed.map(({ where: mutation, test }) => [keyOfChange(mutation), test]),
+  );
+  const outdated = accepted.flatMap(({ key, why: reason }) => {
     const name = key.replaceAll('\n', '\n  ');
-    if (why === '') return [`has no reason: ${name}`];
-    if (alive.has(key)) return [];
-    const test = testOf.get(key);
+    if (reason === '') return [`has no reason: ${name}`];
+    if (survivorKeys.has(key)) return [];
+    const test = killerByKey.get(key);
     return [
       test === undefined
         ? `no longer matches the source: ${name}`
         : `is now killed by ${test}: ${name}`,
     ];
   });
-  for (const text of outdated) say(`${acceptedFile}: an accepted survivor ${text}`);
-  say(`${tried} mutants: ${noticed.length} killed, ${keys.size} accepted, ${left.size} to review`);
-  return left.size + outdated.length === 0 ? 0 : 1;
+  for (const text of outdated) print(`${acceptedFile}: an accepted survivor ${text}`);
+  print(
+    `${testedCount} mutants: ${killed.length} killed, ${keys.size} accepted, ${unaccepted.size} to review`,
+  );
+  return unaccepted.size + outdated.length === 0 ? 0 : 1;
 }

@@ -3,8 +3,8 @@
 import { errorMessage } from '@corral/kit';
 import { runSurvey } from './command.js';
 
-const say = (text: string): void => void process.stdout.write(`${text}\n`);
-const code = await runSurvey(process.argv.slice(2), say).catch((error: unknown) => {
+const print = (text: string): void => void process.stdout.write(`${text}\n`);
+const code = await runSurvey(process.argv.slice(2), print).catch((error: unknown) => {
   process.stderr.write(`mutation: ${errorMessage(error)}\nSee npm run mutation -- --help\n`);
   return 2;
 });

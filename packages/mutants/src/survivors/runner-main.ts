@@ -12,23 +12,23 @@ import { Switch } from './switch.js';
 // Keep references to the real functions, because tests mock the `fs` module.
 const { appendFileSync, readFileSync, writeFileSync } = fs;
 const plan = JSON.parse(readFileSync(process.env['CORRAL_SURVIVORS'] ?? '', 'utf8')) as Plan;
-const change = new Switch();
-Object.assign(globalThis, { $change: change });
+const mutationSwitch = new Switch();
+Object.assign(globalThis, { $change: mutationSwitch });
 // Make property tests deterministic, and skip shrinking.
 fc.configureGlobal({ seed: 1, endOnFailure: true });
 // A test can add event listeners on every repetition.
 setMaxListeners(0);
 /** The IDs of the killed mutations. All test files of a run share this set, because they run in one process. */
-const noticed = new Set<number>();
+const killed = new Set<number>();
 /** An error outside any test, which a mutation can cause. It counts as a failure of the current test. */
-let stray: unknown;
+let uncaughtError: unknown;
 for (const event of ['uncaughtException', 'unhandledRejection'] as const) {
-  process.on(event, (error: unknown) => (stray ??= error));
+  process.on(event, (error: unknown) => (uncaughtError ??= error));
 }
 
-export default class ChangingRunner extends TestRunner {
-  #began = 0;
-  #changes: readonly number[] = [];
+export default class MutationRunner extends TestRunner {
+  #startedAt = 0;
+  #mutationIds: readonly number[] = [];
 
   override async onBeforeRunTask(test: RunnerTestCase): Promise<void> {
     await super.onBeforeRunTask(test);
@@ -37,28 +37,28 @@ export default class ChangingRunner extends TestRunner {
       test.repeats = 1;
       return;
     }
-    this.#changes = plan.tests[test.id]?.changes.filter((id) => !noticed.has(id)) ?? [];
-    if (this.#changes.length === 0) test.mode = 'skip';
-    else test.repeats = this.#changes.length - 1;
+    this.#mutationIds = plan.tests[test.id]?.changes.filter((id) => !killed.has(id)) ?? [];
+    if (this.#mutationIds.length === 0) test.mode = 'skip';
+    else test.repeats = this.#mutationIds.length - 1;
   }
 
   override onBeforeTryTask(test: RunnerTestCase, round?: { repeats: number }): void {
     super.onBeforeTryTask(test);
-    this.#began = performance.now();
-    stray = undefined;
+    this.#startedAt = performance.now();
+    uncaughtError = undefined;
     // In the coverage run, cut the repetition of a long test short.
-    if (plan.tests === undefined && round?.repeats === 1 && change.steps > longSteps) {
-      change.begin(-1, 0);
+    if (plan.tests === undefined && round?.repeats === 1 && mutationSwitch.steps > longSteps) {
+      mutationSwitch.begin(-1, 0);
       return;
     }
-    const awake = this.#changes[round?.repeats ?? 0] ?? 0;
-    const trial = plan.tests?.[test.id];
-    const isShort = trial?.isOver === false;
-    if (awake > 0) {
-      const noticing: Noticed = { change: awake, test: test.fullName, why: endOfProcess };
-      writeFileSync(plan.awake, JSON.stringify(noticing));
+    const activeId = this.#mutationIds[round?.repeats ?? 0] ?? 0;
+    const testPlan = plan.tests?.[test.id];
+    const fitsStepLimit = testPlan?.isOver === false;
+    if (activeId > 0) {
+      const kill: Noticed = { change: activeId, test: test.fullName, why: endOfProcess };
+      writeFileSync(plan.awake, JSON.stringify(kill));
     }
-    change.begin(awake, isShort ? trial.steps * 20 + 10_000 : plan.steps);
+    mutationSwitch.begin(activeId, fitsStepLimit ? testPlan.steps * 20 + 10_000 : plan.steps);
   }
 
   async runTask(test: RunnerTestCase): Promise<void> {
@@ -66,11 +66,11 @@ export default class ChangingRunner extends TestRunner {
     const ms = plan.tests?.[test.id]?.ms;
     if (ms === undefined) return run();
     let timer: NodeJS.Timeout | undefined;
-    const end = new Promise<never>((_, reject) => {
+    const timeout = new Promise<never>((_, reject) => {
       timer = setTimeout(() => reject(new Error('the test timed out')), ms * 5 + 3_000);
     });
     try {
-      await Promise.race([run(), end]);
+      await Promise.race([run(), timeout]);
     } finally {
       clearTimeout(timer);
     }
@@ -78,46 +78,46 @@ export default class ChangingRunner extends TestRunner {
 
   onTaskFinished(): void {
     // Deactivate the mutation before the test's cleanup hooks run.
-    change.end();
+    mutationSwitch.end();
     writeFileSync(plan.awake, '');
   }
 
   onAfterRetryTask(test: RunnerTestCase, { repeats }: { repeats: number }): void {
     const { result } = test;
     if (result === undefined) return;
-    const wasStopped = change.isOver && plan.tests?.[test.id]?.isOver !== false;
-    const failed = !wasStopped && (result.state === 'fail' || stray !== undefined);
-    if (plan.tests === undefined) this.#see(test, failed);
-    else if (failed) this.#notice(test, this.#changes[repeats] ?? 0);
+    const wasStopped = mutationSwitch.isOver && plan.tests?.[test.id]?.isOver !== false;
+    const failed = !wasStopped && (result.state === 'fail' || uncaughtError !== undefined);
+    if (plan.tests === undefined) this.#recordCoverage(test, failed);
+    else if (failed) this.#recordKill(test, this.#mutationIds[repeats] ?? 0);
     // Reset the result, so that the test runs again with the next mutation.
     result.state = 'run';
     delete result.errors;
   }
 
-  #see(test: RunnerTestCase, failed: boolean): void {
-    const reached = [...change.reached];
-    write({
+  #recordCoverage(test: RunnerTestCase, failed: boolean): void {
+    const reached = [...mutationSwitch.reached];
+    writeResult({
       test: test.id,
       name: test.fullName,
       file: test.file.filepath,
       isFit: !failed && !test.fails && !test.concurrent,
-      ms: Math.round(performance.now() - this.#began),
-      steps: change.steps,
-      isOver: change.isOver,
+      ms: Math.round(performance.now() - this.#startedAt),
+      steps: mutationSwitch.steps,
+      isOver: mutationSwitch.isOver,
       reached: reached.map(([id]) => id),
-      visited: [...change.visited.keys()],
-      opposites: reached.filter(([, isOpposite]) => isOpposite).map(([id]) => id),
+      visited: [...mutationSwitch.visited.keys()],
+      opposites: reached.filter(([, isNegation]) => isNegation).map(([id]) => id),
     } satisfies Seen);
   }
 
-  #notice(test: RunnerTestCase, id: number): void {
+  #recordKill(test: RunnerTestCase, id: number): void {
     const [error] = test.result?.errors ?? [];
-    noticed.add(id);
-    const why = error?.message ?? String(stray);
-    write({ change: id, test: test.fullName, why: why.slice(0, 200) } satisfies Noticed);
+    killed.add(id);
+    const reason = error?.message ?? String(uncaughtError);
+    writeResult({ change: id, test: test.fullName, why: reason.slice(0, 200) } satisfies Noticed);
   }
 }
 
-function write(line: Seen | Noticed): void {
+function writeResult(line: Seen | Noticed): void {
   appendFileSync(plan.results, `${JSON.stringify(line)}\n`);
 }

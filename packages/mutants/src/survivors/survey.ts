@@ -27,96 +27,99 @@ export type SurveyOptions = {
   readonly tests: readonly string[];
   readonly steps: number;
   /** Whether a mutation is an accepted survivor. Those are run only against fast tests. */
-  readonly isAccepted: (change: ChangeInFile) => boolean;
+  readonly isAccepted: (mutation: ChangeInFile) => boolean;
   readonly say: (text: string) => void;
 };
 
 /** Slower tests run last. */
-const quickMs = 3_000;
+const fastTestMaxMs = 3_000;
 
 export async function survey(files: readonly string[], options: SurveyOptions): Promise<Survey> {
-  const { steps, say } = options;
+  const { steps, say: print } = options;
   const sources = new Map<string, string>();
-  const changes: ChangeInFile[] = [];
+  const mutations: ChangeInFile[] = [];
   for (const file of files) {
     const path = join(repository, file);
-    const found = changesOf(readFileSync(path, 'utf8'), changes.length + 1);
-    sources.set(path, found.code);
-    changes.push(...found.changes.map((change) => ({ ...change, file })));
+    const instrumented = changesOf(readFileSync(path, 'utf8'), mutations.length + 1);
+    sources.set(path, instrumented.code);
+    mutations.push(...instrumented.changes.map((mutation) => ({ ...mutation, file })));
   }
-  const folder = mkdtempSync(join(tmpdir(), 'corral-survivors-'));
+  const dir = mkdtempSync(join(tmpdir(), 'corral-survivors-'));
   const run = async <Line>(tests: readonly string[], plan: Partial<Plan>): Promise<Line[]> => {
-    const [results, awake] = [join(folder, 'results'), join(folder, 'awake')];
-    for (const file of [results, awake]) writeFileSync(file, '');
-    process.env['CORRAL_SURVIVORS'] = join(folder, 'plan');
-    writeFileSync(join(folder, 'plan'), JSON.stringify({ results, awake, steps, ...plan }));
+    const [results, activeFile] = [join(dir, 'results'), join(dir, 'awake')];
+    for (const file of [results, activeFile]) writeFileSync(file, '');
+    process.env['CORRAL_SURVIVORS'] = join(dir, 'plan');
+    writeFileSync(
+      join(dir, 'plan'),
+      JSON.stringify({ results, awake: activeFile, steps, ...plan }),
+    );
     await runTests(tests, sources);
-    return linesOf<Line>(results).concat(linesOf<Line>(awake));
+    return readJsonLines<Line>(results).concat(readJsonLines<Line>(activeFile));
   };
   try {
-    const seen = bothRounds(await run<Seen>(options.tests, {}));
-    const fit = seen.filter(({ isFit }) => isFit);
-    const opposites = new Set(fit.flatMap((test) => test.opposites));
-    const reached = new Set(fit.flatMap((test) => test.reached));
-    say(`${files.join(' ')}: ${reached.size} mutants, ${fit.length} tests`);
-    const noticed = new Map<number, Noticed>();
-    const named = changes.map((change) => nameOf(change, opposites));
-    const accepted = new Set(named.filter(options.isAccepted).map(({ id }) => id));
-    for (const isQuick of [true, false]) {
-      const chosen = fit.filter(
-        ({ ms, steps: n }) => (ms <= quickMs && n <= longSteps) === isQuick,
+    const coverage = mergeRepetitions(await run<Seen>(options.tests, {}));
+    const reliable = coverage.filter(({ isFit: isReliable }) => isReliable);
+    const negations = new Set(reliable.flatMap((test) => test.opposites));
+    const reached = new Set(reliable.flatMap((test) => test.reached));
+    print(`${files.join(' ')}: ${reached.size} mutants, ${reliable.length} tests`);
+    const killed = new Map<number, Noticed>();
+    const labeled = mutations.map((mutation) => labelNegation(mutation, negations));
+    const accepted = new Set(labeled.filter(options.isAccepted).map(({ id }) => id));
+    for (const isFast of [true, false]) {
+      const selected = reliable.filter(
+        ({ ms, steps: n }) => (ms <= fastTestMaxMs && n <= longSteps) === isFast,
       );
       const tests = Object.fromEntries(
-        chosen.map((test) => [test.test, trialOf(test, isQuick ? [noticed] : [noticed, accepted])]),
+        selected.map((test) => [test.test, planTest(test, isFast ? [killed] : [killed, accepted])]),
       );
-      const needed = chosen.filter(({ test }) => (tests[test]?.changes.length ?? 0) > 0);
+      const needed = selected.filter(({ test }) => (tests[test]?.changes.length ?? 0) > 0);
       const paths = new Set(needed.map(({ file }) => relative(repository, file)));
       if (paths.size === 0) continue;
       // A mutation can crash the process before the remaining tests run. That counts as a kill, and
       // the run is repeated without it.
-      for (let isWhole = false; !isWhole;) {
-        const lines = await run<Noticed>([...paths], { tests: without(tests, noticed) });
-        for (const line of lines) noticed.set(line.change, line);
-        isWhole = lines.every(({ why }) => why !== endOfProcess);
+      for (let isComplete = false; !isComplete;) {
+        const lines = await run<Noticed>([...paths], { tests: omitKilled(tests, killed) });
+        for (const line of lines) killed.set(line.change, line);
+        isComplete = lines.every(({ why: reason }) => reason !== endOfProcess);
       }
     }
-    const visited = new Set(fit.flatMap((test) => [...test.reached, ...test.visited]));
+    const visited = new Set(reliable.flatMap((test) => [...test.reached, ...test.visited]));
     return {
       tried: reached.size,
       survivors: [
-        ...named.filter(({ id }) => reached.has(id) && !noticed.has(id)),
-        ...unreachedLines(named, visited),
+        ...labeled.filter(({ id }) => reached.has(id) && !killed.has(id)),
+        ...findUnreachedLines(labeled, visited),
       ],
-      unfit: seen.filter(({ isFit }) => !isFit).map(({ name }) => name),
-      noticed: named.flatMap((where) => {
-        const by = noticed.get(where.id);
-        return by === undefined ? [] : [{ ...by, where }];
+      unfit: coverage.filter(({ isFit: isReliable }) => !isReliable).map(({ name }) => name),
+      noticed: labeled.flatMap((mutation) => {
+        const kill = killed.get(mutation.id);
+        return kill === undefined ? [] : [{ ...kill, where: mutation }];
       }),
     };
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   }
 }
 
-function linesOf<Line>(file: string): Line[] {
+function readJsonLines<Line>(file: string): Line[] {
   const lines = readFileSync(file, 'utf8').split('\n');
   return lines.filter((line) => line !== '').map((line) => JSON.parse(line) as Line);
 }
 
-function without(
+function omitKilled(
   tests: Readonly<Record<string, Trial>>,
-  noticed: ReadonlyMap<number, Noticed>,
+  killed: ReadonlyMap<number, Noticed>,
 ): Readonly<Record<string, Trial>> {
   return Object.fromEntries(
-    Object.entries(tests).map(([id, trial]) => {
-      const changes = trial.changes.filter((change) => !noticed.has(change));
-      return [id, { ...trial, changes }];
+    Object.entries(tests).map(([id, testPlan]) => {
+      const mutationIds = testPlan.changes.filter((mutation) => !killed.has(mutation));
+      return [id, { ...testPlan, changes: mutationIds }];
     }),
   );
 }
 
 /** Merges the two results of each test, which is reliable only if it passed both times. */
-function bothRounds(lines: readonly Seen[]): readonly Seen[] {
+function mergeRepetitions(lines: readonly Seen[]): readonly Seen[] {
   const tests = new Map<string, Seen>();
   for (const line of lines) {
     const first = tests.get(line.test);
@@ -125,31 +128,31 @@ function bothRounds(lines: readonly Seen[]): readonly Seen[] {
   return [...tests.values()];
 }
 
-function trialOf(test: Seen, done: readonly { has(id: number): boolean }[]): Trial {
-  const { ms, steps, isOver, reached } = test;
-  const changes = reached.filter((id) => !done.some((ids) => ids.has(id)));
-  return { ms, steps, isOver, changes };
+function planTest(test: Seen, excluded: readonly { has(id: number): boolean }[]): Trial {
+  const { ms, steps, isOver: hitStepLimit, reached } = test;
+  const mutationIds = reached.filter((id) => !excluded.some((ids) => ids.has(id)));
+  return { ms, steps, isOver: hitStepLimit, changes: mutationIds };
 }
 
 /** Returns one placeholder mutation for each line that no test reaches. */
-function unreachedLines(
-  changes: readonly ChangeInFile[],
+function findUnreachedLines(
+  mutations: readonly ChangeInFile[],
   visited: ReadonlySet<number>,
 ): readonly ChangeInFile[] {
-  const lineOf = ({ file, line }: ChangeInFile): string => `${file}:${line}`;
-  const seen = new Set(changes.filter(({ id }) => visited.has(id)).map(lineOf));
-  const rest = new Map(changes.map((change) => [lineOf(change), change]));
-  for (const line of seen) rest.delete(line);
-  return [...rest.values()].map((change) => ({
-    ...change,
+  const lineKey = ({ file, line }: ChangeInFile): string => `${file}:${line}`;
+  const visitedLines = new Set(mutations.filter(({ id }) => visited.has(id)).map(lineKey));
+  const unreached = new Map(mutations.map((mutation) => [lineKey(mutation), mutation]));
+  for (const line of visitedLines) unreached.delete(line);
+  return [...unreached.values()].map((mutation) => ({
+    ...mutation,
     from: 'this line',
     to: 'never runs',
     such: undefined,
   }));
 }
 
-function nameOf(change: ChangeInFile, opposites: ReadonlySet<number>): ChangeInFile {
-  return opposites.has(change.id) ? { ...change, to: `!(${change.from})` } : change;
+function labelNegation(mutation: ChangeInFile, negations: ReadonlySet<number>): ChangeInFile {
+  return negations.has(mutation.id) ? { ...mutation, to: `!(${mutation.from})` } : mutation;
 }
 
 /** Runs vitest, substituting the instrumented code in `sources` for the files at those paths. */
@@ -182,7 +185,8 @@ async function runTests(
         {
           name: 'changed',
           enforce: 'pre',
-          transform: (text, id) => (isOwn(id) ? countingSteps(sources.get(id) ?? text) : null),
+          transform: (text, id) =>
+            isPackageSource(id) ? countingSteps(sources.get(id) ?? text) : null,
         },
       ],
     },
@@ -190,6 +194,6 @@ async function runTests(
   await vitest.close();
 }
 
-function isOwn(id: string): boolean {
+function isPackageSource(id: string): boolean {
   return id.startsWith(join(repository, 'packages/')) && id.endsWith('.ts');
 }

@@ -7,7 +7,7 @@ export class EndOfTry extends Error {}
 /** Instrumented code accesses the instance through the global `$change`. */
 export class Switch {
   /** The ID of the active mutation. 0 records coverage without a mutation, and -1 does neither. */
-  #awake = -1;
+  #activeId = -1;
   /** Whether the test was stopped for exceeding its step limit. */
   isOver = false;
   /**
@@ -17,29 +17,29 @@ export class Switch {
   readonly reached = new Map<number, boolean>();
   /** The number of loop iterations and mutation checks since `start`. */
   steps = 0;
-  #limit = Infinity;
+  #stepLimit = Infinity;
   #isReading = false;
 
-  begin(awake: number, limit: number): void {
-    this.#awake = awake;
+  begin(activeId: number, stepLimit: number): void {
+    this.#activeId = activeId;
     this.isOver = false;
     this.steps = 0;
-    this.#limit = limit;
+    this.#stepLimit = stepLimit;
     this.reached.clear();
     this.visited.clear();
   }
 
   /** Deactivates the mutation, so that a test's cleanup runs on the unmodified code. */
   end(): void {
-    this.#awake = -1;
-    this.#limit = Infinity;
+    this.#activeId = -1;
+    this.#stepLimit = Infinity;
   }
 
   readonly isAwake = (id: number): boolean => {
     if (this.#isReading) return false;
     this.step();
-    if (this.#awake === 0) this.reached.set(id, false);
-    return this.#awake === id;
+    if (this.#activeId === 0) this.reached.set(id, false);
+    return this.#activeId === id;
   };
 
   /** How often the test evaluated each value, regardless of its type. */
@@ -51,50 +51,50 @@ export class Switch {
    * `firstSiblingId` on each replace the number with another property of the same object.
    */
   readonly value = (
-    more: number,
-    less: number,
+    incrementId: number,
+    decrementId: number,
     value: unknown,
-    first = 0,
-    count = 0,
-    others: () => readonly unknown[] = () => [],
+    firstSiblingId = 0,
+    siblingCount = 0,
+    readSiblings: () => readonly unknown[] = () => [],
   ): unknown => {
     if (this.#isReading) return value;
     this.step();
-    const awake = this.#awake;
-    if (awake === 0) this.visited.set(more, (this.visited.get(more) ?? 0) + 1);
-    const isTruth = typeof value === 'boolean';
-    if (!isTruth && typeof value !== 'number' && typeof value !== 'bigint') return value;
-    if (awake === 0) {
-      this.reached.set(more, isTruth);
-      if (!isTruth) this.reached.set(less, false);
+    const activeId = this.#activeId;
+    if (activeId === 0) this.visited.set(incrementId, (this.visited.get(incrementId) ?? 0) + 1);
+    const isBoolean = typeof value === 'boolean';
+    if (!isBoolean && typeof value !== 'number' && typeof value !== 'bigint') return value;
+    if (activeId === 0) {
+      this.reached.set(incrementId, isBoolean);
+      if (!isBoolean) this.reached.set(decrementId, false);
       // The first few evaluations are enough to show which siblings differ. Checking all of them
       // would be slow.
-      if (!isTruth && count > 0 && (this.visited.get(more) ?? 0) <= 20) {
-        for (const [index, other] of this.#read(others).entries()) {
-          if (typeof other === typeof value && other !== value) {
-            this.reached.set(first + index, false);
+      if (!isBoolean && siblingCount > 0 && (this.visited.get(incrementId) ?? 0) <= 20) {
+        for (const [index, sibling] of this.#readUnmutated(readSiblings).entries()) {
+          if (typeof sibling === typeof value && sibling !== value) {
+            this.reached.set(firstSiblingId + index, false);
           }
         }
       }
     }
-    if (!isTruth && awake >= first && awake < first + count) {
-      const all = this.#read(others);
-      return all.length === 0 ? value : all[awake - first];
+    if (!isBoolean && activeId >= firstSiblingId && activeId < firstSiblingId + siblingCount) {
+      const siblings = this.#readUnmutated(readSiblings);
+      return siblings.length === 0 ? value : siblings[activeId - firstSiblingId];
     }
-    if (awake !== more && awake !== less) return value;
-    if (isTruth) return awake === more ? !value : value;
-    const one = awake === more ? 1 : -1;
-    return typeof value === 'bigint' ? value + BigInt(one) : value + one;
+    if (activeId !== incrementId && activeId !== decrementId) return value;
+    if (isBoolean) return activeId === incrementId ? !value : value;
+    const delta = activeId === incrementId ? 1 : -1;
+    return typeof value === 'bigint' ? value + BigInt(delta) : value + delta;
   };
 
   /**
    * Reads the siblings with all mutations disabled, because getters among them have their own
    * mutations. Returns an empty list if they cannot all be read at this location.
    */
-  #read(others: () => readonly unknown[]): readonly unknown[] {
+  #readUnmutated(readSiblings: () => readonly unknown[]): readonly unknown[] {
     this.#isReading = true;
     try {
-      return others();
+      return readSiblings();
     } catch {
       return [];
     } finally {
@@ -105,7 +105,7 @@ export class Switch {
   /** Counts one step. Throws if the test has exceeded its step limit. */
   step(): void {
     this.steps += 1;
-    if (this.steps <= this.#limit) return;
+    if (this.steps <= this.#stepLimit) return;
     this.isOver = true;
     throw new EndOfTry('the test exceeded its step limit');
   }

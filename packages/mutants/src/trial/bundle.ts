@@ -6,7 +6,7 @@ import type { Edit } from '../catalogue/mutant.js';
 import { planted, repository } from './plant.js';
 
 /** The entry module of each checker. Each exports `failureOf` (see hunt.ts). */
-const judges = {
+const checkerModules = {
   cluster: 'packages/sim/test/judge-of-mutants.ts',
   core: 'packages/raft/test/simulation/mutant-checker.ts',
 };
@@ -14,14 +14,14 @@ const judges = {
 const entry = 'checker-entry';
 
 export async function bundleJudge(
-  judge: keyof typeof judges,
+  checker: keyof typeof checkerModules,
   edits: readonly Edit[],
   file: string,
 ): Promise<void> {
-  const name = (path: string): string => JSON.stringify(join(repository, path));
+  const importPath = (path: string): string => JSON.stringify(join(repository, path));
   const program =
-    `import { runUntilFailure } from ${name('packages/mutants/src/trial/hunt.ts')};\n` +
-    `import { failureOf } from ${name(judges[judge])};\n` +
+    `import { runUntilFailure } from ${importPath('packages/mutants/src/trial/hunt.ts')};\n` +
+    `import { failureOf } from ${importPath(checkerModules[checker])};\n` +
     'await runUntilFailure(process.argv.slice(2), failureOf);\n';
   const bundle = await rolldown({
     input: entry,

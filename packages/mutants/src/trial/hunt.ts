@@ -6,7 +6,7 @@
 export type Failure = { readonly invariant: string; readonly message: string };
 
 /** The function that a checker exports. It runs one seed and returns its failure, if any. */
-export type FailureOf = (
+export type SeedRunner = (
   seed: number,
   aim: string,
 ) => Failure | undefined | Promise<Failure | undefined>;
@@ -21,23 +21,23 @@ export type Found = {
 };
 
 /** Runs the seeds until one fails, all have passed, or the CPU budget is used up. */
-export async function hunt(
-  [aim = '', budget = '60', ...given]: readonly string[],
-  failureOf: FailureOf,
+export async function runUntilFailure(
+  [aim = '', budget = '60', ...seedArgs]: readonly string[],
+  runSeed: SeedRunner,
 ): Promise<void> {
   let seeds = 0;
-  let found: Pick<Found, 'seed' | 'failure'> = {};
-  for (const seed of seedsOf(given)) {
-    const failure = await failureOf(seed, aim);
+  let firstFailure: Pick<Found, 'seed' | 'failure'> = {};
+  for (const seed of expandSeeds(seedArgs)) {
+    const failure = await runSeed(seed, aim);
     seeds += 1;
-    if (failure !== undefined) found = { seed, failure };
+    if (failure !== undefined) firstFailure = { seed, failure };
     if (failure !== undefined || cpuMs() > Number(budget) * 1_000) break;
   }
-  console.log(JSON.stringify({ ...found, seeds, cpuMs: Math.round(cpuMs()) }));
+  console.log(JSON.stringify({ ...firstFailure, seeds, cpuMs: Math.round(cpuMs()) }));
 }
 
-function* seedsOf(given: readonly string[]): Iterable<number> {
-  for (const text of given) {
+function* expandSeeds(seedArgs: readonly string[]): Iterable<number> {
+  for (const text of seedArgs) {
     let seed = parseInt(text, 10);
     yield seed;
     while (text.endsWith('-')) yield (seed += 1);

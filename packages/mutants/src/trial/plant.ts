@@ -9,15 +9,15 @@ import type { Edit, Mutant } from '../catalogue/mutant.js';
 export class PlantError extends CodedError<'E_MUTANT_TEXT'> {}
 
 export const repository = findRepository(import.meta.dirname);
-const packagesFolder = join(repository, 'packages');
+const packagesDir = join(repository, 'packages');
 
 /**
  * Searches upward for the repository root, because this module may run from its source or from a
  * bundle elsewhere in the repository.
  */
-function findRepository(from: string): string {
-  if (from === dirname(from)) throw new Error('corral-mutants must be run from a clone of Corral');
-  return existsSync(join(from, 'package-lock.json')) ? from : findRepository(dirname(from));
+function findRepository(dir: string): string {
+  if (dir === dirname(dir)) throw new Error('corral-mutants must be run from a clone of Corral');
+  return existsSync(join(dir, 'package-lock.json')) ? dir : findRepository(dirname(dir));
 }
 
 export function editsOf(mutant: Mutant): readonly Edit[] {
@@ -28,11 +28,11 @@ export function editsOf(mutant: Mutant): readonly Edit[] {
 /** Throws a `PlantError` unless the text of each edit occurs exactly once in its file. */
 export function checkPlanted(mutant: Mutant): void {
   for (const { file, from } of editsOf(mutant)) {
-    const times = readFileSync(join(packagesFolder, file), 'utf8').split(from).length - 1;
-    if (times === 1) continue;
+    const occurrences = readFileSync(join(packagesDir, file), 'utf8').split(from).length - 1;
+    if (occurrences === 1) continue;
     throw new PlantError(
       'E_MUTANT_TEXT',
-      `cannot apply mutant "${mutant.name}": its snippet occurs ${times} times in packages/${file}; expected once. ` +
+      `cannot apply mutant "${mutant.name}": its snippet occurs ${occurrences} times in packages/${file}; expected once. ` +
         'The source has changed, so update the mutant in packages/mutants/src/catalogue',
     );
   }
@@ -40,8 +40,8 @@ export function checkPlanted(mutant: Mutant): void {
 
 /** Returns a source file's text with its edits applied, or undefined if no edit applies to the file. */
 export function planted(id: string, text: string, edits: readonly Edit[]): string | undefined {
-  const file = relative(packagesFolder, id).split(sep).join('/');
-  const own = edits.filter((edit) => edit.file === file);
-  if (own.length === 0) return undefined;
-  return own.reduce((changed, { from, to }) => changed.replace(from, () => to), text);
+  const file = relative(packagesDir, id).split(sep).join('/');
+  const fileEdits = edits.filter((edit) => edit.file === file);
+  if (fileEdits.length === 0) return undefined;
+  return fileEdits.reduce((changed, { from, to }) => changed.replace(from, () => to), text);
 }

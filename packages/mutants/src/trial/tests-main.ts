@@ -9,8 +9,8 @@ import { planted } from './plant.js';
 
 export type TestsFound = { readonly failed: readonly string[]; readonly cpuMs: number };
 
-const [file = '', edits = '[]', names = ''] = process.argv.slice(2);
-const given = JSON.parse(edits) as readonly Edit[];
+const [file = '', editsJson = '[]', namePattern = ''] = process.argv.slice(2);
+const edits = JSON.parse(editsJson) as readonly Edit[];
 
 const vitest = await startVitest(
   'test',
@@ -22,14 +22,14 @@ const vitest = await startVitest(
     reporters: [{}],
     testTimeout: 20_000,
     bail: 1,
-    ...(names === '' ? {} : { testNamePattern: names }),
+    ...(namePattern === '' ? {} : { testNamePattern: namePattern }),
     pool: 'threads',
     maxWorkers: 1,
   },
   {
     ssr: { resolve: { conditions: ['@corral/source', ...defaultServerConditions] } },
     plugins: [
-      { name: 'planted', enforce: 'pre', transform: (text, id) => planted(id, text, given) },
+      { name: 'planted', enforce: 'pre', transform: (text, id) => planted(id, text, edits) },
     ],
   },
 );
@@ -39,6 +39,6 @@ const failed = vitest.state
   .map((test) => test.fullName);
 await vitest.close();
 const { user, system } = process.cpuUsage();
-const found: TestsFound = { failed, cpuMs: Math.round((user + system) / 1_000) };
-console.log(JSON.stringify(found));
+const result: TestsFound = { failed, cpuMs: Math.round((user + system) / 1_000) };
+console.log(JSON.stringify(result));
 process.exit(0);

@@ -33,22 +33,23 @@ export type TrialOptions = {
 /** Runs a mutant and returns its verdict. Throws a `PlantError` if the bug no longer matches the source. */
 export async function tryMutant(mutant: Mutant, options: TrialOptions): Promise<Verdict> {
   checkPlanted(mutant);
-  const judge = mutant.judge === 'tests' ? byTests : bySeeds;
-  const found = await judge(mutant, options).catch(unfinished);
-  const { invariant, ...rest } = found;
+  const check = mutant.judge === 'tests' ? checkWithTests : checkWithSeeds;
+  const result = await check(mutant, options).catch(toUnfinishedResult);
+  const { invariant, ...rest } = result;
   // Match the message too. An error that the Raft core throws has no invariant name that says what
   // is wrong.
-  const expected = invariant !== undefined && mutant.violates.test(`${invariant} ${found.message}`);
-  const outcome = invariant === undefined ? 'survived' : expected ? 'caught' : 'otherwise';
+  const isExpected =
+    invariant !== undefined && mutant.violates.test(`${invariant} ${result.message}`);
+  const outcome = invariant === undefined ? 'survived' : isExpected ? 'caught' : 'otherwise';
   return { mutant, outcome, found: invariant ?? '', ...rest };
 }
 
-type Answer = Omit<Verdict, 'mutant' | 'outcome' | 'found'> & {
+type CheckerResult = Omit<Verdict, 'mutant' | 'outcome' | 'found'> & {
   readonly invariant: string | undefined;
 };
 
 /** The result for a checker that did not finish, for example because the bug made it hang or run out of memory. */
-function unfinished(error: unknown): Answer {
+function toUnfinishedResult(error: unknown): CheckerResult {
   const message = errorMessage(error);
   return {
     invariant: 'the checker finishes',
@@ -59,17 +60,20 @@ function unfinished(error: unknown): Answer {
   };
 }
 
-async function bySeeds(mutant: Mutant, options: TrialOptions): Promise<Answer> {
-  const { judge = 'cluster', aim = '' } = mutant;
-  if (judge === 'tests') throw new Error('tests have no seeds');
-  const found = await runSeeds({ judge, aim, edits: editsOf(mutant), seeds: ['1-'] }, options);
-  const { failure, seed, seeds, cpuMs } = found;
+async function checkWithSeeds(mutant: Mutant, options: TrialOptions): Promise<CheckerResult> {
+  const { judge: checker = 'cluster', aim = '' } = mutant;
+  if (checker === 'tests') throw new Error('tests have no seeds');
+  const result = await runSeeds(
+    { judge: checker, aim, edits: editsOf(mutant), seeds: ['1-'] },
+    options,
+  );
+  const { failure, seed, seeds, cpuMs } = result;
   return { invariant: failure?.invariant, message: failure?.message ?? '', seed, seeds, cpuMs };
 }
 
 /** Runs seeds of a simulation with `edits` applied. */
 export async function runSeeds(
-  trial: {
+  seedRun: {
     readonly judge: 'cluster' | 'core';
     readonly aim: string;
     readonly edits: readonly Edit[];
@@ -77,20 +81,20 @@ export async function runSeeds(
   },
   options: TrialOptions,
 ): Promise<Found> {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-mutants-'));
+  const dir = mkdtempSync(join(tmpdir(), 'corral-mutants-'));
   try {
-    const file = join(folder, 'checker.mjs');
-    await bundleJudge(trial.judge, trial.edits, file);
-    return (await run(
-      [file, trial.aim, String(options.budgetS), ...trial.seeds],
+    const file = join(dir, 'checker.mjs');
+    await bundleJudge(seedRun.judge, seedRun.edits, file);
+    return (await runChecker(
+      [file, seedRun.aim, String(options.budgetS), ...seedRun.seeds],
       options,
     )) as Found;
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   }
 }
 
-async function byTests(mutant: Mutant, options: TrialOptions): Promise<Answer> {
+async function checkWithTests(mutant: Mutant, options: TrialOptions): Promise<CheckerResult> {
   // Run only the expected tests, because others might fail first.
   const tests = { file: mutant.tests ?? '', names: mutant.violates.source };
   const { failed, cpuMs } = await runTests(tests, editsOf(mutant), options);
@@ -108,12 +112,15 @@ export async function runTests(
   options: TrialOptions,
 ): Promise<TestsFound> {
   const program = ['tools/run-sources.js', 'packages/mutants/src/trial/tests-main.ts'];
-  const words = [...program, join('packages', file), JSON.stringify(edits), names];
-  return (await run(words, options)) as TestsFound;
+  const args = [...program, join('packages', file), JSON.stringify(edits), names];
+  return (await runChecker(args, options)) as TestsFound;
 }
 
 /** Runs a checker process, and returns the JSON on the last line of its output. */
-function run(command: readonly string[], { budgetS, signal }: TrialOptions): Promise<unknown> {
+function runChecker(
+  command: readonly string[],
+  { budgetS, signal }: TrialOptions,
+): Promise<unknown> {
   return new Promise((resolve, reject) => {
     // This timeout is in wall time. It is much longer than the CPU budget, because other processes
     // may compete for the CPU.
@@ -124,9 +131,11 @@ function run(command: readonly string[], { budgetS, signal }: TrialOptions): Pro
       try {
         resolve(JSON.parse(line));
       } catch {
-        const why = error === null ? 'it printed no result' : errorMessage(error);
+        const reason = error === null ? 'it printed no result' : errorMessage(error);
         reject(
-          new Error(`the checker did not finish: ${why.slice(0, 2_000)}\n${stderr.slice(-2_000)}`),
+          new Error(
+            `the checker did not finish: ${reason.slice(0, 2_000)}\n${stderr.slice(-2_000)}`,
+          ),
         );
       }
     });

@@ -5,14 +5,14 @@ import type { WriteOutcome } from '@corral/kv-raft/parts';
 import type { Command, Event } from '@corral/store';
 import type { HttpAnswer, HttpRequest } from '../network/http.js';
 
-const refusals: Readonly<Record<number, 'not-found' | 'exists' | 'compare-failed'>> = {
+const rejectionReasons: Readonly<Record<number, 'not-found' | 'exists' | 'compare-failed'>> = {
   100: 'not-found',
   101: 'compare-failed',
   105: 'exists',
 };
 
 /** Failures that guarantee that the request was not applied. */
-const notTaken: ReadonlySet<string> = new Set([
+const notAppliedCodes: ReadonlySet<string> = new Set([
   'E_RAFT_NO_LEADER',
   'E_RAFT_TOO_MANY_REQUESTS',
   'E_RAFT_REMOVED',
@@ -22,14 +22,14 @@ const notTaken: ReadonlySet<string> = new Set([
 /** Builds the v2 request for an action. The simulation's keys and values need no URL escaping. */
 export function requestOf(key: string, action: Action): HttpRequest {
   const path = `/v2/keys/${key}`;
-  const condition = conditionOf(action);
+  const condition = toConditionQuery(action);
   const url = condition === undefined ? path : `${path}?${condition}`;
   if (action.kind === 'get') return { method: 'GET', url };
   if (!('value' in action)) return { method: 'DELETE', url };
   return { method: 'PUT', url, body: `value=${action.value}` };
 }
 
-function conditionOf(action: Action): string | undefined {
+function toConditionQuery(action: Action): string | undefined {
   if (action.kind === 'get') return action.quorum ? 'quorum=true' : undefined;
   if (action.kind === 'create' || action.kind === 'update') {
     return `prevExist=${action.kind === 'update'}`;
@@ -44,17 +44,17 @@ export function outcomeOfAnswer(
   { status, headers }: HttpAnswer,
   body: string,
 ): Outcome {
-  const answer = JSON.parse(body) as Partial<{
+  const parsed = JSON.parse(body) as Partial<{
     node: KeyVersion;
     prevNode: KeyVersion;
     errorCode: number;
   }>;
   const index = Number(headers.get('x-etcd-index'));
   if (status < 300) {
-    const shown = { node: versionOf(answer.node), previous: versionOf(answer.prevNode) };
-    return action.kind === 'get' ? { kind: 'ok', ...shown, index } : { kind: 'ok', ...shown };
+    const versions = { node: toKeyVersion(parsed.node), previous: toKeyVersion(parsed.prevNode) };
+    return action.kind === 'get' ? { kind: 'ok', ...versions, index } : { kind: 'ok', ...versions };
   }
-  const reason = refusals[answer.errorCode ?? 0];
+  const reason = rejectionReasons[parsed.errorCode ?? 0];
   if (reason !== undefined) {
     // For a read, "key not found" is a valid result.
     if (action.kind === 'get') return { kind: 'ok', node: undefined, previous: undefined, index };
@@ -89,16 +89,16 @@ export function commandOf(path: string, action: Exclude<Action, { kind: 'get' }>
 export function outcomeOf(outcome: WriteOutcome): Outcome {
   if (outcome.ok) {
     const { node, prevNode } = outcome.event;
-    return { kind: 'ok', node: versionOf(node), previous: versionOf(prevNode) };
+    return { kind: 'ok', node: toKeyVersion(node), previous: toKeyVersion(prevNode) };
   }
   if ('failure' in outcome)
-    return { kind: notTaken.has(outcome.failure) ? 'not-taken' : 'unknown' };
-  const reason = refusals[outcome.error.code];
+    return { kind: notAppliedCodes.has(outcome.failure) ? 'not-taken' : 'unknown' };
+  const reason = rejectionReasons[outcome.error.code];
   if (reason === undefined) return { kind: 'unknown' };
   return { kind: 'refused', reason, index: outcome.error.index };
 }
 
-function versionOf(node: KeyVersion | Event['prevNode']): KeyVersion | undefined {
+function toKeyVersion(node: KeyVersion | Event['prevNode']): KeyVersion | undefined {
   if (node?.value === undefined) return undefined;
   const { value, modifiedIndex, createdIndex } = node;
   return { value, modifiedIndex, createdIndex };

@@ -8,22 +8,22 @@ import { request } from '../network/http.js';
 import { commandOf, outcomeOf, outcomeOfAnswer, requestOf } from './actions.js';
 import { reach } from './reach.js';
 
-const unanswered = { nobody: { kind: 'not-taken' }, lost: { kind: 'unknown' } } as const;
+const noResponseOutcomes = { nobody: { kind: 'not-taken' }, lost: { kind: 'unknown' } } as const;
 
 export class Clients {
   readonly operations: Operation[] = [];
-  readonly #world: Cluster;
-  readonly #judge: ClientJudge;
+  readonly #sim: Cluster;
+  readonly #checker: ClientJudge;
   readonly #prng: Prng;
   #pending = 0;
-  #values = 0;
-  #identities = 0;
+  #valueCount = 0;
+  #lastClientId = 0;
   #stopped = false;
 
-  constructor(world: Cluster, judge: ClientJudge) {
-    this.#world = world;
-    this.#judge = judge;
-    this.#prng = world.prng.fork('clients');
+  constructor(sim: Cluster, checker: ClientJudge) {
+    this.#sim = sim;
+    this.#checker = checker;
+    this.#prng = sim.prng.fork('clients');
   }
 
   /** The number of requests that are waiting for a response. */
@@ -32,8 +32,8 @@ export class Clients {
   }
 
   start(): void {
-    const { options, prng } = this.#world;
-    for (let i = 0; i < options.clients; i += 1) this.#live(prng.fork(`client ${i}`));
+    const { options, prng } = this.#sim;
+    for (let i = 0; i < options.clients; i += 1) this.#runClient(prng.fork(`client ${i}`));
   }
 
   /** Stops the clients from sending new requests. */
@@ -46,92 +46,94 @@ export class Clients {
    * acknowledged.
    */
   probe(): () => boolean {
-    let done = false;
+    let isAcknowledged = false;
     const attempt = (): void => {
-      const machine = this.#world.machines.find(({ serving }) => serving);
+      const machine = this.#sim.machines.find(({ serving }) => serving);
       const action = { kind: 'set', value: this.#nextValue() } as const;
-      this.#ask(0, 'probe', action, machine, (outcome) => {
-        done = outcome.kind === 'ok';
-        if (!done) this.#world.later(100, attempt);
+      this.#send(0, 'probe', action, machine, (outcome) => {
+        isAcknowledged = outcome.kind === 'ok';
+        if (!isAcknowledged) this.#sim.later(100, attempt);
       });
     };
     attempt();
-    return () => done;
+    return () => isAcknowledged;
   }
 
-  #live(prng: Prng): void {
-    const { options, machines } = this.#world;
-    let client = this.#nextIdentity();
-    let home = prng.below(machines.length);
+  #runClient(prng: Prng): void {
+    const { options, machines } = this.#sim;
+    let client = this.#nextClientId();
+    let machineIndex = prng.below(machines.length);
     /** The latest version of each key that this client has seen. */
-    const seen = new Map<string, KeyVersion>();
+    const lastSeen = new Map<string, KeyVersion>();
     const next = (): void => {
       if (this.#stopped) return;
-      if (prng.next() < 0.2) home = prng.below(machines.length);
+      if (prng.next() < 0.2) machineIndex = prng.below(machines.length);
       const key = `k${prng.below(options.keys)}`;
-      const action = this.#choose(prng, seen.get(key));
-      this.#ask(client, key, action, machines[home], (outcome) => {
-        if (outcome.kind === 'ok' && outcome.node !== undefined) seen.set(key, outcome.node);
-        if (outcome.kind === 'unknown') client = this.#nextIdentity();
-        if (outcome.kind === 'unknown' || outcome.kind === 'not-taken') home += 1;
-        home %= machines.length;
-        this.#world.later(options.thinkMs * 2 * prng.next(), next);
+      const action = this.#chooseAction(prng, lastSeen.get(key));
+      this.#send(client, key, action, machines[machineIndex], (outcome) => {
+        if (outcome.kind === 'ok' && outcome.node !== undefined) lastSeen.set(key, outcome.node);
+        if (outcome.kind === 'unknown') client = this.#nextClientId();
+        if (outcome.kind === 'unknown' || outcome.kind === 'not-taken') machineIndex += 1;
+        machineIndex %= machines.length;
+        this.#sim.later(options.thinkMs * 2 * prng.next(), next);
       });
     };
-    this.#world.later(options.thinkMs * prng.next(), next);
+    this.#sim.later(options.thinkMs * prng.next(), next);
   }
 
-  #choose(prng: Prng, seen: KeyVersion | undefined): Action {
+  #chooseAction(prng: Prng, lastSeen: KeyVersion | undefined): Action {
     const value = this.#nextValue();
-    const draw = prng.next();
-    if (draw < 0.3) return { kind: 'get', quorum: true };
-    if (draw < 0.4) return { kind: 'get', quorum: false };
-    if (draw < 0.65) return { kind: 'set', value };
-    if (draw < 0.75) return { kind: 'create', value };
-    if (draw < 0.8) return { kind: 'update', value };
-    if (draw < 0.87) return { kind: 'delete' };
-    if (seen === undefined) return { kind: 'set', value };
+    const roll = prng.next();
+    if (roll < 0.3) return { kind: 'get', quorum: true };
+    if (roll < 0.4) return { kind: 'get', quorum: false };
+    if (roll < 0.65) return { kind: 'set', value };
+    if (roll < 0.75) return { kind: 'create', value };
+    if (roll < 0.8) return { kind: 'update', value };
+    if (roll < 0.87) return { kind: 'delete' };
+    if (lastSeen === undefined) return { kind: 'set', value };
     const byValue = prng.next() < 0.5;
-    const previous = byValue ? { value: seen.value } : { modifiedIndex: seen.modifiedIndex };
-    if (draw < 0.97) return { kind: 'compareAndSwap', value, previous };
+    const previous = byValue
+      ? { value: lastSeen.value }
+      : { modifiedIndex: lastSeen.modifiedIndex };
+    if (roll < 0.97) return { kind: 'compareAndSwap', value, previous };
     return { kind: 'compareAndDelete', previous };
   }
 
-  #ask(
+  #send(
     client: number,
     key: string,
     action: Action,
     machine: Machine | undefined,
-    then: (outcome: Outcome) => void,
+    onOutcome: (outcome: Outcome) => void,
   ): void {
-    const { loop, options } = this.#world;
+    const { loop, options } = this.#sim;
     const invokedAt = loop.now;
     const path = `/1/${key}`;
-    const who = `client ${client}`;
-    const asked = { who, key: path, action, floor: this.#judge.floor };
+    const clientName = `client ${client}`;
+    const invocation = { who: clientName, key: path, action, floor: this.#checker.floor };
     // Non-quorum reads from one member never go back in time within a `readEpoch`, so each epoch
     // counts as a separate node.
     const node = machine === undefined ? 'none' : `${machine.host} ${machine.setbacks}`;
     this.#pending += 1;
     reach<Outcome>(
-      this.#world,
+      this.#sim,
       machine,
-      ({ app, process }, answer) => {
+      ({ app, process }, respond) => {
         if (app === undefined || this.#prng.next() >= options.http) {
-          void this.#serve(machine, path, action).then(answer);
+          void this.#serve(machine, path, action).then(respond);
           return;
         }
         request(app, process, requestOf(key, action), {
-          onEnd: (head, body) => answer(outcomeOfAnswer(action, head, body)),
+          onEnd: (head, body) => respond(outcomeOfAnswer(action, head, body)),
         });
       },
-      (answer) => {
-        const outcome = typeof answer === 'string' ? unanswered[answer] : answer;
+      (result) => {
+        const outcome = typeof result === 'string' ? noResponseOutcomes[result] : result;
         this.#pending -= 1;
-        this.#judge.answered(asked, outcome);
+        this.#checker.answered(invocation, outcome);
         const returnedAt = outcome.kind === 'unknown' ? undefined : loop.now;
         this.operations.push({ client, node, key, action, invokedAt, returnedAt, outcome });
-        then(outcome);
+        onOutcome(outcome);
       },
     );
   }
@@ -151,12 +153,12 @@ export class Clients {
   }
 
   #nextValue(): string {
-    this.#values += 1;
-    return `v${this.#values}`;
+    this.#valueCount += 1;
+    return `v${this.#valueCount}`;
   }
 
-  #nextIdentity(): number {
-    this.#identities += 1;
-    return this.#identities;
+  #nextClientId(): number {
+    this.#lastClientId += 1;
+    return this.#lastClientId;
   }
 }

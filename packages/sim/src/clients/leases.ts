@@ -2,39 +2,39 @@
 import type { Prng } from '@corral/kit';
 import type { Cluster, Machine } from '../machine/machine.js';
 
-const keys = 5;
+const keyCount = 5;
 
 export class Leases {
-  readonly #world: Cluster;
+  readonly #sim: Cluster;
   readonly #prng: Prng;
-  #count = 0;
+  #writeCount = 0;
 
-  constructor(world: Cluster) {
-    this.#world = world;
-    this.#prng = world.prng.fork('leases');
+  constructor(sim: Cluster) {
+    this.#sim = sim;
+    this.#prng = sim.prng.fork('leases');
   }
 
   /** Returns the path of a key that the leader should already have expired by its own clock, if there is one. */
   overdue({ process, backend }: Machine): string | undefined {
-    for (let i = 0; i < keys; i += 1) {
-      const path = pathOf(i);
-      const found = backend?.store.get(path, { recursive: false, sorted: false });
-      const expiration = found?.ok === true ? found.event.node.expiration : undefined;
+    for (let i = 0; i < keyCount; i += 1) {
+      const path = keyPath(i);
+      const result = backend?.store.get(path, { recursive: false, sorted: false });
+      const expiration = result?.ok === true ? result.event.node.expiration : undefined;
       if (expiration !== undefined && expiration < (process?.wallTime() ?? 0)) return path;
     }
     return undefined;
   }
 
   start(): void {
-    const { machines, options } = this.#world;
+    const { machines, options } = this.#sim;
     const next = (): void => {
-      if (this.#world.loop.now > options.faultyMs) return;
+      if (this.#sim.loop.now > options.faultyMs) return;
       const { process, backend } = machines[this.#prng.below(machines.length)] ?? {};
-      const path = pathOf(this.#prng.below(keys));
+      const path = keyPath(this.#prng.below(keyCount));
       const refresh = this.#prng.next() < 0.2;
       const ttlMs = 1_000 * this.#prng.below(4);
-      this.#count += 1;
-      const value = refresh ? '' : `lease ${this.#count}`;
+      this.#writeCount += 1;
+      const value = refresh ? '' : `lease ${this.#writeCount}`;
       if (process !== undefined && backend !== undefined) {
         process.after(0, () => {
           const expiration = Math.round(process.wallTime()) + ttlMs;
@@ -43,12 +43,12 @@ export class Leases {
           else void backend.write({ ...content, kind: 'update' });
         });
       }
-      this.#world.later(options.leaseMs * 2 * this.#prng.next(), next);
+      this.#sim.later(options.leaseMs * 2 * this.#prng.next(), next);
     };
     next();
   }
 }
 
-function pathOf(number: number): string {
+function keyPath(number: number): string {
   return `/1/leases/${number}`;
 }

@@ -5,55 +5,55 @@ import type { Cluster } from '../machine/machine.js';
 import { request } from '../network/http.js';
 import type { HttpAnswer, HttpRequest } from '../network/http.js';
 
-export type Listener = {
+export type StreamHandler = {
   /** Builds the request for the next connection. */
   readonly ask: () => HttpRequest;
   readonly onText: (text: string) => void;
   /** Called when the server ends the response. */
-  readonly onEnd?: (answer: HttpAnswer) => void;
+  readonly onEnd?: (response: HttpAnswer) => void;
 };
 
 const retryMs = 100;
-const patienceMsMax = 8_000;
+const connectionLifetimeMaxMs = 8_000;
 
 /** Keeps reconnecting until the simulation ends. */
-export function listen(world: Cluster, prng: Prng, listener: Listener): void {
-  const { network, loop, machines } = world;
+export function listen(sim: Cluster, prng: Prng, handler: StreamHandler): void {
+  const { network, loop, machines } = sim;
   const { process, app } = machines[prng.below(machines.length)] ?? {};
-  const asked = listener.ask();
-  const again = (): void => listen(world, prng, listener);
+  const httpRequest = handler.ask();
+  const reconnect = (): void => listen(sim, prng, handler);
   if (process === undefined || app === undefined) {
-    world.later(retryMs, again);
+    sim.later(retryMs, reconnect);
     return;
   }
-  let isOver = false;
+  let isFinished = false;
   const finish = (): void => {
-    if (isOver) return;
-    isOver = true;
-    forget();
-    world.later(retryMs * prng.next(), again);
+    if (isFinished) return;
+    isFinished = true;
+    removeDeathListener();
+    sim.later(retryMs * prng.next(), reconnect);
   };
   /** The arrival time of the last chunk. Later chunks must not overtake it. */
   let arrivesAt = 0;
-  const onWay = (arrive: () => void): void => {
+  const deliver = (callback: () => void): void => {
     arrivesAt = Math.max(arrivesAt, loop.now + network.delay());
     loop.at(arrivesAt, () => {
-      if (!isOver) arrive();
+      if (!isFinished) callback();
     });
   };
-  const forget = process.onDeath(() => onWay(finish));
+  const removeDeathListener = process.onDeath(() => deliver(finish));
   process.after(network.delay(), () => {
-    const end = request(app, process, asked, {
-      onPiece: (text) => onWay(() => listener.onText(text)),
-      onEnd: (answer) =>
-        onWay(() => {
-          listener.onEnd?.(answer);
+    const abort = request(app, process, httpRequest, {
+      onPiece: (text) => deliver(() => handler.onText(text)),
+      onEnd: (response) =>
+        deliver(() => {
+          handler.onEnd?.(response);
           finish();
         }),
     });
     // The client also disconnects at a random time.
-    world.later(patienceMsMax * prng.next(), () => {
-      if (!isOver) end();
+    sim.later(connectionLifetimeMaxMs * prng.next(), () => {
+      if (!isFinished) abort();
       finish();
     });
   });

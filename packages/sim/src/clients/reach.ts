@@ -4,7 +4,7 @@ import type { App } from '@corral/kv-raft/parts';
 import type { Cluster, Machine } from '../machine/machine.js';
 import type { SimProcess } from '../time/process.js';
 
-export type Reached = { readonly app: App | undefined; readonly process: SimProcess };
+export type RequestTarget = { readonly app: App | undefined; readonly process: SimProcess };
 
 /**
  * Why there was no response. `nobody` means that no member was there to receive the request. `lost`
@@ -13,36 +13,36 @@ export type Reached = { readonly app: App | undefined; readonly process: SimProc
 export type Unanswered = 'nobody' | 'lost';
 
 /** Delivers a request by calling `serve` in the member's process. Calls `onResult` exactly once. */
-export function reach<Answer>(
-  world: Cluster,
+export function reach<Response>(
+  sim: Cluster,
   machine: Machine | undefined,
-  serve: (reached: Reached, answer: (answer: Answer) => void) => void,
-  hear: (answer: Answer | Unanswered) => void,
+  serve: (target: RequestTarget, respond: (respond: Response) => void) => void,
+  onResult: (result: Response | Unanswered) => void,
 ): void {
-  const { loop, network, options } = world;
+  const { loop, network, options } = sim;
   const { process, app } = machine ?? {};
-  let over = false;
-  let forget = (): void => undefined;
-  const finish = (answer: Answer | Unanswered): void => {
-    if (over) return;
-    over = true;
-    forget();
-    hear(answer);
+  let isFinished = false;
+  let cleanUp = (): void => undefined;
+  const finish = (result: Response | Unanswered): void => {
+    if (isFinished) return;
+    isFinished = true;
+    cleanUp();
+    onResult(result);
   };
   if (process === undefined || machine?.backend === undefined) {
-    world.later(1, () => finish('nobody'));
+    sim.later(1, () => finish('nobody'));
     return;
   }
-  const lost = (): void => finish('lost');
-  const forgetProcess = process.onDeath(() => world.later(1, lost));
-  const impatience = loop.at(loop.now + options.patienceMs, lost);
-  forget = () => {
-    impatience.run = undefined;
-    forgetProcess();
+  const onLost = (): void => finish('lost');
+  const removeDeathListener = process.onDeath(() => sim.later(1, onLost));
+  const timeout = loop.at(loop.now + options.patienceMs, onLost);
+  cleanUp = () => {
+    timeout.run = undefined;
+    removeDeathListener();
   };
   process.after(network.delay(), () => {
-    serve({ app, process }, (answer) => {
-      loop.at(loop.now + network.delay(), () => finish(answer));
+    serve({ app, process }, (response) => {
+      loop.at(loop.now + network.delay(), () => finish(response));
     });
   });
 }

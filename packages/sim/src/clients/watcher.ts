@@ -6,7 +6,7 @@ import type { Cluster } from '../machine/machine.js';
 import type { HttpAnswer } from '../network/http.js';
 import { listen } from './listen.js';
 
-type Seen = {
+type WatchEvent = {
   readonly action: string;
   readonly node: { readonly key: string; readonly modifiedIndex: number };
 };
@@ -15,58 +15,58 @@ type Seen = {
 const historyMax = 1_000;
 
 export class Watcher {
-  readonly #world: Cluster;
-  readonly #judge: StoreJudge;
+  readonly #sim: Cluster;
+  readonly #checker: StoreJudge;
   readonly #prng: Prng;
   readonly #name: string;
   /** The first store index that this watcher has not received. */
-  #next = 1;
+  #nextIndex = 1;
   /** Whether any body text has arrived on the current connection. */
-  #hears = false;
+  #hasReceivedData = false;
 
-  constructor(world: Cluster, judge: StoreJudge, number: number) {
-    this.#world = world;
-    this.#judge = judge;
+  constructor(sim: Cluster, checker: StoreJudge, number: number) {
+    this.#sim = sim;
+    this.#checker = checker;
     this.#name = `watcher ${number}`;
-    this.#prng = world.prng.fork(this.#name);
+    this.#prng = sim.prng.fork(this.#name);
   }
 
   start(): void {
-    listen(this.#world, this.#prng, {
+    listen(this.#sim, this.#prng, {
       ask: () => {
         const stream = this.#prng.next() < 0.5;
-        const how = `wait=true&recursive=true&waitIndex=${this.#next}&stream=${stream}`;
-        this.#hears = false;
-        return { method: 'GET', url: `/v2/keys/?${how}` };
+        const query = `wait=true&recursive=true&waitIndex=${this.#nextIndex}&stream=${stream}`;
+        this.#hasReceivedData = false;
+        return { method: 'GET', url: `/v2/keys/?${query}` };
       },
       onText: (text) => {
-        this.#hears = true;
-        this.#heard(text);
+        this.#hasReceivedData = true;
+        this.#checkEvents(text);
       },
-      onEnd: (answer) => {
-        if (!this.#hears || answer.status !== 200) this.#ended(answer);
+      onEnd: (response) => {
+        if (!this.#hasReceivedData || response.status !== 200) this.#checkEmptyResponse(response);
       },
     });
   }
 
   /** The index of the next event that this watcher has yet to receive, or undefined if it is up to date. */
   get missing(): number | undefined {
-    return this.#judge.nextUserEvent(this.#next);
+    return this.#checker.nextUserEvent(this.#nextIndex);
   }
 
-  #heard(text: string): void {
-    const { verdicts } = this.#world;
+  #checkEvents(text: string): void {
+    const { verdicts } = this.#sim;
     for (const line of text.trim().split('\n')) {
-      const event = JSON.parse(line) as Partial<Seen> & { errorCode?: number };
+      const event = JSON.parse(line) as Partial<WatchEvent> & { errorCode?: number };
       if (event.node === undefined) continue;
       const { modifiedIndex } = event.node;
-      const skipped = this.#judge.nextUserEvent(this.#next);
-      const rule = 'watchers see every event once, in order';
-      verdicts.expect(skipped === modifiedIndex, rule, () => {
-        return `${this.#name} expected index ${skipped}, but received ${modifiedIndex}`;
+      const expectedIndex = this.#checker.nextUserEvent(this.#nextIndex);
+      const invariant = 'watchers see every event once, in order';
+      verdicts.expect(expectedIndex === modifiedIndex, invariant, () => {
+        return `${this.#name} expected index ${expectedIndex}, but received ${modifiedIndex}`;
       });
       verdicts.count('events watched');
-      this.#next = modifiedIndex + 1;
+      this.#nextIndex = modifiedIndex + 1;
     }
   }
 
@@ -74,16 +74,17 @@ export class Watcher {
    * Handles a response without an event. A 200 means that there was no event up to the index in its
    * `X-Etcd-Index` header.
    */
-  #ended({ status, headers }: HttpAnswer): void {
+  #checkEmptyResponse({ status, headers }: HttpAnswer): void {
     // A member that is shutting down rejects all requests.
     if (status === 503) return;
-    const { verdicts } = this.#world;
-    const lost = this.#judge.index - this.#next;
-    const rule = 'history is kept for those who come back';
-    verdicts.expect(status === 200 || lost >= historyMax, rule, () => {
-      return `${this.#name} requested index ${this.#next} and got HTTP status ${status}`;
+    const { verdicts } = this.#sim;
+    const lag = this.#checker.index - this.#nextIndex;
+    const invariant = 'history is kept for those who come back';
+    verdicts.expect(status === 200 || lag >= historyMax, invariant, () => {
+      return `${this.#name} requested index ${this.#nextIndex} and got HTTP status ${status}`;
     });
     const index = Number(headers.get('x-etcd-index'));
-    if (status === 200) this.#next = Math.max(this.#next, Math.min(index, this.#judge.index) + 1);
+    if (status === 200)
+      this.#nextIndex = Math.max(this.#nextIndex, Math.min(index, this.#checker.index) + 1);
   }
 }

@@ -26,7 +26,7 @@ export type Command = {
   readonly members: number;
 };
 
-export type Parsed =
+export type ParseResult =
   | { readonly kind: 'command'; readonly command: Command }
   | { readonly kind: 'help' }
   | { readonly kind: 'mistake'; readonly message: string };
@@ -65,44 +65,44 @@ Exit codes: 0 no violation, 2 invalid arguments, 9 an invariant was violated, 10
 `;
 
 /** Parses the arguments. `defaultSeed` is the first seed if they do not specify one. */
-export function parseCommand(words: readonly string[], firstSeed: number): Parsed {
+export function parseCommand(args: readonly string[], defaultSeed: number): ParseResult {
   try {
-    return parse(words, firstSeed);
+    return parse(args, defaultSeed);
   } catch (error) {
     return { kind: 'mistake', message: parseArgsErrorMessage(error) };
   }
 }
 
-function parse(words: readonly string[], firstSeed: number): Parsed {
-  const text = { type: 'string' } as const;
-  const flag = { type: 'boolean', default: false } as const;
+function parse(args: readonly string[], defaultSeed: number): ParseResult {
+  const stringOption = { type: 'string' } as const;
+  const booleanOption = { type: 'boolean', default: false } as const;
   const { values, positionals } = parseArgs({
-    args: [...words],
+    args: [...args],
     allowPositionals: true,
     options: {
-      seed: text,
-      seeds: text,
-      minutes: text,
-      jobs: text,
-      profile: text,
-      settings: text,
-      world: text,
-      trace: flag,
-      shrink: flag,
-      output: { ...text, short: 'o' },
-      workers: text,
-      members: text,
-      help: { ...flag, short: 'h' },
+      seed: stringOption,
+      seeds: stringOption,
+      minutes: stringOption,
+      jobs: stringOption,
+      profile: stringOption,
+      settings: stringOption,
+      world: stringOption,
+      trace: booleanOption,
+      shrink: booleanOption,
+      output: { ...stringOption, short: 'o' },
+      workers: stringOption,
+      members: stringOption,
+      help: { ...booleanOption, short: 'h' },
     },
   });
   if (values.help) return { kind: 'help' };
-  const kind = kindOf(positionals);
+  const kind = parseKind(positionals);
   const { seed, seeds, minutes } = values;
-  const ignored = (
+  const unsupported = (
     ['seeds', 'minutes', 'jobs', 'profile', 'settings', 'world', 'trace', 'shrink'] as const
   ).find((name) => kind !== 'seeds' && values[name] !== undefined && values[name] !== false);
-  if (ignored !== undefined)
-    throw new Error(`--${ignored} cannot be used with the ${kind} command`);
+  if (unsupported !== undefined)
+    throw new Error(`--${unsupported} cannot be used with the ${kind} command`);
   for (const name of ['workers', 'members'] as const) {
     if (kind === 'scale' || values[name] === undefined) continue;
     throw new Error(`--${name} can only be used with the scale command`);
@@ -115,45 +115,45 @@ function parse(words: readonly string[], firstSeed: number): Parsed {
   }
   const [from, to] =
     seeds === undefined
-      ? [number('seed', seed) ?? firstSeed, seed === undefined ? Infinity : undefined]
-      : range(seeds);
-  const time = number('minutes', minutes, 0.01);
-  if (kind === 'seeds' && seed === undefined && seeds === undefined && time === undefined) {
+      ? [parseNumber('seed', seed) ?? defaultSeed, seed === undefined ? Infinity : undefined]
+      : parseRange(seeds);
+  const timeLimit = parseNumber('minutes', minutes, 0.01);
+  if (kind === 'seeds' && seed === undefined && seeds === undefined && timeLimit === undefined) {
     throw new Error('specify which seeds to run: --seed N, --seeds FROM..TO or --minutes M');
   }
   const command: Command = {
     kind,
     from,
-    to: to ?? (time === undefined ? from : Infinity),
-    minutes: time,
-    jobs: number('jobs', values.jobs, 1) ?? 1,
-    profile: oneOf('profile', values.profile ?? 'swarm', profileNames),
-    world: worldOf(values.settings ?? values.world),
+    to: to ?? (timeLimit === undefined ? from : Infinity),
+    minutes: timeLimit,
+    jobs: parseNumber('jobs', values.jobs, 1) ?? 1,
+    profile: parseChoice('profile', values.profile ?? 'swarm', profileNames),
+    world: parseSettings(values.settings ?? values.world),
     trace: values.trace,
     shrink: values.shrink,
-    output: oneOf('output', values.output ?? 'text', ['text', 'json']),
-    workers: number('workers', values.workers, 1) ?? 1_000,
-    members: number('members', values.members, 1) ?? 3,
+    output: parseChoice('output', values.output ?? 'text', ['text', 'json']),
+    workers: parseNumber('workers', values.workers, 1) ?? 1_000,
+    members: parseNumber('members', values.members, 1) ?? 3,
   };
   return { kind: 'command', command };
 }
 
-function kindOf([word, more]: readonly string[]): Command['kind'] {
-  if (more !== undefined) throw new Error(`unexpected argument "${more}"`);
-  if (word === undefined) return 'seeds';
-  return oneOf('command', word, ['seeds', 'crash-points', 'corruption', 'scale'] as const);
+function parseKind([arg, extra]: readonly string[]): Command['kind'] {
+  if (extra !== undefined) throw new Error(`unexpected argument "${extra}"`);
+  if (arg === undefined) return 'seeds';
+  return parseChoice('command', arg, ['seeds', 'crash-points', 'corruption', 'scale'] as const);
 }
 
-function number(name: string, text: string | undefined, least = 0): number | undefined {
+function parseNumber(name: string, text: string | undefined, min = 0): number | undefined {
   if (text === undefined) return undefined;
   const value = Number(text);
-  const whole = name === 'minutes' || Number.isInteger(value);
-  if (text.trim() !== '' && whole && value >= least && value < 2 ** 32) return value;
-  const what = name === 'minutes' ? 'a number' : 'an integer';
-  throw new Error(`--${name} must be ${what} of at least ${least}, not "${text}"`);
+  const hasValidType = name === 'minutes' || Number.isInteger(value);
+  if (text.trim() !== '' && hasValidType && value >= min && value < 2 ** 32) return value;
+  const expected = name === 'minutes' ? 'a number' : 'an integer';
+  throw new Error(`--${name} must be ${expected} of at least ${min}, not "${text}"`);
 }
 
-function range(text: string): [number, number] {
+function parseRange(text: string): [number, number] {
   const [from, to] = (/^(\d+)\.\.(\d+)$/.exec(text) ?? []).slice(1).map(Number);
   if (from === undefined || to === undefined || from > to) {
     throw new Error(`--seeds must be a range FROM..TO, such as 1..1000, not "${text}"`);
@@ -161,23 +161,23 @@ function range(text: string): [number, number] {
   return [from, to];
 }
 
-function oneOf<T extends string>(name: string, text: string, known: readonly T[]): T {
-  const found = known.find((one) => one === text);
-  if (found !== undefined) return found;
-  throw new Error(`unknown ${name} "${text}". Choose one of: ${known.join(', ')}`);
+function parseChoice<T extends string>(name: string, text: string, choices: readonly T[]): T {
+  const match = choices.find((choice) => choice === text);
+  if (match !== undefined) return match;
+  throw new Error(`unknown ${name} "${text}". Choose one of: ${choices.join(', ')}`);
 }
 
-function worldOf(text: string | undefined): Partial<SimOptions> {
+function parseSettings(text: string | undefined): Partial<SimOptions> {
   if (text === undefined) return {};
-  let world: unknown;
+  let settings: unknown;
   try {
-    world = JSON.parse(text);
+    settings = JSON.parse(text);
   } catch (error) {
     throw new Error(`--settings is not valid JSON: ${errorMessage(error)}`, { cause: error });
   }
-  if (typeof world !== 'object' || world === null)
+  if (typeof settings !== 'object' || settings === null)
     throw new Error('--settings must be a JSON object');
-  const { everyMs } = world as Partial<SimOptions>;
-  for (const kind of Object.keys(everyMs ?? {})) oneOf('fault', kind, faultKinds);
-  return world;
+  const { everyMs } = settings as Partial<SimOptions>;
+  for (const kind of Object.keys(everyMs ?? {})) parseChoice('fault', kind, faultKinds);
+  return settings;
 }

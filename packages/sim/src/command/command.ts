@@ -12,7 +12,7 @@ import { describeScale, measureScale } from '../runs/scale.js';
 import { shrink } from '../runs/shrink.js';
 import type { Command } from './args.js';
 
-export type Surroundings = {
+export type CommandContext = {
   readonly clock: Clock;
   readonly out: (text: string) => void;
   readonly err: (text: string) => void;
@@ -25,144 +25,149 @@ export const exitCode = { fine: 0, violation: 9, ownFault: 10 } as const;
 const failuresMax = 10;
 
 /** Runs the command and returns the exit code. */
-export async function runCommand(command: Command, around: Surroundings): Promise<number> {
-  if (command.kind === 'scale') return tellScale(command, around);
-  if (command.kind !== 'seeds') return runDiskCheck(command, around);
+export async function runCommand(command: Command, context: CommandContext): Promise<number> {
+  if (command.kind === 'scale') return runScale(command, context);
+  if (command.kind !== 'seeds') return runDiskCheck(command, context);
   if (command.trace) {
     const change = profile(command.profile, command.world);
-    await runSeed(command.from, { change, onStory: (line) => around.err(`${line}\n`) });
+    await runSeed(command.from, { change, onStory: (line) => context.err(`${line}\n`) });
   }
-  const sum = await runAll(command, around);
-  tellResult(sum, asText(sum, command), command, around);
-  const [first] = sum.failures;
-  if (first === undefined) return exitCode.fine;
-  if (command.shrink) await shrinkFailure(first, command, around);
-  const own = sum.failures.every(({ invariant }) => invariant === ownRule);
-  return own ? exitCode.ownFault : exitCode.violation;
+  const total = await runAll(command, context);
+  printResult(total, formatReport(total, command), command, context);
+  const [firstFailure] = total.failures;
+  if (firstFailure === undefined) return exitCode.fine;
+  if (command.shrink) await shrinkFailure(firstFailure, command, context);
+  const isSimulatorBug = total.failures.every(({ invariant }) => invariant === ownRule);
+  return isSimulatorBug ? exitCode.ownFault : exitCode.violation;
 }
 
 /** Prints the result together with the version of the code, since a verdict applies only to that version. */
-function tellResult(
+function printResult(
   result: object,
   text: string,
   { output }: Command,
-  { out, code }: Surroundings,
+  { out, code }: CommandContext,
 ): void {
   out(output === 'json' ? `${JSON.stringify({ ...result, code })}\n` : `${text}code: ${code}\n`);
 }
 
-async function tellScale(command: Command, around: Surroundings): Promise<number> {
+async function runScale(command: Command, context: CommandContext): Promise<number> {
   const { from: seed, workers, members } = command;
   try {
     const report = await measureScale({ workers, members, seed });
-    tellResult(report, describeScale(report), command, around);
+    printResult(report, describeScale(report), command, context);
     return exitCode.fine;
   } catch (error) {
     if (!(error instanceof Violation)) throw error;
-    around.out(`invariant violated: ${error.message}\ncode: ${around.code}\n`);
+    context.out(`invariant violated: ${error.message}\ncode: ${context.code}\n`);
     return exitCode.violation;
   }
 }
 
-async function runDiskCheck(command: Command, around: Surroundings): Promise<number> {
+async function runDiskCheck(command: Command, context: CommandContext): Promise<number> {
   const { kind, from: seed } = command;
-  let toTell = 1_000;
+  let nextReportAt = 1_000;
   const onProgress = (points: number): void => {
-    if (points < toTell) return;
-    around.err(`${points} done\n`);
-    toTell += 1_000;
+    if (points < nextReportAt) return;
+    context.err(`${points} done\n`);
+    nextReportAt += 1_000;
   };
-  const found =
+  const result =
     kind === 'crash-points'
       ? await checkCrashPoints({ seed, operations: 2_000, variants: 8, onProgress })
       : await checkCorruption({ seed, damages: 10_000, onProgress });
-  const { points, recoveries, refused, violation } = found;
-  const what = kind === 'crash-points' ? 'disk operations' : 'corruptions';
-  const codes = Object.entries(refused).map(([code, n]) => `, ${n} refused to start with ${code}`);
+  const { points, recoveries, refused: startFailures, violation } = result;
+  const unit = kind === 'crash-points' ? 'disk operations' : 'corruptions';
+  const codes = Object.entries(startFailures).map(
+    ([code, n]) => `, ${n} refused to start with ${code}`,
+  );
   const verdict =
     violation === undefined
       ? 'no acknowledged entry was silently lost'
       : `invariant violated: ${violation}\n  reproduce: corral-sim ${kind} --seed ${seed}`;
-  const text = `${points} ${what}, ${recoveries} recoveries${codes.join('')}\n${verdict}\n`;
-  tellResult({ seed, ...found }, text, command, around);
+  const text = `${points} ${unit}, ${recoveries} recoveries${codes.join('')}\n${verdict}\n`;
+  printResult({ seed, ...result }, text, command, context);
   return violation === undefined ? exitCode.fine : exitCode.violation;
 }
 
-async function runAll(command: Command, around: Surroundings): Promise<Report> {
-  const { from, to, minutes = Infinity, jobs, profile: name, world } = command;
-  const order = { from, to, profile: name, world };
-  if (from === to) return runOrder(order);
-  const end = around.clock.now() + minutes * 60_000;
-  let sum = emptyReport;
-  let told = around.clock.now();
+async function runAll(command: Command, context: CommandContext): Promise<Report> {
+  const { from, to, minutes = Infinity, jobs, profile: name, world: settings } = command;
+  const range = { from, to, profile: name, world: settings };
+  if (from === to) return runOrder(range);
+  const deadline = context.clock.now() + minutes * 60_000;
+  let total = emptyReport;
+  let lastProgressAt = context.clock.now();
   await runSeeds({
-    order,
+    order: range,
     jobs,
-    more: () => around.clock.now() < end && sum.failures.length < failuresMax,
+    more: () => context.clock.now() < deadline && total.failures.length < failuresMax,
     onReport(report) {
-      sum = addReports(sum, report);
-      for (const failure of report.failures) around.err(describe(failure, command));
-      if (around.clock.now() - told < 5_000) return;
-      told = around.clock.now();
-      around.err(`${progress(sum)}\n`);
+      total = addReports(total, report);
+      for (const failure of report.failures) context.err(formatFailure(failure, command));
+      if (context.clock.now() - lastProgressAt < 5_000) return;
+      lastProgressAt = context.clock.now();
+      context.err(`${formatProgress(total)}\n`);
     },
   });
-  return sum;
+  return total;
 }
 
 async function shrinkFailure(
   { seed, invariant }: Failure,
   command: Command,
-  { out, err }: Surroundings,
+  { out, err }: CommandContext,
 ): Promise<void> {
   err(
     `shrinking: searching for simpler settings with which seed ${seed} still violates "${invariant}"\n`,
   );
-  const small = await shrink(seed, command.profile, command.world, (found) => {
-    err(`  ${JSON.stringify(found)}\n`);
+  const smallest = await shrink(seed, command.profile, command.world, (settings) => {
+    err(`  ${JSON.stringify(settings)}\n`);
   });
-  out(`smallest: ${lineFor(seed, { ...command, world: small ?? {} })}\n`);
+  out(`smallest: ${formatReproduceCommand(seed, { ...command, world: smallest ?? {} })}\n`);
 }
 
 /** Returns the command line that replays a seed. */
-function lineFor(seed: number, { profile: name, world }: Command): string {
-  const flag = name === 'swarm' ? '' : ` --profile ${name}`;
-  const changed = Object.keys(world).length === 0 ? '' : ` --settings '${JSON.stringify(world)}'`;
-  return `corral-sim --seed ${seed}${flag}${changed} --trace`;
+function formatReproduceCommand(seed: number, { profile: name, world: settings }: Command): string {
+  const profileFlag = name === 'swarm' ? '' : ` --profile ${name}`;
+  const settingsFlag =
+    Object.keys(settings).length === 0 ? '' : ` --settings '${JSON.stringify(settings)}'`;
+  return `corral-sim --seed ${seed}${profileFlag}${settingsFlag} --trace`;
 }
 
-function progress({ seeds, virtualMs, cpuMs, failures }: Report): string {
+function formatProgress({ seeds, virtualMs, cpuMs, failures }: Report): string {
   const rate = Math.round(virtualMs / Math.max(1, cpuMs));
   const failed = failures.length === 0 ? 'no violations' : `${failures.length} failed`;
   return `${seeds} seeds, ${Math.round(virtualMs / 1000)} simulated s (${rate} per CPU second), ${failed}`;
 }
 
-function asText(sum: Report, command: Command): string {
-  const alone = command.from === command.to;
-  const failures = alone ? sum.failures.map((one) => describe(one, command)).join('') : '';
-  return `${failures}${progress(sum)}\n${seen(sum)}`;
+function formatReport(total: Report, command: Command): string {
+  const isSingleSeed = command.from === command.to;
+  const failures = isSingleSeed
+    ? total.failures.map((failure) => formatFailure(failure, command)).join('')
+    : '';
+  return `${failures}${formatProgress(total)}\n${formatCounts(total)}`;
 }
 
 /** Formats how often each fault and event occurred. Fault kinds that never occurred are listed with 0. */
-function seen({ counts }: Report): string {
-  const told = (names: readonly string[]): string =>
+function formatCounts({ counts }: Report): string {
+  const formatList = (names: readonly string[]): string =>
     names.map((name) => `${name.replace(/^fault /, '')} ${counts[name] ?? 0}`).join(', ');
   const faults = faultKinds.map((kind) => `fault ${kind}`);
-  const others = Object.keys(counts).filter((name) => !name.startsWith('fault '));
-  return `faults: ${told(faults)}\nevents: ${told(others.sort())}\n`;
+  const eventNames = Object.keys(counts).filter((name) => !name.startsWith('fault '));
+  return `faults: ${formatList(faults)}\nevents: ${formatList(eventNames.sort())}\n`;
 }
 
 /**
  * Formats a failure with its seed, the violated invariant, the preceding events and the command
  * that reproduces it.
  */
-function describe(failure: Failure, command: Command): string {
+function formatFailure(failure: Failure, command: Command): string {
   return [
     `seed ${failure.seed} violated an invariant after ${(failure.at / 1000).toFixed(3)} simulated seconds`,
     `  ${failure.message.split('\n').slice(0, 12).join('\n  ')}`,
     '  preceding events:',
     ...failure.story.map((line) => `  ${line}`),
-    `  reproduce: ${lineFor(failure.seed, command)}`,
+    `  reproduce: ${formatReproduceCommand(failure.seed, command)}`,
     '',
   ].join('\n');
 }

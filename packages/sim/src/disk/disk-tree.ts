@@ -10,20 +10,20 @@ export const damageKinds = ['flip', 'zero', 'misdirect', 'swap', 'cut'] as const
 export type DamageKind = (typeof damageKinds)[number];
 
 /** An undo record, which holds the bytes that a write replaced. */
-type Replaced = { readonly position: number; readonly length: number; readonly before: Buffer };
+type UndoRecord = { readonly position: number; readonly length: number; readonly before: Buffer };
 
 export class FileNode {
   readonly kind = 'file';
   #bytes: Buffer;
   #size: number;
   /** Undo records for the writes since the last sync, oldest first. */
-  #unsynced: Replaced[] = [];
+  #unsynced: UndoRecord[] = [];
   /**
    * The on-disk content of pages whose sync failed. The page cache still shows the new data and
    * considers it written. A later write to such a page gives the whole page another chance to be
    * persisted.
    */
-  #doomed = new Map<number, Buffer>();
+  #failedPages = new Map<number, Buffer>();
   #durableSize: number;
   /** The offset of the last durable write. */
   #lastWriteAt = 0;
@@ -55,11 +55,11 @@ export class FileNode {
       this.#bytes.copy(grown, 0, 0, this.#size);
       this.#bytes = grown;
     }
-    for (const page of this.#doomed.size === 0 ? [] : pagesOf(position, bytes.length)) {
-      const before = this.#doomed.get(page);
+    for (const page of this.#failedPages.size === 0 ? [] : listPages(position, bytes.length)) {
+      const before = this.#failedPages.get(page);
       if (before === undefined) continue;
       this.#unsynced.push({ position: page * pageBytes, length: before.length, before });
-      this.#doomed.delete(page);
+      this.#failedPages.delete(page);
     }
     const before = Buffer.from(this.#bytes.subarray(position, Math.min(end, this.#size)));
     this.#unsynced.push({ position, length: bytes.length, before });
@@ -71,21 +71,21 @@ export class FileNode {
   synced(count: number): void {
     const written = this.#unsynced.splice(0, count);
     this.#lastWriteAt = written.at(-1)?.position ?? this.#lastWriteAt;
-    const left = this.#unsynced.length === 0;
-    this.#durableSize = left ? this.#size : Math.max(this.#durableSize, 0);
+    const isFullySynced = this.#unsynced.length === 0;
+    this.#durableSize = isFullySynced ? this.#size : Math.max(this.#durableSize, 0);
   }
 
   /** Records a failed sync. The unsynced data is lost in the next crash, even if later syncs succeed. */
   syncFailed(): void {
     const cached = this.read();
-    const lost = this.#unsynced.splice(0).reverse();
-    for (const { position, length, before } of lost) {
+    const lostWrites = this.#unsynced.splice(0).reverse();
+    for (const { position, length, before } of lostWrites) {
       this.#restore(before, position, position, position + length);
     }
-    for (const { position, length } of lost) {
-      for (const page of pagesOf(position, length)) {
-        const at = page * pageBytes;
-        this.#doomed.set(page, Buffer.from(this.#bytes.subarray(at, at + pageBytes)));
+    for (const { position, length } of lostWrites) {
+      for (const page of listPages(position, length)) {
+        const offset = page * pageBytes;
+        this.#failedPages.set(page, Buffer.from(this.#bytes.subarray(offset, offset + pageBytes)));
       }
     }
     this.#bytes.set(cached);
@@ -96,23 +96,24 @@ export class FileNode {
    * order, and some may be torn.
    */
   crash(prng: Prng): void {
-    for (const [page, before] of this.#doomed) this.#bytes.set(before, page * pageBytes);
-    this.#doomed.clear();
+    for (const [page, before] of this.#failedPages) this.#bytes.set(before, page * pageBytes);
+    this.#failedPages.clear();
     if (this.#unsynced.length === 0) return;
-    const all = prng.next();
+    const crashMode = prng.next();
     for (const { position, length, before } of this.#unsynced.reverse()) {
       const end = position + length;
-      for (let at = position; at < end;) {
-        const next = Math.min(end, (Math.floor(at / sectorBytes) + 1) * sectorBytes);
-        const lost = all < 0.2 || (all < 0.8 && prng.next() < 0.5);
+      for (let offset = position; offset < end;) {
+        const next = Math.min(end, (Math.floor(offset / sectorBytes) + 1) * sectorBytes);
+        const isLost = crashMode < 0.2 || (crashMode < 0.8 && prng.next() < 0.5);
         // Occasionally tear a sector, so that its first part keeps the new data.
-        const from = lost && prng.next() < 0.05 ? at + prng.below(next - at) : at;
-        if (lost) this.#restore(before, position, from, next);
-        at = next;
+        const from = isLost && prng.next() < 0.05 ? offset + prng.below(next - offset) : offset;
+        if (isLost) this.#restore(before, position, from, next);
+        offset = next;
       }
     }
     this.#unsynced = [];
-    if (prng.next() < 0.5) this.#size = Math.max(this.#durableSize, this.#written());
+    if (prng.next() < 0.5)
+      this.#size = Math.max(this.#durableSize, this.#sizeWithoutTrailingZeros());
     this.#durableSize = this.#size;
   }
 
@@ -122,32 +123,35 @@ export class FileNode {
    * corruption starts before the last write, because no program could tell damage to a log's last
    * record from a write torn by a crash.
    */
-  damage(prng: Prng, given?: DamageKind): string {
-    const kind = given ?? damageKinds[prng.below(damageKinds.length)] ?? 'flip';
+  damage(prng: Prng, requestedKind?: DamageKind): string {
+    const kind = requestedKind ?? damageKinds[prng.below(damageKinds.length)] ?? 'flip';
     const end = this.#lastWriteAt;
     if (end === 0) return 'nothing';
-    const at = prng.below(end);
-    const other = sectorBytes * prng.below(Math.ceil(end / sectorBytes));
+    const offset = prng.below(end);
+    const otherOffset = sectorBytes * prng.below(Math.ceil(end / sectorBytes));
     if (kind === 'cut') {
-      this.#bytes.fill(0, at);
-      this.#size = this.#durableSize = at;
-      return `truncated at byte ${at}`;
+      this.#bytes.fill(0, offset);
+      this.#size = this.#durableSize = offset;
+      return `truncated at byte ${offset}`;
     }
     const sectorAt = (from: number): Buffer =>
       this.#bytes.subarray(from, Math.min(end, from + sectorBytes));
-    const [here, there] = [sectorAt(at - (at % sectorBytes)), sectorAt(other)];
-    const before = Buffer.from(here);
-    if (kind === 'flip') this.#bytes[at] = (this.#bytes[at] ?? 0) ^ (1 << prng.below(8));
-    else if (kind === 'zero') here.fill(0);
-    else there.copy(here);
-    if (kind === 'swap') before.copy(there);
-    return `${kind} at byte ${at}`;
+    const [sector, otherSector] = [
+      sectorAt(offset - (offset % sectorBytes)),
+      sectorAt(otherOffset),
+    ];
+    const before = Buffer.from(sector);
+    if (kind === 'flip') this.#bytes[offset] = (this.#bytes[offset] ?? 0) ^ (1 << prng.below(8));
+    else if (kind === 'zero') sector.fill(0);
+    else otherSector.copy(sector);
+    if (kind === 'swap') before.copy(otherSector);
+    return `${kind} at byte ${offset}`;
   }
 
   copy(): FileNode {
     const copied = new FileNode(this.read());
     copied.#unsynced = [...this.#unsynced];
-    copied.#doomed = new Map(this.#doomed);
+    copied.#failedPages = new Map(this.#failedPages);
     copied.#durableSize = this.#durableSize;
     copied.#lastWriteAt = this.#lastWriteAt;
     return copied;
@@ -159,14 +163,14 @@ export class FileNode {
     this.#bytes.set(old, from);
   }
 
-  #written(): number {
+  #sizeWithoutTrailingZeros(): number {
     let end = this.#size;
     while (end > 0 && this.#bytes[end - 1] === 0) end -= 1;
     return end;
   }
 }
 
-function pagesOf(position: number, length: number): number[] {
+function listPages(position: number, length: number): number[] {
   const first = Math.floor(position / pageBytes);
   const last = Math.floor((position + length - 1) / pageBytes);
   return Array.from({ length: last - first + 1 }, (_, i) => first + i);
@@ -175,12 +179,12 @@ function pagesOf(position: number, length: number): number[] {
 export type Node = FileNode | FolderNode;
 
 /** An undo record for one unsynced directory change, which holds each affected name with its previous node. */
-type Renamed = readonly (readonly [string, Node | undefined])[];
+type DirectoryUndoRecord = readonly (readonly [string, Node | undefined])[];
 
 export class FolderNode {
   readonly kind = 'folder';
   readonly names = new Map<string, Node>();
-  #unsynced: Renamed[] = [];
+  #unsynced: DirectoryUndoRecord[] = [];
 
   get unsynced(): number {
     return this.#unsynced.length;
@@ -201,8 +205,8 @@ export class FolderNode {
    * recent ones can be lost.
    */
   crash(prng: Prng): void {
-    const lost = prng.below(this.#unsynced.length + 1);
-    for (const change of this.#unsynced.splice(0).reverse().slice(0, lost)) {
+    const lostCount = prng.below(this.#unsynced.length + 1);
+    for (const change of this.#unsynced.splice(0).reverse().slice(0, lostCount)) {
       for (const [name, node] of change) this.#set(name, node);
     }
     for (const node of this.names.values()) node.crash(prng);
@@ -211,14 +215,16 @@ export class FolderNode {
   copy(): FolderNode {
     const copied = new FolderNode();
     const nodes = new Map<Node, Node>();
-    const copyOf = (node: Node): Node => {
-      const known = nodes.get(node) ?? node.copy();
-      nodes.set(node, known);
-      return known;
+    const copyNode = (node: Node): Node => {
+      const nodeCopy = nodes.get(node) ?? node.copy();
+      nodes.set(node, nodeCopy);
+      return nodeCopy;
     };
-    for (const [name, node] of this.names) copied.names.set(name, copyOf(node));
+    for (const [name, node] of this.names) copied.names.set(name, copyNode(node));
     copied.#unsynced = this.#unsynced.map((change) =>
-      change.map(([name, node]) => [name, node === undefined ? undefined : copyOf(node)] as const),
+      change.map(
+        ([name, node]) => [name, node === undefined ? undefined : copyNode(node)] as const,
+      ),
     );
     return copied;
   }

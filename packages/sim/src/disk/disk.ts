@@ -34,7 +34,7 @@ export class SimDisk {
   readonly #prng: Prng;
   readonly #times: DiskTimes;
   /** Space that the next sync frees. */
-  #replaced = 0;
+  #reclaimableBytes = 0;
   /** Extra latency for every sync. */
   slowMs = 0;
   /** The number of bytes that can still be written, or undefined for unlimited space. */
@@ -100,9 +100,10 @@ export class SimDisk {
   }
 
   node(path: string): Node | undefined {
-    let at: Node | undefined = this.#root;
-    for (const name of namesOf(path)) at = at?.kind === 'folder' ? at.names.get(name) : undefined;
-    return at;
+    let current: Node | undefined = this.#root;
+    for (const name of splitPath(path))
+      current = current?.kind === 'folder' ? current.names.get(name) : undefined;
+    return current;
   }
 
   /** Returns the paths of all files below `path`. */
@@ -114,63 +115,66 @@ export class SimDisk {
 
   /** Returns the file system for one process. Pending operations never complete once the process has died. */
   mount(process: SimProcess): DiskFs {
-    const change = <T>(kind: OperationKind, path: string, act: () => T): Promise<T> =>
-      this.#change(process, { kind, path }, act);
-    const look = <T>(act: () => T): Promise<T> => later(process, this.#times.writeMs, () => act());
+    const mutate = <T>(kind: OperationKind, path: string, perform: () => T): Promise<T> =>
+      this.#mutate(process, { kind, path }, perform);
+    const read = <T>(perform: () => T): Promise<T> =>
+      runAfter(process, this.#times.writeMs, () => perform());
     return {
-      open: (path, how) => {
-        if (how === 'existing') return look(() => this.#handle(process, path, this.#file(path)));
-        if (how === 'durable') return look(() => this.#durable(process, path, this.#file(path)));
-        return change('create', path, () => {
-          const folder = this.#folder(dirname(path));
-          if (folder.names.has(basename(path))) throw systemError('EEXIST', 'create', path);
+      open: (path, mode) => {
+        if (mode === 'existing')
+          return read(() => this.#openFile(process, path, this.#getFile(path)));
+        if (mode === 'durable')
+          return read(() => this.#openDurableFile(process, path, this.#getFile(path)));
+        return mutate('create', path, () => {
+          const directory = this.#getDirectory(dirname(path));
+          if (directory.names.has(basename(path))) throw systemError('EEXIST', 'create', path);
           const file = new FileNode();
-          folder.change([[basename(path), file]]);
-          return this.#handle(process, path, file);
+          directory.change([[basename(path), file]]);
+          return this.#openFile(process, path, file);
         });
       },
-      readFile: (path) => look(() => toFileContent(this.#file(path).read())),
-      readNow: (path, length, position) => this.#file(path).read(position, length),
-      list: (path) => look(() => [...this.#folder(path).names.keys()]),
-      exists: (path) => look(() => this.node(path) !== undefined),
-      rename: (from, to) => change('rename', from, () => this.#rename(from, to)),
+      readFile: (path) => read(() => toFileContent(this.#getFile(path).read())),
+      readNow: (path, length, position) => this.#getFile(path).read(position, length),
+      list: (path) => read(() => [...this.#getDirectory(path).names.keys()]),
+      exists: (path) => read(() => this.node(path) !== undefined),
+      rename: (from, to) => mutate('rename', from, () => this.#rename(from, to)),
       remove: (path) =>
-        change('remove', path, () => {
+        mutate('remove', path, () => {
           const node = this.node(path);
           if (node === undefined) return;
-          if (node.kind === 'file') this.#replaced += node.size;
-          if (this.#times.copiesOnWrite !== true) this.#giveBack();
-          this.#folder(dirname(path)).change([[basename(path), undefined]]);
+          if (node.kind === 'file') this.#reclaimableBytes += node.size;
+          if (this.#times.copiesOnWrite !== true) this.#reclaimSpace();
+          this.#getDirectory(dirname(path)).change([[basename(path), undefined]]);
         }),
-      makeDirectory: (path) => change('mkdir', path, () => this.#makeFolder(path)),
+      makeDirectory: (path) => mutate('mkdir', path, () => this.#makeDirectory(path)),
       copy: (from, to) =>
-        change('create', to, () => {
+        mutate('create', to, () => {
           const copied = new FileNode();
-          copied.write(this.#file(from).read(), 0);
-          this.#folder(dirname(to)).change([[basename(to), copied]]);
+          copied.write(this.#getFile(from).read(), 0);
+          this.#getDirectory(dirname(to)).change([[basename(to), copied]]);
         }),
       syncDirectory: (path) => {
-        const folder = this.#folder(path);
-        const count = folder.unsynced;
-        return change('syncDirectory', path, () => folder.synced(count));
+        const directory = this.#getDirectory(path);
+        const count = directory.unsynced;
+        return mutate('syncDirectory', path, () => directory.synced(count));
       },
     };
   }
 
-  #handle(process: SimProcess, path: string, file: FileNode): DiskFile {
+  #openFile(process: SimProcess, path: string, file: FileNode): DiskFile {
     return {
       writeAt: (bytes, position) =>
-        this.#change(process, { kind: 'write', path }, () => {
-          this.#take(path, position + bytes.length - file.size, bytes.length);
+        this.#mutate(process, { kind: 'write', path }, () => {
+          this.#allocate(path, position + bytes.length - file.size, bytes.length);
           file.write(bytes, position);
         }),
       readAt: (length, position) =>
-        later(process, this.#times.writeMs, () => file.read(position, length)),
+        runAfter(process, this.#times.writeMs, () => file.read(position, length)),
       sync: () => {
         const count = file.unsynced;
-        return this.#change(process, { kind: 'sync', path }, () => file.synced(count));
+        return this.#mutate(process, { kind: 'sync', path }, () => file.synced(count));
       },
-      size: () => later(process, 0, () => file.size),
+      size: () => runAfter(process, 0, () => file.size),
       close: () => Promise.resolve(),
     };
   }
@@ -179,36 +183,36 @@ export class SimDisk {
    * Opens a file for synchronous writes. The data reaches the page cache immediately, and the disk
    * after the duration of a sync. A crash in between can keep any part of it.
    */
-  #durable(process: SimProcess, path: string, file: FileNode): DiskFile {
-    const handle = this.#handle(process, path, file);
+  #openDurableFile(process: SimProcess, path: string, file: FileNode): DiskFile {
+    const handle = this.#openFile(process, path, file);
     return {
       ...handle,
       writeAt: async (bytes, position) => {
         if (!process.alive) return new Promise(() => undefined);
-        this.#refuse({ kind: 'write', path });
-        this.#take(path, position + bytes.length - file.size, bytes.length);
+        this.#throwIfFaulty({ kind: 'write', path });
+        this.#allocate(path, position + bytes.length - file.size, bytes.length);
         file.write(bytes, position);
         return handle.sync();
       },
     };
   }
 
-  #change<T>(process: SimProcess, operation: Operation, act: () => T): Promise<T> {
+  #mutate<T>(process: SimProcess, operation: Operation, perform: () => T): Promise<T> {
     const { kind } = operation;
-    const syncs = kind === 'sync' || kind === 'syncDirectory';
+    const isSync = kind === 'sync' || kind === 'syncDirectory';
     const { syncMs, writeMs } = this.#times;
-    const delay = syncs ? syncMs * (0.5 + this.#prng.next()) + this.slowMs : writeMs;
-    return later(process, delay, () => {
+    const delay = isSync ? syncMs * (0.5 + this.#prng.next()) + this.slowMs : writeMs;
+    return runAfter(process, delay, () => {
       this.operations += 1;
       this.onOperation(operation);
-      this.#refuse(operation);
-      if (syncs) this.#giveBack();
-      return act();
+      this.#throwIfFaulty(operation);
+      if (isSync) this.#reclaimSpace();
+      return perform();
     });
   }
 
   /** Throws if `fault` makes the operation fail. */
-  #refuse(operation: Operation): void {
+  #throwIfFaulty(operation: Operation): void {
     const errno = this.fault(operation);
     if (errno === undefined) return;
     const { kind, path } = operation;
@@ -223,26 +227,26 @@ export class SimDisk {
    * Takes the space for a write of `writtenBytes` that extends the file by `addedBytes`. Throws
    * ENOSPC if there is not enough.
    */
-  #take(path: string, grown: number, written: number): void {
+  #allocate(path: string, addedBytes: number, writtenBytes: number): void {
     if (this.space === undefined) return;
-    const bytes = this.#times.copiesOnWrite === true ? written : Math.max(0, grown);
+    const bytes = this.#times.copiesOnWrite === true ? writtenBytes : Math.max(0, addedBytes);
     if (bytes > this.space) {
       this.lackedSpace = true;
       throw systemError('ENOSPC', 'write', path);
     }
     this.space -= bytes;
-    this.#replaced += bytes - Math.max(0, grown);
+    this.#reclaimableBytes += bytes - Math.max(0, addedBytes);
   }
 
-  #giveBack(): void {
-    if (this.space !== undefined) this.space += this.#replaced;
-    this.#replaced = 0;
+  #reclaimSpace(): void {
+    if (this.space !== undefined) this.space += this.#reclaimableBytes;
+    this.#reclaimableBytes = 0;
   }
 
   #rename(from: string, to: string): void {
     const node = this.node(from);
     if (node === undefined) throw systemError('ENOENT', 'rename', from);
-    const [source, target] = [this.#folder(dirname(from)), this.#folder(dirname(to))];
+    const [source, target] = [this.#getDirectory(dirname(from)), this.#getDirectory(dirname(to))];
     if (source === target) {
       source.change([
         [basename(from), undefined],
@@ -254,34 +258,34 @@ export class SimDisk {
     source.change([[basename(from), undefined]]);
   }
 
-  #makeFolder(path: string): void {
-    let at = this.#root;
-    for (const name of namesOf(path)) {
-      const child = at.names.get(name) ?? new FolderNode();
+  #makeDirectory(path: string): void {
+    let current = this.#root;
+    for (const name of splitPath(path)) {
+      const child = current.names.get(name) ?? new FolderNode();
       if (child.kind === 'file') throw systemError('ENOTDIR', 'mkdir', path);
-      if (!at.names.has(name)) at.change([[name, child]]);
-      at = child;
+      if (!current.names.has(name)) current.change([[name, child]]);
+      current = child;
     }
   }
 
-  #file(path: string): FileNode {
+  #getFile(path: string): FileNode {
     const node = this.node(path);
     if (node?.kind === 'file') return node;
     throw systemError('ENOENT', 'open', path);
   }
 
-  #folder(path: string): FolderNode {
+  #getDirectory(path: string): FolderNode {
     const node = this.node(path);
     if (node?.kind === 'folder') return node;
     throw systemError('ENOENT', 'open', path);
   }
 }
 
-function later<T>(process: SimProcess, delayMs: number, act: () => T): Promise<T> {
+function runAfter<T>(process: SimProcess, delayMs: number, perform: () => T): Promise<T> {
   return new Promise((resolve, reject) => {
     process.after(delayMs, () => {
       try {
-        resolve(act());
+        resolve(perform());
       } catch (error) {
         reject(error instanceof Error ? error : new Error(String(error)));
       }
@@ -289,10 +293,10 @@ function later<T>(process: SimProcess, delayMs: number, act: () => T): Promise<T
   });
 }
 
-function systemError(errno: string, what: string, path: string): Error {
-  return Object.assign(new Error(`${errno}: ${what} '${path}'`), { code: errno });
+function systemError(errno: string, operation: string, path: string): Error {
+  return Object.assign(new Error(`${errno}: ${operation} '${path}'`), { code: errno });
 }
 
-function namesOf(path: string): string[] {
+function splitPath(path: string): string[] {
   return path.split('/').filter((name) => name !== '');
 }

@@ -10,34 +10,37 @@ import type { Cluster, Machine } from '../machine/machine.js';
 const clusterId = 'c1';
 
 export class Operator {
-  readonly #world: Cluster;
-  readonly #judge: RaftChecker;
+  readonly #sim: Cluster;
+  readonly #checker: RaftChecker;
   #busy = false;
   /** The member IDs that have been started. An ID must not be reused with an empty disk. */
-  readonly #begun = new Set<string>();
+  readonly #startedIds = new Set<string>();
 
-  constructor(world: Cluster, judge: RaftChecker) {
-    this.#world = world;
-    this.#judge = judge;
+  constructor(sim: Cluster, checker: RaftChecker) {
+    this.#sim = sim;
+    this.#checker = checker;
   }
 
   /** Starts the cluster's initial members. */
   boot(): void {
-    const { machines, options } = this.#world;
-    const first = machines.slice(0, options.members);
-    const seedPeers = first.map((machine, i) => ({ id: `a${i + 1}`, peerUrls: [urlOf(machine)] }));
+    const { machines, options } = this.#sim;
+    const initialMachines = machines.slice(0, options.members);
+    const seedPeers = initialMachines.map((machine, i) => ({
+      id: `a${i + 1}`,
+      peerUrls: [peerUrl(machine)],
+    }));
     const entries = seedPeers.map(({ id, peerUrls }, i): Entry => {
       const context = encodeChangeContext({ peerUrls, session: 0, sequence: 0 });
       const change = { kind: 'add', node: id, context } as const;
       return { index: i + 1, term: 1, kind: 'membership', data: new Uint8Array(0), change };
     });
-    this.#judge.booted(entries);
+    this.#checker.booted(entries);
     const hardState = { term: 1, vote: undefined, commit: entries.length };
-    for (const [i, machine] of first.entries()) {
+    for (const [i, machine] of initialMachines.entries()) {
       const id = `a${i + 1}`;
       const identity = { clusterId, memberId: id };
       machine.role = { id, first: { identity, hardState, entries }, seedPeers };
-      this.#begun.add(id);
+      this.#startedIds.add(id);
       machine.start();
     }
   }
@@ -47,9 +50,9 @@ export class Operator {
    * serving, or the change would be unsafe.
    */
   change(prng: Prng): boolean {
-    const { machines } = this.#world;
-    const asked = machines.filter(({ serving }) => serving);
-    const via = asked[prng.below(asked.length)];
+    const { machines } = this.#sim;
+    const servingMachines = machines.filter(({ serving }) => serving);
+    const via = servingMachines[prng.below(servingMachines.length)];
     const machine = machines[prng.below(machines.length)];
     if (via === undefined || machine === undefined || this.#busy) return false;
     const members = via.backend?.members() ?? [];
@@ -65,28 +68,28 @@ export class Operator {
     return true;
   }
 
-  #add(machine: Machine, via: Machine, learns = false): void {
-    const urls = [urlOf(machine)];
-    const how = learns ? ' as a learner' : '';
-    this.#world.tell(`request to ${via.host}: add ${machine.host}${how}`);
-    this.#ask(
+  #add(machine: Machine, via: Machine, asLearner = false): void {
+    const urls = [peerUrl(machine)];
+    const suffix = asLearner ? ' as a learner' : '';
+    this.#sim.tell(`request to ${via.host}: add ${machine.host}${suffix}`);
+    this.#request(
       via,
-      (backend) => (learns ? backend.addLearner(urls) : backend.addMember(urls)),
+      (backend) => (asLearner ? backend.addLearner(urls) : backend.addMember(urls)),
       (outcome) => {
         if (outcome?.ok !== true) return;
-        if (learns) this.#world.verdicts.count('learners added');
-        this.#begin(machine, outcome.member, via);
+        if (asLearner) this.#sim.verdicts.count('learners added');
+        this.#startMember(machine, outcome.member, via);
       },
     );
   }
 
   #promote({ id }: Member, via: Machine): void {
-    this.#world.tell(`request to ${via.host}: promote ${id}`);
-    this.#ask(
+    this.#sim.tell(`request to ${via.host}: promote ${id}`);
+    this.#request(
       via,
       (backend) => backend.promoteMember(id),
       (outcome) => {
-        if (outcome?.ok === true) this.#world.verdicts.count('learners promoted');
+        if (outcome?.ok === true) this.#sim.verdicts.count('learners promoted');
       },
     );
   }
@@ -94,8 +97,8 @@ export class Operator {
   #remove(machine: Machine, via: Machine): void {
     const id = machine.role?.id;
     if (id === undefined) return;
-    this.#world.tell(`request to ${via.host}: remove ${machine.host} (${id})`);
-    this.#ask(
+    this.#sim.tell(`request to ${via.host}: remove ${machine.host} (${id})`);
+    this.#request(
       via,
       (backend) => backend.removeMember(id),
       () => undefined,
@@ -103,10 +106,10 @@ export class Operator {
   }
 
   /** Starts a newly added member on `machine`. */
-  #begin(machine: Machine, { id }: Pick<Member, 'id'>, via: Machine): void {
+  #startMember(machine: Machine, { id }: Pick<Member, 'id'>, via: Machine): void {
     const members = via.backend?.members() ?? [];
-    if (machine.role !== undefined || this.#begun.has(id)) return;
-    this.#begun.add(id);
+    if (machine.role !== undefined || this.#startedIds.has(id)) return;
+    this.#startedIds.add(id);
     machine.role = {
       id,
       first: {
@@ -126,53 +129,53 @@ export class Operator {
    * started, which happens when the response to the request is lost.
    */
   repair(): void {
-    const { machines } = this.#world;
-    const applied = (machine: Machine): number => machine.backend?.raft.appliedIndex ?? -1;
-    const [newest] = [...machines].sort((a, b) => applied(b) - applied(a));
-    const members = newest?.backend?.members();
-    if (newest === undefined || members === undefined || this.#busy) return;
+    const { machines } = this.#sim;
+    const appliedIndex = (machine: Machine): number => machine.backend?.raft.appliedIndex ?? -1;
+    const [mostCurrent] = [...machines].sort((a, b) => appliedIndex(b) - appliedIndex(a));
+    const members = mostCurrent?.backend?.members();
+    if (mostCurrent === undefined || members === undefined || this.#busy) return;
     for (const machine of machines) {
       if (!machine.broken) continue;
       if (members.some(({ id }) => id === machine.role?.id)) {
-        this.#remove(machine, newest);
+        this.#remove(machine, mostCurrent);
         return;
       }
       // A lagging member's list may not include the broken member yet, so wait until it has caught up.
-      if (applied(newest) < this.#judge.committed.length - 1) return;
+      if (appliedIndex(mostCurrent) < this.#checker.committed.length - 1) return;
       machine.retire();
-      this.#add(machine, newest);
+      this.#add(machine, mostCurrent);
       return;
     }
     for (const member of members) {
-      const machine = machines.find((one) => member.peerUrls.includes(urlOf(one)));
-      if (machine !== undefined) this.#begin(machine, member, newest);
+      const machine = machines.find((candidate) => member.peerUrls.includes(peerUrl(candidate)));
+      if (machine !== undefined) this.#startMember(machine, member, mostCurrent);
     }
   }
 
-  #ask(
+  #request(
     via: Machine,
-    ask: (backend: NonNullable<Machine['backend']>) => Promise<MemberOutcome>,
-    then: (outcome: MemberOutcome | undefined) => void,
+    send: (backend: NonNullable<Machine['backend']>) => Promise<MemberOutcome>,
+    onOutcome: (outcome: MemberOutcome | undefined) => void,
   ): void {
     const { process, backend } = via;
     if (backend === undefined || process === undefined) return;
     this.#busy = true;
-    let over = false;
+    let isFinished = false;
     const finish = (outcome: MemberOutcome | undefined): void => {
-      if (over) return;
-      over = true;
-      forget();
+      if (isFinished) return;
+      isFinished = true;
+      removeDeathListener();
       this.#busy = false;
-      then(outcome);
+      onOutcome(outcome);
     };
-    const forget = process.onDeath(() => finish(undefined));
+    const removeDeathListener = process.onDeath(() => finish(undefined));
     process.after(
       0,
-      () => void ask(backend).then((outcome) => this.#world.later(0, () => finish(outcome))),
+      () => void send(backend).then((outcome) => this.#sim.later(0, () => finish(outcome))),
     );
   }
 }
 
-function urlOf({ host }: Machine): string {
+function peerUrl({ host }: Machine): string {
   return `http://${host}:2380`;
 }

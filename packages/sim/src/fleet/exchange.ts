@@ -3,7 +3,7 @@
 import type { Transport, HttpFailure, HttpRequest, HttpResult } from '@corral/etcd-client';
 import type { Timer } from '@corral/kit';
 import type { Cluster, Machine } from '../machine/machine.js';
-import { request as ask } from '../network/http.js';
+import { request as dispatchRequest } from '../network/http.js';
 import type { SimProcess } from '../time/process.js';
 
 const dialTimeoutMs = 1_000;
@@ -19,29 +19,30 @@ export type Answered = {
 /** The simulation as seen by etcd clients on other machines. */
 export interface UsedCluster extends Cluster {
   /** Called for each response that a member sends to such a client. */
-  answers(answered: Answered): void;
+  answers(response: Answered): void;
 }
 
 export class SimExchange implements Transport {
-  readonly #world: UsedCluster;
+  readonly #sim: UsedCluster;
   readonly #host: string;
   readonly #process: SimProcess;
 
-  constructor(world: UsedCluster, from: { readonly host: string; readonly process: SimProcess }) {
-    this.#world = world;
+  constructor(sim: UsedCluster, from: { readonly host: string; readonly process: SimProcess }) {
+    this.#sim = sim;
     this.#host = from.host;
     this.#process = from.process;
   }
 
   exchange(endpoint: string, request: HttpRequest): Promise<HttpResult> {
-    const member = this.#world.machine(new URL(endpoint).hostname);
+    const member = this.#sim.machine(new URL(endpoint).hostname);
     return new Promise((resolve) => {
-      const call = new Call(this.#process, request, resolve);
+      const pending = new PendingRequest(this.#process, request, resolve);
       if (request.signal?.aborted === true) return;
-      const meets = this.#dial(member);
-      if (meets === 'silence') call.waitForDial();
-      else if (meets === 'refusal') this.#hear(member, () => call.fail(refusal(endpoint)));
-      else this.#ask(member, meets, request, call);
+      const dialResult = this.#dial(member);
+      if (dialResult === 'silence') pending.waitForDial();
+      else if (dialResult === 'refusal')
+        this.#deliver(member, () => pending.fail(connectionRefusedError(endpoint)));
+      else this.#send(member, dialResult, request, pending);
     });
   }
 
@@ -50,34 +51,35 @@ export class SimExchange implements Transport {
   }
 
   #dial(member: Machine): SimProcess | 'refusal' | 'silence' {
-    const { network } = this.#world;
+    const { network } = this.#sim;
     const { process, app, host } = member;
-    const passes = network.passes(this.#host, host) && network.passes(host, this.#host);
-    if (!passes || (process === undefined && member.isOff)) return 'silence';
+    const isReachable = network.passes(this.#host, host) && network.passes(host, this.#host);
+    if (!isReachable || (process === undefined && member.isOff)) return 'silence';
     return process === undefined || app === undefined ? 'refusal' : process;
   }
 
-  #ask(member: Machine, process: SimProcess, request: HttpRequest, call: Call): void {
+  #send(member: Machine, process: SimProcess, request: HttpRequest, pending: PendingRequest): void {
     const { method, path, body } = request;
-    call.isSent = true;
-    const onReset = (): void => this.#hear(member, () => call.fail(new Error('socket hang up')));
-    call.forget = process.onDeath(() => {
+    pending.isSent = true;
+    const onReset = (): void =>
+      this.#deliver(member, () => pending.fail(new Error('socket hang up')));
+    pending.forget = process.onDeath(() => {
       // `isOff` is set just after the process dies, so check it in a later event.
-      this.#world.later(0, () => {
+      this.#sim.later(0, () => {
         if (!member.isOff) onReset();
       });
     });
-    process.after(this.#world.network.delay(), () => {
+    process.after(this.#sim.network.delay(), () => {
       if (member.app === undefined) {
         onReset();
         return;
       }
-      const asked = { method, url: path, body };
-      call.hangUp = ask(member.app, process, asked, {
+      const httpRequest = { method, url: path, body };
+      pending.hangUp = dispatchRequest(member.app, process, httpRequest, {
         onEnd: ({ status, headers }, text) => {
-          this.#world.answers({ method, path, size: text.length });
-          const answer = { status, headers: Object.fromEntries(headers), body: text };
-          this.#hear(member, () => call.finish({ ok: true, answer }));
+          this.#sim.answers({ method, path, size: text.length });
+          const response = { status, headers: Object.fromEntries(headers), body: text };
+          this.#deliver(member, () => pending.finish({ ok: true, answer: response }));
         },
         onReset,
       });
@@ -85,15 +87,15 @@ export class SimExchange implements Transport {
   }
 
   /** Delivers data from a member to the client, retrying until any partition between them has healed. */
-  #hear(member: Machine, run: () => void): void {
-    const { network } = this.#world;
+  #deliver(member: Machine, run: () => void): void {
+    const { network } = this.#sim;
     if (network.passes(member.host, this.#host)) this.#process.after(network.delay(), run);
-    else this.#world.later(resendMs, () => this.#hear(member, run));
+    else this.#sim.later(resendMs, () => this.#deliver(member, run));
   }
 }
 
 /** One request. It finishes with a response, a timeout, or an abort by the caller. */
-class Call {
+class PendingRequest {
   /** Whether a member may have received the request. */
   isSent = false;
   /** Called when the request finishes, to cancel the dial timeout or the listener for the member's death. */
@@ -101,7 +103,7 @@ class Call {
   hangUp = (): void => undefined;
   readonly #process: SimProcess;
   readonly #signal: AbortSignal | undefined;
-  readonly #limit: Timer;
+  readonly #timeout: Timer;
   readonly #resolve: (result: HttpResult) => void;
 
   constructor(
@@ -112,7 +114,7 @@ class Call {
     this.#process = process;
     this.#signal = signal;
     this.#resolve = resolve;
-    this.#limit = process.setTimer(Math.min(timeoutMs, 2 ** 31), () =>
+    this.#timeout = process.setTimer(Math.min(timeoutMs, 2 ** 31), () =>
       this.fail(new Error('request timed out')),
     );
     signal?.addEventListener('abort', this.#onAbort, { once: true });
@@ -127,20 +129,20 @@ class Call {
   }
 
   finish(result: HttpResult): void {
-    this.#limit.cancel();
+    this.#timeout.cancel();
     this.#signal?.removeEventListener('abort', this.#onAbort);
     this.forget();
     this.hangUp();
     this.#resolve(result);
   }
 
-  fail(error: Error, unsent: HttpFailure['kind'] = 'not-sent'): void {
-    this.finish({ ok: false, failure: { kind: this.isSent ? 'unknown' : unsent, error } });
+  fail(error: Error, kindIfUnsent: HttpFailure['kind'] = 'not-sent'): void {
+    this.finish({ ok: false, failure: { kind: this.isSent ? 'unknown' : kindIfUnsent, error } });
   }
 
   readonly #onAbort = (): void => this.fail(new Error('aborted'), 'aborted');
 }
 
-function refusal(endpoint: string): Error {
+function connectionRefusedError(endpoint: string): Error {
   return Object.assign(new Error(`connect ECONNREFUSED ${endpoint}`), { code: 'ECONNREFUSED' });
 }

@@ -22,22 +22,22 @@ export type FleetFaultOptions = {
 
 /** Injects fleet faults until `nemesis` heals all faults. */
 export function startFleetFaults(nemesis: Nemesis, options: FleetFaultOptions): void {
-  const { world, machines, kinds, ttlMs, onFault } = options;
-  const prng = world.prng.fork('fleet faults');
+  const { world: sim, machines, kinds, ttlMs, onFault } = options;
+  const prng = sim.prng.fork('fleet faults');
   for (const kind of fleetFaultKinds) {
-    const own = prng.fork(kind);
-    const isDrawn = own.next() < 0.4;
-    if (!(kinds?.includes(kind) ?? isDrawn)) continue;
-    nemesis.repeat(kind, own, 3 * ttlMs, (chance) => {
-      const machine = machines[chance.below(machines.length)];
-      const member = world.machines[chance.below(world.machines.length)];
+    const kindPrng = prng.fork(kind);
+    const isPicked = kindPrng.next() < 0.4;
+    if (!(kinds?.includes(kind) ?? isPicked)) continue;
+    nemesis.repeat(kind, kindPrng, 3 * ttlMs, (faultPrng) => {
+      const machine = machines[faultPrng.below(machines.length)];
+      const member = sim.machines[faultPrng.below(sim.machines.length)];
       if (machine === undefined || member === undefined) return;
-      const lasting = ttlMs * 3 * chance.next() * chance.next();
-      const what = kind.startsWith('store') ? kind : `${machine.host}: ${kind}`;
-      world.tell(`${what} for ${Math.round(lasting)} ms`);
-      world.verdicts.count(kind);
+      const durationMs = ttlMs * 3 * faultPrng.next() * faultPrng.next();
+      const description = kind.startsWith('store') ? kind : `${machine.host}: ${kind}`;
+      sim.tell(`${description} for ${Math.round(durationMs)} ms`);
+      sim.verdicts.count(kind);
       onFault(kind, machine);
-      inject(nemesis, { kind, world, machine, member, lasting, prng: chance });
+      inject(nemesis, { kind, world: sim, machine, member, lasting: durationMs, prng: faultPrng });
     });
   }
 }
@@ -53,17 +53,17 @@ function inject(
     readonly prng: Prng;
   },
 ): void {
-  const { kind, world, machine, member, lasting, prng } = fault;
+  const { kind, world: sim, machine, member, lasting: durationMs, prng } = fault;
   const cut = (...members: readonly Machine[]): void => {
     for (const { host } of members) {
-      world.network.cut(machine.host, host);
-      nemesis.later(lasting, () => world.network.join(machine.host, host));
+      sim.network.cut(machine.host, host);
+      nemesis.later(durationMs, () => sim.network.join(machine.host, host));
     }
   };
   switch (kind) {
     case 'machine lost':
       machine.kill();
-      nemesis.later(lasting, () => machine.boot());
+      nemesis.later(durationMs, () => machine.boot());
       break;
     case 'fleetd killed':
       machine.killDaemon();
@@ -71,14 +71,14 @@ function inject(
       break;
     case 'fleetd stopped':
       void machine.stopDaemon().catch(() => undefined);
-      nemesis.later(lasting, () => machine.startDaemon());
+      nemesis.later(durationMs, () => machine.startDaemon());
       break;
     case 'machine cut off':
-      cut(...world.machines);
+      cut(...sim.machines);
       break;
     case 'fleetd killed while cut off':
-      cut(...world.machines);
-      nemesis.later(lasting * prng.next(), () => {
+      cut(...sim.machines);
+      nemesis.later(durationMs * prng.next(), () => {
         machine.killDaemon();
         nemesis.later(restartMs, () => machine.startDaemon());
       });
@@ -87,9 +87,9 @@ function inject(
       cut(member);
       break;
     case 'store without majority':
-      for (const one of world.machines.filter((other) => other !== member)) {
-        one.kill('process');
-        nemesis.later(lasting, () => one.start());
+      for (const lostMember of sim.machines.filter((other) => other !== member)) {
+        lostMember.kill('process');
+        nemesis.later(durationMs, () => lostMember.start());
       }
       break;
     default:

@@ -12,7 +12,7 @@ import type { UsedCluster } from './exchange.js';
 
 export const keyPrefix = '/fleet/';
 /** The longest time that systemd takes to start or stop a unit. */
-const unitMsMax = 100;
+const unitLatencyMaxMs = 100;
 
 export type FleetMachineOptions = {
   readonly host: string;
@@ -28,7 +28,7 @@ export type FleetMachineOptions = {
 export class FleetMachine {
   readonly host: string;
   readonly metadata: ReadonlyMap<string, string>;
-  readonly #world: UsedCluster;
+  readonly #sim: UsedCluster;
   readonly #options: FleetMachineOptions;
   readonly #clock: ClockState;
   /** Undefined while the machine is down. */
@@ -39,13 +39,13 @@ export class FleetMachine {
   #process: SimProcess | undefined;
   #fleetd: Fleetd | undefined;
 
-  constructor(world: UsedCluster, options: FleetMachineOptions) {
+  constructor(sim: UsedCluster, options: FleetMachineOptions) {
     const { host, metadata, prng } = options;
     this.host = host;
     this.metadata = metadata;
-    this.#world = world;
+    this.#sim = sim;
     this.#options = options;
-    this.#clock = drawClock(prng, world.options.clockSpread);
+    this.#clock = drawClock(prng, sim.options.clockSpread);
   }
 
   /** The units that are currently running on this machine. */
@@ -61,7 +61,9 @@ export class FleetMachine {
   boot(): void {
     if (this.#units === undefined) {
       const units = new FakeUnits();
-      units.onChange(({ name, activeState }) => this.#note(units, name, activeState === 'active'));
+      units.onChange(({ name, activeState }) =>
+        this.#onUnitChange(units, name, activeState === 'active'),
+      );
       this.#units = units;
     }
     this.startDaemon();
@@ -70,10 +72,10 @@ export class FleetMachine {
   startDaemon(): void {
     if (this.#process !== undefined || this.#units === undefined) return;
     const { host, metadata, ttlMs, engineIntervalMs, isFencing, prng } = this.#options;
-    const process = this.#world.begins(this.#clock);
+    const process = this.#sim.begins(this.#clock);
     this.#process = process;
-    const number = Number(host.slice(1));
-    const endpoints = this.#world.machines.map((machine) => `http://${machine.host}:2379`);
+    const machineNumber = Number(host.slice(1));
+    const endpoints = this.#sim.machines.map((machine) => `http://${machine.host}:2379`);
     this.#fleetd = new Fleetd({
       config: {
         keyPrefix,
@@ -89,14 +91,17 @@ export class FleetMachine {
       },
       etcd: {
         // Rotate the endpoints, so that the machines start with different members.
-        endpoints: [...endpoints.slice(number % 3), ...endpoints.slice(0, number % 3)],
+        endpoints: [
+          ...endpoints.slice(machineNumber % 3),
+          ...endpoints.slice(0, machineNumber % 3),
+        ],
         timeoutMs: ttlMs / 6,
         clock: process,
-        exchange: new SimExchange(this.#world, { host, process }),
+        exchange: new SimExchange(this.#sim, { host, process }),
       },
       machineId: host,
-      publicIp: () => `10.0.0.${number}`,
-      units: unitsOfLife(this.#units, process, () => unitMsMax * prng.next()),
+      publicIp: () => `10.0.0.${machineNumber}`,
+      units: bindUnitsToProcess(this.#units, process, () => unitLatencyMaxMs * prng.next()),
       fenceMemory: {
         ageMs: () =>
           this.#fencedFromMs === undefined ? undefined : process.now() - this.#fencedFromMs,
@@ -129,7 +134,7 @@ export class FleetMachine {
     this.#running.clear();
   }
 
-  #note(units: FakeUnits, name: string, isActive: boolean): void {
+  #onUnitChange(units: FakeUnits, name: string, isActive: boolean): void {
     if (units !== this.#units || this.#running.has(name) === isActive) return;
     if (isActive) this.#running.add(name);
     else this.#running.delete(name);
@@ -141,25 +146,29 @@ export class FleetMachine {
  * Wraps the unit manager for one fleetd process. Each call takes some virtual time, and a dead
  * process neither completes calls nor receives events.
  */
-function unitsOfLife(units: FakeUnits, process: SimProcess, delayMs: () => number): UnitManager {
-  const soon = <T>(call: () => Promise<T>): Promise<T> =>
+function bindUnitsToProcess(
+  units: FakeUnits,
+  process: SimProcess,
+  delayMs: () => number,
+): UnitManager {
+  const delayed = <T>(call: () => Promise<T>): Promise<T> =>
     new Promise((resolve, reject) => {
       process.after(delayMs(), () => void call().then(resolve, reject));
     });
   return {
-    daemonReload: () => soon(() => units.daemonReload()),
-    enable: (unit) => soon(() => units.enable(unit)),
+    daemonReload: () => delayed(() => units.daemonReload()),
+    enable: (unit) => delayed(() => units.enable(unit)),
     command: (command, unit) =>
-      soon(async () => {
+      delayed(async () => {
         // The fake can start a unit only if it is stopped, so a restart is a stop and a start.
         if (command === 'restart') await units.stop(unit);
         return units.command(command === 'restart' ? 'start' : command, unit);
       }),
-    load: (unit, text) => soon(() => units.load(unit, text)),
-    unload: (unit) => soon(() => units.unload(unit)),
-    start: (unit) => soon(() => units.start(unit)),
-    stop: (unit) => soon(() => units.stop(unit)),
-    states: (names) => soon(() => units.states(names)),
+    load: (unit, text) => delayed(() => units.load(unit, text)),
+    unload: (unit) => delayed(() => units.unload(unit)),
+    start: (unit) => delayed(() => units.start(unit)),
+    stop: (unit) => delayed(() => units.stop(unit)),
+    states: (names) => delayed(() => units.states(names)),
     onChange: (listener) => units.onChange((unit) => void process.after(0, () => listener(unit))),
   };
 }

@@ -17,14 +17,14 @@ export type Wish = {
   readonly targetState: TargetState;
 };
 
-const unitsAtFirst = 6;
+const initialUnitCount = 6;
 const unitsMax = 12;
 const retryMs = 500;
 
 export class FleetUser {
   /** The desired state of each unit, as far as the registry has accepted it. */
   readonly wishes = new Map<string, Wish>();
-  readonly #world: UsedCluster;
+  readonly #sim: UsedCluster;
   readonly #prng: Prng;
   readonly #registry: Registry;
   readonly #process: SimProcess;
@@ -33,19 +33,19 @@ export class FleetUser {
   #isBusy = false;
 
   constructor(
-    world: UsedCluster,
+    sim: UsedCluster,
     options: { readonly prng: Prng; readonly zones: readonly string[]; readonly pauseMs: number },
   ) {
-    this.#world = world;
+    this.#sim = sim;
     this.#prng = options.prng;
     this.#zones = options.zones;
     this.#pauseMs = options.pauseMs;
-    const process = world.begins({ rate: 1, offsetMs: 0 });
+    const process = sim.begins({ rate: 1, offsetMs: 0 });
     this.#process = process;
     const etcd = new EtcdClient({
-      endpoints: world.machines.map(({ host }) => `http://${host}:2379`),
+      endpoints: sim.machines.map(({ host }) => `http://${host}:2379`),
       clock: process,
-      exchange: new SimExchange(world, { host: 'user', process }),
+      exchange: new SimExchange(sim, { host: 'user', process }),
     });
     this.#registry = new Registry({ etcd, prefix: keyPrefix, logger: silentLogger });
   }
@@ -56,51 +56,51 @@ export class FleetUser {
   }
 
   start(): void {
-    void this.#live();
+    void this.#run();
   }
 
-  async #live(): Promise<void> {
-    for (let i = 0; i < unitsAtFirst; i += 1) await this.#create();
-    const { loop, options } = this.#world;
+  async #run(): Promise<void> {
+    for (let i = 0; i < initialUnitCount; i += 1) await this.#create();
+    const { loop, options } = this.#sim;
     for (;;) {
       await this.#process.sleep(this.#pauseMs * 2 * this.#prng.next());
       if (loop.now > options.faultyMs) return;
-      const known = [...this.wishes];
-      const [name, wish] = known[this.#prng.below(known.length)] ?? [];
-      if (name === undefined || wish === undefined) continue;
-      if (known.length < unitsMax && this.#prng.next() < 0.3) await this.#create();
-      else await this.#turn(name, wish);
+      const units = [...this.wishes];
+      const [name, desired] = units[this.#prng.below(units.length)] ?? [];
+      if (name === undefined || desired === undefined) continue;
+      if (units.length < unitsMax && this.#prng.next() < 0.3) await this.#create();
+      else await this.#toggle(name, desired);
     }
   }
 
   async #create(): Promise<void> {
     const name = `u${this.wishes.size + 1}.service`;
-    const draw = this.#prng.next();
-    const isGlobal = draw < 0.15;
-    const zone = draw > 0.7 ? this.#zones[this.#prng.below(this.#zones.length)] : undefined;
+    const roll = this.#prng.next();
+    const isGlobal = roll < 0.15;
+    const zone = roll > 0.7 ? this.#zones[this.#prng.below(this.#zones.length)] : undefined;
     const rules = [
       ...(isGlobal ? ['Global=true'] : []),
       ...(zone === undefined ? [] : [`MachineMetadata=zone=${zone}`]),
     ];
     const text = `[Service]\nExecStart=/bin/sleep 60\n[X-Fleet]\n${rules.join('\n')}\n`;
     const unit = { name, options: parseUnitText(text), targetState: 'launched' } as const;
-    await this.#insist(() => this.#registry.createUnit(unit));
+    await this.#retryUntilDone(() => this.#registry.createUnit(unit));
     this.wishes.set(name, { isGlobal, zone, targetState: 'launched' });
-    this.#world.tell(`the user launches ${name}${isGlobal ? ' on all machines' : ''}`);
+    this.#sim.tell(`the user launches ${name}${isGlobal ? ' on all machines' : ''}`);
   }
 
-  async #turn(name: string, wish: Wish): Promise<void> {
-    const targetState = wish.targetState === 'launched' ? 'loaded' : 'launched';
-    await this.#insist(() => this.#registry.setTargetState(name, targetState));
-    this.wishes.set(name, { ...wish, targetState });
-    this.#world.tell(`the user sets the target state of ${name} to ${targetState}`);
+  async #toggle(name: string, desired: Wish): Promise<void> {
+    const targetState = desired.targetState === 'launched' ? 'loaded' : 'launched';
+    await this.#retryUntilDone(() => this.#registry.setTargetState(name, targetState));
+    this.wishes.set(name, { ...desired, targetState });
+    this.#sim.tell(`the user sets the target state of ${name} to ${targetState}`);
   }
 
-  async #insist(wish: () => Promise<unknown>): Promise<void> {
+  async #retryUntilDone(operation: () => Promise<unknown>): Promise<void> {
     this.#isBusy = true;
     for (;;) {
       try {
-        await wish();
+        await operation();
         break;
       } catch {
         await this.#process.sleep(retryMs);

@@ -5,7 +5,7 @@ import type { Action, Outcome, KeyVersion } from '@corral/checker';
 import type { CheckResults } from '@corral/raft/testing';
 import type { StoreJudge } from './store-judge.js';
 
-export type Asked = {
+export type Invocation = {
   readonly who: string;
   /** The key's full path in the store. */
   readonly key: string;
@@ -25,95 +25,106 @@ export class ClientJudge {
     this.#verdicts = verdicts;
   }
 
-  answered(asked: Asked, outcome: Outcome): void {
-    const { action } = asked;
+  answered(invocation: Invocation, outcome: Outcome): void {
+    const { action } = invocation;
     this.#verdicts.count(`requests ${outcome.kind}`);
     if (outcome.kind === 'not-taken' || outcome.kind === 'unknown') return;
     if (action.kind === 'get') {
       if (outcome.kind !== 'ok') return;
-      if (action.quorum) this.#read(asked, outcome.node);
-      else this.#oldRead(asked, outcome.node);
+      if (action.quorum) this.#checkQuorumRead(invocation, outcome.node);
+      else this.#checkSerializableRead(invocation, outcome.node);
       return;
     }
     if (outcome.kind === 'refused') {
       const { index } = outcome;
       if (index === undefined) return;
-      const fresh = index >= asked.floor;
-      const rule = 'a refusal judges the present state';
+      const isFresh = index >= invocation.floor;
+      const invariant = 'a refusal judges the present state';
       this.#verdicts.expect(
-        fresh,
-        rule,
+        isFresh,
+        invariant,
         () =>
-          `${asked.who} was rejected at index ${index}, but ${asked.floor} had already been observed`,
+          `${invocation.who} was rejected at index ${index}, but ${invocation.floor} had already been observed`,
       );
       this.floor = Math.max(this.floor, index);
       return;
     }
-    this.#wrote(asked, outcome);
+    this.#checkWrite(invocation, outcome);
   }
 
-  #wrote({ who, key, action, floor }: Asked, { node }: Outcome & { kind: 'ok' }): void {
+  #checkWrite(
+    { who: clientName, key, action, floor: observedIndex }: Invocation,
+    { node }: Outcome & { kind: 'ok' },
+  ): void {
     if (node === undefined) return;
     const { modifiedIndex } = node;
     const event = this.#store.event(modifiedIndex);
-    const held = event?.node.key === key;
-    const rule = 'what is acknowledged was applied';
+    const isApplied = event?.node.key === key;
+    const invariant = 'what is acknowledged was applied';
     this.#verdicts.expect(
-      held,
-      rule,
-      () => `${who}: ${action.kind} ${key} at index ${modifiedIndex}`,
+      isApplied,
+      invariant,
+      () => `${clientName}: ${action.kind} ${key} at index ${modifiedIndex}`,
     );
-    const later = modifiedIndex > floor;
-    const order = 'writes take effect between question and answer';
+    const isOrdered = modifiedIndex > observedIndex;
+    const orderInvariant = 'writes take effect between question and answer';
     this.#verdicts.expect(
-      later,
-      order,
-      () => `${who} wrote at index ${modifiedIndex}, but ${floor} had already been observed`,
+      isOrdered,
+      orderInvariant,
+      () =>
+        `${clientName} wrote at index ${modifiedIndex}, but ${observedIndex} had already been observed`,
     );
     this.floor = Math.max(this.floor, modifiedIndex);
   }
 
   /** Checks that the key had the returned state at some point between the request and the response. */
-  #read({ who, key, floor }: Asked, node: KeyVersion | undefined): void {
-    const rule = 'quorum reads are linearizable';
-    const newest = this.#store.lastChange(key, floor);
+  #checkQuorumRead(
+    { who: clientName, key, floor: observedIndex }: Invocation,
+    node: KeyVersion | undefined,
+  ): void {
+    const invariant = 'quorum reads are linearizable';
+    const lastChangeIndex = this.#store.lastChange(key, observedIndex);
     if (node !== undefined) {
       const { modifiedIndex, value } = node;
-      const fresh = modifiedIndex >= newest;
-      this.#verdicts.expect(fresh, rule, () => {
-        return `${who} read ${key} from index ${modifiedIndex}, but ${newest} had already been observed`;
+      const isFresh = modifiedIndex >= lastChangeIndex;
+      this.#verdicts.expect(isFresh, invariant, () => {
+        return `${clientName} read ${key} from index ${modifiedIndex}, but ${lastChangeIndex} had already been observed`;
       });
-      const real = this.#store.event(modifiedIndex)?.node.value === value;
-      this.#verdicts.expect(real, rule, () => `${who} read ${value}, which was never written`);
+      const wasWritten = this.#store.event(modifiedIndex)?.node.value === value;
+      this.#verdicts.expect(
+        wasWritten,
+        invariant,
+        () => `${clientName} read ${value}, which was never written`,
+      );
       this.floor = Math.max(this.floor, modifiedIndex);
       return;
     }
-    const gone = this.#absentSince(key, newest);
+    const wasAbsent = this.#wasAbsentSince(key, lastChangeIndex);
     this.#verdicts.expect(
-      gone,
-      rule,
-      () => `${who} did not find ${key}, which was set at index ${newest}`,
+      wasAbsent,
+      invariant,
+      () => `${clientName} did not find ${key}, which was set at index ${lastChangeIndex}`,
     );
   }
 
   /** A non-quorum read may be stale, but must return a value that was really written. */
-  #oldRead({ who, key }: Asked, node: KeyVersion | undefined): void {
+  #checkSerializableRead({ who: clientName, key }: Invocation, node: KeyVersion | undefined): void {
     if (node === undefined) return;
     const { modifiedIndex, value } = node;
     const event = this.#store.event(modifiedIndex);
-    const real = event?.node.key === key && event.node.value === value;
-    const rule = 'plain reads tell what was written';
+    const wasWritten = event?.node.key === key && event.node.value === value;
+    const invariant = 'plain reads tell what was written';
     this.#verdicts.expect(
-      real,
-      rule,
-      () => `${who} read ${key}=${value}, which was not written at index ${modifiedIndex}`,
+      wasWritten,
+      invariant,
+      () => `${clientName} read ${key}=${value}, which was not written at index ${modifiedIndex}`,
     );
   }
 
   /** Whether the key was absent at `index` or at any later time. */
-  #absentSince(key: string, index: number): boolean {
-    for (let at = index; at < Infinity; at = this.#store.nextChange(key, at)) {
-      const event = this.#store.event(at);
+  #wasAbsentSince(key: string, index: number): boolean {
+    for (let current = index; current < Infinity; current = this.#store.nextChange(key, current)) {
+      const event = this.#store.event(current);
       if (event === undefined || event.node.value === undefined) return true;
     }
     return false;

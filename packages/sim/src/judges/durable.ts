@@ -26,17 +26,17 @@ export class Durable implements DurableLog {
   readonly publications = new Map<NodeId, Pick<Entry, 'index' | 'term'>>();
   #terms: number[] = [];
   /** The highest index that a snapshot covers. */
-  #base = 0;
-  #onTheWay: SaveBatch[] = [];
+  #snapshotIndex = 0;
+  #inFlight: SaveBatch[] = [];
 
   /** Resets the tracker to the state that a starting member has recovered. */
   recovered({ hardState, entries, snapshot }: RecoveredState): void {
     this.hardState = hardState;
     this.#terms = [];
-    this.#base = snapshot?.meta.index ?? 0;
-    this.#onTheWay = [];
-    this.lastIndex = this.#base;
-    if (snapshot !== undefined) this.#terms[this.#base] = snapshot.meta.term;
+    this.#snapshotIndex = snapshot?.meta.index ?? 0;
+    this.#inFlight = [];
+    this.lastIndex = this.#snapshotIndex;
+    if (snapshot !== undefined) this.#terms[this.#snapshotIndex] = snapshot.meta.term;
     for (const { index, term } of entries) {
       this.#terms[index] = term;
       this.lastIndex = Math.max(this.lastIndex, index);
@@ -44,7 +44,7 @@ export class Durable implements DurableLog {
   }
 
   holds(index: number, term: number): boolean {
-    if (index <= this.#base) return true;
+    if (index <= this.#snapshotIndex) return true;
     return index <= this.lastIndex && this.#terms[index] === term;
   }
 
@@ -54,8 +54,8 @@ export class Durable implements DurableLog {
     const lastTerm = this.#terms[this.lastIndex] ?? 0;
     let tail: Tail = { term, vote, lastIndex: this.lastIndex, lastTerm };
     const tails = [tail];
-    for (const batch of this.#onTheWay) {
-      tail = tailAfter(tail, batch);
+    for (const batch of this.#inFlight) {
+      tail = applyBatch(tail, batch);
       tails.push(tail);
     }
     return tails;
@@ -65,15 +65,15 @@ export class Durable implements DurableLog {
   watch(storage: Storage): Storage {
     return {
       save: async (batch) => {
-        this.#onTheWay.push(batch);
+        this.#inFlight.push(batch);
         await storage.save(batch);
-        this.#onTheWay.shift();
-        this.#keep(batch);
+        this.#inFlight.shift();
+        this.#recordSaved(batch);
       },
       createSnapshot: (meta) => storage.createSnapshot(meta),
       commitSnapshot: async (meta) => {
         await storage.commitSnapshot(meta);
-        this.#base = Math.max(this.#base, meta.index);
+        this.#snapshotIndex = Math.max(this.#snapshotIndex, meta.index);
       },
       readSnapshot: (meta) => storage.readSnapshot(meta),
       onSpace: (listener) => storage.onSpace(listener),
@@ -85,7 +85,7 @@ export class Durable implements DurableLog {
     };
   }
 
-  #keep(batch: SaveBatch): void {
+  #recordSaved(batch: SaveBatch): void {
     const { hardState, installed, runs } = batch;
     if (hardState !== undefined) this.hardState = hardState;
     if (installed !== undefined) this.#install(installed);
@@ -101,7 +101,7 @@ export class Durable implements DurableLog {
   }
 
   #install({ index, term }: SnapshotMeta): void {
-    this.#base = Math.max(this.#base, index);
+    this.#snapshotIndex = Math.max(this.#snapshotIndex, index);
     this.#terms[index] = term;
     this.lastIndex = index;
   }
@@ -116,19 +116,19 @@ export function checkTail(
 ): void {
   const last = entries.at(-1) ?? snapshot;
   const lastIndex = Math.max(last?.index ?? 0, snapshot?.index ?? 0);
-  const found: Tail = { term, vote, lastIndex, lastTerm: last?.term ?? 0 };
-  const fits = tails.some((tail) => tailKeys.every((key) => tail[key] === found[key]));
-  verdicts.expect(fits, 'what was durable survives a crash', () => {
-    return `${id} recovered ${JSON.stringify(found)}; expected one of ${JSON.stringify(tails)}`;
+  const actual: Tail = { term, vote, lastIndex, lastTerm: last?.term ?? 0 };
+  const isExpected = tails.some((tail) => tailKeys.every((key) => tail[key] === actual[key]));
+  verdicts.expect(isExpected, 'what was durable survives a crash', () => {
+    return `${id} recovered ${JSON.stringify(actual)}; expected one of ${JSON.stringify(tails)}`;
   });
 }
 
-function tailAfter(before: Tail, { hardState, installed, runs }: SaveBatch): Tail {
+function applyBatch(previous: Tail, { hardState, installed, runs }: SaveBatch): Tail {
   const last = runs.findLast((run) => run.length > 0)?.at(-1) ?? installed;
   return {
-    term: hardState?.term ?? before.term,
-    vote: hardState === undefined ? before.vote : hardState.vote,
-    lastIndex: last?.index ?? before.lastIndex,
-    lastTerm: last?.term ?? before.lastTerm,
+    term: hardState?.term ?? previous.term,
+    vote: hardState === undefined ? previous.vote : hardState.vote,
+    lastIndex: last?.index ?? previous.lastIndex,
+    lastTerm: last?.term ?? previous.lastTerm,
   };
 }

@@ -12,7 +12,7 @@ export class StoreJudge {
   /** For each key, the indexes at which it changed, in ascending order. */
   readonly #changes = new Map<string, number[]>();
   /** The index at which each client value was written. */
-  readonly #values = new Map<string, number>();
+  readonly #indexByValue = new Map<string, number>();
   /** Hashes of the whole store, by store index. */
   readonly #hashes = new Map<number, string>();
 
@@ -29,20 +29,20 @@ export class StoreJudge {
 
   /** Checks every event that a member's store applies from now on. */
   follow(id: string, store: Store): void {
-    let last = store.index;
-    const see = (event: Event): void => {
-      const ordered = event.storeIndex > last;
-      const rule = 'watchers see each event once, in order';
+    let lastIndex = store.index;
+    const onEvent = (event: Event): void => {
+      const isOrdered = event.storeIndex > lastIndex;
+      const invariant = 'watchers see each event once, in order';
       this.#verdicts.expect(
-        ordered,
-        rule,
-        () => `${id}: event ${event.storeIndex} came after event ${last}`,
+        isOrdered,
+        invariant,
+        () => `${id}: event ${event.storeIndex} came after event ${lastIndex}`,
       );
-      last = event.storeIndex;
-      this.#applied(id, event);
+      lastIndex = event.storeIndex;
+      this.#checkEvent(id, event);
     };
     const options = { path: '/', recursive: true, stream: true, sinceIndex: 0 };
-    store.watch(options, see, () => this.follow(id, store));
+    store.watch(options, onEvent, () => this.follow(id, store));
   }
 
   /**
@@ -51,9 +51,13 @@ export class StoreJudge {
    */
   compare(id: string, store: Store): void {
     const hash = store.hash();
-    const known = this.#hashes.get(store.index) ?? hash;
-    const rule = 'members are equal at equal index';
-    this.#verdicts.expect(known === hash, rule, () => `${id} differs at index ${store.index}`);
+    const expected = this.#hashes.get(store.index) ?? hash;
+    const invariant = 'members are equal at equal index';
+    this.#verdicts.expect(
+      expected === hash,
+      invariant,
+      () => `${id} differs at index ${store.index}`,
+    );
     this.#hashes.set(store.index, hash);
   }
 
@@ -62,7 +66,7 @@ export class StoreJudge {
    * the operation has no value.
    */
   fateOf({ action }: Operation): number | 'never' | undefined {
-    return 'value' in action ? (this.#values.get(action.value) ?? 'never') : undefined;
+    return 'value' in action ? (this.#indexByValue.get(action.value) ?? 'never') : undefined;
   }
 
   event(index: number): Event | undefined {
@@ -71,8 +75,8 @@ export class StoreJudge {
 
   /** Returns the index of the first event on a client key at or after `index`. */
   nextUserEvent(index: number): number | undefined {
-    for (let at = index; at < this.#events.length; at += 1) {
-      if (this.#events[at]?.node.key.startsWith('/1/') === true) return at;
+    for (let current = index; current < this.#events.length; current += 1) {
+      if (this.#events[current]?.node.key.startsWith('/1/') === true) return current;
     }
     return undefined;
   }
@@ -92,30 +96,30 @@ export class StoreJudge {
   /** Returns the first index after `index` at which `key` changed, or Infinity if there is none yet. */
   nextChange(key: string, index: number): number {
     const changes = this.#changes.get(key) ?? [];
-    const last = this.lastChange(key, index);
-    if (last === 0) return changes[0] ?? Infinity;
-    return changes[changes.indexOf(last) + 1] ?? Infinity;
+    const lastIndex = this.lastChange(key, index);
+    if (lastIndex === 0) return changes[0] ?? Infinity;
+    return changes[changes.indexOf(lastIndex) + 1] ?? Infinity;
   }
 
-  #applied(id: string, event: Event): void {
+  #checkEvent(id: string, event: Event): void {
     const index = event.storeIndex;
-    const known = this.#events[index];
-    if (known === undefined) {
+    const expected = this.#events[index];
+    if (expected === undefined) {
       this.#events[index] = event;
       const { key, value } = event.node;
-      if (event.action === 'expire') this.#expired(event);
+      if (event.action === 'expire') this.#checkExpiry(event);
       // fleet's keys are excluded, because its machines write the same value repeatedly.
       if (value !== undefined && key.startsWith('/1/') && !key.startsWith('/1/fleet/')) {
         // Client values are unique, so a repeated value means that a request was applied twice.
-        const first = this.#values.get(value);
-        const rule = 'a request takes effect once';
-        const once = first === undefined;
+        const firstIndex = this.#indexByValue.get(value);
+        const invariant = 'a request takes effect once';
+        const isFirstWrite = firstIndex === undefined;
         this.#verdicts.expect(
-          once,
-          rule,
-          () => `${describe(event)} was applied at indexes ${first} and ${index}`,
+          isFirstWrite,
+          invariant,
+          () => `${describeEvent(event)} was applied at indexes ${firstIndex} and ${index}`,
         );
-        this.#values.set(value, index);
+        this.#indexByValue.set(value, index);
       }
       const changes = this.#changes.get(key);
       if (changes === undefined) this.#changes.set(key, [index]);
@@ -123,20 +127,21 @@ export class StoreJudge {
       return;
     }
     this.#verdicts.expect(
-      isSame(known, event),
+      isSameEvent(expected, event),
       'state machine safety',
-      () => `${id} has ${describe(event)} at index ${index}; another member has ${describe(known)}`,
+      () =>
+        `${id} has ${describeEvent(event)} at index ${index}; another member has ${describeEvent(expected)}`,
     );
   }
 
-  #expired(event: Event): void {
+  #checkExpiry(event: Event): void {
     this.#verdicts.count('keys expired');
-    const early = (event.prevNode?.expiration ?? 0) > this.#wallTimeMax();
-    this.#verdicts.expect(!early, 'no key expires early', () => describe(event));
+    const isEarly = (event.prevNode?.expiration ?? 0) > this.#wallTimeMax();
+    this.#verdicts.expect(!isEarly, 'no key expires early', () => describeEvent(event));
   }
 }
 
-function isSame(a: Event, b: Event): boolean {
+function isSameEvent(a: Event, b: Event): boolean {
   return (
     a.action === b.action &&
     a.node.key === b.node.key &&
@@ -147,6 +152,6 @@ function isSame(a: Event, b: Event): boolean {
   );
 }
 
-function describe({ action, node }: Event): string {
+function describeEvent({ action, node }: Event): string {
   return `${action} ${node.key}=${node.value ?? ''}`;
 }

@@ -8,16 +8,16 @@ import type { SimProcess } from '../time/process.js';
 /** Long operations yield after 5,000 steps. The margin is for short operations in the same iteration. */
 const stepsMax = 12_000;
 /** The limit on response bytes per iteration. Long responses are sent in chunks. */
-const bytesMax = 1024 * 1024;
+const responseBytesMax = 1024 * 1024;
 
 export class TurnJudge implements Disposable {
   readonly #verdicts: CheckResults;
-  readonly #end: () => void;
+  readonly #stopCounting: () => void;
   #steps = 0;
 
   constructor(verdicts: CheckResults) {
     this.#verdicts = verdicts;
-    this.#end = countVisits(() => (this.#steps += 1));
+    this.#stopCounting = countVisits(() => (this.#steps += 1));
   }
 
   /** Resets the step count. Call it before an iteration, and after other code has read the stores. */
@@ -33,12 +33,12 @@ export class TurnJudge implements Disposable {
     this.#verdicts.expect(steps <= stepsMax, 'turns of a member are short', () => {
       return `${host} processed ${steps} key versions in one event-loop tick; the limit is ${stepsMax}`;
     });
-    this.#verdicts.expect(bytes <= bytesMax, 'turns of a member are short', () => {
-      return `${host} sent ${bytes} response bytes in one event-loop tick; the limit is ${bytesMax}`;
+    this.#verdicts.expect(bytes <= responseBytesMax, 'turns of a member are short', () => {
+      return `${host} sent ${bytes} response bytes in one event-loop tick; the limit is ${responseBytesMax}`;
     });
   }
 
   [Symbol.dispose](): void {
-    this.#end();
+    this.#stopCounting();
   }
 }

@@ -8,14 +8,14 @@ import { NaiveStore } from '@corral/mvcc/testing';
 import type { CheckResults } from '@corral/raft/testing';
 
 /** The calls that are checked. `NaiveStore` has a method with the same name for each. */
-export type JudgedCall = 'put' | 'deleteRange' | 'range' | 'txn';
-type RequestOf<Name extends JudgedCall> = ReturnType<(typeof rpcs)[Name]['request']['decode']>;
-export type AnyRequest = { [Name in JudgedCall]: readonly [Name, RequestOf<Name>] }[JudgedCall];
+export type CheckedCall = 'put' | 'deleteRange' | 'range' | 'txn';
+type RequestOf<Name extends CheckedCall> = ReturnType<(typeof rpcs)[Name]['request']['decode']>;
+export type AnyRequest = { [Name in CheckedCall]: readonly [Name, RequestOf<Name>] }[CheckedCall];
 export type AnyResponse = { readonly header: { readonly revision: number } | undefined };
 
 /** The key range of the large requests. Their client checks them itself, because the model is too slow for them. */
 export const largeKeys = { key: 'large/', rangeEnd: 'large0' };
-const everything = { key: '\0', rangeEnd: '\0', startRevision: 0, prevKv: false, filters: [] };
+const watchAllRequest = { key: '\0', rangeEnd: '\0', startRevision: 0, prevKv: false, filters: [] };
 
 export class V3Judge {
   readonly #verdicts: CheckResults;
@@ -25,9 +25,9 @@ export class V3Judge {
   readonly #states: (readonly KeyValue[])[] = [];
   readonly #hashes = new Map<number, number>();
   /** The revision at which each value was written. Clients never write the same value twice. */
-  readonly #values = new Map<string, number>();
+  readonly #revisionByValue = new Map<string, number>();
   readonly #onChange: (kv: KeyValue) => void;
-  readonly #later: (run: () => void) => void;
+  readonly #defer: (run: () => void) => void;
   /** The highest revision that any client has observed in a write response or a linearizable read. */
   floor = 1;
 
@@ -38,11 +38,14 @@ export class V3Judge {
    */
   constructor(
     verdicts: CheckResults,
-    { onChange, later }: { onChange: (kv: KeyValue) => void; later: (run: () => void) => void },
+    {
+      onChange,
+      later: defer,
+    }: { onChange: (kv: KeyValue) => void; later: (run: () => void) => void },
   ) {
     this.#verdicts = verdicts;
     this.#onChange = onChange;
-    this.#later = later;
+    this.#defer = defer;
   }
 
   /** The highest revision that any member has applied. */
@@ -56,30 +59,30 @@ export class V3Judge {
 
   /** Checks every change that a member's store applies from now on. */
   follow(host: string, store: MvccStore): void {
-    const see = (events: readonly Event[]): void => {
+    const onEvents = (events: readonly Event[]): void => {
       const revisions = new Map<number, KeyValue[]>();
       for (const { kv } of events) {
         const changes = revisions.get(kv.modRevision) ?? [];
         revisions.set(kv.modRevision, changes);
         if (!kv.key.startsWith(largeKeys.key)) changes.push(kv);
       }
-      for (const [revision, changes] of revisions) this.#applied(host, revision, changes);
+      for (const [revision, changes] of revisions) this.#checkRevision(host, revision, changes);
     };
-    const readOn = (): void => {
+    const catchUp = (): void => {
       while (watcher.isBehind) {
-        const reading = watcher.read(Infinity);
+        const result = watcher.read(Infinity);
         // A snapshot has moved the store past its retained history, so start a new watch.
-        if (reading.kind === 'compacted') {
+        if (result.kind === 'compacted') {
           watcher.close();
           this.follow(host, store);
           return;
         }
-        see(reading.events);
+        onEvents(result.events);
       }
     };
     // Defer the read, so that the checker's work does not count toward the member's event-loop limit.
-    const onBehind = (): void => this.#later(readOn);
-    const watcher = store.watch(everything, { onEvents: see, onBehind });
+    const onBehind = (): void => this.#defer(catchUp);
+    const watcher = store.watch(watchAllRequest, { onEvents, onBehind });
   }
 
   /**
@@ -90,8 +93,8 @@ export class V3Judge {
     const result = store.hash(0);
     if (!result.ok) return;
     const { hash } = result.response;
-    const known = this.#hashes.get(store.revision) ?? hash;
-    this.#verdicts.expect(known === hash, 'v3 stores are equal at equal revisions', () => {
+    const expected = this.#hashes.get(store.revision) ?? hash;
+    this.#verdicts.expect(expected === hash, 'v3 stores are equal at equal revisions', () => {
       return `${host} differs at revision ${store.revision}`;
     });
     this.#hashes.set(store.revision, hash);
@@ -101,80 +104,85 @@ export class V3Judge {
    * Checks a response against the model. `observedRevision` is the highest revision that any client
    * had seen when the request was sent.
    */
-  answered(who: string, floor: number, request: AnyRequest, response: AnyResponse): void {
+  answered(
+    clientName: string,
+    observedRevision: number,
+    request: AnyRequest,
+    response: AnyResponse,
+  ): void {
     const revision = response.header?.revision ?? 0;
     const [name] = request;
     this.#verdicts.count(`v3 ${name}`);
-    const text = textOf(name, response, revision);
-    const isOld = name === 'range' && request[1].serializable;
-    if (!isOld) {
-      this.#verdicts.expect(revision >= floor, 'v3 calls are linearizable', () => {
-        return `${who}: ${name} returned revision ${revision}, but revision ${floor} had already been observed`;
+    const actual = serializeResponse(name, response, revision);
+    const isSerializable = name === 'range' && request[1].serializable;
+    if (!isSerializable) {
+      this.#verdicts.expect(revision >= observedRevision, 'v3 calls are linearizable', () => {
+        return `${clientName}: ${name} returned revision ${revision}, but revision ${observedRevision} had already been observed`;
       });
       this.floor = Math.max(this.floor, revision);
     }
     // A call that changes nothing returns the current revision. Any other call must have run on the
     // revision before the one it returns.
-    const isWrite = text !== this.#run(request, revision);
-    const expected = isWrite ? this.#run(request, revision - 1) : text;
-    const isRight = text === expected && (!isWrite || revision > floor);
-    this.#verdicts.expect(isRight, 'v3 answers are those of the model', () => {
-      return `${who}: ${name} ${writeJson(typeOf(name, 'request'), request[1])}\n received ${text}\n expected ${expected}`;
+    const isWrite = actual !== this.#runModel(request, revision);
+    const expected = isWrite ? this.#runModel(request, revision - 1) : actual;
+    const isCorrect = actual === expected && (!isWrite || revision > observedRevision);
+    this.#verdicts.expect(isCorrect, 'v3 answers are those of the model', () => {
+      return `${clientName}: ${name} ${writeJson(getMessageType(name, 'request'), request[1])}\n received ${actual}\n expected ${expected}`;
     });
   }
 
   /** Returns the model's response to a request that runs on the state at `revision`. */
-  #run([name, request]: AnyRequest, revision: number): string {
-    const model = this.#modelAt(revision);
-    const answer = (model[name] as (request: unknown) => AnyResponse | string)(request);
-    return typeof answer === 'string' ? answer : textOf(name, answer, model.revision);
+  #runModel([name, request]: AnyRequest, revision: number): string {
+    const model = this.#buildModel(revision);
+    const result = (model[name] as (request: unknown) => AnyResponse | string)(request);
+    return typeof result === 'string' ? result : serializeResponse(name, result, model.revision);
   }
 
-  #modelAt(revision: number, changes: readonly KeyValue[] = []): NaiveStore {
+  #buildModel(revision: number, changes: readonly KeyValue[] = []): NaiveStore {
     const model = new NaiveStore();
     model.changes.push(...(this.#states[revision] ?? []), ...changes);
     model.revision = revision;
     return model;
   }
 
-  #applied(host: string, revision: number, changes: readonly KeyValue[]): void {
-    const known = this.#changes[revision];
-    if (known !== undefined) {
+  #checkRevision(host: string, revision: number, changes: readonly KeyValue[]): void {
+    const expected = this.#changes[revision];
+    if (expected !== undefined) {
       this.#verdicts.expect(
-        describe(known) === describe(changes),
+        describeChanges(expected) === describeChanges(changes),
         'v3 members apply the same',
         () => {
-          return `${host} has ${describe(changes)} at revision ${revision}; another member has ${describe(known)}`;
+          return `${host} has ${describeChanges(changes)} at revision ${revision}; another member has ${describeChanges(expected)}`;
         },
       );
       return;
     }
     this.#changes[revision] = changes;
-    this.#states[revision] = this.#modelAt(revision - 1, changes).at(revision);
+    this.#states[revision] = this.#buildModel(revision - 1, changes).at(revision);
     for (const kv of changes) {
-      if (kv.version > 0) this.#wrote(kv);
+      if (kv.version > 0) this.#checkWrittenOnce(kv);
       this.#onChange(kv);
     }
   }
 
-  #wrote({ value, modRevision }: KeyValue): void {
-    const first = this.#values.get(value) ?? modRevision;
-    this.#verdicts.expect(first === modRevision, 'a v3 call takes effect once', () => {
-      return `${value} was written at revisions ${first} and ${modRevision}`;
+  #checkWrittenOnce({ value, modRevision }: KeyValue): void {
+    const firstRevision = this.#revisionByValue.get(value) ?? modRevision;
+    this.#verdicts.expect(firstRevision === modRevision, 'a v3 call takes effect once', () => {
+      return `${value} was written at revisions ${firstRevision} and ${modRevision}`;
     });
-    this.#values.set(value, modRevision);
+    this.#revisionByValue.set(value, modRevision);
   }
 }
 
 /** Serializes a response without the header fields that identify the member. */
-function textOf(name: JudgedCall, response: AnyResponse, revision: number): string {
-  return writeJson(typeOf(name, 'response'), { ...response, header: { revision } });
+function serializeResponse(name: CheckedCall, response: AnyResponse, revision: number): string {
+  return writeJson(getMessageType(name, 'response'), { ...response, header: { revision } });
 }
 
-function typeOf(name: JudgedCall, part: 'request' | 'response'): MessageType<object> {
+function getMessageType(name: CheckedCall, part: 'request' | 'response'): MessageType<object> {
   return rpcs[name][part];
 }
 
-function describe(changes: readonly KeyValue[]): string {
+function describeChanges(changes: readonly KeyValue[]): string {
   return changes.map(({ key, value, version }) => `${key}=${value}.${version}`).join();
 }

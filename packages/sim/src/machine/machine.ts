@@ -82,7 +82,7 @@ export interface Supervisor extends Cluster {
 }
 
 /** The member that a machine is assigned to run. */
-export type Role = {
+export type MemberSpec = {
   readonly id: NodeId;
   readonly first: NewMember;
   readonly seedPeers: readonly PeerAddress[];
@@ -92,35 +92,38 @@ const dataDir = '/data';
 /** The default v3 settings, except that large transactions are allowed. */
 const v3Settings = readV3Settings((name) => (name === 'max-txn-ops' ? '10000' : ''));
 
-type CoreWatch = {
+type CoreObservers = {
   readonly judge: RaftChecker;
   readonly view: MemberView;
   readonly tell: (text: string) => void;
 };
 
 /** The real Raft core, which also passes every `Ready` to the checker. */
-class WatchedCore extends RaftNode {
-  readonly #judge: RaftChecker;
+class CheckedRaftNode extends RaftNode {
+  readonly #checker: RaftChecker;
   readonly #view: MemberView;
-  readonly #story: ElectionStory;
+  readonly #electionLog: ElectionStory;
 
-  constructor({ judge, view, tell }: CoreWatch, ...given: ConstructorParameters<typeof RaftNode>) {
-    super(...given);
-    this.#judge = judge;
+  constructor(
+    { judge: checker, view, tell: log }: CoreObservers,
+    ...args: ConstructorParameters<typeof RaftNode>
+  ) {
+    super(...args);
+    this.#checker = checker;
     this.#view = view;
-    this.#story = new ElectionStory(view.id, tell);
+    this.#electionLog = new ElectionStory(view.id, log);
   }
 
   override step(message: Message): void {
-    if (message.kind === 'voteRequest') this.#story.asked(this, message);
+    if (message.kind === 'voteRequest') this.#electionLog.asked(this, message);
     super.step(message);
   }
 
   override ready(): Ready {
     const ready = super.ready();
-    for (const message of ready.messages) this.#story.says(message);
-    for (const message of ready.messagesAfterSave) this.#story.says(message);
-    this.#judge.readied(this.#view, this, ready);
+    for (const message of ready.messages) this.#electionLog.says(message);
+    for (const message of ready.messagesAfterSave) this.#electionLog.says(message);
+    this.#checker.readied(this.#view, this, ready);
     return ready;
   }
 }
@@ -129,7 +132,7 @@ export class Machine {
   readonly host: string;
   readonly disk: SimDisk;
   readonly clocks: ClockState;
-  role: Role | undefined;
+  role: MemberSpec | undefined;
   process: SimProcess | undefined;
   server: EtcdServer | undefined;
   /** The HTTP handlers. Defined only while the member is serving. */
@@ -159,21 +162,21 @@ export class Machine {
   stopping = false;
   /** The time of the last message from each other member. */
   readonly heardAt = new Map<NodeId, number>();
-  readonly #world: Supervisor;
+  readonly #sim: Supervisor;
   readonly #prng: Prng;
   #transport: SimTransport | undefined;
-  #life: MemberLifecycle | undefined;
-  #durable = new Durable();
+  #lifecycle: MemberLifecycle | undefined;
+  #durability = new Durable();
   /** The log tails that the previous process may have left on disk. */
-  #tails: readonly Tail[] | undefined;
-  #lives = 0;
+  #expectedTails: readonly Tail[] | undefined;
+  #startCount = 0;
 
-  constructor(world: Supervisor, host: string) {
-    this.#world = world;
+  constructor(sim: Supervisor, host: string) {
+    this.#sim = sim;
     this.host = host;
-    this.#prng = world.prng.fork(`machine ${host}`);
-    this.disk = new SimDisk(world.prng.fork(`disk ${host}`), world.options.disk);
-    this.clocks = drawClock(this.#prng, world.options.clockSpread);
+    this.#prng = sim.prng.fork(`machine ${host}`);
+    this.disk = new SimDisk(sim.prng.fork(`disk ${host}`), sim.options.disk);
+    this.clocks = drawClock(this.#prng, sim.options.clockSpread);
   }
 
   get backend(): Backend | undefined {
@@ -190,14 +193,16 @@ export class Machine {
    */
   get isKnown(): boolean {
     const { index = Infinity, term = 0 } =
-      this.#durable.publications.get(this.role?.id ?? '') ?? {};
+      this.#durability.publications.get(this.role?.id ?? '') ?? {};
     const isCommitted = index <= (this.core?.commit ?? 0);
-    return isCommitted && this.#world.machines.every((one) => one.#durable.holds(index, term));
+    return (
+      isCommitted && this.#sim.machines.every((machine) => machine.#durability.holds(index, term))
+    );
   }
 
   /** The log tails that a crash could leave right now. */
   get possibleTails(): readonly Tail[] {
-    return this.#durable.possibleTails();
+    return this.#durability.possibleTails();
   }
 
   /**
@@ -211,16 +216,16 @@ export class Machine {
   }
 
   start(): void {
-    const { role } = this;
-    if (this.process !== undefined || role === undefined || this.broken) return;
-    this.#lives += 1;
+    const { role: spec } = this;
+    if (this.process !== undefined || spec === undefined || this.broken) return;
+    this.#startCount += 1;
     this.disk.troubled = false;
     this.disk.lackedSpace = false;
-    this.#world.tell(`${this.host} starts as ${role.id}`);
-    const process = this.#world.begins(this.clocks);
+    this.#sim.tell(`${this.host} starts as ${spec.id}`);
+    const process = this.#sim.begins(this.clocks);
     this.process = process;
-    this.#run(process, role).catch((error: unknown) => {
-      if (process.alive) this.#world.failedToStart(this, error);
+    this.#run(process, spec).catch((error: unknown) => {
+      if (process.alive) this.#sim.failedToStart(this, error);
     });
   }
 
@@ -228,36 +233,36 @@ export class Machine {
    * Stops the member gracefully, as with SIGTERM. It transfers leadership, finishes in-flight
    * requests and exits, and then `onStopped` is called.
    */
-  stop(ended: () => void): void {
+  stop(onStopped: () => void): void {
     const { process } = this;
-    const life = this.#life;
-    if (process === undefined || life === undefined || !this.serving || this.stopping) return;
+    const lifecycle = this.#lifecycle;
+    if (process === undefined || lifecycle === undefined || !this.serving || this.stopping) return;
     this.stopping = true;
     process.after(0, () => {
-      void life.stop(stopGraceMs).then(() => {
+      void lifecycle.stop(stopGraceMs).then(() => {
         if (!process.alive) return;
-        this.#world.tell(`${this.host} has stopped`);
+        this.#sim.tell(`${this.host} has stopped`);
         this.kill('process');
-        ended();
+        onStopped();
       });
     });
   }
 
   /** Kills the process. With `power`, the disk's unsynced data may also be lost. */
-  kill(how: 'process' | 'power'): void {
+  kill(mode: 'process' | 'power'): void {
     const { process } = this;
     if (process !== undefined) {
       process.kill();
-      this.#world.network.died(process, how === 'process');
-      if (this.view !== undefined) this.#tails = this.#durable.possibleTails();
+      this.#sim.network.died(process, mode === 'process');
+      if (this.view !== undefined) this.#expectedTails = this.#durability.possibleTails();
     }
-    if (how === 'power') {
+    if (mode === 'power') {
       this.setbacks += 1;
       this.disk.crash();
     }
     this.process = undefined;
     this.server = undefined;
-    this.#life = undefined;
+    this.#lifecycle = undefined;
     this.#transport = undefined;
     this.view = undefined;
     this.core = undefined;
@@ -275,30 +280,39 @@ export class Machine {
     this.damaged = false;
     this.forgot = false;
     this.broken = false;
-    this.#tails = undefined;
-    this.#durable = new Durable();
+    this.#expectedTails = undefined;
+    this.#durability = new Durable();
   }
 
-  async #run(process: SimProcess, role: Role): Promise<void> {
-    const { options, judge, verdicts } = this.#world;
-    const { recovered, storage } = await this.#openDisk(process, role);
-    const view = this.#judgeStart(role.id, recovered);
+  async #run(process: SimProcess, spec: MemberSpec): Promise<void> {
+    const { options, judge: checkers, verdicts } = this.#sim;
+    const { recovered, storage } = await this.#openDisk(process, spec);
+    const view = this.#checkRecovery(spec.id, recovered);
     const v3 = this.#prepareV3(process);
-    const life = new MemberLifecycle({
+    const lifecycle = new MemberLifecycle({
       server: {
         v3: v3?.machine,
         name: this.host,
         advertiseClientUrls: [`http://${this.host}:2379`],
         recovered,
-        seedPeers: role.seedPeers,
-        storage: this.#durable.watch(storage),
+        seedPeers: spec.seedPeers,
+        storage: this.#durability.watch(storage),
         makeTransport: (events) => {
-          this.#transport = this.#connect({ process, self: role.id, storage, view, events });
+          this.#transport = this.#createTransport({
+            process,
+            self: spec.id,
+            storage,
+            view,
+            events,
+          });
           return this.#transport;
         },
-        raft: { ...options.raft, random: this.#prng.fork(`election ${this.#lives}`) },
-        makeCore: (...given) => {
-          this.core = new WatchedCore({ judge: judge.raft, view, tell: verdicts.tell }, ...given);
+        raft: { ...options.raft, random: this.#prng.fork(`election ${this.#startCount}`) },
+        makeCore: (...args) => {
+          this.core = new CheckedRaftNode(
+            { judge: checkers.raft, view, tell: verdicts.tell },
+            ...args,
+          );
           return this.core;
         },
         tickMs: options.tickMs,
@@ -307,32 +321,32 @@ export class Machine {
         strictReconfigCheck: true,
         quorumRead: options.quorumRead,
         failover: options.failover,
-        session: this.#world.nextNumber() * 2 ** 20,
+        session: this.#sim.nextNumber() * 2 ** 20,
         clock: process,
         logger: silentLogger,
         setLogLevel: () => undefined,
         defer: process.defer,
-        onFatal: (error) => this.#world.ended(this, error),
-        onRemoved: () => this.#world.wasRemoved(this, process),
+        onFatal: (error) => this.#sim.ended(this, error),
+        onRemoved: () => this.#sim.wasRemoved(this, process),
       },
       makeV3: v3?.makeApi,
       app: { logger: silentLogger, corsOrigins: [], commandLine: [], defer: process.defer },
     });
-    const { server } = life;
-    this.#life = life;
+    const { server } = lifecycle;
+    this.#lifecycle = lifecycle;
     this.server = server;
-    judge.store.follow(role.id, server.backend.store);
-    if (v3 !== undefined) this.#world.v3?.judge.follow(role.id, v3.machine.store);
-    await life.start();
+    checkers.store.follow(spec.id, server.backend.store);
+    if (v3 !== undefined) this.#sim.v3?.judge.follow(spec.id, v3.machine.store);
+    await lifecycle.start();
     const lastIndex = recovered.entries.at(-1)?.index ?? 0;
     if (server.backend.raft.appliedIndex < lastIndex) this.setbacks += 1;
-    this.app = life.app;
+    this.app = lifecycle.app;
     this.serving = true;
   }
 
   /** Opens the member's data directory, creating it first if the disk is empty. */
-  async #openDisk(process: SimProcess, role: Role): ReturnType<typeof openMember> {
-    const { segmentBytes, reserveBytes } = this.#world.options;
+  async #openDisk(process: SimProcess, spec: MemberSpec): ReturnType<typeof openMember> {
+    const { segmentBytes, reserveBytes } = this.#sim.options;
     const dir: DataDirOptions = {
       dataDir,
       clock: process,
@@ -345,21 +359,26 @@ export class Machine {
       fs: this.disk.mount(process),
     };
     if (this.disk.node(`${dataDir}/member`) === undefined) {
-      this.#tails = undefined;
-      this.#durable = new Durable();
-      await createMember(dir, role.first);
+      this.#expectedTails = undefined;
+      this.#durability = new Durable();
+      await createMember(dir, spec.first);
     }
     return openMember(dir, () => undefined);
   }
 
   /** Checks the recovered state against what was durable, and returns the checker's view of the new process. */
-  #judgeStart(id: NodeId, recovered: RecoveredState): MemberView {
-    const { judge, verdicts } = this.#world;
-    this.#durable.recovered(recovered);
-    const found = { ...recovered, snapshot: recovered.snapshot?.meta };
-    if (this.#tails !== undefined) checkTail(verdicts, id, found, this.#tails);
+  #checkRecovery(id: NodeId, recovered: RecoveredState): MemberView {
+    const { judge: checkers, verdicts } = this.#sim;
+    this.#durability.recovered(recovered);
+    const recoveredLog = { ...recovered, snapshot: recovered.snapshot?.meta };
+    if (this.#expectedTails !== undefined)
+      checkTail(verdicts, id, recoveredLog, this.#expectedTails);
     // A leader may still rely on entries that the member acknowledged before its disk was wiped.
-    this.view = judge.raft[this.forgot ? 'wouldStart' : 'started'](id, this.#durable, found);
+    this.view = checkers.raft[this.forgot ? 'wouldStart' : 'started'](
+      id,
+      this.#durability,
+      recoveredLog,
+    );
     return this.view;
   }
 
@@ -368,9 +387,9 @@ export class Machine {
    * are added through the v3 API.
    */
   #prepareV3(process: SimProcess): ReturnType<typeof createV3Components> | undefined {
-    const { options } = this.#world;
-    const isServed = options.v3 === true || options.everyMs.membership !== undefined;
-    const v3 = !isServed
+    const { options } = this.#sim;
+    const isEnabled = options.v3 === true || options.everyMs.membership !== undefined;
+    const v3 = !isEnabled
       ? undefined
       : createV3Components({
           settings: v3Settings,
@@ -378,7 +397,7 @@ export class Machine {
           // The hasher starts no worker thread until a password is set.
           hasher: new BcryptHasher(),
           clock: process,
-          prng: this.#prng.fork(`leases ${this.#lives}`),
+          prng: this.#prng.fork(`leases ${this.#startCount}`),
           logger: silentLogger,
           defer: process.defer,
         });
@@ -387,7 +406,7 @@ export class Machine {
   }
 
   /** Creates the member's peer transport, which passes every outgoing message to the checker. */
-  #connect(member: {
+  #createTransport(member: {
     readonly process: SimProcess;
     readonly self: NodeId;
     readonly storage: Storage;
@@ -395,7 +414,7 @@ export class Machine {
     readonly events: TransportEvents;
   }): SimTransport {
     const { process, self, storage, view, events } = member;
-    const { judge, network, options, verdicts } = this.#world;
+    const { judge: checkers, network, options, verdicts } = this.#sim;
     return new SimTransport({
       self,
       host: this.host,
@@ -406,15 +425,15 @@ export class Machine {
         read: (meta) => storage.readSnapshot(meta),
         create: (meta) => storage.createSnapshot(meta),
       },
-      listener: (host) => this.#world.machine(host).listener,
+      listener: (host) => this.#sim.machine(host).listener,
       timeoutMs: electionMsOf(options),
       onSend: (message) => {
-        const votes = message.kind === 'voteReply' && message.granted && !message.preVote;
-        const rule = 'a member that lost its data does not vote';
-        verdicts.expect(!votes || !this.forgot, rule, () => self);
-        judge.raft.sent(view, message);
+        const isVote = message.kind === 'voteReply' && message.granted && !message.preVote;
+        const invariant = 'a member that lost its data does not vote';
+        verdicts.expect(!isVote || !this.forgot, invariant, () => self);
+        checkers.raft.sent(view, message);
       },
-      onHeard: (from) => this.heardAt.set(from, this.#world.loop.now),
+      onHeard: (from) => this.heardAt.set(from, this.#sim.loop.now),
     });
   }
 }

@@ -4,11 +4,11 @@ import type { SnapshotFiles, SnapshotWriter } from '@corral/kv-raft/parts';
 import type { SnapshotMeta } from '@corral/raft';
 import type { End, Network, Socket } from '../network/network.js';
 
-const frame = { chunk: 30, end: 31, stored: 32 } as const;
-const none = Buffer.alloc(0);
+const frameType = { chunk: 30, end: 31, stored: 32 } as const;
+const emptyPayload = Buffer.alloc(0);
 
 /** A process and its snapshot storage. */
-type Place = Pick<End, 'host' | 'process'> & { readonly snapshots: SnapshotFiles };
+type SnapshotPeer = Pick<End, 'host' | 'process'> & { readonly snapshots: SnapshotFiles };
 
 /**
  * Sends a snapshot. `onDone` tells the sender whether the follower has stored it, and `onStored` is
@@ -17,49 +17,49 @@ type Place = Pick<End, 'host' | 'process'> & { readonly snapshots: SnapshotFiles
 export function sendSnapshot(
   options: {
     readonly network: Network;
-    readonly from: Place;
-    readonly to: Place;
+    readonly from: SnapshotPeer;
+    readonly to: SnapshotPeer;
     readonly meta: SnapshotMeta;
     readonly onStored: () => void;
   },
-  done: (arrived: boolean) => void,
+  onDone: (succeeded: boolean) => void,
 ): void {
   const { network, from, to, meta, onStored } = options;
-  const file = newFile(to.snapshots, meta);
+  const file = createSnapshotSink(to.snapshots, meta);
   let isComplete = false;
-  const store = (): void => {
+  const finishFile = (): void => {
     isComplete = true;
     file
       .next((writer) => writer.finish())
       .then(
         () => {
-          theirs.send(frame.stored, none);
+          receiverSocket.send(frameType.stored, emptyPayload);
           onStored();
         },
         () => {
           file.abandon();
-          theirs.close();
+          receiverSocket.close();
         },
       );
   };
-  let over = false;
-  const finish = (arrived: boolean): void => {
-    if (over) return;
-    over = true;
-    mine.close();
-    done(arrived);
+  let isFinished = false;
+  const finish = (succeeded: boolean): void => {
+    if (isFinished) return;
+    isFinished = true;
+    senderSocket.close();
+    onDone(succeeded);
   };
-  const [mine, theirs]: readonly [Socket, Socket] = network.connect(
+  const [senderSocket, receiverSocket]: readonly [Socket, Socket] = network.connect(
     {
       ...from,
-      onFrame: (type) => finish(type === frame.stored),
+      onFrame: (type) => finish(type === frameType.stored),
       onClose: () => finish(false),
     },
     {
       ...to,
       onFrame: (type, payload) => {
-        if (type === frame.chunk) void file.next((writer) => writer.write(payload));
-        else store();
+        if (type === frameType.chunk) void file.next((writer) => writer.write(payload));
+        else finishFile();
       },
       // Discard the file if the connection closed before the snapshot was complete.
       onClose: () => {
@@ -67,31 +67,32 @@ export function sendSnapshot(
       },
     },
   );
-  const read = async (): Promise<void> => {
-    for await (const chunk of from.snapshots.read(meta)) mine.send(frame.chunk, Buffer.from(chunk));
-    mine.send(frame.end, none);
+  const sendChunks = async (): Promise<void> => {
+    for await (const chunk of from.snapshots.read(meta))
+      senderSocket.send(frameType.chunk, Buffer.from(chunk));
+    senderSocket.send(frameType.end, emptyPayload);
   };
-  read().catch(() => finish(false));
+  sendChunks().catch(() => finish(false));
 }
 
 /** Opens the follower's snapshot file. Steps run one after another, and a failed step cancels the later ones. */
-function newFile(
+function createSnapshotSink(
   snapshots: SnapshotFiles,
   meta: SnapshotMeta,
 ): {
-  next(act: (writer: SnapshotWriter) => Promise<void>): Promise<void>;
+  next(step: (writer: SnapshotWriter) => Promise<void>): Promise<void>;
   abandon(): void;
 } {
   const opening = snapshots.create(meta);
-  let written: Promise<void> = Promise.resolve();
+  let queue: Promise<void> = Promise.resolve();
   return {
-    next(act) {
-      written = written.then(async () => act(await opening));
-      written.catch(() => undefined);
-      return written;
+    next(step) {
+      queue = queue.then(async () => step(await opening));
+      queue.catch(() => undefined);
+      return queue;
     },
     abandon() {
-      written = written.catch(() => undefined);
+      queue = queue.catch(() => undefined);
       void this.next((writer) => writer.abandon());
     },
   };

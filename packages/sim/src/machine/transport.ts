@@ -65,7 +65,7 @@ const redialMaxMs = 100;
 export class SimTransport implements Transport {
   readonly #options: TransportOptions;
   readonly #peers = new Map<NodeId, Peer>();
-  readonly #sending = new Set<NodeId>();
+  readonly #snapshotsInFlight = new Set<NodeId>();
   #removed: ReadonlySet<NodeId> = new Set();
   #closed = false;
 
@@ -87,18 +87,18 @@ export class SimTransport implements Transport {
 
   setPeers(peers: readonly PeerAddress[]): void {
     if (this.#closed) return;
-    const wanted = new Set(peers.map(({ id }) => id));
+    const peerIds = new Set(peers.map(({ id }) => id));
     for (const [id, peer] of this.#peers) {
-      if (wanted.has(id)) continue;
+      if (peerIds.has(id)) continue;
       this.#peers.delete(id);
       peer.socket?.close();
     }
     for (const { id, peerUrls, hasStarted = false } of peers) {
-      const peer = this.#peer(id);
+      const peer = this.#getOrCreatePeer(id);
       peer.hasStarted = hasStarted;
-      const before = peer.host;
+      const previousHost = peer.host;
       peer.host = peerUrls[0] === undefined ? undefined : new URL(peerUrls[0]).hostname;
-      if (before === undefined && peer.host !== undefined) this.#dial(peer);
+      if (previousHost === undefined && peer.host !== undefined) this.#dial(peer);
     }
   }
 
@@ -120,11 +120,17 @@ export class SimTransport implements Transport {
     return Promise.resolve();
   }
 
-  #peer(id: NodeId): Peer {
+  #getOrCreatePeer(id: NodeId): Peer {
     let peer = this.#peers.get(id);
     if (peer === undefined) {
-      const fresh = { id, host: undefined, hasStarted: false, socket: undefined, dialling: false };
-      peer = { ...fresh, pauseMs: redialFirstMs, endedByPeer: false, fellSilent: false };
+      const initial = {
+        id,
+        host: undefined,
+        hasStarted: false,
+        socket: undefined,
+        dialling: false,
+      };
+      peer = { ...initial, pauseMs: redialFirstMs, endedByPeer: false, fellSilent: false };
       this.#peers.set(id, peer);
     }
     return peer;
@@ -142,39 +148,43 @@ export class SimTransport implements Transport {
       return;
     const target = peer.host;
     peer.dialling = true;
-    const arrive = (): void => {
+    const completeDial = (): void => {
       if (!peer.dialling) return;
-      const open = network.passes(host, target) && network.passes(target, host);
-      const found = open ? listener(target) : 'silent';
-      if (found === 'silent') {
-        process.after(this.#options.timeoutMs, () => this.#failed(peer, false));
-      } else if (found === 'nobody') {
-        this.#failed(peer, true);
+      const isReachable = network.passes(host, target) && network.passes(target, host);
+      const remote = isReachable ? listener(target) : 'silent';
+      if (remote === 'silent') {
+        process.after(this.#options.timeoutMs, () => this.#onDialFailed(peer, false));
+      } else if (remote === 'nobody') {
+        this.#onDialFailed(peer, true);
       } else {
-        this.#meet(peer, found);
+        this.#handshake(peer, remote);
       }
     };
-    process.after(network.delay() + network.delay(), arrive);
+    process.after(network.delay() + network.delay(), completeDial);
   }
 
-  #meet(peer: Peer, other: SimTransport): void {
+  #handshake(peer: Peer, remote: SimTransport): void {
     const { self, host, process, network, events } = this.#options;
-    const refusal = other.refuses(self, peer.id);
-    if (refusal !== undefined) {
-      if (refusal === 'removed') events.onRemoved();
-      this.#failed(peer, false);
+    const rejection = remote.refuses(self, peer.id);
+    if (rejection !== undefined) {
+      if (rejection === 'removed') events.onRemoved();
+      this.#onDialFailed(peer, false);
       return;
     }
-    const own = this.#end(peer.id);
-    const [socket, theirs] = network.connect(
-      { host, process, ...own },
-      { host: other.#options.host, process: other.#options.process, ...other.#end(self) },
+    const handlers = this.#createSocketHandlers(peer.id);
+    const [socket, remoteSocket] = network.connect(
+      { host, process, ...handlers },
+      {
+        host: remote.#options.host,
+        process: remote.#options.process,
+        ...remote.#createSocketHandlers(self),
+      },
     );
     // The remote side gets the connection first, because it accepted it.
     const { hasStarted } = peer;
-    other.#options.process.after(0, () => other.#offered(self, theirs, hasStarted));
+    remote.#options.process.after(0, () => remote.#accept(self, remoteSocket, hasStarted));
     peer.dialling = false;
-    if (other.#peers.get(self)?.hasStarted === true) events.onStartedBefore();
+    if (remote.#peers.get(self)?.hasStarted === true) events.onStartedBefore();
     this.#adopt(peer, socket);
   }
 
@@ -184,52 +194,52 @@ export class SimTransport implements Transport {
     return this.#removed.has(from) ? 'removed' : undefined;
   }
 
-  #offered(from: NodeId, socket: Socket, hasStarted: boolean): void {
+  #accept(from: NodeId, socket: Socket, hasStarted: boolean): void {
     if (socket.closed) return;
     if (hasStarted) this.#options.events.onStartedBefore();
-    const peer = this.#peer(from);
+    const peer = this.#getOrCreatePeer(from);
     peer.dialling = false;
-    const old = peer.socket;
+    const oldSocket = peer.socket;
     peer.socket = undefined;
-    if (old !== undefined) {
-      old.close();
+    if (oldSocket !== undefined) {
+      oldSocket.close();
       this.#options.events.onPeerDown(from, 'lost');
     }
     this.#adopt(peer, socket);
   }
 
   #adopt(peer: Peer, socket: Socket): void {
-    const old = peer.socket;
+    const oldSocket = peer.socket;
     peer.socket = socket;
     peer.endedByPeer = false;
     peer.fellSilent = false;
     peer.pauseMs = redialFirstMs;
-    old?.close();
+    oldSocket?.close();
     this.#options.events.onPeerUp(peer.id);
   }
 
-  #end(id: NodeId): {
+  #createSocketHandlers(id: NodeId): {
     onFrame(type: number, payload: Buffer): void;
-    onClose(ended: boolean): void;
+    onClose(closedByPeer: boolean): void;
   } {
-    const mine = (): Peer | undefined => this.#peers.get(id);
+    const getPeer = (): Peer | undefined => this.#peers.get(id);
     return {
       onFrame: (type, payload) => this.#onFrame(id, type, payload),
-      onClose: (ended) => {
-        const peer = mine();
+      onClose: (closedByPeer) => {
+        const peer = getPeer();
         if (peer?.socket?.closed !== true || this.#closed) return;
         peer.socket = undefined;
-        peer.endedByPeer = ended;
-        peer.fellSilent = !ended;
-        this.#down(peer, ended ? 'lost' : 'silent');
+        peer.endedByPeer = closedByPeer;
+        peer.fellSilent = !closedByPeer;
+        this.#reportPeerDown(peer, closedByPeer ? 'lost' : 'silent');
         this.#dial(peer);
       },
     };
   }
 
   #onFrame(from: NodeId, type: number, payload: Buffer): void {
-    const { events, self, onHeard } = this.#options;
-    onHeard(from);
+    const { events, self, onHeard: onReceive } = this.#options;
+    onReceive(from);
     const message = decodeMessage(type, payload, { from, to: self });
     if (message !== undefined) {
       events.onMessage(message);
@@ -239,21 +249,21 @@ export class SimTransport implements Transport {
     if (hostMessage !== undefined) events.onHostMessage(from, hostMessage);
   }
 
-  #failed(peer: Peer, nobody: boolean): void {
+  #onDialFailed(peer: Peer, isRefused: boolean): void {
     if (!peer.dialling) return;
     peer.dialling = false;
-    const evident = nobody && peer.endedByPeer;
+    const isProcessGone = isRefused && peer.endedByPeer;
     peer.endedByPeer = false;
-    if (evident) this.#down(peer, 'refused');
-    if (nobody && peer.fellSilent) {
+    if (isProcessGone) this.#reportPeerDown(peer, 'refused');
+    if (isRefused && peer.fellSilent) {
       peer.fellSilent = false;
-      this.#down(peer, 'lost');
+      this.#reportPeerDown(peer, 'lost');
     }
     this.#options.process.after(peer.pauseMs, () => this.#dial(peer), 'timer');
     peer.pauseMs = Math.min(redialMaxMs, 2 * peer.pauseMs);
   }
 
-  #down(peer: Peer, reason: PeerDownReason): void {
+  #reportPeerDown(peer: Peer, reason: PeerDownReason): void {
     if (this.#peers.get(peer.id) === peer) this.#options.events.onPeerDown(peer.id, reason);
   }
 
@@ -261,16 +271,17 @@ export class SimTransport implements Transport {
     const { network, events, listener, host, self } = this.#options;
     const { to, meta } = message;
     const target = this.#peers.get(to)?.host;
-    const found = target === undefined ? 'silent' : listener(target);
-    const there = target !== undefined && network.passes(host, target) && typeof found === 'object';
-    if (!there || this.#sending.has(to) || found.refuses(self, to) !== undefined) {
+    const remote = target === undefined ? 'silent' : listener(target);
+    const isReachable =
+      target !== undefined && network.passes(host, target) && typeof remote === 'object';
+    if (!isReachable || this.#snapshotsInFlight.has(to) || remote.refuses(self, to) !== undefined) {
       queueMicrotask(() => events.onSnapshotSent(to, false));
       return;
     }
-    this.#sending.add(to);
-    const onStored = (): void => found.#options.events.onSnapshot(self, message);
-    sendSnapshot({ network, from: this.#options, to: found.#options, meta, onStored }, (ok) => {
-      this.#sending.delete(to);
+    this.#snapshotsInFlight.add(to);
+    const onStored = (): void => remote.#options.events.onSnapshot(self, message);
+    sendSnapshot({ network, from: this.#options, to: remote.#options, meta, onStored }, (ok) => {
+      this.#snapshotsInFlight.delete(to);
       if (!this.#closed) events.onSnapshotSent(to, ok);
     });
   }

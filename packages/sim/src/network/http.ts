@@ -19,14 +19,14 @@ export type HttpAnswer = {
 };
 
 /** Callbacks for each chunk of the response body, and for its end. */
-export type Hearer = {
+export type ResponseHandler = {
   readonly onPiece?: (text: string) => void;
-  readonly onEnd: (answer: HttpAnswer, body: string) => void;
+  readonly onEnd: (head: HttpAnswer, body: string) => void;
   /** Called when the server closes the connection without a response. */
   readonly onReset?: () => void;
 };
 
-class Request extends EventEmitter {
+class FakeRequest extends EventEmitter {
   readonly httpVersionMajor = 1;
   readonly rawHeaders: readonly string[] = ['Host', 'sim'];
   readonly headers: Readonly<Record<string, string>>;
@@ -50,7 +50,7 @@ class Request extends EventEmitter {
   }
 }
 
-class Response extends EventEmitter {
+class FakeResponse extends EventEmitter {
   writableEnded = false;
   statusCode = 200;
   headersSent = false;
@@ -58,14 +58,14 @@ class Response extends EventEmitter {
   shouldKeepAlive = true;
   readonly writableLength = 0;
   readonly #process: SimProcess;
-  readonly #hearer: Hearer;
+  readonly #handler: ResponseHandler;
   readonly #headers = new Map<string, string>();
   #body = '';
 
-  constructor(process: SimProcess, hearer: Hearer) {
+  constructor(process: SimProcess, handler: ResponseHandler) {
     super();
     this.#process = process;
-    this.#hearer = hearer;
+    this.#handler = handler;
   }
 
   setHeader(name: string, value: unknown): void {
@@ -83,21 +83,21 @@ class Response extends EventEmitter {
     this.headersSent = true;
   }
 
-  write(piece: string | Uint8Array): boolean {
+  write(chunk: string | Uint8Array): boolean {
     this.headersSent = true;
-    const text = typeof piece === 'string' ? piece : Buffer.from(piece).toString();
+    const text = typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString();
     this.#process.answeredBytes += text.length;
     this.#body += text;
-    this.#hearer.onPiece?.(text);
+    this.#handler.onPiece?.(text);
     return true;
   }
 
-  end(piece?: string | Uint8Array): void {
-    if (piece !== undefined) this.write(piece);
+  end(chunk?: string | Uint8Array): void {
+    if (chunk !== undefined) this.write(chunk);
     this.headersSent = true;
     this.writableEnded = true;
     this.emit('finish');
-    this.#hearer.onEnd({ status: this.statusCode, headers: this.#headers }, this.#body);
+    this.#handler.onEnd({ status: this.statusCode, headers: this.#headers }, this.#body);
   }
 
   /** Closes the connection. */
@@ -105,7 +105,7 @@ class Response extends EventEmitter {
     if (this.destroyed) return;
     this.destroyed = true;
     this.emit('close');
-    this.#hearer.onReset?.();
+    this.#handler.onReset?.();
   }
 }
 
@@ -113,18 +113,18 @@ class Response extends EventEmitter {
 export function request(
   app: App,
   process: SimProcess,
-  asked: HttpRequest,
-  hearer: Hearer,
+  httpRequest: HttpRequest,
+  handler: ResponseHandler,
 ): () => void {
-  const incoming = new Request(asked);
-  const response = new Response(process, hearer);
+  const incoming = new FakeRequest(httpRequest);
+  const response = new FakeResponse(process, handler);
   app.handle(
     incoming as unknown as IncomingMessage,
     response as unknown as ServerResponse & { req: IncomingMessage },
   );
   process.after(0, () => {
     incoming.complete = true;
-    if (asked.body !== undefined) incoming.emit('data', Buffer.from(asked.body));
+    if (httpRequest.body !== undefined) incoming.emit('data', Buffer.from(httpRequest.body));
     incoming.emit('end');
   });
   return () => {

@@ -19,14 +19,14 @@ export type LinkTimes = {
 export type FrameFault = 'drop' | 'duplicate' | 'reorder';
 
 /** The fraction of frames that an active frame fault affects. */
-const frameFaultShare = 0.2;
+const frameFaultRatio = 0.2;
 /** The maximum extra delay of a duplicated or reordered frame. */
-const strayMs = 300;
+const extraDelayMaxMs = 300;
 /**
  * Frame types from this one up carry snapshots. Frame faults skip them, because losing a chunk
  * would mean losing the connection.
  */
-const firstStreamFrame = 30;
+const firstSnapshotFrameType = 30;
 
 /** A process at one end of a connection. */
 export type End = {
@@ -34,7 +34,7 @@ export type End = {
   readonly process: SimProcess;
   readonly onFrame: (type: number, payload: Buffer) => void;
   /** Called when the connection closes. `closedByPeer` is false if this side gave up on it. */
-  readonly onClose: (ended: boolean) => void;
+  readonly onClose: (closedByPeer: boolean) => void;
 };
 
 /** One side of a connection, through which its process sends and receives frames. */
@@ -52,9 +52,9 @@ export class Socket {
   /** Whether the socket is being monitored for a timeout. */
   watched = false;
 
-  constructor(network: Network, end: End) {
+  constructor(network: Network, endpoint: End) {
     this.#network = network;
-    this.end = end;
+    this.end = endpoint;
   }
 
   send(type: number, payload: Buffer): void {
@@ -80,7 +80,7 @@ export class Network {
   /** The end time of each frame fault, keyed by fault and link. */
   readonly #frameFaults = new Map<string, number>();
   #sockets: Socket[] = [];
-  #calm = false;
+  #isHealed = false;
 
   /**
    * A socket closes after `silenceMs` without incoming data. After `noticeMs`, which defaults to
@@ -109,25 +109,25 @@ export class Network {
   cut(from: string, to: string): void {
     const link = `${from}>${to}`;
     this.#cuts.set(link, (this.#cuts.get(link) ?? 0) + 1);
-    this.#watch((socket) => linkTo(socket) === link);
+    this.#monitorMatching((socket) => inboundLink(socket) === link);
   }
 
   join(from: string, to: string): void {
     const link = `${from}>${to}`;
-    const left = (this.#cuts.get(link) ?? 1) - 1;
-    if (left > 0) {
-      this.#cuts.set(link, left);
+    const remaining = (this.#cuts.get(link) ?? 1) - 1;
+    if (remaining > 0) {
+      this.#cuts.set(link, remaining);
       return;
     }
     this.#cuts.delete(link);
-    this.#sendAgain();
+    this.#retransmit();
   }
 
   /** Holds back everything sent on a link until `time`, and then delivers it in a burst. */
   clog(from: string, to: string, time: number): void {
     const link = `${from}>${to}`;
     this.#clogs.set(link, time);
-    this.#watch((socket) => linkTo(socket) === link);
+    this.#monitorMatching((socket) => inboundLink(socket) === link);
   }
 
   /** Drops, duplicates or reorders frames on a link until `time`. */
@@ -137,93 +137,98 @@ export class Network {
 
   /** Removes all faults. From now on, packets have no loss and no tail latency. */
   heal(): void {
-    this.#calm = true;
+    this.#isHealed = true;
     this.#cuts.clear();
     this.#clogs.clear();
     this.#frameFaults.clear();
-    this.#sendAgain();
+    this.#retransmit();
   }
 
   connect(a: End, b: End): readonly [Socket, Socket] {
-    const [one, other] = [new Socket(this, a), new Socket(this, b)];
-    one.peer = other;
-    other.peer = one;
-    this.#sockets = this.#sockets.filter(({ closed, end }) => !closed && end.process.alive);
-    this.#sockets.push(one, other);
-    return [one, other];
+    const [first, second] = [new Socket(this, a), new Socket(this, b)];
+    first.peer = second;
+    second.peer = first;
+    this.#sockets = this.#sockets.filter(
+      ({ closed, end: endpoint }) => !closed && endpoint.process.alive,
+    );
+    this.#sockets.push(first, second);
+    return [first, second];
   }
 
   /** Resets all connections between two hosts, as a middlebox would. */
   reset(a: string, b: string): void {
     for (const socket of this.#sockets) {
-      const [here, there] = [socket.end.host, socket.peer.end.host];
-      if ((here === a && there === b) || (here === b && there === a)) this.tellEnd(socket);
+      const [localHost, remoteHost] = [socket.end.host, socket.peer.end.host];
+      if ((localHost === a && remoteHost === b) || (localHost === b && remoteHost === a))
+        this.tellEnd(socket);
     }
   }
 
   /** Handles the death of a process. If its machine is still up, the OS closes its connections. */
-  died(process: SimProcess, machineLives: boolean): void {
+  died(process: SimProcess, isMachineUp: boolean): void {
     for (const socket of this.#sockets) {
       if (socket.end.process !== process) continue;
-      if (machineLives) socket.close();
-      else this.#look(socket.peer);
+      if (isMachineUp) socket.close();
+      else this.#monitor(socket.peer);
     }
   }
 
   /** Handles a paused process, whose peers may time out their connections to it. */
   quiet(process: SimProcess): void {
-    this.#watch((socket) => socket.peer.end.process === process);
+    this.#monitorMatching((socket) => socket.peer.end.process === process);
   }
 
   /** Returns a random delay for one packet. */
   delay(): number {
     const { delayMs, tailMs, loss, resendMs } = this.#times;
     const base = delayMs * (0.5 + this.#prng.next());
-    if (this.#calm) return base;
+    if (this.#isHealed) return base;
     const tail = tailMs > 0 ? -Math.log(1 - this.#prng.next()) * tailMs : 0;
     return base + tail + (loss > 0 && this.#prng.next() < loss ? resendMs : 0);
   }
 
   carry(to: Socket, type: number, payload: Buffer): void {
     this.#loop.note(crc32(payload));
-    const clearAt = this.#clogs.get(linkTo(to)) ?? 0;
-    const at = Math.max(this.#loop.now, clearAt) + this.delay();
+    const clearAt = this.#clogs.get(inboundLink(to)) ?? 0;
+    const arrivalTime = Math.max(this.#loop.now, clearAt) + this.delay();
     const arrive = (): void => this.#arrive(to, type, payload);
-    const befalls = (fault: FrameFault): boolean =>
-      this.#frameFaults.size > 0 && type < firstStreamFrame && this.#befalls(fault, to);
-    if (befalls('drop')) return;
-    if (befalls('duplicate')) this.#loop.at(this.#stray(at), arrive, to.end.process);
-    if (befalls('reorder')) {
-      this.#loop.at(this.#stray(at), arrive, to.end.process);
+    const isHit = (fault: FrameFault): boolean =>
+      this.#frameFaults.size > 0 &&
+      type < firstSnapshotFrameType &&
+      this.#rollFrameFault(fault, to);
+    if (isHit('drop')) return;
+    if (isHit('duplicate')) this.#loop.at(this.#addExtraDelay(arrivalTime), arrive, to.end.process);
+    if (isHit('reorder')) {
+      this.#loop.at(this.#addExtraDelay(arrivalTime), arrive, to.end.process);
       return;
     }
-    to.arrivesAt = Math.max(to.arrivesAt, at);
+    to.arrivesAt = Math.max(to.arrivesAt, arrivalTime);
     this.#loop.at(to.arrivesAt, arrive, to.end.process);
   }
 
   /** Notifies a socket that the other side has closed the connection. */
   tellEnd(socket: Socket): void {
     if (socket.closed) return;
-    if (!this.#passesTo(socket)) {
-      this.#look(socket);
+    if (!this.#canReach(socket)) {
+      this.#monitor(socket);
       return;
     }
-    const at = Math.max(socket.arrivesAt, this.#loop.now + this.delay());
-    this.#loop.at(at, () => this.#end(socket, true), socket.end.process);
+    const arrivalTime = Math.max(socket.arrivesAt, this.#loop.now + this.delay());
+    this.#loop.at(arrivalTime, () => this.#closeSocket(socket, true), socket.end.process);
   }
 
-  #befalls(fault: FrameFault, to: Socket): boolean {
-    const until = this.#frameFaults.get(`${fault} ${linkTo(to)}`) ?? 0;
-    return until > this.#loop.now && this.#prng.next() < frameFaultShare;
+  #rollFrameFault(fault: FrameFault, to: Socket): boolean {
+    const until = this.#frameFaults.get(`${fault} ${inboundLink(to)}`) ?? 0;
+    return until > this.#loop.now && this.#prng.next() < frameFaultRatio;
   }
 
-  #stray(at: number): number {
-    return at + strayMs * this.#prng.next() * this.#prng.next();
+  #addExtraDelay(arrivalTime: number): number {
+    return arrivalTime + extraDelayMaxMs * this.#prng.next() * this.#prng.next();
   }
 
   #arrive(to: Socket, type: number, payload: Buffer): void {
     if (to.closed) return;
-    if (to.stalled.length > 0 || !this.#passesTo(to)) {
+    if (to.stalled.length > 0 || !this.#canReach(to)) {
       to.stalled.push([type, payload]);
       return;
     }
@@ -231,77 +236,77 @@ export class Network {
     to.end.onFrame(type, payload);
   }
 
-  #end(socket: Socket, ended: boolean): void {
+  #closeSocket(socket: Socket, closedByPeer: boolean): void {
     if (socket.closed) return;
     socket.close();
-    socket.end.onClose(ended);
+    socket.end.onClose(closedByPeer);
   }
 
-  #passesTo(socket: Socket): boolean {
-    return !this.#cuts.has(linkTo(socket));
+  #canReach(socket: Socket): boolean {
+    return !this.#cuts.has(inboundLink(socket));
   }
 
   /** Retransmits the frames that a cut held back. Frames that arrive meanwhile queue up behind them. */
-  #sendAgain(): void {
+  #retransmit(): void {
     for (const socket of this.#sockets) {
-      if (socket.stalled.length === 0 || !this.#passesTo(socket)) continue;
-      const at = this.#loop.now + this.delay();
-      socket.arrivesAt = Math.max(socket.arrivesAt, at);
-      this.#loop.at(at, () => this.#release(socket), socket.end.process);
+      if (socket.stalled.length === 0 || !this.#canReach(socket)) continue;
+      const arrivalTime = this.#loop.now + this.delay();
+      socket.arrivesAt = Math.max(socket.arrivesAt, arrivalTime);
+      this.#loop.at(arrivalTime, () => this.#release(socket), socket.end.process);
     }
   }
 
   #release(socket: Socket): void {
-    if (!this.#passesTo(socket)) return;
+    if (!this.#canReach(socket)) return;
     for (const [type, payload] of socket.stalled.splice(0)) this.#arrive(socket, type, payload);
   }
 
-  #watch(which: (socket: Socket) => boolean): void {
-    for (const socket of this.#sockets) if (which(socket)) this.#look(socket);
+  #monitorMatching(matches: (socket: Socket) => boolean): void {
+    for (const socket of this.#sockets) if (matches(socket)) this.#monitor(socket);
   }
 
   /**
    * Starts monitoring a socket for a timeout. Healthy sockets need no monitoring, because their
    * pings would get through.
    */
-  #look(socket: Socket): void {
+  #monitor(socket: Socket): void {
     if (socket.watched || socket.closed) return;
     socket.watched = true;
     socket.heardAt = Math.max(socket.heardAt, this.#loop.now - this.#noticeMs / 4);
-    this.#listen(socket);
+    this.#scheduleCheck(socket);
   }
 
-  #listen(socket: Socket): void {
+  #scheduleCheck(socket: Socket): void {
     const isQuiet = this.#loop.now - socket.heardAt > this.#noticeMs;
-    const soon = this.#loop.now + (isQuiet ? this.#noticeMs : 1);
-    const at = Math.max(soon, socket.heardAt + this.#noticeMs * 1.1);
-    const listen = (): void => {
+    const earliest = this.#loop.now + (isQuiet ? this.#noticeMs : 1);
+    const checkTime = Math.max(earliest, socket.heardAt + this.#noticeMs * 1.1);
+    const check = (): void => {
       if (socket.closed) return;
       const quietMs = this.#loop.now - socket.heardAt;
-      const isOver = quietMs > this.#noticeMs && this.#isGone(socket);
-      if (isOver || quietMs > this.#silenceMs) this.#end(socket, false);
-      else if (this.#isFine(socket)) socket.watched = false;
-      else this.#listen(socket);
+      const isReset = quietMs > this.#noticeMs && this.#isPeerGone(socket);
+      if (isReset || quietMs > this.#silenceMs) this.#closeSocket(socket, false);
+      else if (this.#isHealthy(socket)) socket.watched = false;
+      else this.#scheduleCheck(socket);
     };
-    this.#loop.at(at, listen, socket.end.process, 'deferred');
+    this.#loop.at(checkTime, check, socket.end.process, 'deferred');
   }
 
   /** Whether the peer's OS would respond to a packet with a reset. */
-  #isGone(socket: Socket): boolean {
+  #isPeerGone(socket: Socket): boolean {
     const { peer } = socket;
-    const passes = this.#passesTo(socket) && this.#passesTo(peer);
-    return passes && (peer.closed || !peer.end.process.alive);
+    const isLinkUp = this.#canReach(socket) && this.#canReach(peer);
+    return isLinkUp && (peer.closed || !peer.end.process.alive);
   }
 
-  #isFine(socket: Socket): boolean {
+  #isHealthy(socket: Socket): boolean {
     const { peer } = socket;
-    const clogged = (this.#clogs.get(linkTo(socket)) ?? 0) > this.#loop.now;
+    const clogged = (this.#clogs.get(inboundLink(socket)) ?? 0) > this.#loop.now;
     const { alive, paused } = peer.end.process;
-    return alive && !paused && !peer.closed && !clogged && this.#passesTo(socket);
+    return alive && !paused && !peer.closed && !clogged && this.#canReach(socket);
   }
 }
 
 /** Returns the key of the link that carries frames to a socket. */
-function linkTo({ end, peer }: Socket): string {
-  return `${peer.end.host}>${end.host}`;
+function inboundLink({ end: endpoint, peer }: Socket): string {
+  return `${peer.end.host}>${endpoint.host}`;
 }

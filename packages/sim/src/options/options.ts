@@ -112,23 +112,23 @@ export function electionMsOf({ raft, tickMs }: SimOptions): number {
 }
 
 export function drawOptions(prng: Prng): SimOptions {
-  const chance = (share: number): boolean => prng.next() < share;
+  const chance = (probability: number): boolean => prng.next() < probability;
   const pick = <T>(first: T, ...others: readonly T[]): T => {
     return others[prng.below(others.length + 1) - 1] ?? first;
   };
   const members = pick(3, 3, 3, 3, 5, 5, 1, 2, 4, 7);
-  const on = new Set<FaultKind>(faultKinds.filter(() => chance(0.3)));
+  const enabled = new Set<FaultKind>(faultKinds.filter(() => chance(0.3)));
   // The cluster survives a damaged disk only if the other members are a majority and stay one.
-  if (members < 3 || on.has('membership')) on.delete('damage');
+  if (members < 3 || enabled.has('membership')) enabled.delete('damage');
   const everyMs = Object.fromEntries(
-    [...on].map((kind) => [kind, meanMs[kind] * (0.5 + prng.next())]),
+    [...enabled].map((kind) => [kind, meanMs[kind] * (0.5 + prng.next())]),
   );
-  const quick = chance(0.3);
-  const drawn: SimOptions = {
+  const hasFastTicks = chance(0.3);
+  const options: SimOptions = {
     members,
-    spares: on.has('membership') ? pick(1, 2) : 0,
+    spares: enabled.has('membership') ? pick(1, 2) : 0,
     faultyMs: 8_000,
-    tickMs: quick ? 20 : 100,
+    tickMs: hasFastTicks ? 20 : 100,
     passMs: pick(0, 0.05, 1),
     raft: {
       ...defaultConfig,
@@ -163,6 +163,6 @@ export function drawOptions(prng: Prng): SimOptions {
     skip: [],
   };
   // These settings are drawn last, so that seeds from before they were added keep their other settings.
-  const disk = { ...drawn.disk, copiesOnWrite: chance(0.3) };
-  return { ...drawn, disk, failover: chance(0.5) ? 'etcd' : 'quick' };
+  const disk = { ...options.disk, copiesOnWrite: chance(0.3) };
+  return { ...options, disk, failover: chance(0.5) ? 'etcd' : 'quick' };
 }

@@ -5,12 +5,12 @@ import { faultKinds, meanMs } from './options.js';
 import type { FaultKind, SimOptions } from './options.js';
 
 /** Adjusts the settings that a seed has chosen. `prng` is for random choices that only this profile makes. */
-type Change = (drawn: SimOptions, prng: Prng) => SimOptions;
+type OptionsTransform = (base: SimOptions, prng: Prng) => SimOptions;
 
 const profiles = {
-  swarm: (drawn) => drawn,
-  load: (drawn) => ({
-    ...drawn,
+  swarm: (base) => base,
+  load: (base) => ({
+    ...base,
     members: 3,
     spares: 0,
     tickMs: 100,
@@ -20,30 +20,32 @@ const profiles = {
     v3: true,
     largeKeys: 15_000,
     // Limit snapshots, because each one costs as much as the rest of the run.
-    snapshotCount: Math.max(500, drawn.snapshotCount),
+    snapshotCount: Math.max(500, base.snapshotCount),
   }),
   fleet: withFleet,
   v3: withV3,
-  calm: only(),
-  crash: only('stop', 'kill', 'power', 'powerAll'),
-  network: only('isolate', 'partition', 'oneWay', 'clog', 'reset'),
-  frames: only('drop', 'duplicate', 'reorder', 'pause', 'reset'),
-  disk: (drawn) => ({
-    ...only('power', 'slowDisk', 'diskError', 'diskFull', 'damage')(drawn),
-    members: Math.max(3, drawn.members),
+  calm: onlyFaults(),
+  crash: onlyFaults('stop', 'kill', 'power', 'powerAll'),
+  network: onlyFaults('isolate', 'partition', 'oneWay', 'clog', 'reset'),
+  frames: onlyFaults('drop', 'duplicate', 'reorder', 'pause', 'reset'),
+  disk: (base) => ({
+    ...onlyFaults('power', 'slowDisk', 'diskError', 'diskFull', 'damage')(base),
+    members: Math.max(3, base.members),
   }),
-  membership: (drawn) => ({ ...only('membership', 'kill', 'isolate')(drawn), spares: 2 }),
-  pause: only('pause', 'clock', 'clog'),
-} as const satisfies Record<string, Change>;
+  membership: (base) => ({ ...onlyFaults('membership', 'kill', 'isolate')(base), spares: 2 }),
+  pause: onlyFaults('pause', 'clock', 'clog'),
+} as const satisfies Record<string, OptionsTransform>;
 
 export type ProfileName = keyof typeof profiles;
 export const profileNames = Object.keys(profiles) as readonly ProfileName[];
 
 /** Returns a function that applies a profile to a seed's settings, and then the overrides in `settings`. */
-export function profile(name: ProfileName, world: Partial<SimOptions> = {}): Change {
-  return (drawn, prng) => {
-    const options = { ...profiles[name](drawn, prng), ...world };
-    return world.raft === undefined && (options.largeKeys ?? 0) > 0 ? withRoom(options) : options;
+export function profile(name: ProfileName, settings: Partial<SimOptions> = {}): OptionsTransform {
+  return (base, prng) => {
+    const options = { ...profiles[name](base, prng), ...settings };
+    return settings.raft === undefined && (options.largeKeys ?? 0) > 0
+      ? withDefaultAppendSize(options)
+      : options;
   };
 }
 
@@ -51,40 +53,40 @@ export function profile(name: ProfileName, world: Partial<SimOptions> = {}): Cha
  * Restores the default size of append messages. Small ones carry only a few hundred entries per
  * second, so large requests would queue for minutes.
  */
-function withRoom(options: SimOptions): SimOptions {
+function withDefaultAppendSize(options: SimOptions): SimOptions {
   const { maxAppendBytes } = defaultConfig;
   return { ...options, raft: { ...options.raft, maxAppendBytes } };
 }
 
 /** Enables only the given faults, and removes the spare machines. */
-function only(...kinds: readonly FaultKind[]): (drawn: SimOptions) => SimOptions {
-  const chosen = faultKinds.filter((kind) => kinds.includes(kind));
-  const everyMs = Object.fromEntries(chosen.map((kind) => [kind, meanMs[kind]]));
-  return (drawn) => ({ ...drawn, spares: 0, everyMs });
+function onlyFaults(...kinds: readonly FaultKind[]): (base: SimOptions) => SimOptions {
+  const enabled = faultKinds.filter((kind) => kinds.includes(kind));
+  const everyMs = Object.fromEntries(enabled.map((kind) => [kind, meanMs[kind]]));
+  return (base) => ({ ...base, spares: 0, everyMs });
 }
 
 /**
  * Enables the v3 workload. Only a fifth of the runs get large requests, because such a run costs as
  * much as several others.
  */
-function withV3(drawn: SimOptions, prng: Prng): SimOptions {
-  const world = { ...drawn, v3: true, largeLeases: true };
-  if (prng.next() >= 0.2) return world;
-  return { ...world, largeKeys: 6_000, snapshotCount: Math.max(20, drawn.snapshotCount) };
+function withV3(base: SimOptions, prng: Prng): SimOptions {
+  const settings = { ...base, v3: true, largeLeases: true };
+  if (prng.next() >= 0.2) return settings;
+  return { ...settings, largeKeys: 6_000, snapshotCount: Math.max(20, base.snapshotCount) };
 }
 
-function withFleet(drawn: SimOptions): SimOptions {
+function withFleet(base: SimOptions): SimOptions {
   // Inject store faults less often than usual, because fleet machines take seconds to be lost and
   // to come back.
   const kinds = ['kill', 'power', 'isolate', 'partition', 'pause', 'slowDisk', 'reset'] as const;
   const everyMs = Object.fromEntries(
     kinds.flatMap((kind) => {
-      const ms = drawn.everyMs[kind];
+      const ms = base.everyMs[kind];
       return ms === undefined ? [] : [[kind, 10 * ms]];
     }),
   );
   return {
-    ...drawn,
+    ...base,
     members: 3,
     spares: 0,
     faultyMs: 90_000,
@@ -95,9 +97,9 @@ function withFleet(drawn: SimOptions): SimOptions {
     watchers: 0,
     leaseMs: 0,
     // Snapshot just often enough that members get snapshots, since they take most of the run time.
-    snapshotCount: Math.max(200, drawn.snapshotCount),
+    snapshotCount: Math.max(200, base.snapshotCount),
     // fleet relies on clocks that run at nearly the same rate.
-    clockSpread: Math.min(drawn.clockSpread, 0.01),
+    clockSpread: Math.min(base.clockSpread, 0.01),
     fleet: { machines: 4, ttlMs: 6_000, isFencing: true },
   };
 }

@@ -13,7 +13,7 @@ import { Loop } from '../time/loop.js';
 import { SimProcess } from '../time/process.js';
 import { World } from '../world/world.js';
 
-export type DiskCheck = {
+export type DiskCheckResult = {
   /** The number of disk operations or corruptions tested. */
   points: number;
   recoveries: number;
@@ -23,14 +23,19 @@ export type DiskCheck = {
   violation: string | undefined;
 };
 
-type Copy = { readonly disk: SimDisk; readonly tails: readonly Tail[]; readonly where: string };
+type DiskCopy = { readonly disk: SimDisk; readonly tails: readonly Tail[]; readonly where: string };
 
-const begin = (): DiskCheck => ({ points: 0, recoveries: 0, refused: {}, violation: undefined });
+const emptyResult = (): DiskCheckResult => ({
+  points: 0,
+  recoveries: 0,
+  refused: {},
+  violation: undefined,
+});
 /** The virtual time that a member gets to read its files. */
-const openedMs = 60_000;
+const openTimeoutMs = 60_000;
 
 /** Creates a cluster with network faults, so that logs conflict and snapshots are transferred. */
-function worldFor(seed: number): World {
+function createSimulation(seed: number): World {
   const change = profile('network', {
     members: 3,
     tickMs: 20,
@@ -53,37 +58,41 @@ export async function checkCrashPoints(options: {
   readonly operations: number;
   readonly variants: number;
   readonly onProgress: (points: number) => void;
-}): Promise<DiskCheck> {
+}): Promise<DiskCheckResult> {
   const { seed, operations, variants, onProgress } = options;
-  const world = worldFor(seed);
-  const machine = world.machine('n2');
+  const sim = createSimulation(seed);
+  const machine = sim.machine('n2');
   const prng = seededPrng(seed).fork('crash points');
-  const copies: Copy[] = [];
-  const found = begin();
+  const copies: DiskCopy[] = [];
+  const result = emptyResult();
   machine.disk.onOperation = ({ kind, path }) => {
     // The member has acknowledged nothing before its log is open.
     if (machine.view === undefined) return;
-    const number = machine.disk.operations;
-    const where = `crashed at disk operation ${number} (${kind} ${path})`;
+    const operationNumber = machine.disk.operations;
+    const description = `crashed at disk operation ${operationNumber} (${kind} ${path})`;
     const tails = machine.possibleTails;
     for (let i = 0; i < variants; i += 1) {
-      copies.push({ disk: machine.disk.copy(prng.fork(`${number} ${i}`)), tails, where });
+      copies.push({
+        disk: machine.disk.copy(prng.fork(`${operationNumber} ${i}`)),
+        tails,
+        where: description,
+      });
     }
-    world.loop.stop();
+    sim.loop.stop();
   };
-  world.begin();
-  while (world.clients.operations.length < operations && found.violation === undefined) {
-    await world.loop.runUntil(world.loop.now + 1_000);
-    if (copies.length > 0) found.points += 1;
+  sim.begin();
+  while (sim.clients.operations.length < operations && result.violation === undefined) {
+    await sim.loop.runUntil(sim.loop.now + 1_000);
+    if (copies.length > 0) result.points += 1;
     for (const copy of copies.splice(0)) {
       copy.disk.crash();
-      const refused = await recover(world, found, copy);
-      if (refused !== undefined)
-        found.violation ??= `${copy.where}: the member failed to start with ${refused}`;
+      const errorCode = await recover(sim, result, copy);
+      if (errorCode !== undefined)
+        result.violation ??= `${copy.where}: the member failed to start with ${errorCode}`;
     }
-    onProgress(found.points);
+    onProgress(result.points);
   }
-  return found;
+  return result;
 }
 
 /** Corrupts copies of one member's disk, taken at different times during a run. */
@@ -91,26 +100,26 @@ export async function checkCorruption(options: {
   readonly seed: number;
   readonly damages: number;
   readonly onProgress: (points: number) => void;
-}): Promise<DiskCheck> {
+}): Promise<DiskCheckResult> {
   const { seed, damages, onProgress } = options;
-  const world = worldFor(seed);
-  const machine = world.machine('n2');
+  const sim = createSimulation(seed);
+  const machine = sim.machine('n2');
   const prng = seededPrng(seed).fork('corruption');
-  const found = begin();
-  const perMoment = 100;
-  world.begin();
-  while (found.points < damages && found.violation === undefined) {
-    await world.loop.runUntil(world.loop.now + 200 + 500 * prng.next());
+  const result = emptyResult();
+  const corruptionsPerState = 100;
+  sim.begin();
+  while (result.points < damages && result.violation === undefined) {
+    await sim.loop.runUntil(sim.loop.now + 200 + 500 * prng.next());
     const tails = machine.possibleTails;
-    for (let i = 0; i < perMoment && found.points < damages; i += 1) {
+    for (let i = 0; i < corruptionsPerState && result.points < damages; i += 1) {
       const disk = machine.disk.copy(prng);
-      const where = disk.damage(prng, damageKinds[i % damageKinds.length]);
-      found.points += 1;
-      await recover(world, found, { disk, tails, where });
+      const description = disk.damage(prng, damageKinds[i % damageKinds.length]);
+      result.points += 1;
+      await recover(sim, result, { disk, tails, where: description });
     }
-    onProgress(found.points);
+    onProgress(result.points);
   }
-  return found;
+  return result;
 }
 
 /**
@@ -118,11 +127,11 @@ export async function checkCorruption(options: {
  * Recovering any state other than one of `tails` is a violation.
  */
 async function recover(
-  world: World,
-  check: DiskCheck,
-  { disk, tails, where }: Copy,
+  sim: World,
+  result: DiskCheckResult,
+  { disk, tails, where: description }: DiskCopy,
 ): Promise<string | undefined> {
-  check.recoveries += 1;
+  result.recoveries += 1;
   const loop = new Loop();
   const state = { rate: 1, offsetMs: 0 };
   const process = new SimProcess(loop, { number: 1, state, passMs: 0 });
@@ -132,7 +141,7 @@ async function recover(
       clock: process,
       logger: silentLogger,
       pid: 1,
-      segmentBytes: world.options.segmentBytes,
+      segmentBytes: sim.options.segmentBytes,
       reserveBytes: 0,
       fs: disk.mount(process),
     },
@@ -142,20 +151,21 @@ async function recover(
     () => loop.stop(),
     () => loop.stop(),
   );
-  await loop.runUntil(openedMs);
+  await loop.runUntil(openTimeoutMs);
   await settled;
-  let refusal: string | undefined;
+  let errorCode: string | undefined;
   try {
     const { recovered } = await opening;
-    const found = { ...recovered, snapshot: recovered.snapshot?.meta };
-    checkTail(world.verdicts, 'a2', found, tails);
-    world.judge.raft.wouldStart('a2', new Durable(), found);
+    const recoveredLog = { ...recovered, snapshot: recovered.snapshot?.meta };
+    checkTail(sim.verdicts, 'a2', recoveredLog, tails);
+    sim.judge.raft.wouldStart('a2', new Durable(), recoveredLog);
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    refusal = error.code;
-    check.refused[refusal] = (check.refused[refusal] ?? 0) + 1;
+    errorCode = error.code;
+    result.refused[errorCode] = (result.refused[errorCode] ?? 0) + 1;
   }
-  const { first } = world.verdicts;
-  if (first !== undefined) check.violation ??= `${where}: ${first.message}`;
-  return refusal;
+  const { first: firstViolation } = sim.verdicts;
+  if (firstViolation !== undefined)
+    result.violation ??= `${description}: ${firstViolation.message}`;
+  return errorCode;
 }

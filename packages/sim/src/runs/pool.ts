@@ -30,7 +30,7 @@ export type Report = {
   readonly failures: readonly Failure[];
 };
 
-const seedsAtOnce = 20;
+const batchSize = 20;
 
 export const emptyReport: Report = {
   seeds: 0,
@@ -44,7 +44,7 @@ export const emptyReport: Report = {
 
 export function addReports(a: Report, b: Report): Report {
   const counts = { ...a.counts };
-  for (const [what, n] of Object.entries(b.counts)) counts[what] = (counts[what] ?? 0) + n;
+  for (const [name, n] of Object.entries(b.counts)) counts[name] = (counts[name] ?? 0) + n;
   return {
     seeds: a.seeds + b.seeds,
     virtualMs: a.virtualMs + b.virtualMs,
@@ -56,13 +56,18 @@ export function addReports(a: Report, b: Report): Report {
   };
 }
 
-export async function runOrder({ from, to, profile: name, world }: Order): Promise<Report> {
-  const begin = process.cpuUsage();
-  const change = profile(name, world);
-  let sum = emptyReport;
+export async function runOrder({
+  from,
+  to,
+  profile: name,
+  world: settings,
+}: Order): Promise<Report> {
+  const cpuAtStart = process.cpuUsage();
+  const change = profile(name, settings);
+  let total = emptyReport;
   for (let seed = from; seed <= to; seed += 1) {
     const { virtualMs, events, trace, counts, failure } = await runSeed(seed, { change });
-    sum = addReports(sum, {
+    total = addReports(total, {
       seeds: 1,
       virtualMs,
       events,
@@ -72,8 +77,8 @@ export async function runOrder({ from, to, profile: name, world }: Order): Promi
       failures: failure === undefined ? [] : [failure],
     });
   }
-  const { user, system } = process.cpuUsage(begin);
-  return { ...sum, cpuMs: (user + system) / 1000 };
+  const { user, system } = process.cpuUsage(cpuAtStart);
+  return { ...total, cpuMs: (user + system) / 1000 };
 }
 
 /**
@@ -86,38 +91,38 @@ export async function runSeeds(options: {
   readonly more: () => boolean;
   readonly onReport: (report: Report) => void;
 }): Promise<void> {
-  const { order, jobs, more, onReport } = options;
-  let next = order.from;
-  const take = (): Order | undefined => {
-    if (next > order.to || !more()) return undefined;
+  const { order: range, jobs, more: shouldContinue, onReport } = options;
+  let next = range.from;
+  const takeBatch = (): Order | undefined => {
+    if (next > range.to || !shouldContinue()) return undefined;
     const from = next;
-    next = Math.min(order.to, from + seedsAtOnce - 1) + 1;
-    return { ...order, from, to: next - 1 };
+    next = Math.min(range.to, from + batchSize - 1) + 1;
+    return { ...range, from, to: next - 1 };
   };
-  const children = Array.from({ length: jobs }, () => start());
+  const children = Array.from({ length: jobs }, () => forkWorker());
   try {
-    await Promise.all(children.map((child) => work(child, take, onReport)));
+    await Promise.all(children.map((child) => feedWorker(child, takeBatch, onReport)));
   } finally {
     for (const child of children) child.kill();
   }
 }
 
-function start(): ChildProcess {
+function forkWorker(): ChildProcess {
   const { dirname } = import.meta;
   const script = `${dirname}/worker-main.js`;
   return fork(script, [], { execArgv: ['--max-semi-space-size=32'] });
 }
 
-function work(
+function feedWorker(
   child: ChildProcess,
-  take: () => Order | undefined,
+  takeBatch: () => Order | undefined,
   onReport: (report: Report) => void,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     const next = (): void => {
-      const order = take();
-      if (order === undefined) resolve();
-      else child.send(order);
+      const batch = takeBatch();
+      if (batch === undefined) resolve();
+      else child.send(batch);
     };
     child.on('message', (report: Report) => {
       onReport(report);

@@ -37,40 +37,40 @@ export type RunOptions = {
   readonly onStory?: ((line: string) => void) | undefined;
 };
 
-const storyMax = 40;
+const recentEventsMax = 40;
 /** The invariant under which bugs in the simulator itself are reported. */
 export const ownRule = 'the simulation itself works';
 
 export async function runSeed(seed: number, options: RunOptions = {}): Promise<Outcome> {
-  const story: string[] = [];
-  const onStory = (at: number, text: string): void => {
-    const line = `${(at / 1000).toFixed(4).padStart(9)} s  ${text}`;
+  const recentEvents: string[] = [];
+  const onLog = (time: number, text: string): void => {
+    const line = `${(time / 1000).toFixed(4).padStart(9)} s  ${text}`;
     options.onStory?.(line);
-    story.push(line);
-    if (story.length > storyMax) story.shift();
+    recentEvents.push(line);
+    if (recentEvents.length > recentEventsMax) recentEvents.shift();
   };
-  const world = new World({ seed, change: options.change, onStory });
+  const sim = new World({ seed, change: options.change, onStory: onLog });
   let failure: Failure | undefined;
   // An unhandled rejection would terminate a real process.
   const onRejection = (error: unknown): void => {
-    world.verdicts.expect(false, 'no error is forgotten', () => String((error as Error).stack));
+    sim.verdicts.expect(false, 'no error is forgotten', () => String((error as Error).stack));
   };
   process.on('unhandledRejection', onRejection);
   try {
-    await world.run();
+    await sim.run();
     await new Promise((resolve) => setImmediate(resolve));
-    if (world.verdicts.first !== undefined) throw world.verdicts.first;
+    if (sim.verdicts.first !== undefined) throw sim.verdicts.first;
   } catch (error) {
     const [invariant, message] =
       error instanceof Violation
         ? [error.invariant, error.message]
         : [ownRule, error instanceof Error ? String(error.stack) : String(error)];
-    failure = { seed, invariant, message, at: world.loop.now, story };
+    failure = { seed, invariant, message, at: sim.loop.now, story: recentEvents };
   } finally {
     process.off('unhandledRejection', onRejection);
   }
-  const { trace, events, now: virtualMs } = world.loop;
-  const { counts } = world.verdicts;
-  const { injected: faults } = world.nemesis;
-  return { seed, trace, events, virtualMs, counts, faults, options: world.options, failure };
+  const { trace, events, now: virtualMs } = sim.loop;
+  const { counts } = sim.verdicts;
+  const { injected: faults } = sim.nemesis;
+  return { seed, trace, events, virtualMs, counts, faults, options: sim.options, failure };
 }

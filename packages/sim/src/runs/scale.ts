@@ -5,14 +5,14 @@ import type { Answered } from '../fleet/exchange.js';
 import type { FleetOptions, SimOptions } from '../options/options.js';
 import { World } from '../world/world.js';
 
-export type Scale = {
+export type ScaleOptions = {
   readonly workers: number;
   readonly members: number;
   readonly seed: number;
 };
 
 /** The average number of responses per second, summed over all members. */
-export type Demand = {
+export type Load = {
   readonly writes: number;
   readonly reads: number;
   /** Long-polling reads, which are sent again after each change. */
@@ -22,63 +22,69 @@ export type Demand = {
   readonly busiest: number;
 };
 
-export type ScaleReport = Scale & {
+export type ScaleReport = ScaleOptions & {
   /** The load while all workers start at once. */
-  readonly start: Demand;
+  readonly start: Load;
   /** The load in the steady state. */
-  readonly calm: Demand;
+  readonly calm: Load;
   /** The load after the leader is killed. */
-  readonly failover: Demand;
+  readonly failover: Load;
 };
 
-type Answer = Answered & { readonly second: number };
+type TimedResponse = Answered & { readonly second: number };
 
-const [calmFromS, killedAtS, endS] = [20, 50, 60];
+const [steadyStateAtS, killedAtS, endS] = [20, 50, 60];
 const restartMs = 5_000;
 
 /** Rejects with a `Violation` if an invariant is violated, or if units do not run where they should. */
-export async function measureScale({ workers, members, seed }: Scale): Promise<ScaleReport> {
-  const answers: Answer[] = [];
-  const world = new World({
+export async function measureScale({ workers, members, seed }: ScaleOptions): Promise<ScaleReport> {
+  const responses: TimedResponse[] = [];
+  const sim = new World({
     seed,
-    change: (drawn) => ({ ...drawn, ...calmWorld, members, fleet: fleetOf(workers) }),
-    onAnswer: (at, answered) => answers.push({ ...answered, second: Math.floor(at / 1_000) }),
+    change: (drawn) => ({
+      ...drawn,
+      ...faultFreeSettings,
+      members,
+      fleet: defaultFleetOptions(workers),
+    }),
+    onAnswer: (time, response) => responses.push({ ...response, second: Math.floor(time / 1_000) }),
   });
-  world.later(killedAtS * 1_000, () => {
-    const { leader } = world;
+  sim.later(killedAtS * 1_000, () => {
+    const { leader } = sim;
     leader?.kill('process');
-    world.later(restartMs, () => leader?.start());
+    sim.later(restartMs, () => leader?.start());
   });
-  await world.run();
+  await sim.run();
   return {
     workers,
     members,
     seed,
-    start: demandIn(answers, 0, calmFromS),
-    calm: demandIn(answers, calmFromS, killedAtS),
-    failover: demandIn(answers, killedAtS, endS),
+    start: measureLoad(responses, 0, steadyStateAtS),
+    calm: measureLoad(responses, steadyStateAtS, killedAtS),
+    failover: measureLoad(responses, killedAtS, endS),
   };
 }
 
 /** Computes the load between the seconds `from` and `to`. */
-function demandIn(all: readonly Answer[], from: number, to: number): Demand {
-  const answers = all.filter(({ second }) => second >= from && second < to);
+function measureLoad(allResponses: readonly TimedResponse[], from: number, to: number): Load {
+  const responses = allResponses.filter(({ second }) => second >= from && second < to);
   const mean = (sum: number): number => Math.round(sum / (to - from));
-  const gets = answers.filter(({ method }) => method === 'GET');
+  const gets = responses.filter(({ method }) => method === 'GET');
   const watches = gets.filter(({ path }) => /[?&]wait=true/.test(path)).length;
   const perSecond = new Array<number>(to - from).fill(0);
-  for (const { second } of answers) perSecond[second - from] = (perSecond[second - from] ?? 0) + 1;
+  for (const { second } of responses)
+    perSecond[second - from] = (perSecond[second - from] ?? 0) + 1;
   return {
-    writes: mean(answers.length - gets.length),
+    writes: mean(responses.length - gets.length),
     reads: mean(gets.length - watches),
     watches: mean(watches),
-    kilobytes: mean(answers.reduce((sum, { size }) => sum + size, 0) / 1_000),
+    kilobytes: mean(responses.reduce((sum, { size }) => sum + size, 0) / 1_000),
     busiest: Math.max(...perSecond),
   };
 }
 
 /** The settings of a healthy cluster without faults. */
-const calmWorld = {
+const faultFreeSettings = {
   spares: 0,
   faultyMs: endS * 1_000,
   everyMs: {},
@@ -99,21 +105,27 @@ const calmWorld = {
 } as const satisfies Partial<SimOptions>;
 
 /** Returns fleet's default settings, without faults. */
-function fleetOf(machines: number): FleetOptions {
+function defaultFleetOptions(machines: number): FleetOptions {
   return { machines, ttlMs: 30_000, engineIntervalMs: 2_000, isFencing: false, faults: [] };
 }
 
 /** Formats the report as a table that ends with a newline. */
-export function describeScale({ workers, members, start, calm, failover }: ScaleReport): string {
+export function describeScale({
+  workers,
+  members,
+  start,
+  calm: steadyState,
+  failover,
+}: ScaleReport): string {
   const columns = ['', 'writes', 'reads', 'watches', 'kB', 'busiest second'];
-  const row = (name: string, demand: Demand): readonly string[] => [
+  const row = (name: string, load: Load): readonly string[] => [
     name,
-    ...[demand.writes, demand.reads, demand.watches, demand.kilobytes, demand.busiest].map(String),
+    ...[load.writes, load.reads, load.watches, load.kilobytes, load.busiest].map(String),
   ];
   const rows = [
     columns,
     row('all workers start', start),
-    row('steady state', calm),
+    row('steady state', steadyState),
     row('leader is killed', failover),
   ];
   const lines = rows.map(([name = '', ...cells]) =>

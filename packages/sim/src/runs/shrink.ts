@@ -7,7 +7,7 @@ import type { ProfileName } from '../options/profiles.js';
 import { runSeed } from './run.js';
 import type { Outcome } from './run.js';
 
-type World = Partial<SimOptions>;
+type Settings = Partial<SimOptions>;
 
 const runsMax = 400;
 
@@ -15,40 +15,43 @@ const runsMax = 400;
 export async function shrink(
   seed: number,
   name: ProfileName,
-  begin: World,
-  onStep: (world: World) => void,
-): Promise<World | undefined> {
-  const run = (world: World): Promise<Outcome> => runSeed(seed, { change: profile(name, world) });
-  let best = await run(begin);
-  const rule = best.failure?.invariant;
-  if (rule === undefined) return undefined;
-  let world = begin;
+  initial: Settings,
+  onStep: (settings: Settings) => void,
+): Promise<Settings | undefined> {
+  const run = (overrides: Settings): Promise<Outcome> =>
+    runSeed(seed, { change: profile(name, overrides) });
+  let best = await run(initial);
+  const invariant = best.failure?.invariant;
+  if (invariant === undefined) return undefined;
+  let settings = initial;
   let runs = 0;
-  const attempt = async (smaller: World): Promise<boolean> => {
+  const trySettings = async (smaller: Settings): Promise<boolean> => {
     runs += 1;
     if (runs > runsMax) return false;
-    const outcome = await run({ ...world, ...smaller });
-    if (outcome.failure?.invariant !== rule) return false;
-    world = { ...world, ...smaller };
+    const outcome = await run({ ...settings, ...smaller });
+    if (outcome.failure?.invariant !== invariant) return false;
+    settings = { ...settings, ...smaller };
     best = outcome;
-    onStep(world);
+    onStep(settings);
     return true;
   };
-  for (let before = ''; before !== JSON.stringify(world) && runs < runsMax;) {
-    before = JSON.stringify(world);
-    for (const smaller of simpler(best)) await attempt(smaller);
-    await fewerFaults(() => best, attempt);
+  for (let previous = ''; previous !== JSON.stringify(settings) && runs < runsMax;) {
+    previous = JSON.stringify(settings);
+    for (const smaller of listSimplifications(best)) await trySettings(smaller);
+    await removeFaults(() => best, trySettings);
   }
-  return world;
+  return settings;
 }
 
 /** Yields independent simplifications of the settings, to be tried one at a time. */
-function* simpler({ options, failure }: Outcome): Generator<World> {
+function* listSimplifications({ options, failure }: Outcome): Generator<Settings> {
   const { everyMs, network, members, clients, faultyMs, clockSpread, passMs, spares } = options;
-  const end = Math.ceil(failure?.at ?? faultyMs);
-  if (end < faultyMs) yield { faultyMs: end };
+  const failureTime = Math.ceil(failure?.at ?? faultyMs);
+  if (failureTime < faultyMs) yield { faultyMs: failureTime };
   for (const kind of Object.keys(everyMs)) {
-    yield { everyMs: Object.fromEntries(Object.entries(everyMs).filter(([one]) => one !== kind)) };
+    yield {
+      everyMs: Object.fromEntries(Object.entries(everyMs).filter(([other]) => other !== kind)),
+    };
   }
   if ((options.largeKeys ?? 0) > 0) yield { largeKeys: 0 };
   if (clients > 1) yield { clients: Math.ceil(clients / 2) };
@@ -61,15 +64,15 @@ function* simpler({ options, failure }: Outcome): Generator<World> {
 }
 
 /** Tries to skip half of the faults at a time, then a quarter, and so on down to single faults. */
-async function fewerFaults(
-  best: () => Outcome,
-  attempt: (smaller: World) => Promise<boolean>,
+async function removeFaults(
+  getBest: () => Outcome,
+  trySettings: (smaller: Settings) => Promise<boolean>,
 ): Promise<void> {
-  for (let size = Math.ceil(best().faults.length / 2); size >= 1; size = Math.floor(size / 2)) {
-    for (let at = 0; at < best().faults.length;) {
-      const { faults, options } = best();
-      const skip = [...options.skip, ...faults.slice(at, at + size)];
-      if (!(await attempt({ skip }))) at += size;
+  for (let size = Math.ceil(getBest().faults.length / 2); size >= 1; size = Math.floor(size / 2)) {
+    for (let start = 0; start < getBest().faults.length;) {
+      const { faults, options } = getBest();
+      const skip = [...options.skip, ...faults.slice(start, start + size)];
+      if (!(await trySettings({ skip }))) start += size;
     }
   }
 }

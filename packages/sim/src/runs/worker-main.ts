@@ -3,8 +3,8 @@
 import { runOrder } from './pool.js';
 import type { Order } from './pool.js';
 
-process.on('message', (order: Order) => {
-  void runOrder(order).then((report) => process.send?.(report));
+process.on('message', (batch: Order) => {
+  void runOrder(batch).then((report) => process.send?.(report));
 });
 // Exit when the parent is gone.
 process.on('disconnect', () => process.exit(0));

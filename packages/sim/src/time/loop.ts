@@ -20,7 +20,7 @@ export type SimEvent = TimedEvent & {
   run: (() => void) | undefined;
 };
 
-const settled = Promise.resolve();
+const resolvedPromise = Promise.resolve();
 
 export class Loop {
   /** Virtual milliseconds since the start of the run. */
@@ -46,8 +46,8 @@ export class Loop {
   }
 
   /** Mixes a value into `trace`, so that two runs of the same seed can be compared. */
-  note(fact: number): void {
-    this.trace = mixHash(this.trace, fact);
+  note(value: number): void {
+    this.trace = mixHash(this.trace, value);
   }
 
   /** Makes `runUntil` return after the current event. The next call continues from there. */
@@ -58,32 +58,32 @@ export class Loop {
   /** Runs all events up to `time`. Rejects if an event or `afterEvent` throws. */
   runUntil(time: number): Promise<void> {
     return new Promise((resolve, reject) => {
-      let before: SimEvent | undefined;
+      let current: SimEvent | undefined;
       // A `nextTick` that is queued from a promise callback runs after all other promise callbacks.
       // That is the cheapest way to wait for them (0.2 µs, against 1.3 µs for setImmediate).
       const next = (): void => process.nextTick(step);
       const step = (): void => {
         try {
-          if (before !== undefined) this.afterEvent(before);
+          if (current !== undefined) this.afterEvent(current);
           if (this.#stopped) {
             this.#stopped = false;
             resolve();
             return;
           }
-          before = this.#takeNext(time);
-          if (before === undefined) {
+          current = this.#takeNext(time);
+          if (current === undefined) {
             this.now = Math.max(this.now, time);
             resolve();
             return;
           }
-          before.run?.();
+          current.run?.();
         } catch (error) {
           reject(error instanceof Error ? error : new Error(String(error)));
           return;
         }
-        void settled.then(next);
+        void resolvedPromise.then(next);
       };
-      void settled.then(next);
+      void resolvedPromise.then(next);
     });
   }
 

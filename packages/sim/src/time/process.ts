@@ -20,7 +20,7 @@ export function drawClock(prng: Prng, spread: number): ClockState {
 export const epoch = 1_600_000_000_000;
 /** Node's timers wait at least this long. */
 const timerMsMin = 1;
-const kinds: readonly EventKind[] = ['timer', 'input', 'deferred'];
+const resumeOrder: readonly EventKind[] = ['timer', 'input', 'deferred'];
 
 export class SimProcess implements Owner, Clock {
   readonly number: number;
@@ -30,8 +30,8 @@ export class SimProcess implements Owner, Clock {
   readonly #state: ClockState;
   readonly #passMs: number;
   #alive = true;
-  #held: SimEvent[] | undefined;
-  readonly #onDeath = new Set<() => void>();
+  #heldEvents: SimEvent[] | undefined;
+  readonly #deathListeners = new Set<() => void>();
 
   /**
    * `passMs` is the duration of one event-loop iteration. Input that arrives within that time is
@@ -49,13 +49,13 @@ export class SimProcess implements Owner, Clock {
   }
 
   get paused(): boolean {
-    return this.#held !== undefined;
+    return this.#heldEvents !== undefined;
   }
 
   admits(event: SimEvent): boolean {
     if (!this.#alive) return false;
-    if (this.#held === undefined) return true;
-    this.#held.push(event);
+    if (this.#heldEvents === undefined) return true;
+    this.#heldEvents.push(event);
     return false;
   }
 
@@ -73,26 +73,26 @@ export class SimProcess implements Owner, Clock {
   kill(): void {
     if (!this.#alive) return;
     this.#alive = false;
-    this.#held = undefined;
-    for (const tell of this.#onDeath) tell();
+    this.#heldEvents = undefined;
+    for (const listener of this.#deathListeners) listener();
   }
 
   /** Registers a listener for the death of the process, and returns a function that removes it. */
-  onDeath(tell: () => void): () => void {
-    this.#onDeath.add(tell);
-    return () => void this.#onDeath.delete(tell);
+  onDeath(listener: () => void): () => void {
+    this.#deathListeners.add(listener);
+    return () => void this.#deathListeners.delete(listener);
   }
 
   /** Simulates SIGSTOP. The process keeps its state, and its events are held back. */
   pause(): void {
-    this.#held ??= [];
+    this.#heldEvents ??= [];
   }
 
   /** Simulates SIGCONT. As in Node's event loop, overdue timers run first, and then pending socket input. */
   resume(): void {
-    const held = this.#held ?? [];
-    this.#held = undefined;
-    for (const kind of kinds) {
+    const held = this.#heldEvents ?? [];
+    this.#heldEvents = undefined;
+    for (const kind of resumeOrder) {
       for (const event of held) if (event.kind === kind) this.#loop.again(event);
     }
   }

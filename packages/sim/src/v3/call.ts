@@ -6,25 +6,25 @@ import type { Unanswered } from '../clients/reach.js';
 import type { Cluster, Machine } from '../machine/machine.js';
 import { request } from '../network/http.js';
 
-export type CallAnswer<Response> =
+export type CallResult<Response> =
   | { readonly kind: 'ok'; readonly response: Response }
   /** The server responded with this error message. */
   | { readonly kind: 'refused'; readonly message: string }
   | { readonly kind: Unanswered };
 
 export function call<Request extends object, Response extends object>(
-  world: Cluster,
+  sim: Cluster,
   machine: Machine | undefined,
   rpc: Rpc<Request, Response>,
   message: Sparse<Request>,
-): Promise<CallAnswer<Response>> {
+): Promise<CallResult<Response>> {
   const url = rpc.gatewayPaths[0] ?? '';
   const body = writeJson(rpc.request, message);
   return new Promise((resolve) => {
-    reach<CallAnswer<Response>>(
-      world,
+    reach<CallResult<Response>>(
+      sim,
       machine,
-      ({ app, process }, answer) => {
+      ({ app, process }, respond) => {
         if (app === undefined) return;
         request(
           app,
@@ -33,20 +33,23 @@ export function call<Request extends object, Response extends object>(
           {
             onEnd: ({ status }, text) => {
               if (status === 200)
-                answer({ kind: 'ok', response: readJson(rpc.response, messageIn(text)) });
+                respond({ kind: 'ok', response: readJson(rpc.response, unwrapResult(text)) });
               else
-                answer({ kind: 'refused', message: (JSON.parse(text) as { error: string }).error });
+                respond({
+                  kind: 'refused',
+                  message: (JSON.parse(text) as { error: string }).error,
+                });
             },
           },
         );
       },
-      (answer) => resolve(typeof answer === 'string' ? { kind: answer } : answer),
+      (result) => resolve(typeof result === 'string' ? { kind: result } : result),
     );
   });
 }
 
 /** Extracts the message from a response. Streaming calls wrap each message in a `result` field. */
-function messageIn(text: string): string {
+function unwrapResult(text: string): string {
   const { result } = JSON.parse(text) as { result?: object };
   return result === undefined ? text : JSON.stringify(result);
 }

@@ -6,7 +6,7 @@ import type { Cluster } from '../machine/machine.js';
 import { electionMsOf } from '../options/options.js';
 import { call } from './call.js';
 
-type Held = {
+type HeldLease = {
   readonly ttlMs: number;
   /** The time at which the last successful renewal was sent. */
   renewedAt: number;
@@ -15,24 +15,24 @@ type Held = {
 };
 
 export class LeaseHolder {
-  readonly #world: Cluster;
+  readonly #sim: Cluster;
   readonly #prng: Prng;
   readonly #name: string;
   /** This client's leases, by key. */
-  readonly #held = new Map<string, Held>();
-  #count = 0;
+  readonly #leases = new Map<string, HeldLease>();
+  #keyCount = 0;
   #stopped = false;
 
-  constructor(world: Cluster, number: number) {
-    this.#world = world;
+  constructor(sim: Cluster, number: number) {
+    this.#sim = sim;
     this.#name = `holder${number}`;
-    this.#prng = world.prng.fork(this.#name);
+    this.#prng = sim.prng.fork(this.#name);
   }
 
   async start(): Promise<void> {
     while (!this.#stopped) {
-      await this.#world.pause(500 * this.#prng.next());
-      await this.#hold();
+      await this.#sim.pause(500 * this.#prng.next());
+      await this.#holdLease();
     }
   }
 
@@ -42,43 +42,43 @@ export class LeaseHolder {
 
   /** If `key` belongs to one of this client's leases, checks that it was deleted neither too early nor too late. */
   lost(key: string): void {
-    const held = this.#held.get(key);
-    if (held === undefined) return;
-    const { loop, options, verdicts } = this.#world;
+    const lease = this.#leases.get(key);
+    if (lease === undefined) return;
+    const { loop, options, verdicts } = this.#sim;
     verdicts.count('v3 leases ended');
     // Allow for a member's clock running fast or slow.
-    const earliest = held.renewedAt + held.ttlMs / (1 + options.clockSpread);
+    const earliest = lease.renewedAt + lease.ttlMs / (1 + options.clockSpread);
     verdicts.expect(loop.now >= earliest, 'no v3 lease ends early', () => {
       return `${key} expired at ${loop.now} ms; the earliest allowed time is ${earliest} ms`;
     });
-    const isCalm = Object.keys(options.everyMs).length === 0;
+    const isFaultFree = Object.keys(options.everyMs).length === 0;
     const latest =
-      held.leftAt + (2 * held.ttlMs + electionMsOf(options)) / (1 - options.clockSpread);
-    verdicts.expect(!isCalm || loop.now <= latest, 'v3 leases end in time', () => {
+      lease.leftAt + (2 * lease.ttlMs + electionMsOf(options)) / (1 - options.clockSpread);
+    verdicts.expect(!isFaultFree || loop.now <= latest, 'v3 leases end in time', () => {
       return `${key} expired at ${loop.now} ms; the latest allowed time is ${latest} ms`;
     });
   }
 
-  async #hold(): Promise<void> {
-    const { loop, machines } = this.#world;
-    const machine = () => machines[this.#prng.below(machines.length)];
-    const askedAt = loop.now;
-    const granted = await call(this.#world, machine(), rpcs.leaseGrant, {
+  async #holdLease(): Promise<void> {
+    const { loop, machines } = this.#sim;
+    const randomMachine = () => machines[this.#prng.below(machines.length)];
+    const requestedAt = loop.now;
+    const granted = await call(this.#sim, randomMachine(), rpcs.leaseGrant, {
       ttl: 1 + this.#prng.below(2),
     });
     if (granted.kind !== 'ok') return;
     const { id, ttl } = granted.response;
-    this.#count += 1;
-    const key = `${this.#name}/${this.#count}`;
-    const held: Held = { ttlMs: 1000 * ttl, renewedAt: askedAt, leftAt: Infinity };
-    this.#held.set(key, held);
-    await call(this.#world, machine(), rpcs.put, { key, value: key, lease: id });
-    for (let left = this.#prng.below(5); left > 0 && !this.#stopped; left -= 1) {
-      await this.#world.pause(held.ttlMs * 0.5 * this.#prng.next());
+    this.#keyCount += 1;
+    const key = `${this.#name}/${this.#keyCount}`;
+    const lease: HeldLease = { ttlMs: 1000 * ttl, renewedAt: requestedAt, leftAt: Infinity };
+    this.#leases.set(key, lease);
+    await call(this.#sim, randomMachine(), rpcs.put, { key, value: key, lease: id });
+    for (let remaining = this.#prng.below(5); remaining > 0 && !this.#stopped; remaining -= 1) {
+      await this.#sim.pause(lease.ttlMs * 0.5 * this.#prng.next());
       const renewedAt = loop.now;
-      const renewal = await call(this.#world, machine(), rpcs.leaseKeepAlive, { id });
-      if (renewal.kind === 'ok' && renewal.response.ttl > 0) held.renewedAt = renewedAt;
+      const renewal = await call(this.#sim, randomMachine(), rpcs.leaseKeepAlive, { id });
+      if (renewal.kind === 'ok' && renewal.response.ttl > 0) lease.renewedAt = renewedAt;
     }
-    held.leftAt = loop.now;
+    lease.leftAt = loop.now;
   }
 }

@@ -8,51 +8,51 @@ import { V3Watcher } from './watcher.js';
 
 export class V3Cluster {
   readonly judge: V3Judge;
-  readonly #world: Cluster;
+  readonly #sim: Cluster;
   readonly #clients: V3Clients;
   readonly #watchers: readonly V3Watcher[];
-  readonly #holders: readonly LeaseHolder[];
-  readonly #large: LargeUser | undefined;
+  readonly #leaseHolders: readonly LeaseHolder[];
+  readonly #largeClient: LargeUser | undefined;
 
-  constructor(world: Cluster) {
-    this.#world = world;
-    this.judge = new V3Judge(world.verdicts, {
+  constructor(sim: Cluster) {
+    this.#sim = sim;
+    this.judge = new V3Judge(sim.verdicts, {
       onChange: ({ key, version }) => {
-        if (version === 0) for (const holder of this.#holders) holder.lost(key);
+        if (version === 0) for (const holder of this.#leaseHolders) holder.lost(key);
       },
-      later: (run) => world.later(0, run),
+      later: (run) => sim.later(0, run),
     });
-    this.#clients = new V3Clients(world, this.judge);
-    this.#watchers = [1, 2].map((number) => new V3Watcher(world, this.judge, number));
-    this.#holders = [1, 2].map((number) => new LeaseHolder(world, number));
-    const { largeKeys = 0 } = world.options;
-    if (largeKeys > 0) this.#large = new LargeUser(world, largeKeys);
+    this.#clients = new V3Clients(sim, this.judge);
+    this.#watchers = [1, 2].map((number) => new V3Watcher(sim, this.judge, number));
+    this.#leaseHolders = [1, 2].map((number) => new LeaseHolder(sim, number));
+    const { largeKeys = 0 } = sim.options;
+    if (largeKeys > 0) this.#largeClient = new LargeUser(sim, largeKeys);
   }
 
   start(): void {
     this.#clients.start();
     for (const watcher of this.#watchers) watcher.start();
-    for (const holder of this.#holders) void holder.start();
-    void this.#large?.start();
+    for (const holder of this.#leaseHolders) void holder.start();
+    void this.#largeClient?.start();
   }
 
   stop(): void {
     this.#clients.stop();
-    for (const holder of this.#holders) holder.stop();
-    this.#large?.stop();
+    for (const holder of this.#leaseHolders) holder.stop();
+    this.#largeClient?.stop();
   }
 
   unsettled(): string | undefined {
-    const pending = this.#clients.pending + (this.#large?.pending ?? 0);
+    const pending = this.#clients.pending + (this.#largeClient?.pending ?? 0);
     if (pending > 0) return `${pending} v3 calls got no response`;
     const missing = this.#watchers.find((watcher) => watcher.missing !== undefined)?.missing;
     if (missing !== undefined) return `a v3 watcher has not received ${missing}`;
-    const [lease] = this.#world.leader?.v3?.store.leases() ?? [];
+    const [lease] = this.#sim.leader?.v3?.store.leases() ?? [];
     return lease === undefined ? undefined : `lease ${lease.id} still exists`;
   }
 
   check(): void {
-    for (const { host, v3, backend } of this.#world.machines) {
+    for (const { host, v3, backend } of this.#sim.machines) {
       if (v3 !== undefined && backend !== undefined) this.judge.compare(host, v3.store);
     }
   }

@@ -9,73 +9,83 @@ import type { Cluster } from '../machine/machine.js';
 import { clientKeys } from './clients.js';
 
 export class V3Watcher {
-  readonly #world: Cluster;
-  readonly #judge: V3Judge;
+  readonly #sim: Cluster;
+  readonly #checker: V3Judge;
   readonly #prng: Prng;
   readonly #name: string;
   /** The first revision that this watcher has not received. */
-  #next = 1;
+  #nextRevision = 1;
 
-  constructor(world: Cluster, judge: V3Judge, number: number) {
-    this.#world = world;
-    this.#judge = judge;
+  constructor(sim: Cluster, checker: V3Judge, number: number) {
+    this.#sim = sim;
+    this.#checker = checker;
     this.#name = `v3 watcher ${number}`;
-    this.#prng = world.prng.fork(this.#name);
+    this.#prng = sim.prng.fork(this.#name);
   }
 
   /** The revision of the next change that this watcher has yet to receive, or undefined if it is up to date. */
   get missing(): number | undefined {
-    for (let at = this.#next; at <= this.#judge.revision; at += 1) {
-      if (this.#wanted(at).length > 0) return at;
+    for (let revision = this.#nextRevision; revision <= this.#checker.revision; revision += 1) {
+      if (this.#expectedChanges(revision).length > 0) return revision;
     }
     return undefined;
   }
 
   start(): void {
-    listen(this.#world, this.#prng, {
+    listen(this.#sim, this.#prng, {
       ask: () => {
-        const createRequest = { ...clientKeys, startRevision: this.#next };
+        const createRequest = { ...clientKeys, startRevision: this.#nextRevision };
         const body = writeJson(rpcs.watch.request, { createRequest });
         return { method: 'POST', url: '/v3/watch', body };
       },
       onText: (text) => {
-        for (const line of text.trim().split('\n')) this.#heard(line);
+        for (const line of text.trim().split('\n')) this.#checkMessage(line);
       },
     });
   }
 
-  #heard(line: string): void {
+  #checkMessage(line: string): void {
     const { result } = JSON.parse(line) as { result?: object };
     if (result === undefined) return;
     const message = readJson(rpcs.watch.response, JSON.stringify(result));
     const { compactRevision, events } = message;
-    const { verdicts } = this.#world;
+    const { verdicts } = this.#sim;
     if (compactRevision > 0) {
-      verdicts.expect(compactRevision > this.#next, 'v3 history is kept until a compaction', () => {
-        return `${this.#name} requested revision ${this.#next} and was rejected, although the compact revision is only ${compactRevision}`;
-      });
-      this.#next = Math.max(this.#next, compactRevision);
+      verdicts.expect(
+        compactRevision > this.#nextRevision,
+        'v3 history is kept until a compaction',
+        () => {
+          return `${this.#name} requested revision ${this.#nextRevision} and was rejected, although the compact revision is only ${compactRevision}`;
+        },
+      );
+      this.#nextRevision = Math.max(this.#nextRevision, compactRevision);
       return;
     }
-    const seen = events.flatMap(({ kv }) => (kv === undefined ? [] : [describe(kv)]));
-    const last = events.at(-1)?.kv?.modRevision ?? 0;
+    const received = events.flatMap(({ kv }) => (kv === undefined ? [] : [describeChange(kv)]));
+    const lastRevision = events.at(-1)?.kv?.modRevision ?? 0;
     const expected: string[] = [];
-    for (let at = this.missing; at !== undefined && at <= last; at = this.missing) {
-      for (const kv of this.#wanted(at)) expected.push(describe(kv));
-      this.#next = at + 1;
+    for (
+      let revision = this.missing;
+      revision !== undefined && revision <= lastRevision;
+      revision = this.missing
+    ) {
+      for (const kv of this.#expectedChanges(revision)) expected.push(describeChange(kv));
+      this.#nextRevision = revision + 1;
     }
-    verdicts.expect(seen.join() === expected.join(), 'v3 watchers see each change once', () => {
-      return `${this.#name} received ${seen.join()}; expected ${expected.join()}`;
+    verdicts.expect(received.join() === expected.join(), 'v3 watchers see each change once', () => {
+      return `${this.#name} received ${received.join()}; expected ${expected.join()}`;
     });
     if (events.length > 0) verdicts.count('v3 news watched');
   }
 
-  #wanted(revision: number) {
-    const { key: first, rangeEnd } = clientKeys;
-    return this.#judge.changesOf(revision).filter(({ key }) => key >= first && key < rangeEnd);
+  #expectedChanges(revision: number) {
+    const { key: rangeStart, rangeEnd } = clientKeys;
+    return this.#checker
+      .changesOf(revision)
+      .filter(({ key }) => key >= rangeStart && key < rangeEnd);
   }
 }
 
-function describe({ modRevision, key, value }: KeyValue): string {
+function describeChange({ modRevision, key, value }: KeyValue): string {
   return `${modRevision} ${key}=${value}`;
 }

@@ -33,15 +33,15 @@ import { LonelyLeaders } from './lonely-leaders.js';
 export type WorldOptions = {
   readonly seed: number;
   /** Adjusts the settings that the seed has chosen. */
-  readonly change?: ((drawn: SimOptions, prng: Prng) => SimOptions) | undefined;
+  readonly change?: ((base: SimOptions, prng: Prng) => SimOptions) | undefined;
   /** Called for each line of the event log. */
-  readonly onStory?: ((at: number, text: string) => void) | undefined;
+  readonly onStory?: ((time: number, text: string) => void) | undefined;
   /** Called for each response that a member sends to a client on another machine. */
-  readonly onAnswer?: (at: number, answered: Answered) => void;
+  readonly onAnswer?: (time: number, response: Answered) => void;
 };
 
 /** An optional workload on the simulated cluster, with its own clients and invariants. */
-interface WorldPart {
+interface Workload {
   start(): void;
   /** Heals the workload's own faults. */
   heal?(): void;
@@ -56,7 +56,7 @@ interface WorldPart {
 /** A removed member exits after this delay, as in kv-raft's main.ts. */
 const removedGraceMs = 1_000;
 const restartMs = 300;
-const operatorMs = 500;
+const maintenanceIntervalMs = 500;
 
 export class World implements Supervisor {
   readonly loop = new Loop();
@@ -76,20 +76,20 @@ export class World implements Supervisor {
   readonly operator: Operator;
   readonly nemesis: Nemesis;
   readonly v3: V3Cluster | undefined;
-  readonly #parts: readonly WorldPart[];
-  readonly #onStory: WorldOptions['onStory'];
-  readonly #onAnswer: WorldOptions['onAnswer'];
-  readonly #lonely: LonelyLeaders;
-  #turns: TurnJudge | undefined;
-  #numbers = 0;
-  #offsetMax = 0;
+  readonly #workloads: readonly Workload[];
+  readonly #onLog: WorldOptions['onStory'];
+  readonly #onResponse: WorldOptions['onAnswer'];
+  readonly #leaderQuorumChecker: LonelyLeaders;
+  #eventLoopChecker: TurnJudge | undefined;
+  #lastId = 0;
+  #clockOffsetMaxMs = 0;
 
-  constructor({ seed, change, onStory, onAnswer }: WorldOptions) {
+  constructor({ seed, change, onStory: onLog, onAnswer: onResponse }: WorldOptions) {
     this.prng = seededPrng(seed);
-    const drawn = drawOptions(this.prng.fork('options'));
-    this.options = change?.(drawn, this.prng.fork('profile')) ?? drawn;
-    this.#onStory = onStory;
-    this.#onAnswer = onAnswer;
+    const seedOptions = drawOptions(this.prng.fork('options'));
+    this.options = change?.(seedOptions, this.prng.fork('profile')) ?? seedOptions;
+    this.#onLog = onLog;
+    this.#onResponse = onResponse;
     const { network: times, members, spares, watchers, fleet } = this.options;
     this.network = new Network(this.loop, {
       prng: this.prng.fork('network'),
@@ -98,7 +98,7 @@ export class World implements Supervisor {
       noticeMs: electionMsOf(this.options),
     });
     const store = new StoreJudge(this.verdicts, () => {
-      return epoch + this.loop.now + this.#offsetMax;
+      return epoch + this.loop.now + this.#clockOffsetMaxMs;
     });
     this.judge = {
       raft: new RaftChecker(this.verdicts),
@@ -115,25 +115,25 @@ export class World implements Supervisor {
     this.operator = new Operator(this, this.judge.raft);
     this.nemesis = new Nemesis(this);
     this.v3 = this.options.v3 === true ? new V3Cluster(this) : undefined;
-    this.#parts = [
+    this.#workloads = [
       ...(fleet === undefined ? [] : [new FleetCluster(this, this.nemesis, fleet)]),
       ...(this.v3 === undefined ? [] : [this.v3]),
       ...((this.options.largeKeys ?? 0) > 0 ? [new LargeDirectory(this)] : []),
     ];
-    this.#lonely = new LonelyLeaders(this);
-    this.loop.afterEvent = (event) => this.#look(event);
+    this.#leaderQuorumChecker = new LonelyLeaders(this);
+    this.loop.afterEvent = (event) => this.#afterEvent(event);
   }
 
   /** Runs both phases. Rejects with a `Violation` if an invariant is violated. */
   async run(): Promise<void> {
-    using turns = new TurnJudge(this.verdicts);
-    this.#turns = turns;
+    using eventLoopChecker = new TurnJudge(this.verdicts);
+    this.#eventLoopChecker = eventLoopChecker;
     this.begin();
     await this.loop.runUntil(this.options.faultyMs);
     this.tell('all faults are healed');
     this.nemesis.heal();
-    for (const part of this.#parts) part.heal?.();
-    await this.#demandProgress();
+    for (const workload of this.#workloads) workload.heal?.();
+    await this.#expectRecovery();
   }
 
   /** Starts the members, clients and faults. The caller must run the event loop. */
@@ -143,22 +143,22 @@ export class World implements Supervisor {
     for (const watcher of this.watchers) watcher.start();
     if (this.options.leaseMs > 0) this.leases.start();
     this.nemesis.start();
-    for (const part of this.#parts) part.start();
-    this.#operate();
+    for (const workload of this.#workloads) workload.start();
+    this.#runMaintenance();
   }
 
   machine(host: string): Machine {
-    const machine = this.machines.find((one) => one.host === host);
+    const machine = this.machines.find((candidate) => candidate.host === host);
     if (machine === undefined) throw new Error(`there is no machine ${host}`);
     return machine;
   }
 
   get leader(): Machine | undefined {
-    let best: Machine | undefined;
+    let leader: Machine | undefined;
     for (const machine of this.machines) {
-      if (machine.leads && (best?.core?.term ?? -1) < (machine.core?.term ?? 0)) best = machine;
+      if (machine.leads && (leader?.core?.term ?? -1) < (machine.core?.term ?? 0)) leader = machine;
     }
-    return best;
+    return leader;
   }
 
   later(delayMs: number, run: () => void): void {
@@ -169,9 +169,9 @@ export class World implements Supervisor {
     return new Promise((resolve) => this.later(ms, resolve));
   }
 
-  stepClock(machine: Machine, byMs: number): void {
-    machine.clocks.offsetMs += byMs;
-    this.#offsetMax = Math.max(this.#offsetMax, machine.clocks.offsetMs);
+  stepClock(machine: Machine, deltaMs: number): void {
+    machine.clocks.offsetMs += deltaMs;
+    this.#clockOffsetMaxMs = Math.max(this.#clockOffsetMaxMs, machine.clocks.offsetMs);
   }
 
   begins(clocks: ClockState): SimProcess {
@@ -180,20 +180,20 @@ export class World implements Supervisor {
   }
 
   nextNumber(): number {
-    this.#numbers += 1;
-    return this.#numbers;
+    this.#lastId += 1;
+    return this.#lastId;
   }
 
   tell(text: string): void {
-    this.#onStory?.(this.loop.now, text);
+    this.#onLog?.(this.loop.now, text);
   }
 
-  answers(answered: Answered): void {
-    this.#onAnswer?.(this.loop.now, answered);
+  answers(response: Answered): void {
+    this.#onResponse?.(this.loop.now, response);
   }
 
   failedToStart(machine: Machine, error: unknown): void {
-    const what = `${machine.host}: ${errorMessage(error)}`;
+    const description = `${machine.host}: ${errorMessage(error)}`;
     if (machine.damaged && error instanceof DiskError) {
       this.tell(`${machine.host} fails to start: ${error.code}`);
       this.verdicts.count(`refused to start ${error.code}`);
@@ -201,19 +201,19 @@ export class World implements Supervisor {
       machine.broken = true;
       return;
     }
-    const { troubled, lackedSpace } = machine.disk;
-    const excused = troubled || lackedSpace;
-    this.verdicts.expect(excused, 'a member that nobody damaged starts', () => what);
+    const { troubled: hadIoError, lackedSpace: ranOutOfSpace } = machine.disk;
+    const isExpected = hadIoError || ranOutOfSpace;
+    this.verdicts.expect(isExpected, 'a member that nobody damaged starts', () => description);
     this.#restart(machine);
   }
 
   ended(machine: Machine, error: unknown): void {
-    const { disk, forgot } = machine;
+    const { disk, forgot: lostData } = machine;
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    machine.broken = forgot && systemErrorCode(error) === 'E_BOOTSTRAPPED_BEFORE';
+    machine.broken = lostData && systemErrorCode(error) === 'E_BOOTSTRAPPED_BEFORE';
     if (machine.broken) this.verdicts.count('refused to start E_BOOTSTRAPPED_BEFORE');
-    const excused = machine.broken || (disk.troubled && isDiskFailure(error));
-    this.verdicts.expect(excused, 'a member goes on', () => `${machine.host}: ${text}`);
+    const isExpected = machine.broken || (disk.troubled && isDiskFailure(error));
+    this.verdicts.expect(isExpected, 'a member goes on', () => `${machine.host}: ${text}`);
     this.tell(`${machine.host} exits: ${errorMessage(error)}`);
     this.#restart(machine);
   }
@@ -221,7 +221,7 @@ export class World implements Supervisor {
   wasRemoved(machine: Machine, process: SimProcess): void {
     this.later(removedGraceMs, () => {
       if (!process.alive) return;
-      if (this.#aloneKnows(machine)) {
+      if (this.#isRemovalUnknownToLastVoter(machine)) {
         this.wasRemoved(machine, process);
         return;
       }
@@ -235,14 +235,16 @@ export class World implements Supervisor {
    * durably learned of it. If the removed member exits now, only manual intervention can help (see
    * raft's README). The simulation has none, so the member stays up longer.
    */
-  #aloneKnows({ core, role }: Machine): boolean {
-    const [last, ...others] = core?.voters ?? [];
-    if (last === undefined || role === undefined || others.length > 0) return false;
-    const left = this.machines.find((machine) => machine.role?.id === last);
+  #isRemovalUnknownToLastVoter({ core, role: memberSpec }: Machine): boolean {
+    const [lastVoter, ...others] = core?.voters ?? [];
+    if (lastVoter === undefined || memberSpec === undefined || others.length > 0) return false;
+    const lastVoterMachine = this.machines.find((machine) => machine.role?.id === lastVoter);
     // The server's member list changes only once the change is durable, whereas the Raft core's
     // changes earlier.
-    const members = left?.server?.backend.members();
-    return left !== undefined && members?.some(({ id }) => id === role.id) !== false;
+    const members = lastVoterMachine?.server?.backend.members();
+    return (
+      lastVoterMachine !== undefined && members?.some(({ id }) => id === memberSpec.id) !== false
+    );
   }
 
   /** Restarts a member after a delay, as a process supervisor would. */
@@ -252,49 +254,50 @@ export class World implements Supervisor {
   }
 
   /** Periodically repairs the membership and checks for isolated leaders. */
-  #operate(): void {
+  #runMaintenance(): void {
     this.operator.repair();
-    this.#lonely.look();
-    this.later(operatorMs, () => this.#operate());
+    this.#leaderQuorumChecker.look();
+    this.later(maintenanceIntervalMs, () => this.#runMaintenance());
   }
 
-  #look({ owner }: SimEvent): void {
+  #afterEvent({ owner }: SimEvent): void {
     if (owner !== undefined) {
       const machine = this.machines.find(({ process }) => process === owner);
       const { host = '', process, view, core, serving } = machine ?? {};
       // A member that is still starting serves no clients, so it may block its event loop.
-      if (process !== undefined && serving === true) this.#turns?.ended(host, process);
+      if (process !== undefined && serving === true) this.#eventLoopChecker?.ended(host, process);
       if (view !== undefined && core !== undefined) this.judge.raft.looked(view, core);
     }
     if (this.verdicts.first !== undefined) throw this.verdicts.first;
-    this.#turns?.begin();
+    this.#eventLoopChecker?.begin();
   }
 
   /**
    * Checks that the cluster recovers after the faults are healed. There must be one stable leader,
    * identical stores, and a response to every request.
    */
-  async #demandProgress(): Promise<void> {
+  async #expectRecovery(): Promise<void> {
     const timeoutMs = electionMsOf(this.options);
     const fleetMs = 10 * (this.options.fleet?.ttlMs ?? 0);
     const deadline = this.loop.now + 20 * timeoutMs + 10_000 + fleetMs;
     this.clients.stop();
-    for (const part of this.#parts) part.stop?.();
-    const acknowledged = this.clients.probe();
-    let reason = this.#unsettled(acknowledged);
+    for (const workload of this.#workloads) workload.stop?.();
+    const isAcknowledged = this.clients.probe();
+    let reason = this.#findRecoveryProblem(isAcknowledged);
     // Poll out of phase with the members. Otherwise a proposal that recurs every half second could
     // be pending at every poll.
-    const pauseMs = 0.93 * timeoutMs;
+    const pollIntervalMs = 0.93 * timeoutMs;
     while (reason !== undefined && this.loop.now < deadline) {
-      await this.loop.runUntil(this.loop.now + pauseMs);
-      reason = this.#unsettled(acknowledged);
+      await this.loop.runUntil(this.loop.now + pollIntervalMs);
+      reason = this.#findRecoveryProblem(isAcknowledged);
     }
     if (reason !== undefined) throw new Violation('all comes right when the faults end', reason);
-    const { core, role } = this.leader ?? {};
+    const { core, role: memberSpec } = this.leader ?? {};
     const term = core?.term;
     await this.loop.runUntil(this.loop.now + 3 * timeoutMs);
     // The leader may change if an earlier request to remove it has only just been committed.
-    const isVoter = role === undefined || this.leader?.core?.voters.has(role.id) !== false;
+    const isVoter =
+      memberSpec === undefined || this.leader?.core?.voters.has(memberSpec.id) !== false;
     if (this.leader?.core?.term !== term && isVoter) {
       throw new Violation(
         'a leader stays',
@@ -305,7 +308,7 @@ export class World implements Supervisor {
       if (backend !== undefined) this.judge.store.compare(host, backend.store);
     }
     this.#checkHistory();
-    for (const part of this.#parts) part.check?.();
+    for (const workload of this.#workloads) workload.check?.();
     if (this.verdicts.first !== undefined) throw this.verdicts.first;
   }
 
@@ -317,39 +320,39 @@ export class World implements Supervisor {
       { committed: (operation) => this.judge.store.fateOf(operation) },
     );
     if (verdict.kind === 'linearizable') return;
-    const rule = 'the history is linearizable';
+    const invariant = 'the history is linearizable';
     if (verdict.kind === 'unknown')
-      throw new Violation(rule, `the checker reached no verdict for ${verdict.key}`);
-    const part = verdict.operations.map((operation) => JSON.stringify(operation)).join('\n');
-    throw new Violation(rule, `${verdict.key}: ${verdict.reason}\n${part}`);
+      throw new Violation(invariant, `the checker reached no verdict for ${verdict.key}`);
+    const history = verdict.operations.map((operation) => JSON.stringify(operation)).join('\n');
+    throw new Violation(invariant, `${verdict.key}: ${verdict.reason}\n${history}`);
   }
 
   /** Describes what has not yet recovered, or returns undefined if everything has. */
-  #unsettled(acknowledged: () => boolean): string | undefined {
-    let reason = this.#unsettledStore(acknowledged);
-    for (const part of this.#parts) reason ??= part.unsettled();
+  #findRecoveryProblem(isAcknowledged: () => boolean): string | undefined {
+    let reason = this.#findStoreProblem(isAcknowledged);
+    for (const workload of this.#workloads) reason ??= workload.unsettled();
     return reason;
   }
 
-  #unsettledStore(acknowledged: () => boolean): string | undefined {
+  #findStoreProblem(isAcknowledged: () => boolean): string | undefined {
     const { leader } = this;
     const backend = leader?.backend;
     if (leader?.core === undefined || backend === undefined) return 'there is no leader';
-    if (!acknowledged()) return 'a new write was not acknowledged';
-    const waiting = this.machines.find(({ backend: one }) => {
-      return (one?.counters().get('etcd_server_proposals_pending') ?? 0) > 0;
+    if (!isAcknowledged()) return 'a new write was not acknowledged';
+    const busyMachine = this.machines.find(({ backend: memberBackend }) => {
+      return (memberBackend?.counters().get('etcd_server_proposals_pending') ?? 0) > 0;
     });
-    if (waiting !== undefined) return `${waiting.host} still has pending proposals`;
+    if (busyMachine !== undefined) return `${busyMachine.host} still has pending proposals`;
     if (this.clients.pending > 0) return `${this.clients.pending} requests got no response`;
     const missing = this.watchers.find((watcher) => watcher.missing !== undefined)?.missing;
     if (missing !== undefined) return `a watcher has not received ${missing}`;
-    const due = this.leases.overdue(leader);
-    if (due !== undefined) return `${due} still exists although its TTL has expired`;
+    const overdueKey = this.leases.overdue(leader);
+    if (overdueKey !== undefined) return `${overdueKey} still exists although its TTL has expired`;
     const stopping = this.machines.find((machine) => machine.stopping);
     if (stopping !== undefined) return `${stopping.host} is still shutting down`;
     const { commit, voters, learners, term } = leader.core;
     for (const id of [...voters, ...learners]) {
-      const machine = this.machines.find(({ role }) => role?.id === id);
+      const machine = this.machines.find(({ role: memberSpec }) => memberSpec?.id === id);
       const core = machine?.core;
       if (core === undefined) return `${machine?.host ?? id} is down`;
       if (core.term !== term || core.leader === undefined)

@@ -4,22 +4,22 @@ import { parseCommand } from '../../src/command/args.js';
 
 describe('parseCommand', () => {
   it('accepts a single seed, a range of seeds or a time limit', () => {
-    expect(parsed('--seed 7')).toMatchObject({ kind: 'seeds', from: 7, to: 7, profile: 'swarm' });
-    expect(parsed('--seeds 1..9 --jobs 2')).toMatchObject({ from: 1, to: 9, jobs: 2 });
-    expect(parsed('--minutes 0.5')).toMatchObject({ from: 42, to: Infinity, minutes: 0.5 });
-    expect(parsed('--seed 7 --minutes 1')).toMatchObject({ from: 7, to: Infinity, minutes: 1 });
+    expect(parse('--seed 7')).toMatchObject({ kind: 'seeds', from: 7, to: 7, profile: 'swarm' });
+    expect(parse('--seeds 1..9 --jobs 2')).toMatchObject({ from: 1, to: 9, jobs: 2 });
+    expect(parse('--minutes 0.5')).toMatchObject({ from: 42, to: Infinity, minutes: 0.5 });
+    expect(parse('--seed 7 --minutes 1')).toMatchObject({ from: 7, to: Infinity, minutes: 1 });
   });
 
   it('accepts the disk check commands and JSON settings', () => {
-    expect(parsed('crash-points')).toMatchObject({ kind: 'crash-points', from: 42 });
-    expect(parsed('corruption --seed 3')).toMatchObject({ kind: 'corruption', from: 3 });
-    expect(parsed('--seed 7 --settings {"members":3}')).toMatchObject({ world: { members: 3 } });
-    expect(parsed('--seed 7 --world {"members":3}')).toMatchObject({ world: { members: 3 } });
+    expect(parse('crash-points')).toMatchObject({ kind: 'crash-points', from: 42 });
+    expect(parse('corruption --seed 3')).toMatchObject({ kind: 'corruption', from: 3 });
+    expect(parse('--seed 7 --settings {"members":3}')).toMatchObject({ world: { members: 3 } });
+    expect(parse('--seed 7 --world {"members":3}')).toMatchObject({ world: { members: 3 } });
   });
 
   it('accepts a cluster size for the scale command', () => {
     const scale = { kind: 'scale', workers: 1_000, members: 5, from: 42 };
-    expect(parsed('scale --members 5')).toMatchObject(scale);
+    expect(parse('scale --members 5')).toMatchObject(scale);
   });
 
   it.each([
@@ -43,19 +43,19 @@ describe('parseCommand', () => {
     ['--seed 1 --settings 5', '--settings must be a JSON object'],
     ['--seed 1 --world {"everyMs":{"flood":1}}', /^unknown fault "flood"\. Choose one of: /],
     ['--sed 1', /^Unknown option '--sed'/],
-  ])('rejects "%s" with an explanation', (words, message) => {
-    const found = parseCommand(split(words), 42);
+  ])('rejects "%s" with an explanation', (commandLine, message) => {
+    const result = parseCommand(splitArgs(commandLine), 42);
 
-    expect(found.kind).toBe('mistake');
-    if (found.kind === 'mistake') expect(found.message).toMatch(message);
+    expect(result.kind).toBe('mistake');
+    if (result.kind === 'mistake') expect(result.message).toMatch(message);
   });
 });
 
-function split(words: string): string[] {
-  return words.split(' ').filter((word) => word !== '');
+function splitArgs(commandLine: string): string[] {
+  return commandLine.split(' ').filter((arg) => arg !== '');
 }
 
-function parsed(words: string): unknown {
-  const found = parseCommand(split(words), 42);
-  return found.kind === 'command' ? found.command : found;
+function parse(commandLine: string): unknown {
+  const result = parseCommand(splitArgs(commandLine), 42);
+  return result.kind === 'command' ? result.command : result;
 }

@@ -17,18 +17,18 @@ afterEach(() => {
 it('detects a disk that loses synced writes, and shrinks the failing run', async () => {
   vi.spyOn(FileNode.prototype, 'markSynced').mockReturnValue(undefined);
 
-  const found = await run('--seed 5 --profile crash --shrink');
+  const result = await run('--seed 5 --profile crash --shrink');
 
-  expect(found.code).toBe(exitCode.violation);
-  expect(found.out).toMatch(/^seed 5 violated an invariant after [\d.]+ simulated seconds\n/);
-  expect(found.out).toContain('a member that nobody damaged starts: n');
-  expect(found.out).toContain('  reproduce: corral-sim --seed 5 --profile crash --trace\n');
+  expect(result.code).toBe(exitCode.violation);
+  expect(result.out).toMatch(/^seed 5 violated an invariant after [\d.]+ simulated seconds\n/);
+  expect(result.out).toContain('a member that nobody damaged starts: n');
+  expect(result.out).toContain('  reproduce: corral-sim --seed 5 --profile crash --trace\n');
 
-  const [, again = ''] = /^smallest: corral-sim (.*)$/m.exec(found.out) ?? [];
-  const smaller = await run(again);
+  const [, shrunkArgs = ''] = /^smallest: corral-sim (.*)$/m.exec(result.out) ?? [];
+  const shrunkResult = await run(shrunkArgs);
 
-  expect(smaller.out).toContain('a member that nobody damaged starts: n');
-  expect(faultsIn(smaller.out)).toBeLessThan(faultsIn(found.out));
+  expect(shrunkResult.out).toContain('a member that nobody damaged starts: n');
+  expect(countFaults(shrunkResult.out)).toBeLessThan(countFaults(result.out));
 });
 
 it('detects a Raft core that sends messages before persisting its state', async () => {
@@ -60,10 +60,10 @@ it('detects a store that lists thousands of keys without yielding', async () => 
 });
 
 /** Splits a command line like a shell, and runs it. */
-async function run(words: string): Promise<{ out: string; code: number }> {
-  const split = (words.match(/'[^']*'|\S+/g) ?? []).map((word) => word.replaceAll("'", ''));
+async function run(commandLine: string): Promise<{ out: string; code: number }> {
+  const args = (commandLine.match(/'[^']*'|\S+/g) ?? []).map((arg) => arg.replaceAll("'", ''));
   let out = '';
-  const code = await runCommand(commandOf(split), {
+  const code = await runCommand(parseOrThrow(args), {
     clock: systemClock,
     out: (text) => (out += text),
     err: () => undefined,
@@ -72,14 +72,14 @@ async function run(words: string): Promise<{ out: string; code: number }> {
   return { out, code };
 }
 
-function commandOf(words: readonly string[]): Command {
-  const parsed = parseCommand(words, 0);
+function parseOrThrow(args: readonly string[]): Command {
+  const parsed = parseCommand(args, 0);
   if (parsed.kind !== 'command') throw new Error(`not a command: ${JSON.stringify(parsed)}`);
   return parsed.command;
 }
 
 /** Sums the fault counts in the printed summary. */
-function faultsIn(out: string): number {
+function countFaults(out: string): number {
   const [line = ''] = /^faults: .*$/m.exec(out) ?? [];
   return (line.match(/\d+/g) ?? []).reduce((sum, count) => sum + Number(count), 0);
 }

@@ -6,37 +6,37 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 const repository = join(import.meta.dirname, '../../../..');
-const tree = mkdtempSync(join(tmpdir(), 'corral-sim-tree-'));
-const election = join(tree, 'packages/raft/src/election.ts');
+const repositoryCopy = mkdtempSync(join(tmpdir(), 'corral-sim-tree-'));
+const electionFile = join(repositoryCopy, 'packages/raft/src/election.ts');
 
-const git = (...words: readonly string[]): string =>
-  execFileSync('git', ['-c', 'user.name=a', '-c', 'user.email=a@b', ...words], {
-    cwd: tree,
+const git = (...args: readonly string[]): string =>
+  execFileSync('git', ['-c', 'user.name=a', '-c', 'user.email=a@b', ...args], {
+    cwd: repositoryCopy,
     encoding: 'utf8',
   });
 
 beforeAll(() => {
-  for (const part of ['packages', 'tools']) {
-    cpSync(join(repository, part), join(tree, part), {
+  for (const dir of ['packages', 'tools']) {
+    cpSync(join(repository, dir), join(repositoryCopy, dir), {
       recursive: true,
       filter: (path) => !/\/(node_modules|dist|dist-test|test)$/.test(path),
     });
   }
-  symlinkSync(join(repository, 'node_modules'), join(tree, 'node_modules'));
+  symlinkSync(join(repository, 'node_modules'), join(repositoryCopy, 'node_modules'));
   git('init', '-q');
   git('add', 'packages');
   git('commit', '-qm', 'Initial commit');
 });
 
-afterAll(() => rmSync(tree, { recursive: true }));
+afterAll(() => rmSync(repositoryCopy, { recursive: true }));
 
 it('picks up a source change without a build and names the changed file', () => {
-  const text = readFileSync(election, 'utf8');
+  const text = readFileSync(electionFile, 'utf8');
   const changed = text.replace(/ = canVote && core\.log\.isUpToDate\(.*;/, ' = canVote;');
   expect(changed).not.toBe(text);
   const before = run('corral-sim', '--seed', '6');
 
-  writeFileSync(election, changed);
+  writeFileSync(electionFile, changed);
   // Run many seeds, because any single one may miss the bug.
   const after = run('corral-sim', '--seeds', '1..40');
 
@@ -50,8 +50,8 @@ it('picks up a source change without a build and names the changed file', () => 
   );
 });
 
-function run(program: string, ...words: readonly string[]): ReturnType<typeof spawnSync> {
-  const home = program.replace('corral-', '');
-  const bin = join(tree, 'packages', home, 'bin', `${program}.js`);
-  return spawnSync(process.execPath, [bin, ...words], { encoding: 'utf8', cwd: tmpdir() });
+function run(program: string, ...args: readonly string[]): ReturnType<typeof spawnSync> {
+  const packageName = program.replace('corral-', '');
+  const bin = join(repositoryCopy, 'packages', packageName, 'bin', `${program}.js`);
+  return spawnSync(process.execPath, [bin, ...args], { encoding: 'utf8', cwd: tmpdir() });
 }

@@ -5,23 +5,23 @@ import { FileNode } from '../../src/disk/disk-tree.js';
 
 const pageBytes = 4096;
 
-function written(file: FileNode, text: string, position: number): void {
+function writeAndSync(file: FileNode, text: string, position: number): void {
   file.write(Buffer.from(text), position);
   file.synced(file.unsynced);
 }
 
-function fileOf(...texts: readonly string[]): FileNode {
+function createFileWithPages(...texts: readonly string[]): FileNode {
   const bytes = Buffer.alloc(texts.length * pageBytes);
   for (const [i, text] of texts.entries()) bytes.write(text, i * pageBytes);
   return new FileNode(bytes);
 }
 
 it('loses data whose sync failed, even after other pages are synced', () => {
-  const file = fileOf('old', 'old');
+  const file = createFileWithPages('old', 'old');
   file.write(Buffer.from('new'), pageBytes);
   file.syncFailed();
   expect(file.read(pageBytes, 3).toString()).toBe('new');
-  written(file, 'more', 0);
+  writeAndSync(file, 'more', 0);
 
   file.crash(seededPrng(1));
 
@@ -30,10 +30,10 @@ it('loses data whose sync failed, even after other pages are synced', () => {
 });
 
 it('persists a whole page when a later write to it is synced', () => {
-  const file = fileOf('old', 'old');
+  const file = createFileWithPages('old', 'old');
   file.write(Buffer.alloc(2 * pageBytes, 'n'), 0);
   file.syncFailed();
-  written(file, 'more', 10);
+  writeAndSync(file, 'more', 10);
 
   file.crash(seededPrng(1));
 

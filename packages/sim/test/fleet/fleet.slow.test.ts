@@ -4,7 +4,7 @@ import { runSeed } from '../../src/index.js';
 import { profile } from '../../src/options/profiles.js';
 
 const fleet = { machines: 4, ttlMs: 6_000, isFencing: true } as const;
-const quiet = { everyMs: {}, clients: 0, faultyMs: 40_000 };
+const noStoreFaults = { everyMs: {}, clients: 0, faultyMs: 40_000 };
 
 it('runs every unit as desired after the faults, and never on two machines', async () => {
   const { failure, counts } = await runSeed(8, { change: profile('fleet', { faultyMs: 40_000 }) });
@@ -26,7 +26,7 @@ it('stops units in time when fleetd restarts during a partition', async () => {
   const faults = ['fleetd killed while cut off'] as const;
   // With this seed, a unit would run twice if the new fleetd waited a full TTL.
   const { failure, counts } = await runSeed(10, {
-    change: profile('fleet', { ...quiet, faultyMs: 20_000, fleet: { ...fleet, faults } }),
+    change: profile('fleet', { ...noStoreFaults, faultyMs: 20_000, fleet: { ...fleet, faults } }),
   });
 
   expect(failure).toBeUndefined();
@@ -36,7 +36,7 @@ it('stops units in time when fleetd restarts during a partition', async () => {
 it("reschedules a lost machine's units within 5 seconds after its TTL", async () => {
   const faults = ['machine lost'] as const;
   const { failure, counts } = await runSeed(15, {
-    change: profile('fleet', { ...quiet, faultyMs: 20_000, fleet: { ...fleet, faults } }),
+    change: profile('fleet', { ...noStoreFaults, faultyMs: 20_000, fleet: { ...fleet, faults } }),
   });
 
   expect(failure).toBeUndefined();
@@ -47,7 +47,7 @@ it('keeps units running while the store has no quorum', async () => {
   const faults = ['store without majority'] as const;
   // With this seed, the outage is long enough that units would stop if fleetd did not recognize it.
   const { failure, counts } = await runSeed(9, {
-    change: profile('fleet', { ...quiet, fleet: { ...fleet, faults } }),
+    change: profile('fleet', { ...noStoreFaults, fleet: { ...fleet, faults } }),
   });
 
   expect(failure).toBeUndefined();
@@ -58,7 +58,7 @@ it('detects a unit that runs twice when fencing is disabled', async () => {
   const faults = ['machine cut off'] as const;
   // With this seed, a machine is cut off for long enough to lose its units.
   const { failure } = await runSeed(6, {
-    change: profile('fleet', { ...quiet, fleet: { ...fleet, isFencing: false, faults } }),
+    change: profile('fleet', { ...noStoreFaults, fleet: { ...fleet, isFencing: false, faults } }),
   });
 
   expect(failure?.invariant).toBe('a unit runs on one machine');

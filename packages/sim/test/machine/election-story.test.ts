@@ -26,18 +26,20 @@ const request: VoteRequest = {
 };
 
 it("logs each candidate's last entry, the votes and the winner", async () => {
-  const story: string[] = [];
+  const lines: string[] = [];
   const change = profile('calm', { members: 3, spares: 0, failover: 'etcd' });
 
-  await runSeed(2, { change, onStory: (line) => story.push(line.replace(/^.* s {2}/, '')) });
+  await runSeed(2, { change, onStory: (line) => lines.push(line.replace(/^.* s {2}/, '')) });
 
-  const end = 'log ends at entry 3 of term 1';
-  const [, winner = ''] = /^(\w+) leads in term 2$/m.exec(story.join('\n')) ?? [];
-  const others = ['a1', 'a2', 'a3'].filter((id) => id !== winner);
-  expect(story).toContain(`${winner} starts a pre-vote in term 2: its ${end}`);
-  expect(story).toContain(`${winner} campaigns in term 2: its ${end}`);
+  const logEnd = 'log ends at entry 3 of term 1';
+  const [, winner = ''] = /^(\w+) leads in term 2$/m.exec(lines.join('\n')) ?? [];
+  const followers = ['a1', 'a2', 'a3'].filter((id) => id !== winner);
+  expect(lines).toContain(`${winner} starts a pre-vote in term 2: its ${logEnd}`);
+  expect(lines).toContain(`${winner} campaigns in term 2: its ${logEnd}`);
   expect(
-    others.some((id) => story.includes(`${id} votes for ${winner} in term 2: its own ${end}`)),
+    followers.some((id) =>
+      lines.includes(`${id} votes for ${winner} in term 2: its own ${logEnd}`),
+    ),
   ).toBe(true);
 });
 
@@ -50,6 +52,6 @@ it.each([
   ['it has already voted for a3', { term: 5, vote: 'a3' }, {}],
   ['it follows a3', { term: 5, leader: 'a3' }, {}],
   ['it is waiting for another election to finish', {}, {}],
-] as const)('explains a rejected vote with "%s"', (why, known, asked) => {
-  expect(whyNot({ ...voter, ...known }, { ...request, ...asked })).toBe(why);
+] as const)('explains a rejected vote with "%s"', (reason, voterState, requestFields) => {
+  expect(whyNot({ ...voter, ...voterState }, { ...request, ...requestFields })).toBe(reason);
 });

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { request } from '../../src/network/http.js';
 import { World } from '../../src/world/world.js';
 
-const quiet = {
+const idleSettings = {
   members: 1,
   spares: 0,
   clients: 0,
@@ -15,25 +15,28 @@ const quiet = {
 } as const;
 
 it('keeps responding until requests stop arriving, so that none is lost', async () => {
-  const world = new World({ seed: 1, change: (drawn) => ({ ...drawn, ...quiet, clockSpread: 0 }) });
-  world.begin();
-  await world.loop.runUntil(5_000);
-  const [machine] = world.machines;
+  const sim = new World({
+    seed: 1,
+    change: (base) => ({ ...base, ...idleSettings, clockSpread: 0 }),
+  });
+  sim.begin();
+  await sim.loop.runUntil(5_000);
+  const [machine] = sim.machines;
   const { app, process } = machine ?? {};
   if (app === undefined || process === undefined) throw new Error('the member does not serve');
-  const answers: number[] = [];
-  let endedAt = Infinity;
+  const statuses: number[] = [];
+  let stoppedAt = Infinity;
 
-  machine?.stop(() => (endedAt = world.loop.now));
+  machine?.stop(() => (stoppedAt = sim.loop.now));
   for (let i = 1; i <= 5; i += 1) {
-    world.later(80 * i, () => {
-      const asked = { method: 'GET', url: '/v2/keys/' } as const;
-      if (endedAt === Infinity)
-        request(app, process, asked, { onEnd: ({ status }) => answers.push(status) });
+    sim.later(80 * i, () => {
+      const httpRequest = { method: 'GET', url: '/v2/keys/' } as const;
+      if (stoppedAt === Infinity)
+        request(app, process, httpRequest, { onEnd: ({ status }) => statuses.push(status) });
     });
   }
-  await world.loop.runUntil(10_000);
+  await sim.loop.runUntil(10_000);
 
-  expect(answers).toEqual([503, 503, 503, 503, 503]);
-  expect(endedAt).toBeLessThan(6_000);
+  expect(statuses).toEqual([503, 503, 503, 503, 503]);
+  expect(stoppedAt).toBeLessThan(6_000);
 });

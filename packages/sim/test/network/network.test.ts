@@ -5,7 +5,7 @@ import { Network } from '../../src/network/network.js';
 import { Loop } from '../../src/time/loop.js';
 import { SimProcess } from '../../src/time/process.js';
 
-const state = { rate: 1, offsetMs: 0 };
+const clockState = { rate: 1, offsetMs: 0 };
 const times = { delayMs: 5, tailMs: 5, loss: 0.1, resendMs: 20 };
 
 it("delivers a connection's frames in order after cuts are healed", async () => {
@@ -13,14 +13,14 @@ it("delivers a connection's frames in order after cuts are healed", async () => 
     const loop = new Loop();
     const prng = seededPrng(seed);
     const network = new Network(loop, { prng, times, silenceMs: 10_000 });
-    const heard: number[] = [];
-    const end = (host: string, number: number) => ({
+    const received: number[] = [];
+    const createEndpoint = (host: string, number: number) => ({
       host,
-      process: new SimProcess(loop, { number, state, passMs: 0 }),
-      onFrame: (type: number) => heard.push(type),
+      process: new SimProcess(loop, { number, state: clockState, passMs: 0 }),
+      onFrame: (type: number) => received.push(type),
       onClose: () => undefined,
     });
-    const [socket] = network.connect(end('a', 1), end('b', 2));
+    const [socket] = network.connect(createEndpoint('a', 1), createEndpoint('b', 2));
     const sent = Array.from({ length: 50 }, (_, i) => i);
     for (const frame of sent) {
       loop.at(prng.below(5) + 4 * frame, () => socket.send(frame, Buffer.alloc(0)));
@@ -33,7 +33,7 @@ it("delivers a connection's frames in order after cuts are healed", async () => 
 
     await loop.runUntil(1000);
 
-    expect(heard, `seed ${seed}`).toEqual(sent);
+    expect(received, `seed ${seed}`).toEqual(sent);
   }
 });
 
@@ -46,15 +46,15 @@ it('reports a close soon after a cut heals, despite a long silence timeout', asy
     noticeMs: 1_000,
   });
   const closed: string[] = [];
-  const end = (host: string, number: number) => ({
+  const createEndpoint = (host: string, number: number) => ({
     host,
-    process: new SimProcess(loop, { number, state, passMs: 0 }),
+    process: new SimProcess(loop, { number, state: clockState, passMs: 0 }),
     onFrame: () => undefined,
     onClose: () => closed.push(host),
   });
-  const [, other] = network.connect(end('a', 1), end('b', 2));
+  const [, remoteSocket] = network.connect(createEndpoint('a', 1), createEndpoint('b', 2));
   network.cut('b', 'a');
-  other.close();
+  remoteSocket.close();
   loop.at(5_000, () => closed.push('healed'));
   loop.at(5_000, () => network.join('b', 'a'));
   await loop.runUntil(8_000);

@@ -7,13 +7,13 @@ import { profile } from '../../src/options/profiles.js';
 
 it('uses the default append size for large requests unless it is overridden', () => {
   const prng = seededPrng(1);
-  const drawn = drawOptions(prng);
-  const raft = { ...drawn.raft, maxAppendBytes: 500 };
-  const bytesIn = (change: ReturnType<typeof profile>): number =>
-    change({ ...drawn, raft }, prng).raft.maxAppendBytes;
+  const base = drawOptions(prng);
+  const raft = { ...base.raft, maxAppendBytes: 500 };
+  const appendBytes = (change: ReturnType<typeof profile>): number =>
+    change({ ...base, raft }, prng).raft.maxAppendBytes;
 
-  expect(bytesIn(profile('swarm'))).toBe(500);
-  expect(bytesIn(profile('load'))).toBe(defaultConfig.maxAppendBytes);
-  expect(bytesIn(profile('calm', { largeKeys: 6_000 }))).toBe(defaultConfig.maxAppendBytes);
-  expect(bytesIn(profile('load', { raft }))).toBe(500);
+  expect(appendBytes(profile('swarm'))).toBe(500);
+  expect(appendBytes(profile('load'))).toBe(defaultConfig.maxAppendBytes);
+  expect(appendBytes(profile('calm', { largeKeys: 6_000 }))).toBe(defaultConfig.maxAppendBytes);
+  expect(appendBytes(profile('load', { raft }))).toBe(500);
 });

@@ -3,20 +3,20 @@ import { expect, it } from 'vitest';
 import { checkCorruption, checkCrashPoints } from '../../src/runs/disk-checks.js';
 
 it('recovers all acknowledged state after a crash at any disk operation', async () => {
-  const found = await checkCrashPoints({
+  const result = await checkCrashPoints({
     seed: 1,
     operations: 200,
     variants: 2,
     onProgress: () => undefined,
   });
 
-  expect(found).toMatchObject({ violation: undefined, refused: {} });
-  expect(found.points).toBeGreaterThan(100);
+  expect(result).toMatchObject({ violation: undefined, refused: {} });
+  expect(result.points).toBeGreaterThan(100);
 });
 
 it('either detects file corruption or recovers the correct state', async () => {
-  const found = await checkCorruption({ seed: 1, damages: 500, onProgress: () => undefined });
+  const result = await checkCorruption({ seed: 1, damages: 500, onProgress: () => undefined });
 
-  expect(found.violation).toBeUndefined();
-  expect(found.refused['E_WAL_DAMAGED']).toBeGreaterThan(100);
+  expect(result.violation).toBeUndefined();
+  expect(result.refused['E_WAL_DAMAGED']).toBeGreaterThan(100);
 });

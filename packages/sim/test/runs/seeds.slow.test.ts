@@ -6,7 +6,7 @@ import { runSeed } from '../../src/index.js';
 import { profile, profileNames } from '../../src/options/profiles.js';
 import type { ProfileName } from '../../src/options/profiles.js';
 
-const seedsOf: Partial<Record<ProfileName, readonly number[]>> = {
+const seedsByProfile: Partial<Record<ProfileName, readonly number[]>> = {
   // A random mix of faults needs more seeds to cover their combinations.
   swarm: [2, 3, 4],
   // This seed has large requests, and takes as long as several others.
@@ -17,21 +17,21 @@ describe('runSeed', () => {
   it('repeats a run exactly for the same seed, even in another process', async () => {
     const first = await runSeed(7);
     const second = await runSeed(7);
-    const neighbour = await runSeed(8);
+    const otherSeed = await runSeed(8);
     const program = `${import.meta.dirname}/../../bin/corral-sim.js`;
     const { stdout } = await promisify(execFile)(program, ['--seed', '7', '-o', 'json']);
-    const third = JSON.parse(stdout) as { trace: number; events: number };
+    const fromSubprocess = JSON.parse(stdout) as { trace: number; events: number };
 
     expect([second.trace, second.events]).toEqual([first.trace, first.events]);
-    expect([third.trace, third.events]).toEqual([first.trace, first.events]);
-    expect(neighbour.trace).not.toBe(first.trace);
+    expect([fromSubprocess.trace, fromSubprocess.events]).toEqual([first.trace, first.events]);
+    expect(otherSeed.trace).not.toBe(first.trace);
   });
 
   // The fleet profile has its own test file.
   it.each(profileNames.filter((name) => name !== 'fleet'))(
     'violates no invariant with the profile "%s"',
     async (name) => {
-      for (const seed of seedsOf[name] ?? [2, 3]) {
+      for (const seed of seedsByProfile[name] ?? [2, 3]) {
         const { failure } = await runSeed(seed, { change: profile(name) });
 
         expect(failure).toBeUndefined();
@@ -47,12 +47,12 @@ describe('runSeed', () => {
   });
 
   it('expires v3 leases on time when there are no faults', async () => {
-    let ended = 0;
+    let expiredCount = 0;
     for (const seed of [2, 4]) {
       const { failure, counts } = await runSeed(seed, { change: profile('calm', { v3: true }) });
       expect(failure).toBeUndefined();
-      ended += counts.get('v3 leases ended') ?? 0;
+      expiredCount += counts.get('v3 leases ended') ?? 0;
     }
-    expect(ended).toBeGreaterThan(10);
+    expect(expiredCount).toBeGreaterThan(10);
   });
 });
