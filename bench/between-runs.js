@@ -13,8 +13,8 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
 });
 const corral = join(import.meta.dirname, '../dist/bin/corral');
-const directory = mkdtempSync(join(tmpdir(), 'corral-between-runs-'));
-const log = join(directory, 'times');
+const dir = mkdtempSync(join(tmpdir(), 'corral-between-runs-'));
+const timesFile = join(dir, 'times');
 
 // Each run leaves a key and a lease for Corral to clean up. Each fault is a rejected write, which
 // the script ignores.
@@ -27,24 +27,24 @@ const faults = Array.from(
 );
 const { status, stdout, stderr } = spawnSync(
   corral,
-  ['try', '--jobs', '1', ...faults, ...positionals, '--', 'sh', '-c', script, log],
+  ['try', '--jobs', '1', ...faults, ...positionals, '--', 'sh', '-c', script, timesFile],
   {
-    cwd: directory,
-    env: { ...process.env, CORRAL_HOME: join(directory, 'home') },
+    cwd: dir,
+    env: { ...process.env, CORRAL_HOME: join(dir, 'home') },
     encoding: 'utf8',
   },
 );
 
 try {
   if (status !== 0) throw new Error(`corral try exited with ${status}:\n${stdout}${stderr}`);
-  const times = readFileSync(log, 'utf8').trim().split('\n').map(BigInt);
+  const times = readFileSync(timesFile, 'utf8').trim().split('\n').map(BigInt);
   const gaps = times
     .flatMap((time, i) => (i > 0 && i % 2 === 0 ? Number(time - times[i - 1]) / 1e6 : []))
     .sort((a, b) => a - b);
-  const at = (share) => gaps[Math.floor((gaps.length - 1) * share)].toFixed(0);
+  const quantile = (share) => gaps[Math.floor((gaps.length - 1) * share)].toFixed(0);
   console.log(
-    `between two runs: median ${at(0.5)} ms, 90th percentile ${at(0.9)} ms, longest ${at(1)} ms (${gaps.length} gaps)`,
+    `between two runs: median ${quantile(0.5)} ms, 90th percentile ${quantile(0.9)} ms, longest ${quantile(1)} ms (${gaps.length} gaps)`,
   );
 } finally {
-  rmSync(directory, { recursive: true, force: true });
+  rmSync(dir, { recursive: true, force: true });
 }

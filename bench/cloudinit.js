@@ -28,64 +28,64 @@ const file = (i) =>
   `  - path: /etc/app/${i}.conf\n    permissions: '0644'\n    content: |\n      port = ${i}\n      name = app\n`;
 const user = (i) =>
   `  - name: user${i}\n    groups:\n      - sudo\n    ssh-authorized-keys:\n      - ${key}\n`;
-const list = (head, item) => (bytes) => {
+const repeatItems = (head, item) => (bytes) => {
   let text = head;
   for (let i = 0; text.length < bytes; i += 1) text += item(i);
   return text;
 };
 
 /** Generators that each produce a cloud-config of about the given number of bytes. */
-const files = {
-  units: list('coreos:\n  units:\n', unit),
+const generators = {
+  units: repeatItems('coreos:\n  units:\n', unit),
   'files and users': (bytes) =>
-    list('write_files:\n', file)(bytes / 2) + list('users:\n', user)(bytes / 2),
-  findings: list(
+    repeatItems('write_files:\n', file)(bytes / 2) + repeatItems('users:\n', user)(bytes / 2),
+  findings: repeatItems(
     'coreos:\n  units:\n',
     (i) => `    - nam: web-${i}\n      comand: start\n      enable: maybe\n`,
   ),
-  'long lines': list(
+  'long lines': repeatItems(
     'write_files:\n',
     (i) => `  - path: /etc/${i}\n    content: "${'word '.repeat(4_000)}"\n`,
   ),
 };
 
-const folder = mkdtempSync(join(tmpdir(), 'corral-cloudinit-'));
+const dir = mkdtempSync(join(tmpdir(), 'corral-cloudinit-'));
 try {
-  const empty = [];
-  for (let run = 0; run < runs; run += 1) empty.push(timed(['-e', '0']));
-  console.log(`node alone: median ${median(empty).toFixed(0)} ms of ${runs}`);
-  for (const [name, make] of Object.entries(files)) {
+  const emptyNodeMs = [];
+  for (let run = 0; run < runs; run += 1) emptyNodeMs.push(timeNode(['-e', '0']));
+  console.log(`node alone: median ${median(emptyNodeMs).toFixed(0)} ms of ${runs}`);
+  for (const [name, generate] of Object.entries(generators)) {
     for (const report of ['reference', 'pretty']) {
-      const [small, large] = [1, 10].map((times) => {
-        const path = join(folder, `${times}.yaml`);
-        writeFileSync(path, `#cloud-config\n${make(times * sizeKib * 1024)}`);
+      const [small, large] = [1, 10].map((factor) => {
+        const path = join(dir, `${factor}.yaml`);
+        writeFileSync(path, `#cloud-config\n${generate(factor * sizeKib * 1024)}`);
         return [program, '-validate', `-report=${report}`, `-from-file=${path}`];
       });
-      const took = { small: [], large: [] };
+      const durationsMs = { small: [], large: [] };
       for (let run = 0; run < runs; run += 1) {
-        took.small.push(timed(small));
-        took.large.push(timed(large));
+        durationsMs.small.push(timeNode(small));
+        durationsMs.large.push(timeNode(large));
       }
-      const [one, ten] = [median(took.small), median(took.large)];
+      const [smallMs, largeMs] = [median(durationsMs.small), median(durationsMs.large)];
       console.log(
-        `${name}, ${report}: ${sizeKib} KiB ${one.toFixed(0)} ms, ` +
-          `${sizeKib * 10} KiB ${ten.toFixed(0)} ms, ratio ${(ten / one).toFixed(1)}`,
+        `${name}, ${report}: ${sizeKib} KiB ${smallMs.toFixed(0)} ms, ` +
+          `${sizeKib * 10} KiB ${largeMs.toFixed(0)} ms, ratio ${(largeMs / smallMs).toFixed(1)}`,
       );
     }
   }
 } finally {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(dir, { recursive: true, force: true });
 }
 
-function timed(words) {
-  const output = openSync(join(folder, 'output'), 'w');
-  const begun = performance.now();
-  const { status } = spawnSync(process.execPath, words, {
+function timeNode(args) {
+  const output = openSync(join(dir, 'output'), 'w');
+  const startMs = performance.now();
+  const { status } = spawnSync(process.execPath, args, {
     env: environment,
     stdio: ['ignore', output, output],
   });
-  const tookMs = performance.now() - begun;
+  const durationMs = performance.now() - startMs;
   closeSync(output);
-  if (status !== 0 && status !== 1) throw new Error(`${words.join(' ')} exited with ${status}`);
-  return tookMs;
+  if (status !== 0 && status !== 1) throw new Error(`${args.join(' ')} exited with ${status}`);
+  return durationMs;
 }

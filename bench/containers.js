@@ -13,33 +13,32 @@ import { parseArgs } from 'node:util';
 
 const { values } = parseArgs({ options: { runs: { type: 'string', default: '3' } } });
 const corral = join(import.meta.dirname, '../node_modules/.bin/corral');
-const folder = mkdtempSync(join(tmpdir(), 'corral-containers-'));
-const env = { ...process.env, CORRAL_HOME: join(folder, 'home') };
+const dir = mkdtempSync(join(tmpdir(), 'corral-containers-'));
+const env = { ...process.env, CORRAL_HOME: join(dir, 'home') };
 const median = (list) => [...list].sort((a, b) => a - b)[Math.floor(list.length / 2)];
-const docker = (...words) =>
-  execFileSync('docker', words, { stdio: ['ignore', 'pipe', 'inherit'] });
-const ready =
+const docker = (...args) => execFileSync('docker', args, { stdio: ['ignore', 'pipe', 'inherit'] });
+const waitForSystemd =
   'until [ -S /run/systemd/private ]; do sleep 0.01; done; systemctl is-system-running --wait';
 const nodes = [1, 2, 3, 4, 5];
 const name = (i) => `corral-bench-${process.pid}-${i}`;
 
-const bare = [];
-const whole = [];
+const bareMs = [];
+const clusterMs = [];
 try {
   for (let run = 0; run < Number(values.runs); run += 1) {
-    bare.push(bareContainers());
-    whole.push(timed(() => execFileSync(corral, ['up', '--runtime', 'docker'], { env })));
+    bareMs.push(timeBareContainers());
+    clusterMs.push(measureMs(() => execFileSync(corral, ['up', '--runtime', 'docker'], { env })));
     execFileSync(corral, ['down'], { env });
   }
 } finally {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(dir, { recursive: true, force: true });
 }
-say('five bare systemd containers, started at once, all running', bare);
-say('corral up --runtime docker, 3 central nodes and 2 workers', whole);
-console.log(`ratio: ${(median(whole) / median(bare)).toFixed(1)}`);
+printTimes('five bare systemd containers, started at once, all running', bareMs);
+printTimes('corral up --runtime docker, 3 central nodes and 2 workers', clusterMs);
+console.log(`ratio: ${(median(clusterMs) / median(bareMs)).toFixed(1)}`);
 
 /** Times only the start of the containers. They are created before the measurement and removed after it. */
-function bareContainers() {
+function timeBareContainers() {
   for (const i of nodes) {
     docker(
       'create',
@@ -68,25 +67,25 @@ function bareContainers() {
       'corral/node:latest',
     );
   }
-  const begun = performance.now();
+  const startMs = performance.now();
   try {
-    const each = nodes.map(
-      (i) => `docker start ${name(i)} && docker exec ${name(i)} sh -c '${ready}'`,
+    const commands = nodes.map(
+      (i) => `docker start ${name(i)} && docker exec ${name(i)} sh -c '${waitForSystemd}'`,
     );
-    execFileSync('sh', ['-c', `${each.map((one) => `(${one}) &`).join('\n')}\nwait`]);
-    return performance.now() - begun;
+    execFileSync('sh', ['-c', `${commands.map((command) => `(${command}) &`).join('\n')}\nwait`]);
+    return performance.now() - startMs;
   } finally {
     docker('rm', '--force', '--volumes', ...nodes.map(name));
   }
 }
 
-function timed(run) {
-  const begun = performance.now();
+function measureMs(run) {
+  const startMs = performance.now();
   run();
-  return performance.now() - begun;
+  return performance.now() - startMs;
 }
 
-function say(what, list) {
-  const all = list.map((ms) => (ms / 1000).toFixed(1)).join(' ');
-  console.log(`${what}: median ${(median(list) / 1000).toFixed(1)} s of ${all}`);
+function printTimes(label, list) {
+  const samples = list.map((ms) => (ms / 1000).toFixed(1)).join(' ');
+  console.log(`${label}: median ${(median(list) / 1000).toFixed(1)} s of ${samples}`);
 }

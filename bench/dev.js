@@ -20,43 +20,43 @@ const { values } = parseArgs({
     runtime: { type: 'string', default: 'process' },
   },
 });
-const repository = join(import.meta.dirname, '..');
-const corral = join(repository, 'node_modules/.bin/corral');
-const folder = mkdtempSync(join(tmpdir(), 'corral-dev-'));
-const env = { ...process.env, CORRAL_HOME: join(folder, 'home') };
-const tree = join(folder, 'tree');
-const changed = join(tree, 'packages/kv-raft/src/config/version.ts');
+const repoRoot = join(import.meta.dirname, '..');
+const corral = join(repoRoot, 'node_modules/.bin/corral');
+const dir = mkdtempSync(join(tmpdir(), 'corral-dev-'));
+const env = { ...process.env, CORRAL_HOME: join(dir, 'home') };
+const tree = join(dir, 'tree');
+const versionFile = join(tree, 'packages/kv-raft/src/config/version.ts');
 const writes = { acknowledged: 0, failed: [] };
 let patch = 100;
-let stopped = false;
+let isStopped = false;
 
 copyTree();
 run('up', 'dev', '--central', '3', '--workers', '0', '--runtime', values.runtime);
 const { nodes } = JSON.parse(run('status', '-o', 'json'));
 const urls = Object.fromEntries(nodes.map(({ name, clientUrls: [url] }) => [name, url]));
 const client = new EtcdClient({ endpoints: Object.values(urls) });
-const writer = write();
+const writer = writeContinuously();
 try {
-  const one = await repeat(() => command(['n2']));
-  const three = await repeat(() => command(Object.keys(urls)));
-  const watched = await watch(Object.keys(urls));
-  say('corral dev kv-raft n2, start to live', one);
-  say('corral dev kv-raft, start to live on three members', three);
-  say('corral dev kv-raft --watch, saved to live on three members', watched);
+  const oneNodeMs = await repeat(() => timeDevCommand(['n2']));
+  const threeNodesMs = await repeat(() => timeDevCommand(Object.keys(urls)));
+  const watchModeMs = await timeWatchMode(Object.keys(urls));
+  printTimes('corral dev kv-raft n2, start to live', oneNodeMs);
+  printTimes('corral dev kv-raft, start to live on three members', threeNodesMs);
+  printTimes('corral dev kv-raft --watch, saved to live on three members', watchModeMs);
 } finally {
-  stopped = true;
+  isStopped = true;
   await writer;
   client.close();
   run('down', 'dev');
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(dir, { recursive: true, force: true });
 }
 const failed = writes.failed.length;
 console.log(`${writes.acknowledged} writes meanwhile, ${failed} failed`);
 for (const message of writes.failed.slice(0, 5)) console.log(`  ${message}`);
 if (failed > 0) process.exitCode = 9;
 
-function run(...words) {
-  return execFileSync(corral, words, {
+function run(...args) {
+  return execFileSync(corral, args, {
     env,
     stdio: ['ignore', 'pipe', 'ignore'],
     encoding: 'utf8',
@@ -64,78 +64,81 @@ function run(...words) {
 }
 
 function copyTree() {
-  for (const name of packageNames(repository)) {
-    for (const part of ['src', 'package.json']) {
-      const path = join('packages', name, part);
-      cpSync(join(repository, path), join(tree, path), { recursive: true });
+  for (const name of packageNames(repoRoot)) {
+    for (const entry of ['src', 'package.json']) {
+      const path = join('packages', name, entry);
+      cpSync(join(repoRoot, path), join(tree, path), { recursive: true });
     }
   }
   for (const file of ['package.json', 'tsconfig.base.json']) {
-    cpSync(join(repository, file), join(tree, file));
+    cpSync(join(repoRoot, file), join(tree, file));
   }
-  symlinkSync(join(repository, 'node_modules'), join(tree, 'node_modules'));
+  symlinkSync(join(repoRoot, 'node_modules'), join(tree, 'node_modules'));
 }
 
 /** Edits the source, and returns the version that nodes report once they run the new code. */
-function change() {
+function bumpVersion() {
   const version = `2.3.${(patch += 1)}`;
-  const text = readFileSync(changed, 'utf8');
-  writeFileSync(changed, text.replace(/serverVersion = '[^']+'/, `serverVersion = '${version}'`));
+  const text = readFileSync(versionFile, 'utf8');
+  writeFileSync(
+    versionFile,
+    text.replace(/serverVersion = '[^']+'/, `serverVersion = '${version}'`),
+  );
   return version;
 }
 
 async function repeat(measure) {
-  const found = [];
-  for (let i = 0; i < Number(values.runs); i += 1) found.push(await measure());
-  return found;
+  const samples = [];
+  for (let i = 0; i < Number(values.runs); i += 1) samples.push(await measure());
+  return samples;
 }
 
 /** Times one `corral dev` run for the given nodes. */
-async function command(names) {
-  const version = change();
-  const begun = performance.now();
-  const words = ['dev', 'kv-raft', ...names, '--from', tree, '-q'];
-  const child = spawn(corral, words, { env, stdio: ['ignore', 'ignore', 'inherit'] });
-  const ended = new Promise((resolve) => child.once('close', resolve));
-  await live(names, version);
-  const ms = performance.now() - begun;
+async function timeDevCommand(names) {
+  const version = bumpVersion();
+  const startMs = performance.now();
+  const args = ['dev', 'kv-raft', ...names, '--from', tree, '-q'];
+  const child = spawn(corral, args, { env, stdio: ['ignore', 'ignore', 'inherit'] });
+  const exited = new Promise((resolve) => child.once('close', resolve));
+  await waitForVersion(names, version);
+  const ms = performance.now() - startMs;
   // Do not wait for the type check, which runs in parallel and takes longer.
   child.kill('SIGINT');
-  await ended;
+  await exited;
   return ms;
 }
 
-async function watch(names) {
-  const words = ['dev', 'kv-raft', '--watch', '--from', tree];
-  const first = change();
-  const child = spawn(corral, words, { env, stdio: ['ignore', 'ignore', 'ignore'] });
-  const ended = new Promise((resolve) => child.once('close', resolve));
-  await live(names, first);
-  const found = await repeat(async () => {
+async function timeWatchMode(names) {
+  const args = ['dev', 'kv-raft', '--watch', '--from', tree];
+  const firstVersion = bumpVersion();
+  const child = spawn(corral, args, { env, stdio: ['ignore', 'ignore', 'ignore'] });
+  const exited = new Promise((resolve) => child.once('close', resolve));
+  await waitForVersion(names, firstVersion);
+  const samples = await repeat(async () => {
     // Let the previous rollout finish, because it is still checking the last node when that node
     // first responds.
     await new Promise((resolve) => setTimeout(resolve, 1_000));
-    const begun = performance.now();
-    await live(names, change());
-    return performance.now() - begun;
+    const startMs = performance.now();
+    await waitForVersion(names, bumpVersion());
+    return performance.now() - startMs;
   });
   child.kill('SIGINT');
-  await ended;
-  return found;
+  await exited;
+  return samples;
 }
 
-async function live(names, version) {
+async function waitForVersion(names, version) {
   for (const name of names) {
     for (;;) {
-      const answer = await fetch(`${urls[name]}/version`).catch(() => undefined);
-      if (answer?.ok === true && (await answer.json()).etcdserver === version) break;
+      const response = await fetch(`${urls[name]}/version`).catch(() => undefined);
+      if (response?.ok === true && (await response.json()).etcdserver === version) break;
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
   }
 }
 
-async function write() {
-  for (let i = 0; !stopped; i += 1) {
+async function writeContinuously() {
+  for (let i = 0; !isStopped; i += 1) {
     try {
       await client.keys.set(`/bench/${i % 1000}`, String(i));
       writes.acknowledged += 1;
@@ -145,10 +148,10 @@ async function write() {
   }
 }
 
-function say(what, list) {
+function printTimes(label, list) {
   const sorted = [...list].sort((a, b) => a - b);
   const median = sorted[Math.floor(sorted.length / 2)];
   console.log(
-    `${what}: median ${(median / 1000).toFixed(2)} s, max ${(sorted.at(-1) / 1000).toFixed(2)} s of ${list.length}`,
+    `${label}: median ${(median / 1000).toFixed(2)} s, max ${(sorted.at(-1) / 1000).toFixed(2)} s of ${list.length}`,
   );
 }

@@ -15,21 +15,23 @@ import { randomPrng, silentLogger, systemClock } from '@corral/kit';
 import { startEmbeddedStore } from '@corral/kv-raft';
 import { FakeUnits } from '@corral/units/testing';
 
-const text = { type: 'string' };
-const { values } = parseArgs({ options: { units: text, machines: text, runs: text } });
+const stringOption = { type: 'string' };
+const { values } = parseArgs({
+  options: { units: stringOption, machines: stringOption, runs: stringOption },
+});
 const [units, machines, runs] = [values.units ?? 1000, values.machines ?? 5, values.runs ?? 3].map(
   Number,
 );
 const idleSeconds = 20;
-const atOnce = 10;
+const batchSize = 10;
 const median = (list) => [...list].sort((a, b) => a - b)[Math.floor(list.length / 2)];
 
-const folder = mkdtempSync(join(tmpdir(), 'corral-fleet-'));
+const dir = mkdtempSync(join(tmpdir(), 'corral-fleet-'));
 const clock = systemClock;
 const logger = silentLogger;
 try {
   const results = [];
-  for (let run = 1; run <= runs; run += 1) results.push(await measure(join(folder, String(run))));
+  for (let run = 1; run <= runs; run += 1) results.push(await measure(join(dir, String(run))));
   const seconds = results.map(({ placedMs }) => placedMs / 1_000);
   const rates = results.map(({ requests }) => requests / idleSeconds);
   console.log(
@@ -38,7 +40,7 @@ try {
   );
   console.log(`requests a second at the store afterwards: median ${median(rates).toFixed(1)}`);
 } finally {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(dir, { recursive: true, force: true });
 }
 
 async function measure(dataDir) {
@@ -56,40 +58,43 @@ async function measure(dataDir) {
   let requests = 0;
   const endpoints = [store.clientUrl];
   const fleet = Array.from({ length: machines }, (_, i) =>
-    start(`m${i + 1}`, { endpoints, onRequest: () => (requests += 1) }),
+    startFleetd(`m${i + 1}`, { endpoints, onRequest: () => (requests += 1) }),
   );
-  const user = new EtcdClient({ endpoints });
-  const registry = new Registry({ etcd: user, logger });
-  const running = async () => {
+  const client = new EtcdClient({ endpoints });
+  const registry = new Registry({ etcd: client, logger });
+  const countRunning = async () => {
     const states = await Promise.all(fleet.map(({ list }) => list.states()));
     return states.flat().filter(({ activeState }) => activeState === 'active').length;
   };
   while ((await registry.assignments()).machines.size < machines) await clock.sleep(20);
 
-  const begun = clock.now();
+  const startMs = clock.now();
   const options = parseUnitText('[Service]\nExecStart=/bin/sleep 60\n');
   // Submit in concurrent batches, as several fleetctl users would.
-  for (let i = 0; i < units; i += atOnce) {
-    const some = Array.from({ length: Math.min(atOnce, units - i) }, (_, j) => `u${i + j}.service`);
+  for (let i = 0; i < units; i += batchSize) {
+    const batch = Array.from(
+      { length: Math.min(batchSize, units - i) },
+      (_, j) => `u${i + j}.service`,
+    );
     await Promise.all(
-      some.map((name) => registry.createUnit({ name, options, targetState: 'launched' })),
+      batch.map((name) => registry.createUnit({ name, options, targetState: 'launched' })),
     );
   }
-  while ((await running()) < units) await clock.sleep(20);
-  const placedMs = clock.now() - begun;
+  while ((await countRunning()) < units) await clock.sleep(20);
+  const placedMs = clock.now() - startMs;
   // Wait until all unit states have been published.
   await clock.sleep(5_000);
   requests = 0;
   await clock.sleep(idleSeconds * 1_000);
-  const asked = requests;
+  const idleRequests = requests;
 
   await Promise.all(fleet.map(({ daemon }) => daemon.abandon()));
-  user.close();
+  client.close();
   await store.close();
-  return { placedMs, requests: asked };
+  return { placedMs, requests: idleRequests };
 }
 
-function start(machineId, etcd) {
+function startFleetd(machineId, etcd) {
   const list = new FakeUnits();
   const daemon = new Fleetd({
     config: {

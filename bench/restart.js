@@ -15,102 +15,109 @@ import { setTimeout } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 
 const { values } = parseArgs({ options: { runs: { type: 'string', default: '5' } } });
-const ours = join(import.meta.dirname, '../node_modules/.bin/etcd');
+const corralEtcd = join(import.meta.dirname, '../node_modules/.bin/etcd');
 const etcd = '/usr/bin/etcd';
-const numbers = [1, 2, 3];
+const memberNumbers = [1, 2, 3];
 const median = (list) => [...list].sort((a, b) => a - b)[Math.floor(list.length / 2)];
 // NODE_EXTRA_CA_CERTS would slow down the start of every Node process.
 delete process.env.NODE_EXTRA_CA_CERTS;
-const put = JSON.stringify({ key: 'YQ==', value: 'YQ==' });
+const putBody = JSON.stringify({ key: 'YQ==', value: 'YQ==' });
 
-await measure('ours', ours, 1);
-await measure('ours, --failover quick', ours, 2, ['--failover', 'quick']);
+await measure('ours', corralEtcd, 1);
+await measure('ours, --failover quick', corralEtcd, 2, ['--failover', 'quick']);
 if (spawnSync(etcd, ['--version']).status === 0) await measure('etcd', etcd, 3);
 
-async function measure(what, program, network, more = []) {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-restart-'));
-  const client = (i) => `http://127.78.${network}.${i}:2379`;
-  const peer = (i) => `http://127.78.${network}.${i}:2380`;
+async function measure(label, program, network, extraFlags = []) {
+  const dir = mkdtempSync(join(tmpdir(), 'corral-restart-'));
+  const clientUrl = (i) => `http://127.78.${network}.${i}:2379`;
+  const peerUrl = (i) => `http://127.78.${network}.${i}:2380`;
   const members = new Map();
   const start = (i) => {
-    const all = numbers.map((one) => `m${one}=${peer(one)}`).join(',');
-    const words = [
+    const initialCluster = memberNumbers.map((other) => `m${other}=${peerUrl(other)}`).join(',');
+    const args = [
       '--name',
       `m${i}`,
       '--data-dir',
-      join(folder, `${i}`),
+      join(dir, `${i}`),
       '--initial-cluster',
-      all,
+      initialCluster,
       '--listen-client-urls',
-      client(i),
+      clientUrl(i),
       '--advertise-client-urls',
-      client(i),
+      clientUrl(i),
       '--listen-peer-urls',
-      peer(i),
+      peerUrl(i),
       '--initial-advertise-peer-urls',
-      peer(i),
-      ...more,
+      peerUrl(i),
+      ...extraFlags,
     ];
-    members.set(i, spawn(program, words, { stdio: 'ignore' }));
+    members.set(i, spawn(program, args, { stdio: 'ignore' }));
   };
-  const end = async (i, signal) => {
+  const stop = async (i, signal) => {
     const member = members.get(i);
-    const ended = once(member, 'exit');
+    const exited = once(member, 'exit');
     member.kill(signal);
-    await ended;
+    await exited;
   };
-  const isHealthy = async (i) => /"health":"?true/.test(await ask(`${client(i)}/health`));
-  const takes = async (i) => (await ask(`${client(i)}/v3/kv/put`, put)).includes('"revision"');
-  const leads = async (i) => {
+  const isHealthy = async (i) => /"health":"?true/.test(await send(`${clientUrl(i)}/health`));
+  const acceptsWrite = async (i) =>
+    (await send(`${clientUrl(i)}/v3/kv/put`, putBody)).includes('"revision"');
+  const isLeader = async (i) => {
     const { leader, header } = JSON.parse(
-      (await ask(`${client(i)}/v3/maintenance/status`, '{}')) || '{}',
+      (await send(`${clientUrl(i)}/v3/maintenance/status`, '{}')) || '{}',
     );
     return leader !== undefined && leader === header.member_id;
   };
-  const leaderNow = async () => {
-    for (;;) for (const i of numbers) if (await leads(i)) return i;
+  const waitForLeader = async () => {
+    for (;;) for (const i of memberNumbers) if (await isLeader(i)) return i;
   };
   try {
-    numbers.forEach(start);
-    await Promise.all(numbers.map((i) => until(() => isHealthy(i))));
+    memberNumbers.forEach(start);
+    await Promise.all(memberNumbers.map((i) => timeUntil(() => isHealthy(i))));
     for (const role of ['follower', 'leader']) {
       for (const signal of ['SIGTERM', 'SIGKILL']) {
         const times = [];
         for (let run = 0; run < Number(values.runs); run += 1) {
-          const leader = await leaderNow();
-          const i = role === 'leader' ? leader : numbers.find((one) => one !== leader);
-          await end(i, signal);
+          const leader = await waitForLeader();
+          const i = role === 'leader' ? leader : memberNumbers.find((other) => other !== leader);
+          await stop(i, signal);
           start(i);
-          times.push(await Promise.all([until(() => isHealthy(i)), until(() => takes(i))]));
+          times.push(
+            await Promise.all([timeUntil(() => isHealthy(i)), timeUntil(() => acceptsWrite(i))]),
+          );
         }
-        const [health, write] = [0, 1].map((one) => median(times.map((time) => time[one])));
-        const figures = `healthy after ${health.toFixed(0)} ms, writes after ${write.toFixed(0)} ms`;
-        console.log(`${what}, ${role} after ${signal}: ${figures} (medians of ${times.length})`);
+        const [health, write] = [0, 1].map((column) => median(times.map((time) => time[column])));
+        const summary = `healthy after ${health.toFixed(0)} ms, writes after ${write.toFixed(0)} ms`;
+        console.log(`${label}, ${role} after ${signal}: ${summary} (medians of ${times.length})`);
       }
     }
   } finally {
-    await Promise.all([...members.keys()].map((i) => end(i, 'SIGKILL')));
-    rmSync(folder, { recursive: true, force: true });
+    await Promise.all([...members.keys()].map((i) => stop(i, 'SIGKILL')));
+    rmSync(dir, { recursive: true, force: true });
   }
 }
 
 /** Returns the milliseconds until `condition` is true. */
-async function until(isSo) {
-  const begun = performance.now();
-  while (!(await isSo())) await setTimeout(5);
-  return performance.now() - begun;
+async function timeUntil(condition) {
+  const startMs = performance.now();
+  while (!(await condition())) await setTimeout(5);
+  return performance.now() - startMs;
 }
 
 /** Returns the response body, or '' if the request fails. */
-function ask(url, body) {
+function send(url, body) {
   return new Promise((resolve) => {
-    const asked = request(url, { method: body === undefined ? 'GET' : 'POST' }, (answer) => {
-      let text = '';
-      answer.on('data', (piece) => (text += piece));
-      answer.on('end', () => resolve(text));
-      answer.on('error', () => resolve(''));
-    });
-    asked.on('error', () => resolve(''));
-    asked.end(body);
+    const httpRequest = request(
+      url,
+      { method: body === undefined ? 'GET' : 'POST' },
+      (response) => {
+        let text = '';
+        response.on('data', (chunk) => (text += chunk));
+        response.on('end', () => resolve(text));
+        response.on('error', () => resolve(''));
+      },
+    );
+    httpRequest.on('error', () => resolve(''));
+    httpRequest.end(body);
   });
 }

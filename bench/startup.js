@@ -16,94 +16,95 @@ const { values } = parseArgs({
 const bin = (name) => join(import.meta.dirname, '../node_modules/.bin', name);
 // NODE_EXTRA_CA_CERTS would add 40 ms to the start of every Node process.
 const { NODE_EXTRA_CA_CERTS: _, ...environment } = process.env;
-const folder = mkdtempSync(join(tmpdir(), 'corral-startup-'));
+const dir = mkdtempSync(join(tmpdir(), 'corral-startup-'));
 const median = (list) => [...list].sort((a, b) => a - b)[Math.floor(list.length / 2)];
-const say = (what, list) =>
+const printTimes = (label, list) =>
   console.log(
-    `${what}: median ${median(list).toFixed(0)} ms, max ${Math.max(...list).toFixed(0)} ms of ${list.length}`,
+    `${label}: median ${median(list).toFixed(0)} ms, max ${Math.max(...list).toFixed(0)} ms of ${list.length}`,
   );
 
-const help = [];
-const ours = [];
-const ours3 = [];
-const theirs = [];
+const helpMs = [];
+const corralEtcd2Ms = [];
+const corralEtcdMs = [];
+const realEtcdMs = [];
 const etcd = '/usr/bin/etcd';
 const hasEtcd = spawnSync(etcd, ['--version']).status === 0;
 try {
   for (let i = 0; i < Number(values.runs); i += 1) {
-    help.push(timed(() => execFileSync(bin('corral'), ['--help'], { env: environment })));
-    ours.push(await untilServing([bin('etcd2')], `a${i}`, '127.79.1.1'));
-    ours3.push(await untilServing([bin('etcd'), '--enable-v2'], `c${i}`, '127.79.3.1'));
-    if (hasEtcd) theirs.push(await untilServing([etcd, '--enable-v2'], `b${i}`, '127.79.2.1'));
+    helpMs.push(measureMs(() => execFileSync(bin('corral'), ['--help'], { env: environment })));
+    corralEtcd2Ms.push(await timeUntilServing([bin('etcd2')], `a${i}`, '127.79.1.1'));
+    corralEtcdMs.push(await timeUntilServing([bin('etcd'), '--enable-v2'], `c${i}`, '127.79.3.1'));
+    if (hasEtcd)
+      realEtcdMs.push(await timeUntilServing([etcd, '--enable-v2'], `b${i}`, '127.79.2.1'));
   }
-  say('corral --help', help);
-  say('etcd2, start to a client served', ours);
-  say('etcd, start to a client served', ours3);
-  if (hasEtcd) say('etcd 3.4, start to a client served', theirs);
-  const up = [];
-  const env = { ...environment, CORRAL_HOME: join(folder, 'home') };
+  printTimes('corral --help', helpMs);
+  printTimes('etcd2, start to a client served', corralEtcd2Ms);
+  printTimes('etcd, start to a client served', corralEtcdMs);
+  if (hasEtcd) printTimes('etcd 3.4, start to a client served', realEtcdMs);
+  const clusterUpMs = [];
+  const env = { ...environment, CORRAL_HOME: join(dir, 'home') };
   for (let i = 0; i < Number(values.boots); i += 1) {
-    up.push(
-      timed(() =>
+    clusterUpMs.push(
+      measureMs(() =>
         execFileSync(bin('corral'), ['up', '--runtime', 'process'], { env, stdio: 'ignore' }),
       ),
     );
     execFileSync(bin('corral'), ['down'], { env, stdio: 'ignore' });
   }
-  say('corral up, 3 central nodes and 2 workers, command to end', up);
+  printTimes('corral up, 3 central nodes and 2 workers, command to end', clusterUpMs);
 } finally {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(dir, { recursive: true, force: true });
 }
 
-function timed(run) {
-  const begun = performance.now();
+function measureMs(run) {
+  const startMs = performance.now();
   run();
-  return performance.now() - begun;
+  return performance.now() - startMs;
 }
 
 /** Starts a new member, and returns the milliseconds until it responds to GET /v2/keys. */
-async function untilServing([program, ...words], name, address) {
-  const client = `http://${address}:2379`;
-  const peer = `http://${address}:2380`;
-  const begun = performance.now();
+async function timeUntilServing([program, ...args], name, address) {
+  const clientUrl = `http://${address}:2379`;
+  const peerUrl = `http://${address}:2380`;
+  const startMs = performance.now();
   const child = spawn(
     program,
     [
-      ...words,
+      ...args,
       '--name',
       'm',
       '--data-dir',
-      join(folder, name),
+      join(dir, name),
       '--listen-client-urls',
-      client,
+      clientUrl,
       '--advertise-client-urls',
-      client,
+      clientUrl,
       '--listen-peer-urls',
-      peer,
+      peerUrl,
       '--initial-advertise-peer-urls',
-      peer,
+      peerUrl,
       '--initial-cluster',
-      `m=${peer}`,
+      `m=${peerUrl}`,
     ],
     { stdio: 'ignore', env: environment },
   );
-  const gone = new Promise((resolve) => child.once('exit', resolve));
-  while (!(await answers(`${client}/v2/keys/`))) {
+  const exited = new Promise((resolve) => child.once('exit', resolve));
+  while (!(await isResponding(`${clientUrl}/v2/keys/`))) {
     await new Promise((resolve) => setTimeout(resolve, 2));
   }
-  const tookMs = performance.now() - begun;
+  const durationMs = performance.now() - startMs;
   child.kill('SIGKILL');
-  await gone;
-  return tookMs;
+  await exited;
+  return durationMs;
 }
 
-function answers(url) {
+function isResponding(url) {
   return new Promise((resolve) => {
-    const asked = request(url, { agent: false }, (response) => {
+    const httpRequest = request(url, { agent: false }, (response) => {
       response.resume();
       response.on('end', () => resolve(response.statusCode === 200));
     });
-    asked.on('error', () => resolve(false));
-    asked.end();
+    httpRequest.on('error', () => resolve(false));
+    httpRequest.end();
   });
 }

@@ -16,34 +16,34 @@ import { isSelected, subjects } from './test-subjects.js';
  * @param {string | undefined} baseOverride the value of CORRAL_CI_BASE
  * @returns {{ readonly filters: readonly string[], readonly skipNotes: readonly string[] }}
  */
-export function selectAffected(clone, given) {
-  const base = chooseBase(clone, given);
+export function selectAffected(clone, baseOverride) {
+  const base = chooseBase(clone, baseOverride);
   if (base === undefined) {
     process.stdout.write('No base commit: running the long tests of all projects.\n');
     return { filters: [], leftOut: [] };
   }
   const since = `since ${base.commit.slice(0, 8)}`;
-  const commits = git(clone, 'rev-list', '--count', `${base.commit}..HEAD`);
+  const commitCount = git(clone, 'rev-list', '--count', `${base.commit}..HEAD`);
   const affected = projectDirectories(clone, '--affected', `--base=${base.commit}`);
   process.stdout.write(
-    `Affected ${since} (${base.source}, ${commits} commits back): ${affected.join(', ')}\n`,
+    `Affected ${since} (${base.source}, ${commitCount} commits back): ${affected.join(', ')}\n`,
   );
 
-  const lines = (/** @type {string[]} */ ...args) => git(clone, ...args)?.split('\n') ?? [];
-  const untracked = lines('ls-files', '--others', '--exclude-standard');
-  const changed = [...lines('diff', '--name-only', '--no-renames', base.commit), ...untracked];
-  const tests = [...lines('ls-files'), ...untracked].filter((file) => file.endsWith('.test.ts'));
+  const gitLines = (/** @type {string[]} */ ...args) => git(clone, ...args)?.split('\n') ?? [];
+  const untracked = gitLines('ls-files', '--others', '--exclude-standard');
+  const changed = [...gitLines('diff', '--name-only', '--no-renames', base.commit), ...untracked];
+  const tests = [...gitLines('ls-files'), ...untracked].filter((file) => file.endsWith('.test.ts'));
   const filters = tests.filter((test) => isSelected(test, { affected, changed }));
-  const others = [
-    ...projectDirectories(clone).filter((one) => !affected.includes(one)),
+  const unaffected = [
+    ...projectDirectories(clone).filter((dir) => !affected.includes(dir)),
     ...Object.keys(subjects).filter((test) => !filters.includes(test)),
   ];
   return {
     filters,
     leftOut:
-      others.length === 0
+      unaffected.length === 0
         ? []
-        : [`long tests that are not affected ${since}: ${others.join(', ')}`],
+        : [`long tests that are not affected ${since}: ${unaffected.join(', ')}`],
   };
 }
 
@@ -59,18 +59,20 @@ export function selectAffected(clone, given) {
  * @param {string | undefined} baseOverride the value of CORRAL_CI_BASE
  * @returns {Base | undefined}
  */
-export function chooseBase(clone, given) {
+export function chooseBase(clone, baseOverride) {
   /** @param {string} revision @param {string} source */
-  const baseAt = (revision, source) => {
+  const resolveBase = (revision, source) => {
     const commit = git(clone, 'merge-base', '--end-of-options', revision, 'HEAD');
     // With HEAD as the base, no project would be affected and nothing would be tested.
-    const isEarlier = commit !== undefined && commit !== git(clone, 'rev-parse', 'HEAD');
-    return isEarlier ? { commit, source } : undefined;
+    const isBeforeHead = commit !== undefined && commit !== git(clone, 'rev-parse', 'HEAD');
+    return isBeforeHead ? { commit, source } : undefined;
   };
-  if (given !== undefined) return baseAt(given, 'CORRAL_CI_BASE');
+  if (baseOverride !== undefined) return resolveBase(baseOverride, 'CORRAL_CI_BASE');
   const file = join(clone, '.ci/base');
-  const recorded = existsSync(file) ? /^[0-9a-f]+$/m.exec(readFileSync(file, 'utf8'))?.[0] : '';
-  return baseAt('origin/main', 'origin/main') ?? baseAt(recorded ?? '', '.ci/base');
+  const recordedCommit = existsSync(file)
+    ? /^[0-9a-f]+$/m.exec(readFileSync(file, 'utf8'))?.[0]
+    : '';
+  return resolveBase('origin/main', 'origin/main') ?? resolveBase(recordedCommit ?? '', '.ci/base');
 }
 
 /**

@@ -11,7 +11,7 @@ const root = join(import.meta.dirname, '..');
 
 function git(cwd: string, ...args: string[]): string {
   const settings = ['user.name=a', 'user.email=a@example.com', 'commit.gpgsign=false'];
-  const options = settings.flatMap((one) => ['-c', one]);
+  const options = settings.flatMap((setting) => ['-c', setting]);
   return execFileSync('git', [...options, ...args], {
     cwd,
     encoding: 'utf8',
@@ -26,7 +26,7 @@ function commit(repository: string): string {
 }
 
 /** Clones a repository whose main branch has four commits. Its .ci/base names the first commit. */
-function cleanClone(...options: string[]): { clone: string; commits: readonly string[] } {
+function createClone(...options: string[]): { clone: string; commits: readonly string[] } {
   const directory = mkdtempSync(join(tmpdir(), 'corral-base-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const origin = join(directory, 'origin');
@@ -41,13 +41,13 @@ function cleanClone(...options: string[]): { clone: string; commits: readonly st
 
 describe('chooseBase', () => {
   it('uses the commit in .ci/base in a clean clone of main', () => {
-    const { clone, commits } = cleanClone();
+    const { clone, commits } = createClone();
 
     expect(chooseBase(clone, undefined)).toEqual({ commit: commits[0], source: '.ci/base' });
   });
 
   it('uses the merge base with origin/main when the clone has new commits', () => {
-    const { clone, commits } = cleanClone();
+    const { clone, commits } = createClone();
     commit(clone);
     commit(clone);
 
@@ -55,24 +55,24 @@ describe('chooseBase', () => {
   });
 
   it('uses the commit in CORRAL_CI_BASE when it is set', () => {
-    const { clone, commits } = cleanClone();
+    const { clone, commits } = createClone();
 
     expect(chooseBase(clone, commits[1])).toEqual({ commit: commits[1], source: 'CORRAL_CI_BASE' });
   });
 
   it.each(['none', '', '0'.repeat(40), 'HEAD', '--all'])(
     'returns no base when CORRAL_CI_BASE is "%s"',
-    (given) => {
-      expect(chooseBase(cleanClone().clone, given)).toBeUndefined();
+    (revision) => {
+      expect(chooseBase(createClone().clone, revision)).toBeUndefined();
     },
   );
 
   it('returns no base in a shallow clone or without .ci/base', () => {
-    const { clone } = cleanClone();
+    const { clone } = createClone();
     rmSync(join(clone, '.ci/base'));
 
     expect(chooseBase(clone, undefined)).toBeUndefined();
-    expect(chooseBase(cleanClone('--depth=2').clone, undefined)).toBeUndefined();
+    expect(chooseBase(createClone('--depth=2').clone, undefined)).toBeUndefined();
   });
 });
 
@@ -93,31 +93,33 @@ describe('the nx project graph', () => {
     ({ graph } = JSON.parse(output) as { readonly graph: Graph });
   });
 
-  const projectsWith = (target: string): readonly string[] =>
+  const listProjectsWithTarget = (target: string): readonly string[] =>
     Object.entries(graph.nodes)
       .filter(([, { data }]) => target in data.targets)
       .map(([name]) => name)
       .sort();
 
   /** Returns the project `name` and all its direct and indirect dependencies. */
-  function closureOf(name: string): ReadonlySet<string> {
-    const found = new Set([name]);
-    for (const one of found)
-      for (const { target } of graph.dependencies[one] ?? []) found.add(target);
-    return found;
+  function transitiveDependencies(name: string): ReadonlySet<string> {
+    const closure = new Set([name]);
+    for (const project of closure)
+      for (const { target } of graph.dependencies[project] ?? []) closure.add(target);
+    return closure;
   }
 
   it('gives every package the standard targets, and five packages an image target', () => {
     for (const target of ['build', 'lint', 'test', 'test-all', 'typecheck'])
-      expect(projectsWith(target), target).toEqual(expect.arrayContaining([...packageNames(root)]));
-    expect(projectsWith('image')).toEqual([
+      expect(listProjectsWithTarget(target), target).toEqual(
+        expect.arrayContaining([...packageNames(root)]),
+      );
+    expect(listProjectsWithTarget('image')).toEqual([
       'cli',
       'cloudinit',
       'discovery-service',
       'kv-raft',
       'proxy',
     ]);
-    expect(projectsWith('e2e')).toEqual(['e2e']);
+    expect(listProjectsWithTarget('e2e')).toEqual(['e2e']);
   });
 
   it('disables caching for all targets, because results could be stale', () => {
@@ -130,14 +132,16 @@ describe('the nx project graph', () => {
     const roots = Object.values(graph.nodes).map(({ data }) => `${data.root}/`);
     const tests = git(root, 'ls-files', '*.test.ts').split('\n');
 
-    expect(tests.filter((file) => !roots.some((one) => file.startsWith(one)))).toEqual([]);
+    expect(
+      tests.filter((file) => !roots.some((projectRoot) => file.startsWith(projectRoot))),
+    ).toEqual([]);
   });
 
   it('has a dependency path for every import of a Corral package, including in tests', () => {
     // Skip the tools project, because every change affects it anyway.
     const projects = Object.entries(graph.nodes).filter(([name]) => name !== 'tools');
     const missing = projects.flatMap(([name, { data }]) => {
-      const known = closureOf(name);
+      const dependencies = transitiveDependencies(name);
       const files = git(
         root,
         'ls-files',
@@ -154,7 +158,7 @@ describe('the nx project graph', () => {
               /^(?:import|export|\}).* from '@corral\/([\w-]+)/gm,
             ),
           ]
-            .filter(([, imported = '']) => !known.has(imported))
+            .filter(([, imported = '']) => !dependencies.has(imported))
             .map(([, imported = '']) => `${file} imports ${imported}`),
         );
     });
@@ -163,20 +167,25 @@ describe('the nx project graph', () => {
   });
 
   it('makes the e2e project depend on the package of every built-in program', () => {
-    const known = closureOf('e2e');
+    const dependencies = transitiveDependencies('e2e');
 
-    expect(builtinPrograms.filter((program) => !known.has(program.package))).toEqual([]);
+    expect(builtinPrograms.filter((program) => !dependencies.has(program.package))).toEqual([]);
   });
 
   it('covers all of kv-raft\'s dependencies in the named input "store-program"', () => {
     const nxJson = readFileSync(join(root, 'nx.json'), 'utf8');
-    const [, listed = ''] =
+    const [, listedPackages = ''] =
       /"store-program": \[\s*"\{workspaceRoot\}\/packages\/\{(.*?)\}/.exec(nxJson) ?? [];
     // The projects that use this input already depend on etcd-client and its dependencies.
-    const known = new Set([...listed.split(','), ...closureOf('etcd-client')]);
+    const coveredPackages = new Set([
+      ...listedPackages.split(','),
+      ...transitiveDependencies('etcd-client'),
+    ]);
 
     expect(
-      [...closureOf('kv-raft')].filter((name) => name in graph.nodes && !known.has(name)),
+      [...transitiveDependencies('kv-raft')].filter(
+        (name) => name in graph.nodes && !coveredPackages.has(name),
+      ),
     ).toEqual([]);
   });
 
@@ -189,9 +198,9 @@ describe('the nx project graph', () => {
     ['vitest.config.ts', ['packages/raft', 'packages/kit', 'e2e'], []],
     ['docs/store.md', ['tools'], ['e2e']],
   ])('reports the projects that a change to %s affects', (file, affected, unaffected) => {
-    const found = projectDirectories(root, '--affected', `--files=${file}`);
+    const dirs = projectDirectories(root, '--affected', `--files=${file}`);
 
-    expect(found).toEqual(expect.arrayContaining(affected));
-    expect(found.filter((one) => unaffected.includes(one))).toEqual([]);
+    expect(dirs).toEqual(expect.arrayContaining(affected));
+    expect(dirs.filter((dir) => unaffected.includes(dir))).toEqual([]);
   });
 });

@@ -7,40 +7,40 @@ import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { createServer, request as httpRequest } from 'node:http';
 import { createServer as createSocketServer } from 'node:net';
 
-const flag = '--program=';
-const words = process.argv.slice(2);
+const programFlag = '--program=';
+const args = process.argv.slice(2);
 /** The path of the real browser. It arrives as a flag, because the launcher can pass nothing else to a browser. */
-const program = words.find((word) => word.startsWith(flag)).slice(flag.length);
-const apart = [...(process.getuid() === 0 ? [] : ['--map-root-user']), '--net'];
+const program = args.find((arg) => arg.startsWith(programFlag)).slice(programFlag.length);
+const unshareFlags = [...(process.getuid() === 0 ? [] : ['--map-root-user']), '--net'];
 /** File descriptors 3 and 4 are the pipes to the process that launched the browser. */
 const stdio = ['inherit', 'inherit', 'inherit', 3, 4];
 
-if (process.send !== undefined) startInside();
-else if (spawnSync('unshare', [...apart, 'ip', 'link', 'set', 'lo', 'up']).status === 0)
-  startApart();
-else endWith(spawn(program, words, { stdio }));
+if (process.send !== undefined) startBrowserInNamespace();
+else if (spawnSync('unshare', [...unshareFlags, 'ip', 'link', 'set', 'lo', 'up']).status === 0)
+  startNamespace();
+else exitWithChild(spawn(program, args, { stdio }));
 
-function startApart() {
+function startNamespace() {
   const proxy = createServer(forward);
-  const self = [process.execPath, import.meta.filename, ...words];
-  const inside = spawn('unshare', [...apart, ...self], { stdio: [...stdio, 'ipc'] });
-  inside.on('message', (_message, door) => {
-    door.on('connection', (socket) => proxy.emit('connection', socket));
-    inside.send('ready');
+  const selfCommand = [process.execPath, import.meta.filename, ...args];
+  const child = spawn('unshare', [...unshareFlags, ...selfCommand], { stdio: [...stdio, 'ipc'] });
+  child.on('message', (_message, listener) => {
+    listener.on('connection', (socket) => proxy.emit('connection', socket));
+    child.send('ready');
   });
-  endWith(inside);
+  exitWithChild(child);
 }
 
-function startInside() {
+function startBrowserInNamespace() {
   execFileSync('ip', ['link', 'set', 'lo', 'up']);
-  const door = createSocketServer().listen(0, '127.0.0.1', () => {
-    const { port } = door.address();
-    process.send('listener', door);
+  const listener = createSocketServer().listen(0, '127.0.0.1', () => {
+    const { port } = listener.address();
+    process.send('listener', listener);
     process.once('message', () => {
       process.disconnect();
-      door.close();
-      const proxy = [`--proxy-server=127.0.0.1:${port}`, '--proxy-bypass-list=<-loopback>'];
-      endWith(spawn(program, [...proxy, ...words], { stdio }));
+      listener.close();
+      const proxyFlags = [`--proxy-server=127.0.0.1:${port}`, '--proxy-bypass-list=<-loopback>'];
+      exitWithChild(spawn(program, [...proxyFlags, ...args], { stdio }));
     });
   });
 }
@@ -51,16 +51,20 @@ function forward(request, response) {
     response.writeHead(403).end();
     return;
   }
-  const asked = httpRequest(url, { method, headers, agent: false }, (answer) => {
-    response.writeHead(answer.statusCode, answer.rawHeaders);
-    answer.pipe(response);
-    answer.on('error', () => response.destroy());
-  });
-  asked.on('error', () => response.destroy());
-  response.on('close', () => asked.destroy());
-  request.pipe(asked);
+  const upstreamRequest = httpRequest(
+    url,
+    { method, headers, agent: false },
+    (upstreamResponse) => {
+      response.writeHead(upstreamResponse.statusCode, upstreamResponse.rawHeaders);
+      upstreamResponse.pipe(response);
+      upstreamResponse.on('error', () => response.destroy());
+    },
+  );
+  upstreamRequest.on('error', () => response.destroy());
+  response.on('close', () => upstreamRequest.destroy());
+  request.pipe(upstreamRequest);
 }
 
-function endWith(child) {
+function exitWithChild(child) {
   child.on('exit', (code) => process.exit(code ?? 1));
 }

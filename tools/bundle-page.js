@@ -9,42 +9,45 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { rolldown } from 'rolldown';
 
-const packages = join(import.meta.dirname, '../packages');
+const packagesDir = join(import.meta.dirname, '../packages');
 
 /** The packages that have a web page, each with the stylesheets of the libraries that its page uses. */
-const pages = { validator: [], dashboard: ['uplot/dist/uPlot.min.css'] };
+const libraryStylesByPackage = { validator: [], dashboard: ['uplot/dist/uPlot.min.css'] };
 
-const named = process.argv.slice(2);
-for (const name of named.length > 0 ? named : Object.keys(pages))
-  await bundlePage(name, pages[name]);
+const requestedNames = process.argv.slice(2);
+for (const name of requestedNames.length > 0 ? requestedNames : Object.keys(libraryStylesByPackage))
+  await bundlePage(name, libraryStylesByPackage[name]);
 
 async function bundlePage(name, styles) {
-  const home = join(packages, name);
-  const source = (file) => readFileSync(join(home, 'src/page', file), 'utf8');
-  const { resolve } = createRequire(join(home, 'package.json'));
+  const packageDir = join(packagesDir, name);
+  const readSource = (file) => readFileSync(join(packageDir, 'src/page', file), 'utf8');
+  const { resolve } = createRequire(join(packageDir, 'package.json'));
 
-  const bundle = await rolldown({ input: join(home, 'dist/page/main.js'), platform: 'browser' });
+  const bundle = await rolldown({
+    input: join(packageDir, 'dist/page/main.js'),
+    platform: 'browser',
+  });
   const { output } = await bundle.generate({ format: 'iife', minify: true });
   await bundle.close();
 
   // Escape "</", so that the HTML parser cannot find a closing tag inside the script.
   const script = output[0].code.replaceAll('</', '<\\/');
-  const foreign = styles.map((file) => readFileSync(resolve(file), 'utf8'));
-  const own = readdirSync(join(home, 'src/page'), { recursive: true }).filter(
+  const libraryStyles = styles.map((file) => readFileSync(resolve(file), 'utf8'));
+  const cssFiles = readdirSync(join(packageDir, 'src/page'), { recursive: true }).filter(
     (file) => file.endsWith('.css') && file !== 'page.css',
   );
-  const style = [...foreign, ...['page.css', ...own.sort()].map(source)].join('\n');
-  const html = source('page.html')
+  const style = [...libraryStyles, ...['page.css', ...cssFiles.sort()].map(readSource)].join('\n');
+  const html = readSource('page.html')
     .replace('<!-- style -->', () => `<style>${style}</style>`)
     .replace('<!-- script -->', () => `<script>${script}</script>`);
 
-  const page = { html, scriptSource: sourceOf(script), styleSource: sourceOf(style) };
-  const file = join(home, 'dist/built-page.js');
+  const page = { html, scriptSource: toCspHashSource(script), styleSource: toCspHashSource(style) };
+  const file = join(packageDir, 'dist/built-page.js');
   const text = `export const page = ${JSON.stringify(page)};\n`;
   // Write the file only if it changed, because a newer file makes the bundles that contain it rebuild.
   if (!existsSync(file) || readFileSync(file, 'utf8') !== text) writeFileSync(file, text);
 }
 
-function sourceOf(text) {
+function toCspHashSource(text) {
   return `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 }

@@ -51,25 +51,25 @@ export const engineClientInside = {
  * relative to their own path, or to import a module that is only known at run time. `bundleDir` is
  * the directory that will hold the bundle.
  */
-export const placesKept = (folder) => ({
+export const placesKept = (bundleDir) => ({
   name: 'preserve-module-paths',
   transform: {
     filter: { code: /\bimport(\.meta\b|\((?!['"]))/ },
     handler(code, id) {
-      const meta = `metaOfBundled(${JSON.stringify(relative(folder, id))})`;
-      const found = [...nodesOf(this.parse(code))].flatMap((node) => {
+      const meta = `metaOfBundled(${JSON.stringify(relative(bundleDir, id))})`;
+      const edits = [...walkAst(this.parse(code))].flatMap((node) => {
         if (node.type === 'MetaProperty' && node.meta.name === 'import') {
           return { start: node.start, end: node.end, text: meta };
         }
         // An `import()` with a literal path needs no rewrite, because its module is part of the bundle.
-        const isOpen = node.type === 'ImportExpression' && node.source.type !== 'Literal';
-        return isOpen
+        const isComputedImport = node.type === 'ImportExpression' && node.source.type !== 'Literal';
+        return isComputedImport
           ? { start: node.start, end: node.start + 'import'.length, text: 'importBundled' }
           : [];
       });
-      found.sort((a, b) => b.start - a.start);
-      return found.reduce(
-        (all, { start, end, text }) => all.slice(0, start) + text + all.slice(end),
+      edits.sort((a, b) => b.start - a.start);
+      return edits.reduce(
+        (result, { start, end, text }) => result.slice(0, start) + text + result.slice(end),
         code,
       );
     },
@@ -77,10 +77,10 @@ export const placesKept = (folder) => ({
 });
 
 /** Yields a syntax tree node and all its descendants. */
-function* nodesOf(node) {
+function* walkAst(node) {
   if (typeof node !== 'object' || node === null) return;
   if (typeof node.type === 'string') yield node;
-  for (const part of Object.values(node)) yield* nodesOf(part);
+  for (const child of Object.values(node)) yield* walkAst(child);
 }
 
 /**
@@ -88,12 +88,12 @@ function* nodesOf(node) {
  * module still loads at startup if the code does anything with it other than access its properties.
  */
 export function requiringLate(code) {
-  const required = /^(?:let|var) (\w+) = (require\("[^"]+"\)|require_\w+\(\));\n/gm;
-  return [...code.matchAll(required)].reduce((all, [line, name, load]) => {
-    const rest = all.replace(line, '');
-    if (new RegExp(`(?<![\\w$.])${name}(?![\\w$.])`).test(rest)) return all;
-    const uses = new RegExp(`(?<![\\w$.])${name}(?=\\.)`, 'g');
-    const late = `let ${name}; const late_${name} = () => ${name} ??= ${load};\n`;
-    return late + rest.replace(uses, `(late_${name}())`);
+  const requirePattern = /^(?:let|var) (\w+) = (require\("[^"]+"\)|require_\w+\(\));\n/gm;
+  return [...code.matchAll(requirePattern)].reduce((result, [line, name, requireCall]) => {
+    const remainingCode = result.replace(line, '');
+    if (new RegExp(`(?<![\\w$.])${name}(?![\\w$.])`).test(remainingCode)) return result;
+    const accessPattern = new RegExp(`(?<![\\w$.])${name}(?=\\.)`, 'g');
+    const lazyDeclaration = `let ${name}; const late_${name} = () => ${name} ??= ${requireCall};\n`;
+    return lazyDeclaration + remainingCode.replace(accessPattern, `(late_${name}())`);
   }, code);
 }

@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { closingLines, writeResult } from './test-results.js';
 
-export default class ClosingLineReporter {
+export default class SummaryReporter {
   // Tests write their "not tested" notes here. Their worker processes inherit the environment variable.
-  #notes = (process.env['CORRAL_NOT_TESTED'] = mkdtempSync(join(tmpdir(), 'corral-notes-')));
+  #notesDir = (process.env['CORRAL_NOT_TESTED'] = mkdtempSync(join(tmpdir(), 'corral-notes-')));
   /** The reasons that tests passed to `skip`. */
-  #reasons = new Set();
+  #skipReasons = new Set();
   #result = { passed: 0, failed: 0, skipped: 0, proven: [] };
 
   constructor() {
@@ -18,8 +18,8 @@ export default class ClosingLineReporter {
     // Unset the variable, so that a vitest run started by a test does not write to the same file.
     delete process.env['CORRAL_TEST_RESULTS'];
     process.prependListener('exit', () => {
-      const notTested = [...linesIn(this.#notes), ...this.#reasons];
-      rmSync(this.#notes, { recursive: true });
+      const notTested = [...readNotes(this.#notesDir), ...this.#skipReasons];
+      rmSync(this.#notesDir, { recursive: true });
       const result = { ...this.#result, notTested };
       if (file !== undefined) writeResult(file, result);
       else if (result.passed + result.failed + result.skipped > 0)
@@ -35,7 +35,7 @@ export default class ClosingLineReporter {
       for (const suite of testModule.children.allSuites()) result.failed += suite.errors().length;
       for (const test of testModule.children.allTests()) {
         const { state, note } = test.result();
-        if (note !== undefined) this.#reasons.add(note);
+        if (note !== undefined) this.#skipReasons.add(note);
         result[state === 'passed' || state === 'failed' ? state : 'skipped'] += 1;
         if (state === 'passed' && testModule.project.name === 'main-job')
           result.proven.push(test.fullName.replace(' > ', ' '));
@@ -44,6 +44,6 @@ export default class ClosingLineReporter {
   }
 }
 
-function linesIn(folder) {
-  return readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8').trimEnd());
+function readNotes(dir) {
+  return readdirSync(dir).map((name) => readFileSync(join(dir, name), 'utf8').trimEnd());
 }

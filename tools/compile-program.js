@@ -19,20 +19,20 @@ import { encodeCodeCache, readBundle } from '../packages/kit/dist/bundle/bundled
  * The warm-up workload of each program. The process exits when the program or the workload
  * finishes. A program that is not listed runs with `--help`, which caches only its startup code.
  */
-const work = {
-  etcd2: () => serveStore(useKeys),
-  etcd: () => serveStore(useKeysOfV3),
+const workloads = {
+  etcd2: () => runMember(sendV2Requests),
+  etcd: () => runMember(sendV3Requests),
   'coreos-cloudinit': applyConfig,
-  'discovery-service': serveTokens,
+  'discovery-service': runDiscoveryService,
   corral: listClusters,
-  keeper: holdCluster,
+  keeper: runDaemon,
 };
 
 /**
  * A cloud-config with one finding to report. It uses only common YAML syntax, so that the parser
  * for rare syntax stays out of the cache.
  */
-const commonConfig = `#cloud-config
+const typicalConfig = `#cloud-config
 hostname: a
 unknown: true
 coreos:
@@ -54,68 +54,68 @@ users:
       - sudo
 `;
 
-const [name, folder, data] = process.argv.slice(2);
-const bundled = readBundle(pathToFileURL(`${folder}/`));
+const [name, bundleDir, dataDir] = process.argv.slice(2);
+const bundle = readBundle(pathToFileURL(`${bundleDir}/`));
 // Keep the program from changing V8 flags here, because V8 rejects a cache that was created with
 // other flags. In a real start, the program sets its flags only after its code is loaded.
 v8.setFlagsFromString = () => undefined;
 process.on('exit', () => {
-  const code = bundled.script.createCachedData();
-  writeFileSync(join(folder, 'main.compiled'), encodeCodeCache(bundled.source, code));
+  const code = bundle.script.createCachedData();
+  writeFileSync(join(bundleDir, 'main.compiled'), encodeCodeCache(bundle.source, code));
 });
-await (work[name] ?? (() => run(['--help'])))();
+await (workloads[name] ?? (() => run(['--help'])))();
 
-async function serveStore(use) {
-  const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
+async function runMember(sendRequests) {
+  const [clientUrl, peerUrl] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
   run([
     '--name',
     'compile',
     '--data-dir',
-    data,
+    dataDir,
     '--listen-client-urls',
-    client,
+    clientUrl,
     '--advertise-client-urls',
-    client,
+    clientUrl,
     '--listen-peer-urls',
-    peer,
+    peerUrl,
     '--initial-advertise-peer-urls',
-    peer,
+    peerUrl,
     '--initial-cluster',
-    `compile=${peer}`,
+    `compile=${peerUrl}`,
   ]);
-  await use(client);
+  await sendRequests(clientUrl);
   process.exit();
 }
 
-async function useKeys(client) {
-  await answered('PUT', `${client}/v2/keys/a`);
-  await answered('GET', `${client}/v2/keys/a`);
+async function sendV2Requests(clientUrl) {
+  await retryUntilOk('PUT', `${clientUrl}/v2/keys/a`);
+  await retryUntilOk('GET', `${clientUrl}/v2/keys/a`);
 }
 
-async function useKeysOfV3(client) {
-  await answered('POST', `${client}/v3/kv/put`, '{"key":"YQ=="}');
-  await answered('POST', `${client}/v3/kv/range`, '{"key":"YQ=="}');
+async function sendV3Requests(clientUrl) {
+  await retryUntilOk('POST', `${clientUrl}/v3/kv/put`, '{"key":"YQ=="}');
+  await retryUntilOk('POST', `${clientUrl}/v3/kv/range`, '{"key":"YQ=="}');
 }
 
-async function serveTokens() {
+async function runDiscoveryService() {
   const [port] = await freePorts(1);
-  run(['--addr', `127.0.0.1:${port}`, '--data-dir', data, '--token', 'a=1']);
-  const token = `http://127.0.0.1:${port}/a`;
-  await answered('GET', `${token}/_config/size`);
-  await answered('PUT', `${token}/1`, 'a=http://127.0.0.1:1');
-  await answered('GET', token);
+  run(['--addr', `127.0.0.1:${port}`, '--data-dir', dataDir, '--token', 'a=1']);
+  const tokenUrl = `http://127.0.0.1:${port}/a`;
+  await retryUntilOk('GET', `${tokenUrl}/_config/size`);
+  await retryUntilOk('PUT', `${tokenUrl}/1`, 'a=http://127.0.0.1:1');
+  await retryUntilOk('GET', tokenUrl);
   process.exit();
 }
 
 /** Applies `typicalConfig` once with each report format. */
 async function applyConfig() {
-  const file = join(data, 'user_data');
-  writeFileSync(file, commonConfig);
+  const file = join(dataDir, 'user_data');
+  writeFileSync(file, typicalConfig);
   const exit = process.exit.bind(process);
   for (const report of ['reference', 'pretty']) {
     await new Promise((resolve) => {
       process.exit = resolve;
-      run([`-from-file=${file}`, `-root=${data}`, `-report=${report}`]);
+      run([`-from-file=${file}`, `-root=${dataDir}`, `-report=${report}`]);
     });
   }
   exit();
@@ -123,37 +123,39 @@ async function applyConfig() {
 
 /** Lists clusters with an empty CORRAL_HOME and no Docker daemon, so that the host's clusters are not touched. */
 function listClusters() {
-  Object.assign(process.env, { CORRAL_HOME: data, DOCKER_HOST: `unix://${data}/none` });
+  Object.assign(process.env, { CORRAL_HOME: dataDir, DOCKER_HOST: `unix://${dataDir}/none` });
   run(['list']);
 }
 
 /** The daemon exits on its own, because no client tells it to boot the cluster. */
-function holdCluster() {
+function runDaemon() {
   const spec = { name: 'k', central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
-  const numbers = { number: 0, discoveryPort: 0, token: 't', createdAt: '' };
-  const state = new ClusterState(data, 'k');
-  state.createPlan(makePlan(spec, numbers).plan, process.pid);
+  const planOptions = { number: 0, discoveryPort: 0, token: 't', createdAt: '' };
+  const state = new ClusterState(dataDir, 'k');
+  state.createPlan(makePlan(spec, planOptions).plan, process.pid);
   run([state.folder, 'up', '1']);
 }
 
-function run(words) {
-  process.argv = [process.execPath, name, ...words];
-  bundled.run();
+function run(args) {
+  process.argv = [process.execPath, name, ...args];
+  bundle.run();
 }
 
-async function answered(method, url, value = '1') {
-  while ((await ask(method, url, value)) >= 300)
+async function retryUntilOk(method, url, value = '1') {
+  while ((await sendRequest(method, url, value)) >= 300)
     await new Promise((resolve) => setTimeout(resolve, 5));
 }
 
 /** Resolves to the HTTP status code, or to Infinity if the request fails. */
-function ask(method, url, value) {
+function sendRequest(method, url, value) {
   return new Promise((resolve) => {
-    const asked = request(url, { method });
-    asked.on('response', (answer) => answer.resume().on('end', () => resolve(answer.statusCode)));
-    asked.on('error', () => resolve(Infinity));
-    asked.setHeader('Content-Type', 'application/x-www-form-urlencoded');
+    const clientRequest = request(url, { method });
+    clientRequest.on('response', (response) =>
+      response.resume().on('end', () => resolve(response.statusCode)),
+    );
+    clientRequest.on('error', () => resolve(Infinity));
+    clientRequest.setHeader('Content-Type', 'application/x-www-form-urlencoded');
     const bodies = { PUT: `value=${value}`, POST: value };
-    asked.end(bodies[method] ?? '');
+    clientRequest.end(bodies[method] ?? '');
   });
 }

@@ -12,11 +12,11 @@ import { readBundle } from '@corral/kit/bundled';
  * @param {string} launcher
  * @param {readonly string[]} bundlerFiles
  */
-export function isCurrent(folder, launcher, tools) {
+export function isCurrent(bundleDir, launcher, bundlerFiles) {
   if (statSync(launcher, { throwIfNoEntry: false }) === undefined) return false;
-  if (readBundle(folder)?.script.cachedDataRejected !== false) return false;
-  const made = statSync(fileURLToPath(new URL('main.cjs', folder))).mtimeMs;
-  return tools.every((tool) => statSync(tool).mtimeMs <= made);
+  if (readBundle(bundleDir)?.script.cachedDataRejected !== false) return false;
+  const bundleMtimeMs = statSync(fileURLToPath(new URL('main.cjs', bundleDir))).mtimeMs;
+  return bundlerFiles.every((file) => statSync(file).mtimeMs <= bundleMtimeMs);
 }
 
 /**
@@ -27,9 +27,9 @@ export function isCurrent(folder, launcher, tools) {
  * @param {readonly string[]} modules
  */
 export function touchedFor(modules) {
-  const packages = new Set(
+  const distDirs = new Set(
     modules.flatMap((module) => /^.*?\/packages\/[^/]+\/dist\//.exec(module) ?? []),
   );
   const pages = modules.filter((module) => module.endsWith('/validator/dist/built-page.js'));
-  return [...[...packages].map((path) => join(path, '.tsbuildinfo')), ...pages];
+  return [...[...distDirs].map((path) => join(path, '.tsbuildinfo')), ...pages];
 }

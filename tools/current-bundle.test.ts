@@ -8,42 +8,42 @@ import { wrapBundleCode, encodeCodeCache, readBundle } from '@corral/kit/bundled
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { isCurrent, touchedFor } from './current-bundle.js';
 
-let path: string;
-const put = (name: string, content: string | Buffer, seconds: number): void => {
-  writeFileSync(join(path, name), content);
-  utimesSync(join(path, name), seconds, seconds);
+let dir: string;
+const writeWithMtime = (name: string, content: string | Buffer, mtimeSeconds: number): void => {
+  writeFileSync(join(dir, name), content);
+  utimesSync(join(dir, name), mtimeSeconds, mtimeSeconds);
 };
-const judged = (): boolean =>
-  isCurrent(pathToFileURL(`${path}/`), join(path, 'launch.cjs'), [join(path, 'tool.js')]);
+const isBundleCurrent = (): boolean =>
+  isCurrent(pathToFileURL(`${dir}/`), join(dir, 'launch.cjs'), [join(dir, 'tool.js')]);
 
 beforeEach(() => {
-  path = mkdtempSync(join(tmpdir(), 'corral-current-'));
-  put('input', '', 999);
-  put('tool.js', '', 999);
-  put('inputs.json', '["./input"]', 1_000);
-  put('main.cjs', wrapBundleCode(''), 1_000);
-  const { source, script } = readBundle(pathToFileURL(`${path}/`))!;
-  put('main.compiled', encodeCodeCache(source, script.createCachedData()), 1_000);
-  put('launch.cjs', '', 1_000);
+  dir = mkdtempSync(join(tmpdir(), 'corral-current-'));
+  writeWithMtime('input', '', 999);
+  writeWithMtime('tool.js', '', 999);
+  writeWithMtime('inputs.json', '["./input"]', 1_000);
+  writeWithMtime('main.cjs', wrapBundleCode(''), 1_000);
+  const { source, script } = readBundle(pathToFileURL(`${dir}/`))!;
+  writeWithMtime('main.compiled', encodeCodeCache(source, script.createCachedData()), 1_000);
+  writeWithMtime('launch.cjs', '', 1_000);
 });
 
-afterEach(() => rmSync(path, { recursive: true }));
+afterEach(() => rmSync(dir, { recursive: true }));
 
 it('treats a complete bundle that is newer than its inputs as current', () => {
-  expect(judged()).toBe(true);
+  expect(isBundleCurrent()).toBe(true);
 });
 
 it.each(['launch.cjs', 'main.cjs', 'main.compiled', 'inputs.json', 'input'])(
   'treats a bundle without %s as stale',
   (name) => {
-    rmSync(join(path, name));
-    expect(judged()).toBe(false);
+    rmSync(join(dir, name));
+    expect(isBundleCurrent()).toBe(false);
   },
 );
 
 it.each(['tool.js', 'input'])('treats a bundle that is older than %s as stale', (name) => {
-  put(name, '', 1_001);
-  expect(judged()).toBe(false);
+  writeWithMtime(name, '', 1_001);
+  expect(isBundleCurrent()).toBe(false);
 });
 
 it("lists each package's .tsbuildinfo and the validator page as stamp files", () => {

@@ -22,13 +22,13 @@ Prints the seed. If an input fails, prints the smallest version of it that still
 const slowMs = 3_000;
 const hangMs = 20_000;
 
-const folders = ['article', 'recipes'].map((name) =>
+const exampleDirs = ['article', 'recipes'].map((name) =>
   join(import.meta.dirname, '../examples', name),
 );
-const examples = folders.flatMap((folder) =>
-  readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8')),
+const examples = exampleDirs.flatMap((dir) =>
+  readdirSync(dir).map((name) => readFileSync(join(dir, name), 'utf8')),
 );
-const pieces = [
+const fragments = [
   '\n',
   '\r',
   '\r\n',
@@ -89,25 +89,26 @@ const pieces = [
  * @param {number} seed
  * @param {number} index
  */
-function makeText(seed, index) {
+function generateInput(seed, index) {
   const prng = seededPrng(seed).fork(String(index));
   /** @template T @param {readonly T[]} list @returns {T} */
   const pick = (list) => /** @type {T} */ (list[prng.below(list.length)]);
   let text = pick(examples);
-  const begin = text.indexOf('\n') + 1;
+  const headerEnd = text.indexOf('\n') + 1;
   for (let changes = 1 + prng.below(6); changes > 0; changes -= 1) {
     // Usually keep the header line intact, because the parser reads nothing else without it.
-    const from = prng.below(8) === 0 ? 0 : begin;
-    const at = from + prng.below(Math.max(1, text.length - from + 1));
+    const minOffset = prng.below(8) === 0 ? 0 : headerEnd;
+    const offset = minOffset + prng.below(Math.max(1, text.length - minOffset + 1));
     const length = prng.below(pick([1, 4, 40, 400]));
-    const part = text.slice(at, at + length);
-    const added = pick([
-      pick(pieces),
-      pick(pieces).repeat(prng.below(200)),
-      part.repeat(prng.below(30)),
+    const excerpt = text.slice(offset, offset + length);
+    const insertion = pick([
+      pick(fragments),
+      pick(fragments).repeat(prng.below(200)),
+      excerpt.repeat(prng.below(30)),
       '',
     ]);
-    text = text.slice(0, at) + added + text.slice(at + (prng.below(2) === 0 ? 0 : length));
+    text =
+      text.slice(0, offset) + insertion + text.slice(offset + (prng.below(2) === 0 ? 0 : length));
   }
   return text;
 }
@@ -119,16 +120,16 @@ function makeText(seed, index) {
  * @returns {string | undefined}
  */
 function findProblem(text) {
-  const begun = performance.now();
+  const startMs = performance.now();
   try {
     const lines = text.split(/\r+\n|[\r\n]/);
     const data = parseUserData(text);
-    for (const one of checkUserData(text).findings) {
-      const width = lines[one.line - 1]?.length ?? -1;
-      if (one.line < 1 || one.column < 1 || one.column > width + 2) {
-        return `"${one.message}" is reported at ${one.line}:${one.column}, which is outside the input`;
+    for (const finding of checkUserData(text).findings) {
+      const width = lines[finding.line - 1]?.length ?? -1;
+      if (finding.line < 1 || finding.column < 1 || finding.column > width + 2) {
+        return `"${finding.message}" is reported at ${finding.line}:${finding.column}, which is outside the input`;
       }
-      formatFindingWithExcerpt(one, text, 'a.yaml');
+      formatFindingWithExcerpt(finding, text, 'a.yaml');
     }
     if (data.kind === 'cloud-config') {
       const addresses = { privateIpv4: '10.0.0.1' };
@@ -137,8 +138,8 @@ function findProblem(text) {
           if (!(failure instanceof CloudinitError)) throw failure;
         },
       });
-      const windows = parseUserData(text.replace(/\r+\n|[\r\n]/g, '\r\n'));
-      const config = windows.kind === 'cloud-config' ? windows.config : undefined;
+      const crlfData = parseUserData(text.replace(/\r+\n|[\r\n]/g, '\r\n'));
+      const config = crlfData.kind === 'cloud-config' ? crlfData.config : undefined;
       if (JSON.stringify(config) !== JSON.stringify(data.config)) {
         return 'CRLF line endings change the parsed config';
       }
@@ -146,8 +147,8 @@ function findProblem(text) {
   } catch (error) {
     return error instanceof Error ? (error.stack ?? error.message) : String(error);
   }
-  const tookMs = performance.now() - begun;
-  return tookMs > slowMs ? `parsing took ${Math.round(tookMs)} ms` : undefined;
+  const elapsedMs = performance.now() - startMs;
+  return elapsedMs > slowMs ? `parsing took ${Math.round(elapsedMs)} ms` : undefined;
 }
 
 /**
@@ -157,9 +158,9 @@ function findProblem(text) {
  */
 function shrink(text) {
   for (let size = text.length >> 1; size > 0; size >>= 1) {
-    for (let at = 0; at < text.length;) {
-      const shorter = text.slice(0, at) + text.slice(at + size);
-      if (findProblem(shorter) === undefined) at += size;
+    for (let offset = 0; offset < text.length;) {
+      const shorter = text.slice(0, offset) + text.slice(offset + size);
+      if (findProblem(shorter) === undefined) offset += size;
       else text = shorter;
     }
   }
@@ -171,11 +172,11 @@ function report(text) {
   process.stdout.write(`${findProblem(text)}\n${JSON.stringify(text)}\n`);
 }
 
-function work() {
+function runWorker() {
   const { seed, endsAt, shared } = workerData;
   const progress = new Int32Array(shared);
   while (Date.now() < endsAt) {
-    const text = makeText(seed, progress[0] ?? 0);
+    const text = generateInput(seed, progress[0] ?? 0);
     if (findProblem(text) !== undefined) {
       report(shrink(text));
       process.exitCode = 1;
@@ -203,23 +204,23 @@ function main() {
   const progress = new Int32Array(shared);
   const endsAt = Date.now() + Number(values.seconds) * 1_000;
   const worker = new Worker(new URL(import.meta.url), { workerData: { seed, endsAt, shared } });
-  let last = { index: -1, at: Date.now() };
-  const watch = setInterval(() => {
+  let lastProgress = { index: -1, at: Date.now() };
+  const watchdog = setInterval(() => {
     const index = progress[0] ?? 0;
-    if (index !== last.index) last = { index, at: Date.now() };
-    else if (Date.now() - last.at > hangMs) {
+    if (index !== lastProgress.index) lastProgress = { index, at: Date.now() };
+    else if (Date.now() - lastProgress.at > hangMs) {
       process.stdout.write(
-        `the parser hangs on this input:\n${JSON.stringify(makeText(seed, index))}\n`,
+        `the parser hangs on this input:\n${JSON.stringify(generateInput(seed, index))}\n`,
       );
       process.exit(1);
     }
   }, 500);
   worker.on('exit', (code) => {
-    clearInterval(watch);
+    clearInterval(watchdog);
     process.stdout.write(`${progress[0]} inputs tested\n`);
     if (code !== 0) process.exitCode = 1;
   });
 }
 
 if (isMainThread) main();
-else work();
+else runWorker();

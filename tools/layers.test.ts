@@ -9,7 +9,7 @@ import { expect, it } from 'vitest';
  * The other layers that each layer may import. The `rules` layer is pure, so it may not use the
  * clock and sockets in `base`.
  */
-const mayImport: Readonly<Record<string, readonly string[]>> = {
+const allowedImports: Readonly<Record<string, readonly string[]>> = {
   base: [],
   rules: [],
   store: ['base', 'rules'],
@@ -27,16 +27,16 @@ type Manifest = {
 const root = join(import.meta.dirname, '..');
 const names = packageNames(root);
 const read = (...path: string[]): string => readFileSync(join(root, 'packages', ...path), 'utf8');
-const manifestOf = (name: string): Manifest => JSON.parse(read(name, 'package.json')) as Manifest;
+const readManifest = (name: string): Manifest => JSON.parse(read(name, 'package.json')) as Manifest;
 const layerOf = (name: string): string =>
-  manifestOf(name)
+  readManifest(name)
     .nx?.tags?.find((tag) => tag.startsWith('layer:'))
     ?.slice('layer:'.length) ?? '';
 
 /** Lists the Corral packages that the package `name` declares in package.json or imports in its sources. */
-function usedBy(name: string): readonly string[] {
-  const declared = Object.keys(manifestOf(name).dependencies).flatMap(
-    (one) => /^@corral\/(.+)/.exec(one)?.[1] ?? [],
+function listDependencies(name: string): readonly string[] {
+  const declared = Object.keys(readManifest(name).dependencies).flatMap(
+    (dependency) => /^@corral\/(.+)/.exec(dependency)?.[1] ?? [],
   );
   const imported = readdirSync(join(root, 'packages', name, 'src'), {
     recursive: true,
@@ -46,22 +46,22 @@ function usedBy(name: string): readonly string[] {
     .flatMap((file) => [
       ...read(name, 'src', file).matchAll(/\b(?:from |import ?\(?)'@corral\/([\w-]+)/g),
     ])
-    .map(([, one = '']) => one);
+    .map(([, dependency = '']) => dependency);
   return [...new Set([...declared, ...imported])];
 }
 
 it.each(names)('%s declares a layer and imports only from allowed layers', (name) => {
   const layer = layerOf(name);
-  const allowed = [layer, ...(mayImport[layer] ?? [])];
+  const allowed = [layer, ...(allowedImports[layer] ?? [])];
 
-  expect(manifestOf(name).nx?.name).toBe(name);
-  expect(Object.keys(mayImport)).toContain(layer);
-  expect(usedBy(name).filter((other) => !allowed.includes(layerOf(other)))).toEqual([]);
+  expect(readManifest(name).nx?.name).toBe(name);
+  expect(Object.keys(allowedImports)).toContain(layer);
+  expect(listDependencies(name).filter((other) => !allowed.includes(layerOf(other)))).toEqual([]);
 });
 
 it('packages/README.md lists every package once, with its layer', () => {
   const rows = [...read('README.md').matchAll(/^\| \[([\w-]+)\]\(\1\/README\.md\) +\| (\w+) /gm)];
-  const listed = rows.map(([, name = '', layer = '']) => `${name}: ${layer}`);
+  const listedLayers = rows.map(([, name = '', layer = '']) => `${name}: ${layer}`);
 
-  expect(listed.sort()).toEqual(names.map((name) => `${name}: ${layerOf(name)}`).sort());
+  expect(listedLayers.sort()).toEqual(names.map((name) => `${name}: ${layerOf(name)}`).sort());
 });

@@ -20,14 +20,18 @@ export const createNodesV2 = [
       const name = basename(root);
       const { runs = [], reads = [] } = options?.[name] ?? {};
       const targets = Object.entries(targetDefaults)
-        .filter(([, defaults]) => [defaults].flat().some((one) => appliesTo(name, one)))
+        .filter(([, defaults]) =>
+          [defaults].flat().some((targetDefault) => appliesTo(name, targetDefault)),
+        )
         .map(([target]) => [target, {}]);
-      const outside = reads.map((one) => (one in namedInputs ? one : `{workspaceRoot}/${one}`));
+      const externalInputs = reads.map((input) =>
+        input in namedInputs ? input : `{workspaceRoot}/${input}`,
+      );
       const project = {
         name,
         targets: Object.fromEntries(targets),
         implicitDependencies: [...runs],
-        namedInputs: { outside },
+        namedInputs: { outside: externalInputs },
       };
       return [file, { projects: { [root]: project } }];
     }),
@@ -41,6 +45,6 @@ export const createNodesV2 = [
  * @param {TargetDefault} targetDefault
  */
 function appliesTo(name, { filter: { projects = [] } = {} }) {
-  const isExceptions = projects.every((one) => one.startsWith('!'));
-  return isExceptions ? !projects.includes(`!${name}`) : projects.includes(name);
+  const isExclusionList = projects.every((pattern) => pattern.startsWith('!'));
+  return isExclusionList ? !projects.includes(`!${name}`) : projects.includes(name);
 }

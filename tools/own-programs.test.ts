@@ -7,36 +7,42 @@ import { expect, it } from 'vitest';
 
 const root = join(import.meta.dirname, '..');
 
-function binsOf(folder: string): Readonly<Record<string, string>> {
-  const manifest = readFileSync(join(root, folder, 'package.json'), 'utf8');
+function readBins(dir: string): Readonly<Record<string, string>> {
+  const manifest = readFileSync(join(root, dir, 'package.json'), 'utf8');
   return (JSON.parse(manifest) as { readonly bin?: Readonly<Record<string, string>> }).bin ?? {};
 }
 
 it('the bins, entry files and Dockerfile stages match the table of built-in programs', () => {
   const problems: string[] = [];
-  const compare = (folder: string, wanted: ReadonlyMap<string, string>): void => {
-    const bins = binsOf(folder);
-    const place = join(folder, 'package.json');
-    for (const [name, file] of wanted) {
+  const checkBins = (dir: string, expectedBins: ReadonlyMap<string, string>): void => {
+    const bins = readBins(dir);
+    const manifestPath = join(dir, 'package.json');
+    for (const [name, file] of expectedBins) {
       if (bins[name] !== file)
-        problems.push(`${place} is missing this "bin" entry: "${name}": "${file}"`);
+        problems.push(`${manifestPath} is missing this "bin" entry: "${name}": "${file}"`);
     }
     for (const name of Object.keys(bins)) {
-      if (!wanted.has(name))
-        problems.push(`${place} has a "bin" entry that is not in the table: ${name}`);
+      if (!expectedBins.has(name))
+        problems.push(`${manifestPath} has a "bin" entry that is not in the table: ${name}`);
     }
   };
   const commands = builtinPrograms.filter(({ place }) =>
     ['everywhere', 'installation'].includes(place),
   );
-  const laidOut = ['corral', ...commands.map(({ name }) => name)];
-  compare('', new Map(laidOut.map((name) => [name, `dist/bin/${name}`])));
-  for (const home of new Set(builtinPrograms.map((own) => own.package))) {
-    const own = commands.filter((one) => one.package === home);
-    compare(`packages/${home}`, new Map(own.map(({ name }) => [name, `bin/${name}.js`])));
+  const packagedCommands = ['corral', ...commands.map(({ name }) => name)];
+  checkBins('', new Map(packagedCommands.map((name) => [name, `dist/bin/${name}`])));
+  for (const packageName of new Set(builtinPrograms.map((program) => program.package))) {
+    const packageCommands = commands.filter((command) => command.package === packageName);
+    checkBins(
+      `packages/${packageName}`,
+      new Map(packageCommands.map(({ name }) => [name, `bin/${name}.js`])),
+    );
   }
-  for (const { name, package: home, main } of builtinPrograms) {
-    for (const path of [`packages/${home}/bin/${name}.js`, `packages/${home}/src/${main}.ts`]) {
+  for (const { name, package: packageName, main } of builtinPrograms) {
+    for (const path of [
+      `packages/${packageName}/bin/${name}.js`,
+      `packages/${packageName}/src/${main}.ts`,
+    ]) {
       if (!existsSync(join(root, path)))
         problems.push(`${path} is missing for the program ${name}`);
     }

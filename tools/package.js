@@ -21,15 +21,15 @@ import { programNamesIn } from '../packages/kit/dist/bundle/own-programs.js';
 import { bcryptInside, engineClientInside, smallEngineClient } from './bundle-plugins.js';
 import { collectTypes } from './package-types.js';
 
-const top = join(import.meta.dirname, '..');
-const out = join(top, 'dist');
-const compiled = (path) => join(top, 'packages', path);
+const root = join(import.meta.dirname, '..');
+const outDir = join(root, 'dist');
+const packagePath = (path) => join(root, 'packages', path);
 const programs = programNamesIn('everywhere', 'installation');
 /** These programs are commands only on nodes, because the host has its own commands with the same names. */
-const programsOnNodes = programNamesIn('process nodes');
-const programsInImages = programNamesIn('component image');
+const nodeOnlyPrograms = programNamesIn('process nodes');
+const imageOnlyPrograms = programNamesIn('component image');
 /** The entry points that users import. They must match `exports` in package.json. */
-const library = {
+const libraryEntries = {
   index: 'cluster/dist/index.js',
   vitest: 'cluster/dist/vitest.js',
   check: 'cluster/dist/client/check/index.js',
@@ -38,7 +38,7 @@ const library = {
  * The entry points that Corral loads by path. The keys are file names in dist/ that a running
  * daemon of an earlier version may still use, so do not rename them.
  */
-const own = {
+const internalEntries = {
   cli: 'cli/dist/main.js',
   keeper: 'cluster/dist/keeper/keeper-main.js',
   page: 'dashboard/dist/main.js',
@@ -50,24 +50,27 @@ const own = {
 /** Users of corral/vitest install vitest themselves. */
 const external = ['vitest'];
 
-rmSync(out, { recursive: true, force: true });
-const words = [join(import.meta.dirname, 'bundle.js'), '--out', join(out, 'programs')];
-mkdirSync(join(out, 'programs'), { recursive: true });
-const allPrograms = [...programs, ...programsOnNodes, ...programsInImages];
+rmSync(outDir, { recursive: true, force: true });
+const bundleArgs = [join(import.meta.dirname, 'bundle.js'), '--out', join(outDir, 'programs')];
+mkdirSync(join(outDir, 'programs'), { recursive: true });
+const allPrograms = [...programs, ...nodeOnlyPrograms, ...imageOnlyPrograms];
 // Bundle the library and the programs in parallel, because each job spends some of its time waiting.
 const [modules, { stderr }] = await Promise.all([
   bundleLibrary(),
-  promisify(execFile)(process.execPath, [...words, ...allPrograms]),
+  promisify(execFile)(process.execPath, [...bundleArgs, ...allPrograms]),
 ]);
 process.stderr.write(stderr);
-writeLicences(modules);
+writeLicenses(modules);
 writeCommands();
-collectTypes(Object.values(library), { packages: compiled(''), out: join(out, 'types') });
+collectTypes(Object.values(libraryEntries), {
+  packages: packagePath(''),
+  out: join(outDir, 'types'),
+});
 
 /** Bundles the library and the internal entry points. Returns the IDs of the bundled modules. */
 async function bundleLibrary() {
-  const inputs = Object.entries({ ...library, ...own });
-  const input = Object.fromEntries(inputs.map(([name, path]) => [name, compiled(path)]));
+  const inputs = Object.entries({ ...libraryEntries, ...internalEntries });
+  const input = Object.fromEntries(inputs.map(([name, path]) => [name, packagePath(path)]));
   const bundle = await rolldown({
     input,
     external,
@@ -76,7 +79,7 @@ async function bundleLibrary() {
   });
   // Write all files to one directory, because `findInstallation` looks for the other files there.
   const { output } = await bundle.write({
-    dir: out,
+    dir: outDir,
     format: 'esm',
     chunkFileNames: '[name]-[hash].js',
   });
@@ -85,30 +88,34 @@ async function bundleLibrary() {
 }
 
 function writeCommands() {
-  const [withoutNode] = /^command -v node .*\n/m.exec(
-    readFileSync(compiled('cli/bin/corral'), 'utf8'),
+  const [nodeCheckLine] = /^command -v node .*\n/m.exec(
+    readFileSync(packagePath('cli/bin/corral'), 'utf8'),
   );
-  const bin = join(out, 'bin');
+  const bin = join(outDir, 'bin');
   mkdirSync(bin);
-  copyFileSync(compiled('cli/bin/corral'), join(bin, 'corral'));
-  writeFileSync(join(bin, 'corral.js'), startOf('../cli.js', 5));
+  copyFileSync(packagePath('cli/bin/corral'), join(bin, 'corral'));
+  writeFileSync(join(bin, 'corral.js'), renderLauncher('../cli.js', 5));
   for (const name of programs) {
     // Node starts a CommonJS file faster than an ES module.
-    const compiled = `../programs/${name}/start.cjs`;
-    const isCompiled = existsSync(join(bin, compiled));
-    if (!isCompiled) writeFileSync(join(bin, `${name}.js`), startOf(`../programs/${name}.mjs`));
-    const file = `$(dirname "$(readlink -f "$0")")/${isCompiled ? compiled : `${name}.js`}`;
+    const cjsLauncher = `../programs/${name}/start.cjs`;
+    const hasCodeCache = existsSync(join(bin, cjsLauncher));
+    if (!hasCodeCache)
+      writeFileSync(join(bin, `${name}.js`), renderLauncher(`../programs/${name}.mjs`));
+    const file = `$(dirname "$(readlink -f "$0")")/${hasCodeCache ? cjsLauncher : `${name}.js`}`;
     // Under `corral try`, tests that start etcd must get the shim, even if this script comes first
     // on their PATH.
-    const toShim =
+    const shimRedirect =
       name === 'etcd' ? '[ -z "$CORRAL_ETCD_SHIM" ] || exec "$CORRAL_ETCD_SHIM" "$@"\n' : '';
-    writeFileSync(join(bin, name), `#!/bin/sh\n${toShim}${withoutNode}exec node "${file}" "$@"\n`);
+    writeFileSync(
+      join(bin, name),
+      `#!/bin/sh\n${shimRedirect}${nodeCheckLine}exec node "${file}" "$@"\n`,
+    );
   }
   for (const name of ['corral', ...programs]) chmodSync(join(bin, name), 0o755);
 }
 
 /** Returns a launcher that checks the Node version before it imports `module`, which an old Node may not parse. */
-function startOf(module, exitCode = '') {
+function renderLauncher(module, exitCode = '') {
   return `import { requireNode } from '../needed-node.js';
 requireNode(${exitCode});
 await import('${module}');
@@ -116,18 +123,15 @@ await import('${module}');
 }
 
 /** Writes the licenses of the bundled third-party libraries to one file. */
-function writeLicences(modules) {
-  const folders = new Set(
+function writeLicenses(modules) {
+  const libraryDirs = new Set(
     modules.flatMap((id) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(id) ?? []),
   );
-  const texts = [...folders].sort().map((folder) => {
-    const { name, version, license } = JSON.parse(
-      readFileSync(join(folder, 'package.json'), 'utf8'),
-    );
-    const file = readdirSync(folder).find((one) => /^(licen[cs]e|copying)/i.test(one));
-    const text =
-      file === undefined ? `Licence: ${license}` : readFileSync(join(folder, file), 'utf8');
+  const texts = [...libraryDirs].sort().map((dir) => {
+    const { name, version, license } = JSON.parse(readFileSync(join(dir, 'package.json'), 'utf8'));
+    const file = readdirSync(dir).find((entry) => /^(licen[cs]e|copying)/i.test(entry));
+    const text = file === undefined ? `Licence: ${license}` : readFileSync(join(dir, file), 'utf8');
     return `${name} ${version}\n\n${text.trim()}\n`;
   });
-  writeFileSync(join(out, 'LICENCES-OF-LIBRARIES.txt'), texts.join(`\n${'-'.repeat(72)}\n\n`));
+  writeFileSync(join(outDir, 'LICENCES-OF-LIBRARIES.txt'), texts.join(`\n${'-'.repeat(72)}\n\n`));
 }

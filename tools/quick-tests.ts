@@ -6,36 +6,41 @@ import { createRequire, syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { afterAll } from 'vitest';
 
-type Programs = Record<'spawnSync' | 'execFileSync', (file: string, ...more: never[]) => unknown>;
-type Starter = { spawn: (options: { readonly file: string }) => unknown };
+type SyncSpawnFunctions = Record<
+  'spawnSync' | 'execFileSync',
+  (file: string, ...args: never[]) => unknown
+>;
+type Spawnable = { spawn: (options: { readonly file: string }) => unknown };
 
-const top = join(import.meta.dirname, '../');
-const programs = createRequire(import.meta.url)('node:child_process') as Programs;
-const starter = ChildProcess.prototype as unknown as Starter;
-const { spawnSync, execFileSync } = programs;
-const { spawn } = starter;
+const root = join(import.meta.dirname, '../');
+const childProcessModule = createRequire(import.meta.url)(
+  'node:child_process',
+) as SyncSpawnFunctions;
+const childProcessPrototype = ChildProcess.prototype as unknown as Spawnable;
+const { spawnSync, execFileSync } = childProcessModule;
+const { spawn } = childProcessPrototype;
 
-function check(file: string): void {
-  if (file === process.execPath || file === 'node' || file.startsWith(top))
+function assertAllowed(file: string): void {
+  if (file === process.execPath || file === 'node' || file.startsWith(root))
     throw new Error(`quick tests must not start ${file}. Move this test to a *.slow.test.ts file`);
 }
 
-starter.spawn = function (options) {
-  check(options.file);
+childProcessPrototype.spawn = function (options) {
+  assertAllowed(options.file);
   return spawn.call(this, options);
 };
-programs.spawnSync = (file, ...more) => {
-  check(file);
-  return spawnSync(file, ...more);
+childProcessModule.spawnSync = (file, ...args) => {
+  assertAllowed(file);
+  return spawnSync(file, ...args);
 };
-programs.execFileSync = (file, ...more) => {
-  check(file);
-  return execFileSync(file, ...more);
+childProcessModule.execFileSync = (file, ...args) => {
+  assertAllowed(file);
+  return execFileSync(file, ...args);
 };
 syncBuiltinESMExports();
 
 afterAll(() => {
-  starter.spawn = spawn;
-  Object.assign(programs, { spawnSync, execFileSync });
+  childProcessPrototype.spawn = spawn;
+  Object.assign(childProcessModule, { spawnSync, execFileSync });
   syncBuiltinESMExports();
 });

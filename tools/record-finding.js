@@ -9,34 +9,35 @@ import { browserOptions } from '@corral/kit/testing';
 import { chromium } from 'playwright-core';
 
 const root = join(import.meta.dirname, '..');
-const folder = mkdtempSync(join(tmpdir(), 'corral-finding-'));
-const page = join(folder, 'page.html');
+const tempDir = mkdtempSync(join(tmpdir(), 'corral-finding-'));
+const reportPath = join(tempDir, 'page.html');
 /** The exit code of `corral try` when it reports a finding. */
-const foundCode = 9;
+const findingExitCode = 9;
 
 try {
   // With --test, the report shows a relative path instead of the path of this checkout.
-  const only = [
+  const filterArgs = [
     '--test',
     'jobs.test.js > each letter is sent',
     '--only',
     'Txn: if jobs/0 exists: delete jobs/0#1=answer-lost',
   ];
-  const words = ['try', '--html', page, ...only, '--', 'node', '--test', 'jobs.test.js'];
-  const { status } = spawnSync(join(root, 'packages/cli/bin/corral'), words, {
+  const args = ['try', '--html', reportPath, ...filterArgs, '--', 'node', '--test', 'jobs.test.js'];
+  const { status } = spawnSync(join(root, 'packages/cli/bin/corral'), args, {
     cwd: join(root, 'examples/jobs/node'),
-    env: { ...process.env, CORRAL_HOME: join(folder, 'home') },
+    env: { ...process.env, CORRAL_HOME: join(tempDir, 'home') },
     stdio: 'inherit',
   });
-  if (status !== foundCode) throw new Error(`corral try exited with ${status}, not ${foundCode}`);
+  if (status !== findingExitCode)
+    throw new Error(`corral try exited with ${status}, not ${findingExitCode}`);
   const browser = await chromium.launch(browserOptions);
   try {
-    const opened = await browser.newPage({ viewport: { width: 1280, height: 100 } });
-    await opened.goto(pathToFileURL(page).href);
-    await opened.screenshot({ path: join(root, 'docs/finding.png'), fullPage: true });
+    const page = await browser.newPage({ viewport: { width: 1280, height: 100 } });
+    await page.goto(pathToFileURL(reportPath).href);
+    await page.screenshot({ path: join(root, 'docs/finding.png'), fullPage: true });
   } finally {
     await browser.close();
   }
 } finally {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(tempDir, { recursive: true, force: true });
 }

@@ -19,21 +19,21 @@ const [columns, height] = [92, 26];
  * The simulated time for each keystroke and for reading a command's output, and the minimum time
  * between frames. The commands themselves play back in real time.
  */
-const [keyMs, readMs, frameMs] = [25, 2_000, 100];
+const [keystrokeMs, readingPauseMs, frameMs] = [25, 2_000, 100];
 
 const root = join(import.meta.dirname, '..');
 const home = mkdtempSync(join(tmpdir(), 'corral-recording-'));
 const screen = new Screen(height);
 /** @type {Frame[]} */
 const frames = [];
-let now = 0;
+let nowMs = 0;
 
 /** @param {string} output */
-function show(output) {
+function recordOutput(output) {
   screen.write(output);
-  const frame = { atMs: Math.round(now), rows: screen.rows() };
+  const frame = { atMs: Math.round(nowMs), rows: screen.rows() };
   // Merge output that arrives within `frameMs` of the last frame into that frame.
-  if (now - (frames.at(-1)?.atMs ?? -frameMs) < frameMs) {
+  if (nowMs - (frames.at(-1)?.atMs ?? -frameMs) < frameMs) {
     frames.push({ ...frame, atMs: frames.pop()?.atMs ?? 0 });
   } else frames.push(frame);
 }
@@ -43,25 +43,25 @@ function show(output) {
  * @returns {Promise<number>} the command's exit code
  */
 function run(command) {
-  const words = ['-qefc', `stty cols ${columns} rows ${height}; ${command}`, '/dev/null'];
+  const args = ['-qefc', `stty cols ${columns} rows ${height}; ${command}`, '/dev/null'];
   const { CI: _, NO_COLOR: __, ...environment } = process.env;
-  const own = {
+  const envOverrides = {
     CORRAL_HOME: home,
     PATH: `${environment['PATH']}:${join(root, 'node_modules/.bin')}`,
     CORRAL_RUNTIME: 'process',
     TERM: 'xterm',
     LC_ALL: 'C.UTF-8',
   };
-  const child = spawn('script', words, {
+  const child = spawn('script', args, {
     cwd: root,
-    env: { ...environment, ...own },
+    env: { ...environment, ...envOverrides },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  const begun = performance.now();
-  const before = now;
+  const startMs = performance.now();
+  const offsetMs = nowMs;
   child.stdout.setEncoding('utf8').on('data', (/** @type {string} */ output) => {
-    now = before + performance.now() - begun;
-    show(output);
+    nowMs = offsetMs + performance.now() - startMs;
+    recordOutput(output);
   });
   return new Promise((resolve, reject) => {
     child.once('error', reject);
@@ -71,18 +71,18 @@ function run(command) {
 
 try {
   for (const command of commands) {
-    show('$ ');
+    recordOutput('$ ');
     for (const key of command) {
-      now += keyMs;
-      show(key);
+      nowMs += keystrokeMs;
+      recordOutput(key);
     }
-    now += keyMs;
-    show('\n\r');
+    nowMs += keystrokeMs;
+    recordOutput('\n\r');
     const code = await run(command);
     if (code !== 0) throw new Error(`"${command}" exited with ${code}`);
-    now += readMs;
+    nowMs += readingPauseMs;
   }
-  const options = { title: commands.join(', '), columns, height, endMs: Math.round(now) };
+  const options = { title: commands.join(', '), columns, height, endMs: Math.round(nowMs) };
   writeFileSync(join(root, 'docs/recording.svg'), svgOf(frames, options));
 } finally {
   // This command does not appear in the recording, because the SVG file is already written.

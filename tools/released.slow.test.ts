@@ -19,23 +19,23 @@ describe('findBreakingChanges', () => {
   };
 
   it('accepts added exports, flags and fields', () => {
-    const today: Contract = {
+    const current: Contract = {
       exports: { '@corral/kit': { Clock: 'value', poll: 'value', more: 'value' } },
       programs: { 'corral up': ['--central', '--more', '-o'], 'corral ls': ['-o'] },
       answers: { 'corral ls': ['[].name string', '[].leader string', '[].more number'] },
     };
 
-    expect(lacking(released, today)).toEqual([]);
+    expect(lacking(released, current)).toEqual([]);
   });
 
   it('reports each missing export, command, flag and field', () => {
-    const today: Contract = {
+    const current: Contract = {
       exports: { '@corral/kit': { poll: 'type' } },
       programs: { 'corral up': ['-o'] },
       answers: { 'corral ls': ['[].name number'] },
     };
 
-    expect(lacking(released, today)).toEqual([
+    expect(lacking(released, current)).toEqual([
       '@corral/kit: Clock is missing. Keep exporting it from here, even if the code has moved',
       '@corral/kit: poll is exported only as a type. Keep exporting it from here, even if the code has moved',
       'corral up: --central is missing',
@@ -48,19 +48,19 @@ describe('findBreakingChanges', () => {
 
 describe('the current build', () => {
   const empty: Contract = { exports: {}, programs: {}, answers: {} };
-  let today = empty;
+  let current = empty;
 
   beforeAll(async () => {
     // Start both listings first. They run in child processes while this process reads the exports
     // from the sources.
-    const known = readContracts().flatMap(([, { programs }]) => Object.keys(programs));
-    const told = Promise.all([listPrograms(root, known), listAnswers(root)]);
+    const releasedCommands = readContracts().flatMap(([, { programs }]) => Object.keys(programs));
+    const listings = Promise.all([listPrograms(root, releasedCommands), listAnswers(root)]);
     const exports = listExports(root);
-    const [programs, answers] = await told;
-    today = { exports, programs, answers };
+    const [programs, responses] = await listings;
+    current = { exports, programs, answers: responses };
   }, 180_000);
 
   it.each(readContracts())('keeps everything in the contract of release %s', (_name, released) => {
-    expect(lacking(released, today)).toEqual([]);
+    expect(lacking(released, current)).toEqual([]);
   });
 });

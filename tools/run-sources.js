@@ -21,66 +21,68 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { rolldown } from 'rolldown';
 
-const top = join(import.meta.dirname, '..');
-const kept = join(top, '.cache/programs');
+const root = join(import.meta.dirname, '..');
+const cacheDir = join(root, '.cache/programs');
 /**
  * How long an unused bundle stays in the cache. Running programs do not need it, because they read
  * it at startup.
  */
-const keptMs = 24 * 3_600_000;
+const cacheTtlMs = 24 * 3_600_000;
 
 /**
  * Resolves `@corral/*` imports to the sources in this working tree, even if npm's symlinks point
  * elsewhere. Third-party libraries are not bundled, and load from where npm installed them.
  */
-const placesOfImports = {
+const resolveToSources = {
   name: 'resolve-to-sources',
   async resolveId(id, importer) {
     if (/^([./]|node:)/.test(id) || importer === undefined) return null;
-    const [, home, subpath = ''] = /^@corral\/([^/]+)(\/.+)?$/.exec(id) ?? [];
-    if (home !== undefined) {
-      const { exports } = JSON.parse(readFileSync(join(top, 'packages', home, 'package.json')));
-      return join(top, 'packages', home, exports[`.${subpath}`]['@corral/source']);
+    const [, packageName, subpath = ''] = /^@corral\/([^/]+)(\/.+)?$/.exec(id) ?? [];
+    if (packageName !== undefined) {
+      const { exports } = JSON.parse(
+        readFileSync(join(root, 'packages', packageName, 'package.json')),
+      );
+      return join(root, 'packages', packageName, exports[`.${subpath}`]['@corral/source']);
     }
-    const found = await this.resolve(id, importer, { skipSelf: true });
-    return found === null ? null : { id: found.id, external: 'absolute' };
+    const resolved = await this.resolve(id, importer, { skipSelf: true });
+    return resolved === null ? null : { id: resolved.id, external: 'absolute' };
   },
 };
 
 if (realpathSync(process.argv[1]) === import.meta.filename) process.argv.splice(1, 1);
-const [, started] = process.argv;
-const main = started.endsWith('.ts')
-  ? resolve(started)
-  : join(dirname(realpathSync(started)), '../src/main.ts');
-const home = join(top, 'packages', relative(join(top, 'packages'), main).split('/')[0]);
-const folder = await build();
+const [, scriptPath] = process.argv;
+const main = scriptPath.endsWith('.ts')
+  ? resolve(scriptPath)
+  : join(dirname(realpathSync(scriptPath)), '../src/main.ts');
+const packageDir = join(root, 'packages', relative(join(root, 'packages'), main).split('/')[0]);
+const bundleDir = await build();
 // The program and its child processes print this in their verdicts, to identify the code under test.
 process.env['CORRAL_JUDGED_CODE'] = describeCode();
 process.setSourceMapsEnabled(true);
-await import(pathToFileURL(join(folder, `${basename(main, '.ts')}.js`)).href);
+await import(pathToFileURL(join(bundleDir, `${basename(main, '.ts')}.js`)).href);
 
 async function build() {
-  const sources = join(home, 'src');
-  const programs = readdirSync(sources, { recursive: true }).filter((file) =>
+  const sourceDir = join(packageDir, 'src');
+  const programs = readdirSync(sourceDir, { recursive: true }).filter((file) =>
     /(^|-)main\.ts$/.test(basename(file)),
   );
   const input = Object.fromEntries(
     // The requested file comes last, so that it wins if another directory has a file with the same
     // name.
-    [...programs.map((file) => join(sources, file)), main].map((file) => [
+    [...programs.map((file) => join(sourceDir, file)), main].map((file) => [
       basename(file, '.ts'),
       file,
     ]),
   );
   const bundle = await rolldown({
-    cwd: top,
+    cwd: root,
     input,
     platform: 'node',
     tsconfig: false,
     // Transpile the `using` declarations, which Node 20 does not support.
     transform: { target: 'node20' },
     resolve: { extensionAlias: { '.js': ['.ts', '.js'] } },
-    plugins: [placesOfImports],
+    plugins: [resolveToSources],
   });
   const { output } = await bundle.generate({
     format: 'esm',
@@ -90,47 +92,47 @@ async function build() {
   });
   await bundle.close();
   const hash = createHash('sha256');
-  for (const part of output) if (part.type === 'chunk') hash.update(part.code);
+  for (const file of output) if (file.type === 'chunk') hash.update(file.code);
   const id = hash.digest('hex').slice(0, 12);
-  return keep(id, output);
+  return writeToCache(id, output);
 }
 
 /**
  * Writes the bundle to the cache, evicts expired bundles, and returns the bundle's directory. Other
  * processes may be running or writing the same bundle at the same time.
  */
-function keep(id, output) {
-  const folder = join(kept, `${basename(home)}-${id}`);
-  mkdirSync(kept, { recursive: true });
-  for (const old of readdirSync(kept)) {
-    const path = join(kept, old);
-    const used = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity;
-    if (used < Date.now() - keptMs) rmSync(path, { recursive: true, force: true });
+function writeToCache(id, output) {
+  const bundleDir = join(cacheDir, `${basename(packageDir)}-${id}`);
+  mkdirSync(cacheDir, { recursive: true });
+  for (const entry of readdirSync(cacheDir)) {
+    const path = join(cacheDir, entry);
+    const lastUsedMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity;
+    if (lastUsedMs < Date.now() - cacheTtlMs) rmSync(path, { recursive: true, force: true });
   }
-  if (existsSync(folder)) {
-    utimesSync(folder, new Date(), new Date());
-    return folder;
+  if (existsSync(bundleDir)) {
+    utimesSync(bundleDir, new Date(), new Date());
+    return bundleDir;
   }
-  const staged = `${folder}.${process.pid}`;
-  mkdirSync(staged);
-  for (const part of output) {
-    writeFileSync(join(staged, part.fileName), part.type === 'chunk' ? part.code : part.source);
+  const tempDir = `${bundleDir}.${process.pid}`;
+  mkdirSync(tempDir);
+  for (const file of output) {
+    writeFileSync(join(tempDir, file.fileName), file.type === 'chunk' ? file.code : file.source);
   }
   try {
-    renameSync(staged, folder);
+    renameSync(tempDir, bundleDir);
   } catch {
-    rmSync(staged, { recursive: true });
+    rmSync(tempDir, { recursive: true });
   }
-  return folder;
+  return bundleDir;
 }
 
 /** Describes the working tree, for example "commit 0123abcd, with changes in packages/raft/src/election.ts". */
 function describeCode() {
-  const git = (...words) =>
-    execFileSync('git', words, { cwd: top, encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });
+  const git = (...args) =>
+    execFileSync('git', args, { cwd: root, encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });
   try {
     const commit = `commit ${git('rev-parse', '--short=8', 'HEAD').trim()}`;
-    const words = [
+    const args = [
       'status',
       '--porcelain',
       '--no-renames',
@@ -138,10 +140,10 @@ function describeCode() {
       '--',
       ':(glob)packages/*/src/**',
     ];
-    const changed = git(...words).match(/(?<=^.. ).+$/gm) ?? [];
+    const changed = git(...args).match(/(?<=^.. ).+$/gm) ?? [];
     if (changed.length === 0) return commit;
-    const more = changed.length > 3 ? ` and ${changed.length - 3} more` : '';
-    return `${commit}, with changes in ${changed.slice(0, 3).join(' ')}${more}`;
+    const suffix = changed.length > 3 ? ` and ${changed.length - 3} more` : '';
+    return `${commit}, with changes in ${changed.slice(0, 3).join(' ')}${suffix}`;
   } catch {
     return 'the current sources (no git commit found)';
   }

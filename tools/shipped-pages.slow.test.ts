@@ -12,22 +12,22 @@ it('the npm package contains every file and example that its Markdown files refe
   const args = ['pack', '--dry-run', '--json', '--ignore-scripts'];
   const output = execFileSync('npm', args, { cwd: root, encoding: 'utf8', maxBuffer: 2 ** 26 });
   const [{ files }] = JSON.parse(output) as [{ readonly files: readonly { path: string }[] }];
-  const shipped = files.map(({ path }) => path);
+  const shippedFiles = files.map(({ path }) => path);
   const isShipped = (path: string): boolean =>
-    shipped.some((one) => one === path || one.startsWith(join(path, '/')));
-  const pages = shipped.filter((path) => path.endsWith('.md'));
+    shippedFiles.some((file) => file === path || file.startsWith(join(path, '/')));
+  const markdownFiles = shippedFiles.filter((path) => path.endsWith('.md'));
 
-  const dead = pages.flatMap((page) => {
-    const text = readFileSync(join(root, page), 'utf8');
+  const deadLinks = markdownFiles.flatMap((markdownFile) => {
+    const text = readFileSync(join(root, markdownFile), 'utf8');
     const links = [...text.matchAll(/\]\((?!https?:)([^)#\s]+)/g)].map(([, link = '']) =>
-      join(dirname(page), link),
+      join(dirname(markdownFile), link),
     );
     const examples = text.match(/(?<![\w/])examples\/[\w./@-]*\w/g) ?? [];
     return [...links, ...examples]
       .filter((path) => !isShipped(path))
-      .map((path) => `${page}: ${path}`);
+      .map((path) => `${markdownFile}: ${path}`);
   });
 
-  expect(pages).toContain('README.md');
-  expect(dead).toEqual([]);
+  expect(markdownFiles).toContain('README.md');
+  expect(deadLinks).toEqual([]);
 });

@@ -5,23 +5,23 @@ import { chmodSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-const name = `corral-work.${process.pid}.`;
+const prefix = `corral-work.${process.pid}.`;
 
 // If a test started this vitest process, reuse the directory of the outer run.
 if (!tmpdir().includes('/corral-work.')) {
-  const folder = mkdtempSync(join(tmpdir(), name));
+  const dir = mkdtempSync(join(tmpdir(), prefix));
   // Make the directory world-writable, because some tests run programs as other users.
-  chmodSync(folder, 0o1777);
-  process.env['TMPDIR'] = folder;
+  chmodSync(dir, 0o1777);
+  process.env['TMPDIR'] = dir;
   process.once('exit', () => {
-    if (!hasClusters(folder)) rmSync(folder, { recursive: true, force: true });
+    if (!hasClusters(dir)) rmSync(dir, { recursive: true, force: true });
   });
 }
 
 /** A directory that still holds clusters must be kept, or nothing could find their running processes. */
-function hasClusters(folder) {
-  return readdirSync(folder).some((home) => {
-    const clusters = join(folder, home, 'clusters');
-    return existsSync(clusters) && readdirSync(clusters).length > 0;
+function hasClusters(dir) {
+  return readdirSync(dir).some((home) => {
+    const clustersDir = join(dir, home, 'clusters');
+    return existsSync(clustersDir) && readdirSync(clustersDir).length > 0;
   });
 }

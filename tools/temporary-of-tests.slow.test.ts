@@ -9,25 +9,25 @@ import { expect, it, onTestFinished } from 'vitest';
 it.each([
   ['is removed if no cluster is left', 'corral-cli-a/clusters', false],
   ['is kept for `corral gc` if a cluster is left', 'corral-cli-a/clusters/default', true],
-])('the temporary directory of a test run %s', (_what, left, stays) => {
+])('the temporary directory of a test run %s', (_title, leftoverPath, isKept) => {
   // Create the parent outside the current run's directory, or the script would treat this as a
   // nested run.
-  const outside = mkdtempSync(join(tmpdir().replace(/\/corral-work\..*/, ''), 'corral-outside-'));
-  onTestFinished(() => rmSync(outside, { recursive: true, force: true }));
+  const parentDir = mkdtempSync(join(tmpdir().replace(/\/corral-work\..*/, ''), 'corral-outside-'));
+  onTestFinished(() => rmSync(parentDir, { recursive: true, force: true }));
   const program = `
     await import(${JSON.stringify(join(import.meta.dirname, 'test-temp-dir.js'))});
     const { mkdirSync } = await import('node:fs');
     const { tmpdir } = await import('node:os');
-    mkdirSync(tmpdir() + '/${left}', { recursive: true });
+    mkdirSync(tmpdir() + '/${leftoverPath}', { recursive: true });
     console.log(tmpdir());`;
 
   const { stdout } = spawnSync(process.execPath, ['--input-type=module', '-e', program], {
-    env: { TMPDIR: outside },
+    env: { TMPDIR: parentDir },
     encoding: 'utf8',
   });
 
-  const folder = stdout.trim();
-  expect(folder.startsWith(`${outside}/corral-work.`)).toBe(true);
-  expect(existsSync(folder)).toBe(stays);
-  expect(listAbandonedTempDirs({ TMPDIR: outside })).toEqual(stays ? [folder] : []);
+  const runDir = stdout.trim();
+  expect(runDir.startsWith(`${parentDir}/corral-work.`)).toBe(true);
+  expect(existsSync(runDir)).toBe(isKept);
+  expect(listAbandonedTempDirs({ TMPDIR: parentDir })).toEqual(isKept ? [runDir] : []);
 });

@@ -5,7 +5,7 @@
 /** @typedef {{ readonly atMs: number, readonly rows: readonly (readonly Cell[])[] }} Frame */
 
 /** Maps the SGR (text style) codes that `corral` prints to CSS classes. */
-const styles = new Map([
+const classBySgrCode = new Map([
   ['1', 'bold'],
   ['2', 'dim'],
   ['31', 'red'],
@@ -33,11 +33,11 @@ export class Screen {
 
   /** @param {string} output */
   write(output) {
-    for (const [part] of output.matchAll(/\u001b\[[0-9;?]*[A-Za-z]|[^\u001b]/gu)) {
-      if (part.length > 2) this.#escape(part.slice(2, -1), part.slice(-1));
-      else if (part === '\r') this.#column = 0;
-      else if (part === '\n') this.#newLine();
-      else this.#put(part);
+    for (const [token] of output.matchAll(/\u001b\[[0-9;?]*[A-Za-z]|[^\u001b]/gu)) {
+      if (token.length > 2) this.#applyEscape(token.slice(2, -1), token.slice(-1));
+      else if (token === '\r') this.#column = 0;
+      else if (token === '\n') this.#newLine();
+      else this.#putChar(token);
     }
   }
 
@@ -52,7 +52,7 @@ export class Screen {
   }
 
   /** @param {string} text */
-  #put(text) {
+  #putChar(text) {
     const row = this.#rows.at(-1) ?? [];
     while (row.length < this.#column) row.push({ text: ' ', style: '' });
     row[this.#column] = { text, style: this.#style };
@@ -60,13 +60,13 @@ export class Screen {
   }
 
   /** @param {string} codes @param {string} command */
-  #escape(codes, command) {
+  #applyEscape(codes, command) {
     if (command === 'G') this.#column = Number(codes) - 1;
     if (command === 'K') this.#rows.at(-1)?.splice(this.#column);
     if (command !== 'm') return;
     // Any code that resets one style resets all styles. That is enough, because `corral` never
     // nests them.
-    for (const code of codes.split(';')) this.#style = styles.get(code) ?? '';
+    for (const code of codes.split(';')) this.#style = classBySgrCode.get(code) ?? '';
   }
 }
 
@@ -76,17 +76,17 @@ export class Screen {
  * @returns {string}
  */
 export function svgOf(frames, { title, columns, height, endMs }) {
-  const [wide, high] = [columns * cellWidth + 2 * margin, height * lineHeight + 2 * margin];
+  const [widthPx, heightPx] = [columns * cellWidth + 2 * margin, height * lineHeight + 2 * margin];
   const percent = (/** @type {number} */ ms) => `${((100 * ms) / endMs).toFixed(2)}%`;
   /** @type {Map<string, string[]>} */
-  const spans = new Map();
+  const textsByInterval = new Map();
   for (let row = 0; row < height; row += 1) {
-    for (const { text, from, to } of lifeOf(frames, row, endMs)) {
+    for (const { text, from, to } of listRowIntervals(frames, row, endMs)) {
       const key = `${from} ${to}`;
-      spans.set(key, [...(spans.get(key) ?? []), text]);
+      textsByInterval.set(key, [...(textsByInterval.get(key) ?? []), text]);
     }
   }
-  const groups = [...spans].map(([key, texts], index) => {
+  const groups = [...textsByInterval].map(([key, texts], index) => {
     const [from = 0, to = 0] = key.split(' ').map(Number);
     const steps = `0%{opacity:${from === 0 ? 1 : 0}}${percent(from)}{opacity:1}`;
     const end = to < endMs ? `${percent(to)}{opacity:0}` : '';
@@ -96,9 +96,9 @@ export function svgOf(frames, { title, columns, height, endMs }) {
       text: `<g id="g${index}"${to < endMs ? ' opacity="0"' : ''}>\n${texts.join('\n')}\n</g>`,
     };
   });
-  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${wide.toFixed(0)} ${high}" role="img" xml:space="preserve"
+  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${widthPx.toFixed(0)} ${heightPx}" role="img" xml:space="preserve"
  font-size="${fontSize}" font-family="ui-monospace,SFMono-Regular,Menlo,Consolas,'DejaVu Sans Mono',monospace">
-<title>${escaped(title)}</title>
+<title>${escapeXml(title)}</title>
 <style>
 text{fill:#d8dee9;white-space:pre}
 .bold{font-weight:bold;fill:#fff}.dim{fill:#98a2b3}.red{fill:#ff7b72}.green{fill:#7ee787}.yellow{fill:#e3b341}.cyan{fill:#76d9e6}
@@ -106,7 +106,7 @@ g{animation:${(endMs / 1000).toFixed(1)}s step-end infinite}
 @media(prefers-reduced-motion:reduce){g{animation:none}}
 ${groups.map(({ style }) => style).join('\n')}
 </style>
-<rect x="0.5" y="0.5" width="${(wide - 1).toFixed(0)}" height="${high - 1}" rx="8" fill="#161b22" stroke="#6e7681"/>
+<rect x="0.5" y="0.5" width="${(widthPx - 1).toFixed(0)}" height="${heightPx - 1}" rx="8" fill="#161b22" stroke="#6e7681"/>
 ${groups.map(({ text }) => text).join('\n')}
 </svg>
 `;
@@ -119,21 +119,21 @@ ${groups.map(({ text }) => text).join('\n')}
  * @param {number} row
  * @param {number} endMs
  */
-function lifeOf(frames, row, endMs) {
+function listRowIntervals(frames, row, endMs) {
   /** @type {{ text: string, from: number, to: number }[]} */
-  const texts = [];
+  const intervals = [];
   for (const { atMs, rows } of frames) {
-    const text = textOf(rows[row] ?? [], row);
-    const last = texts.at(-1);
+    const text = renderRow(rows[row] ?? [], row);
+    const last = intervals.at(-1);
     if (last?.text === text) continue;
     if (last !== undefined) last.to = atMs;
-    texts.push({ text, from: atMs, to: endMs });
+    intervals.push({ text, from: atMs, to: endMs });
   }
-  return texts.filter(({ text, from, to }) => text !== '' && to > from);
+  return intervals.filter(({ text, from, to }) => text !== '' && to > from);
 }
 
 /** @param {readonly Cell[]} cells @param {number} row */
-function textOf(cells, row) {
+function renderRow(cells, row) {
   /** @type {{ column: number, text: string, style: string }[]} */
   const runs = [];
   for (const [column, { text, style }] of cells.entries()) {
@@ -141,18 +141,18 @@ function textOf(cells, row) {
     if (last?.style === style) last.text += text;
     else runs.push({ column, text, style });
   }
-  const shown = runs.filter(({ text }) => text.trim() !== '');
-  if (shown.length === 0) return '';
+  const visibleRuns = runs.filter(({ text }) => text.trim() !== '');
+  if (visibleRuns.length === 0) return '';
   const y = margin + (row + 1) * lineHeight - 5;
   // Position each run explicitly, so that a glyph from a fallback font cannot shift the text after it.
-  const parts = shown.map(({ column, text, style }) => {
+  const parts = visibleRuns.map(({ column, text, style }) => {
     const x = (margin + column * cellWidth).toFixed(1);
-    return `<tspan x="${x}"${style === '' ? '' : ` class="${style}"`}>${escaped(text.trimEnd())}</tspan>`;
+    return `<tspan x="${x}"${style === '' ? '' : ` class="${style}"`}>${escapeXml(text.trimEnd())}</tspan>`;
   });
   return `<text y="${y}">${parts.join('')}</text>`;
 }
 
 /** @param {string} text */
-function escaped(text) {
+function escapeXml(text) {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
 }

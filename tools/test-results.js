@@ -17,7 +17,7 @@ import { dirname } from 'node:path';
  *
  * @type {Result}
  */
-const nothing = { passed: 0, failed: 1, skipped: 0, proven: [], notTested: [] };
+const missingResult = { passed: 0, failed: 1, skipped: 0, proven: [], notTested: [] };
 
 /** @param {string} file @param {Result} result */
 export function writeResult(file, result) {
@@ -27,7 +27,7 @@ export function writeResult(file, result) {
 
 /** @param {string} file @returns {Result} */
 export function readResult(file) {
-  return existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : nothing;
+  return existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : missingResult;
 }
 
 /** @param {readonly Result[]} results @returns {Result} */
@@ -50,12 +50,13 @@ export function sumOf(results) {
  * @param {Result} result
  * @param {boolean} isPartialRun
  */
-export function closingLines({ passed, failed, skipped, proven, notTested }, hasRest) {
-  const rest = '`npm run test:all` also runs the slow tests, including those that start processes.';
+export function closingLines({ passed, failed, skipped, proven, notTested }, isPartialRun) {
+  const runAllHint =
+    '`npm run test:all` also runs the slow tests, including those that start processes.';
   return [
     ...[...new Set(notTested)].sort(),
     ...proven.map((name) => `verified: ${name}`),
-    ...(hasRest ? [rest] : []),
+    ...(isPartialRun ? [runAllHint] : []),
     `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`,
   ]
     .map((line) => `${line}\n`)

@@ -5,25 +5,31 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { closingLines, readResult, sumOf } from './test-results.js';
 
-const noEngine = 'containers are not tested here: no engine';
-const good = { passed: 2, failed: 0, skipped: 1, proven: ['it boots'], notTested: [noEngine] };
-const bad = {
+const noEngineReason = 'containers are not tested here: no engine';
+const passingRun = {
+  passed: 2,
+  failed: 0,
+  skipped: 1,
+  proven: ['it boots'],
+  notTested: [noEngineReason],
+};
+const failingRun = {
   passed: 3,
   failed: 1,
   skipped: 0,
   proven: [],
-  notTested: ['keys are not read back', noEngine],
+  notTested: ['keys are not read back', noEngineReason],
 };
 
 it('sums the counts of two runs and prints each skip reason once', () => {
-  expect(closingLines(sumOf([good, bad]), false)).toBe(
-    `${noEngine}\nkeys are not read back\nverified: it boots\n5 passed, 1 failed, 1 skipped\n`,
+  expect(closingLines(sumOf([passingRun, failingRun]), false)).toBe(
+    `${noEngineReason}\nkeys are not read back\nverified: it boots\n5 passed, 1 failed, 1 skipped\n`,
   );
   expect(closingLines(sumOf([]), false)).toBe('0 passed, 0 failed\n');
 });
 
 it('tells how to run the remaining tests after a partial run', () => {
-  expect(closingLines(good, true)).toMatch(
+  expect(closingLines(passingRun, true)).toMatch(
     /\n.*`npm run test:all`.*\n2 passed, 0 failed, 1 skipped\n$/,
   );
 });
@@ -42,7 +48,7 @@ it('writes the counts, skip reasons and passed main-job tests to the result file
   writeFileSync(join(root, 'vitest.config.js'), `export default ${JSON.stringify({ test })};\n`);
   const files = {
     'quick/one.js': "test('one', () => {});",
-    'quick/two.js': `test('two', ({ skip }) => skip('${noEngine}'));`,
+    'quick/two.js': `test('two', ({ skip }) => skip('${noEngineReason}'));`,
     'quick/three.js':
       "describe('a', () => { beforeAll(() => { throw 1; }); test('b', () => {}); });",
     'main-job/boot.js':
@@ -65,7 +71,7 @@ it('writes the counts, skip reasons and passed main-job tests to the result file
     failed: 2,
     skipped: 2,
     proven: ['it boots'],
-    notTested: [noEngine],
+    notTested: [noEngineReason],
   });
 });
 

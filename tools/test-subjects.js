@@ -52,12 +52,12 @@ export const subjects = {
  */
 export function isSelected(test, { affected, changed }) {
   if (!affected.some((directory) => test.startsWith(`${directory}/`))) return false;
-  const projects = subjects[test];
-  if (projects === undefined) return true;
-  const isSupport = (/** @type {string} */ file) =>
+  const coveredPackages = subjects[test];
+  if (coveredPackages === undefined) return true;
+  const isSupportFile = (/** @type {string} */ file) =>
     /^(bench|e2e|examples)\//.test(file) && !/\.(test\.ts|md)$/.test(file);
   return (
-    projects.some((name) => affected.includes(`packages/${name}`)) ||
-    changed.some((file) => file === test || isSupport(file))
+    coveredPackages.some((name) => affected.includes(`packages/${name}`)) ||
+    changed.some((file) => file === test || isSupportFile(file))
   );
 }

@@ -3,27 +3,45 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { isSelected, subjects } from './test-subjects.js';
 
-const fleet = 'e2e/tests/scenarios/fleet.test.ts';
-const ofCli = ['packages/cli', 'e2e'];
+const fleetTest = 'e2e/tests/scenarios/fleet.test.ts';
+const affectedByCli = ['packages/cli', 'e2e'];
 
 it.each([
-  ['its project is affected', 'packages/cli/test/a.slow.test.ts', ofCli, [], true],
-  ['its project is not affected', 'packages/raft/test/a.slow.test.ts', ofCli, [], false],
+  ['its project is affected', 'packages/cli/test/a.slow.test.ts', affectedByCli, [], true],
+  ['its project is not affected', 'packages/raft/test/a.slow.test.ts', affectedByCli, [], false],
   [
     'only a project with a similar name is affected',
     'packages/cli-b/test/a.slow.test.ts',
-    ofCli,
+    affectedByCli,
     [],
     false,
   ],
-  ['it is not assigned to a package', 'e2e/tests/scenarios/failover.test.ts', ofCli, [], true],
-  ['its assigned package is affected', fleet, [...ofCli, 'packages/fleet'], [], true],
-  ['its assigned package is not affected', fleet, ofCli, ['packages/cli/src/main.ts'], false],
-  ['the file itself has changed', fleet, ofCli, [fleet], true],
-  ['its support code has changed', fleet, ofCli, ['e2e/support/world.ts'], true],
-  ['another test has changed', fleet, ofCli, ['e2e/tests/members/quorum.test.ts'], false],
-])('decides whether a test file runs when %s', (_, test, affected, changed, isWanted) => {
-  expect(isSelected(test, { affected, changed })).toBe(isWanted);
+  [
+    'it is not assigned to a package',
+    'e2e/tests/scenarios/failover.test.ts',
+    affectedByCli,
+    [],
+    true,
+  ],
+  ['its assigned package is affected', fleetTest, [...affectedByCli, 'packages/fleet'], [], true],
+  [
+    'its assigned package is not affected',
+    fleetTest,
+    affectedByCli,
+    ['packages/cli/src/main.ts'],
+    false,
+  ],
+  ['the file itself has changed', fleetTest, affectedByCli, [fleetTest], true],
+  ['its support code has changed', fleetTest, affectedByCli, ['e2e/support/world.ts'], true],
+  [
+    'another test has changed',
+    fleetTest,
+    affectedByCli,
+    ['e2e/tests/members/quorum.test.ts'],
+    false,
+  ],
+])('decides whether a test file runs when %s', (_, test, affected, changed, expected) => {
+  expect(isSelected(test, { affected, changed })).toBe(expected);
 });
 
 it('lists only test files and packages that exist', () => {

@@ -19,15 +19,15 @@ import { closingLines, readResult, sumOf, writeResult } from './test-results.js'
 const root = join(import.meta.dirname, '..');
 // Run vitest directly instead of through npx, because a signal would stop only npx.
 const vitest = join(root, 'node_modules/vitest/vitest.mjs');
-const [asked = 'quick', ...words] = process.argv.slice(2);
-const part = asked === 'affected' ? 'others' : asked;
+const [mode = 'quick', ...vitestArgs] = process.argv.slice(2);
+const testGroup = mode === 'affected' ? 'others' : mode;
 /** @param {string} name */
-const fileOf = (name) => join(root, `.cache/tests/${name}.json`);
+const resultPath = (name) => join(root, `.cache/tests/${name}.json`);
 
 /** @type {NodeJS.Signals | undefined} */
-let interruption;
+let receivedSignal;
 for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM'])) {
-  process.on(signal, () => (interruption = signal));
+  process.on(signal, () => (receivedSignal = signal));
 }
 
 /**
@@ -37,13 +37,17 @@ for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM'])) {
  * @param {readonly string[]} args
  */
 async function run(program, args) {
-  const env = { ...process.env, CORRAL_TESTS: part, CORRAL_TEST_RESULTS: fileOf(part) };
+  const env = {
+    ...process.env,
+    CORRAL_TESTS: testGroup,
+    CORRAL_TEST_RESULTS: resultPath(testGroup),
+  };
   const child = spawn(program, args, { cwd: root, env, stdio: 'inherit' });
   const stop = () => child.kill();
   process.once('SIGTERM', stop);
   const [code] = await once(child, 'exit');
   process.off('SIGTERM', stop);
-  if (interruption !== undefined) leaveNothing();
+  if (receivedSignal !== undefined) cleanUpAndExit();
   return code;
 }
 
@@ -51,7 +55,7 @@ async function run(program, args) {
  * Runs `corral gc`, which finds the clusters and processes of interrupted tests by their directory
  * names, and exits.
  */
-function leaveNothing() {
+function cleanUpAndExit() {
   process.stderr.write(
     'interrupted: cleaning up the clusters and processes that the tests started\n',
   );
@@ -60,29 +64,33 @@ function leaveNothing() {
   const corral = join(root, 'packages/cli/bin/corral.js');
   spawnSync(process.execPath, [corral, 'gc'], { env: { ...process.env, CORRAL_HOME: home } });
   rmSync(home, { recursive: true, force: true });
-  process.exit(interruption === 'SIGINT' ? 130 : 143);
+  process.exit(receivedSignal === 'SIGINT' ? 130 : 143);
 }
 
-if (part === 'total') {
-  tell(sumOf(['quick', 'others'].map(fileOf).map(readResult)), false);
+if (testGroup === 'total') {
+  printSummary(sumOf(['quick', 'others'].map(resultPath).map(readResult)), false);
 } else {
-  rmSync(fileOf(part), { force: true });
+  rmSync(resultPath(testGroup), { force: true });
   // Build first, because some tests run the built programs, which must match the current sources.
   const isBuilt =
     process.env['CORRAL_IS_BUILT'] === 'yes' || (await run('npm', ['run', '-s', 'package'])) === 0;
-  const { filters = [], leftOut = [] } =
-    asked === 'affected' ? selectAffected(root, process.env['CORRAL_CI_BASE']) : {};
+  const { filters = [], leftOut: skipNotes = [] } =
+    mode === 'affected' ? selectAffected(root, process.env['CORRAL_CI_BASE']) : {};
   const hasPassed =
-    isBuilt && (await run(process.execPath, [vitest, 'run', ...filters, ...words])) === 0;
-  const result = readResult(fileOf(part));
+    isBuilt && (await run(process.execPath, [vitest, 'run', ...filters, ...vitestArgs])) === 0;
+  const result = readResult(resultPath(testGroup));
   // Count one failure if the run failed without a failing test, or if no test passed.
   const failed = result.failed === 0 && (!hasPassed || result.passed === 0) ? 1 : result.failed;
-  writeResult(fileOf(part), { ...result, failed, notTested: [...result.notTested, ...leftOut] });
-  tell(readResult(fileOf(part)), part === 'quick');
+  writeResult(resultPath(testGroup), {
+    ...result,
+    failed,
+    notTested: [...result.notTested, ...skipNotes],
+  });
+  printSummary(readResult(resultPath(testGroup)), testGroup === 'quick');
 }
 
 /** @param {import('./test-results.js').Result} result @param {boolean} isPartialRun */
-function tell(result, hasRest) {
-  process.stdout.write(closingLines(result, hasRest));
+function printSummary(result, isPartialRun) {
+  process.stdout.write(closingLines(result, isPartialRun));
   process.exitCode = result.failed === 0 ? 0 : 1;
 }

@@ -9,33 +9,37 @@ import { describe, expect, it } from 'vitest';
 import { circles, folderImports, importsOf } from './import-circles.js';
 
 const root = join(import.meta.dirname, '..');
-const tracked = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], {
-  cwd: root,
-  encoding: 'utf8',
-})
+const trackedFiles = execFileSync(
+  'git',
+  ['ls-files', '--cached', '--others', '--exclude-standard'],
+  {
+    cwd: root,
+    encoding: 'utf8',
+  },
+)
   .split('\n')
   .filter((path) => path !== '' && existsSync(join(root, path)));
 const packages = packageNames(root);
-const sources = tracked.filter((path) => /\.tsx?$/.test(path));
-const production = sources.filter((path) => /^packages\/[^/]+\/src\//.test(path));
-const tests = sources.filter((path) => /\/test\/|^e2e\/|^tools\//.test(path));
+const sourceFiles = trackedFiles.filter((path) => /\.tsx?$/.test(path));
+const productionFiles = sourceFiles.filter((path) => /^packages\/[^/]+\/src\//.test(path));
+const testFiles = sourceFiles.filter((path) => /\/test\/|^e2e\/|^tools\//.test(path));
 
 function read(path: string): string {
   return readFileSync(join(root, path), 'utf8');
 }
 
-function json(path: string): Record<string, unknown> {
+function readJson(path: string): Record<string, unknown> {
   return JSON.parse(read(path)) as Record<string, unknown>;
 }
 
-function lines(path: string): string[] {
+function readLines(path: string): string[] {
   return read(path).trimEnd().split('\n');
 }
 
 /** Returns "path:line: text" for every line in `paths` that matches `pattern`. */
-function offences(paths: readonly string[], pattern: RegExp): string[] {
+function grep(paths: readonly string[], pattern: RegExp): string[] {
   return paths.flatMap((path) =>
-    lines(path)
+    readLines(path)
       .map((text, index) => `${path}:${index + 1}: ${text.trim()}`)
       .filter((line) => pattern.test(line.slice(line.indexOf(': ') + 2))),
   );
@@ -43,13 +47,13 @@ function offences(paths: readonly string[], pattern: RegExp): string[] {
 
 describe('files', () => {
   it('every production file starts with a header comment', () => {
-    const bare = production.filter((path) => !/^(\/\/|\/\*)/.test(read(path)));
-    expect(bare).toEqual([]);
+    const withoutHeader = productionFiles.filter((path) => !/^(\/\/|\/\*)/.test(read(path)));
+    expect(withoutHeader).toEqual([]);
   });
 
   it('every production file is imported somewhere or is an entry point', () => {
     const imported = new Set<string>();
-    for (const path of sources) {
+    for (const path of sourceFiles) {
       for (const match of read(path).matchAll(/(?:from|import\(|new URL\()\s*'(\.[^']+)\.js'/g)) {
         const file = normalize(join(dirname(path), match[1] ?? ''));
         imported.add(`${file}.ts`).add(`${file}.tsx`);
@@ -61,38 +65,44 @@ describe('files', () => {
         imported.add(`packages/${name}/${path}`);
       }
     }
-    const entries = /\/(main|index)\.tsx?$|\.worker\.ts$|-main\.ts$/;
-    expect(production.filter((path) => !imported.has(path) && !entries.test(path))).toEqual([]);
+    const entryPattern = /\/(main|index)\.tsx?$|\.worker\.ts$|-main\.ts$/;
+    expect(
+      productionFiles.filter((path) => !imported.has(path) && !entryPattern.test(path)),
+    ).toEqual([]);
   });
 
   it('every package.json, the README and the corral launcher state the minimum Node version', () => {
-    const manifests = tracked.filter((path) => /^(packages\/[^/]+\/)?package\.json$/.test(path));
+    const manifests = trackedFiles.filter((path) =>
+      /^(packages\/[^/]+\/)?package\.json$/.test(path),
+    );
     for (const path of manifests)
-      expect(json(path)['engines'], path).toEqual({ node: `>=${nodeVersionMin}` });
+      expect(readJson(path)['engines'], path).toEqual({ node: `>=${nodeVersionMin}` });
     for (const path of ['README.md', 'packages/cli/bin/corral'])
       expect(read(path), path).toContain(`Node ${nodeVersionMin} or later`);
   });
 
   it('every built file that a tool imports has a source file', () => {
-    const tools = tracked.filter((path) => /^(tools|bench)\/[^/]+\.js$/.test(path));
-    const loaded = tools.flatMap((path) =>
+    const tools = trackedFiles.filter((path) => /^(tools|bench)\/[^/]+\.js$/.test(path));
+    const importedSources = tools.flatMap((path) =>
       [...read(path).matchAll(/packages\/([\w-]+)\/dist\/([\w/-]+)\.js'/g)].map(
         ([, name = '', file = '']) => `packages/${name}/src/${file}.ts`,
       ),
     );
-    expect(loaded.length).toBeGreaterThan(0);
-    expect(loaded.filter((path) => !tracked.includes(path))).toEqual([]);
+    expect(importedSources.length).toBeGreaterThan(0);
+    expect(importedSources.filter((path) => !trackedFiles.includes(path))).toEqual([]);
   });
 
   it('bins have mode 755, and JavaScript bins are stubs that check the Node version first', () => {
-    const bins = tracked.filter((path) => /^packages\/[^/]+\/bin\/(?!package\.json)/.test(path));
+    const bins = trackedFiles.filter((path) =>
+      /^packages\/[^/]+\/bin\/(?!package\.json)/.test(path),
+    );
     expect(bins.length).toBeGreaterThan(0);
     for (const path of bins) {
       expect(statSync(join(root, path)).mode & 0o777, path).toBe(0o755);
       // Skip shell scripts. A shell wrapper detects startup conditions that Node itself cannot see.
       if (!path.endsWith('.js')) continue;
-      const text = lines(path).slice(1).join('\n');
-      const isCommonJs = tracked.includes(join(dirname(path), 'package.json'));
+      const text = readLines(path).slice(1).join('\n');
+      const isCommonJs = trackedFiles.includes(join(dirname(path), 'package.json'));
       expect(text, path).toMatch(
         isCommonJs
           ? /^require\('..\/dist\/launch-[\w-]+.cjs'\);$/
@@ -103,49 +113,57 @@ describe('files', () => {
 });
 
 describe('Markdown files', () => {
-  const pages = tracked.filter((path) => path.endsWith('.md'));
+  const markdownFiles = trackedFiles.filter((path) => path.endsWith('.md'));
 
   it('link only to existing files and headings', () => {
-    const dead = pages.flatMap((page) =>
-      [...read(page).matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)/g)].flatMap(
+    const deadLinks = markdownFiles.flatMap((markdownFile) =>
+      [...read(markdownFile).matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)/g)].flatMap(
         ([link, path = '', heading]) => {
-          const target = path === '' ? page : normalize(join(dirname(page), path));
-          const found =
+          const target = path === '' ? markdownFile : normalize(join(dirname(markdownFile), path));
+          const exists =
             existsSync(join(root, target)) &&
-            (heading === undefined || headingsOf(read(target)).includes(heading));
-          return found ? [] : [`${page}: ${link.slice(1)}`];
+            (heading === undefined || listHeadingAnchors(read(target)).includes(heading));
+          return exists ? [] : [`${markdownFile}: ${link.slice(1)}`];
         },
       ),
     );
-    expect(dead).toEqual([]);
+    expect(deadLinks).toEqual([]);
   });
 
   it('are all linked from the README if they are in docs/', () => {
-    const first = read('README.md');
-    const inDocs = pages.filter((path) => path.startsWith('docs/'));
-    expect(inDocs.filter((path) => !first.includes(`(${path})`))).toEqual([]);
-    expect(lines('README.md').length).toBeLessThanOrEqual(100);
+    const readme = read('README.md');
+    const inDocs = markdownFiles.filter((path) => path.startsWith('docs/'));
+    expect(inDocs.filter((path) => !readme.includes(`(${path})`))).toEqual([]);
+    expect(readLines('README.md').length).toBeLessThanOrEqual(100);
   });
 
   it('document which etcd metrics a member lacks, and which metrics it adds', () => {
     const [, section = ''] = read('docs/store.md').split('## Metrics of a member');
-    const named = [...section.matchAll(/`((?:etcd|process|corral)_[a-z_]+)`/g)].map(
+    const documentedMetrics = [...section.matchAll(/`((?:etcd|process|corral)_[a-z_]+)`/g)].map(
       ([, name = '']) => name,
     );
-    const listed = ['metric-names', 'metric-names-v3']
-      .flatMap((file) => lines(`packages/kv-raft/test/${file}.txt`))
+    const differingMetrics = ['metric-names', 'metric-names-v3']
+      .flatMap((file) => readLines(`packages/kv-raft/test/${file}.txt`))
       .filter((line) => /^(- |corral_)/.test(line))
       .map((line) => line.replace('- ', ''));
     // A documented name that ends in "_" is a prefix that covers several metrics.
-    const isMeant = (name: string, by: string): boolean =>
-      by.endsWith('_') ? name.startsWith(by) : name === by;
-    expect(listed.filter((name) => !named.some((by) => isMeant(name, by)))).toEqual([]);
-    expect(named.filter((by) => !listed.some((name) => isMeant(name, by)))).toEqual([]);
+    const matches = (name: string, pattern: string): boolean =>
+      pattern.endsWith('_') ? name.startsWith(pattern) : name === pattern;
+    expect(
+      differingMetrics.filter(
+        (name) => !documentedMetrics.some((pattern) => matches(name, pattern)),
+      ),
+    ).toEqual([]);
+    expect(
+      documentedMetrics.filter(
+        (pattern) => !differingMetrics.some((name) => matches(name, pattern)),
+      ),
+    ).toEqual([]);
   });
 });
 
 /** Returns the link anchors that GitHub generates for the headings in `text`. */
-function headingsOf(text: string): readonly string[] {
+function listHeadingAnchors(text: string): readonly string[] {
   return [...text.matchAll(/^#+ (.+)$/gm)].map(([, title = '']) =>
     title
       .toLowerCase()
@@ -161,50 +179,52 @@ describe('code', () => {
       'packages/etcd-client/src/etcdctl3/cli/help.ts',
       'packages/cli/src/commands/help/help.ts',
     ];
-    const named = files.map((file) => /'(3\.\d+\.\d+)'/.exec(read(file))?.[1]);
-    expect(new Set(named).size).toBe(1);
-    expect(named[0]).toBeDefined();
+    const versions = files.map((file) => /'(3\.\d+\.\d+)'/.exec(read(file))?.[1]);
+    expect(new Set(versions).size).toBe(1);
+    expect(versions[0]).toBeDefined();
   });
 
   it('has no focused, statically skipped or retried tests', () => {
-    expect(offences(tests, /\b(it|test|describe)\.(only|skip|todo|fails)\b|retry: *[1-9]/)).toEqual(
+    expect(grep(testFiles, /\b(it|test|describe)\.(only|skip|todo|fails)\b|retry: *[1-9]/)).toEqual(
       [],
     );
   });
 
   it('mocks modules or changes process state only in isolated test files', () => {
-    const shared = sources.filter((path) =>
+    const nonIsolatedTests = sourceFiles.filter((path) =>
       /^packages\/.*(?<!\.isolated|\.isolated\.slow)\.test\.ts$/.test(path),
     );
-    const lasting = /\bvi\.(do)?mock\(|\bprocess\.(set\w*id|setgroups|chdir)\b/;
-    expect(offences(shared, lasting)).toEqual([]);
+    const globalChangePattern = /\bvi\.(do)?mock\(|\bprocess\.(set\w*id|setgroups|chdir)\b/;
+    expect(grep(nonIsolatedTests, globalChangePattern)).toEqual([]);
   });
 
   it('has no to-do markers, suppressed checks or `any` types', () => {
-    const unfinished =
+    const forbiddenPattern =
       /\b(TODO|FIXME|XXX)\b|@ts-(ignore|nocheck)|(es|ox)lint-disable|\bas any\b|: any\b/;
-    const own = sources.filter((path) => path !== 'tools/tidy.test.ts');
-    expect(offences(own, unfinished)).toEqual([]);
+    const files = sourceFiles.filter((path) => path !== 'tools/tidy.test.ts');
+    expect(grep(files, forbiddenPattern)).toEqual([]);
   });
 
   it('uses neither `export *` nor enums', () => {
-    expect(offences(sources, /^export \*|^(export )?(declare )?(const )?enum /)).toEqual([]);
+    expect(grep(sourceFiles, /^export \*|^(export )?(declare )?(const )?enum /)).toEqual([]);
   });
 
   it('does not spread object or array literals just to save lines', () => {
-    const own = tracked.filter((path) => /\.[jt]sx?$/.test(path) && path !== 'tools/tidy.test.ts');
-    expect(offences(own, /\.\.\.(\{|\[[^[\]]*\][,)\]])/)).toEqual([]);
+    const files = trackedFiles.filter(
+      (path) => /\.[jt]sx?$/.test(path) && path !== 'tools/tidy.test.ts',
+    );
+    expect(grep(files, /\.\.\.(\{|\[[^[\]]*\][,)\]])/)).toEqual([]);
   });
 
   it('imports other packages by name, never by relative path', () => {
-    expect(offences(sources, /from '(\.\.\/)+(packages\/)?[a-z-]+\/src\//)).toEqual([]);
+    expect(grep(sourceFiles, /from '(\.\.\/)+(packages\/)?[a-z-]+\/src\//)).toEqual([]);
   });
 
   it('has no import cycles between files or between directories', () => {
-    const programs = sources.filter((path) => /^(packages\/[^/]+\/src|e2e)\//.test(path));
-    const all = importsOf(programs, read);
-    expect(circles(all)).toEqual([]);
-    expect(circles(folderImports(all))).toEqual([]);
+    const files = sourceFiles.filter((path) => /^(packages\/[^/]+\/src|e2e)\//.test(path));
+    const graph = importsOf(files, read);
+    expect(circles(graph)).toEqual([]);
+    expect(circles(folderImports(graph))).toEqual([]);
 
     const texts: Readonly<Record<string, string>> = {
       'src/a.ts': "import type { B } from './b.js';\n",
@@ -217,36 +237,36 @@ describe('code', () => {
   });
 
   it('imports only downward between the layers of the cluster package', () => {
-    const wings = ['client', 'keeper', 'nodes', 'model'];
-    const wingOf = (path: string): number => wings.indexOf(path.split('/')[3] ?? '');
-    const files = production.filter((path) => wingOf(path) >= 0);
-    const back = [...importsOf(files, read)].flatMap(([file, targets]) =>
+    const layers = ['client', 'keeper', 'nodes', 'model'];
+    const layerIndex = (path: string): number => layers.indexOf(path.split('/')[3] ?? '');
+    const files = productionFiles.filter((path) => layerIndex(path) >= 0);
+    const upwardImports = [...importsOf(files, read)].flatMap(([file, targets]) =>
       [...targets]
-        .filter((target) => wingOf(target) < wingOf(file))
+        .filter((target) => layerIndex(target) < layerIndex(file))
         .map((target) => `${file} -> ${target}`),
     );
     expect(files.length).toBeGreaterThan(0);
-    expect(back).toEqual([]);
+    expect(upwardImports).toEqual([]);
   });
 
   it('mentions only existing TypeScript files in comments and Markdown', () => {
-    const pages = tracked.filter((path) => path.endsWith('.md'));
+    const markdownFiles = trackedFiles.filter((path) => path.endsWith('.md'));
     const isComment = /^\s*(\/\/|\/?\*)|\s\/\/ /;
-    const gone = [...production, ...pages].flatMap((path) =>
-      lines(path)
+    const missingFiles = [...productionFiles, ...markdownFiles].flatMap((path) =>
+      readLines(path)
         .filter((line) => path.endsWith('.md') || isComment.test(line))
         .flatMap((line) => line.match(/(?<![\w./*-])\w[\w./-]*\.tsx?\b/g) ?? [])
         // Skip bare file names in Markdown, because they may name files that the reader creates.
         .filter((name) => name.includes('/') || !path.endsWith('.md'))
-        .filter((name) => !tracked.some((one) => one === name || one.endsWith(`/${name}`)))
+        .filter((name) => !trackedFiles.some((file) => file === name || file.endsWith(`/${name}`)))
         .map((name) => `${path}: ${name}`),
     );
-    expect(gone).toEqual([]);
+    expect(missingFiles).toEqual([]);
   });
 
   it('contains no paths from the development machine', () => {
-    const own = tracked.filter((path) => path !== 'package-lock.json');
-    expect(offences(own, /(^|[^\w.])\/work\/|\.\.\/shared\//)).toEqual([]);
+    const files = trackedFiles.filter((path) => path !== 'package-lock.json');
+    expect(grep(files, /(^|[^\w.])\/work\/|\.\.\/shared\//)).toEqual([]);
   });
 
   it('has no registry URLs in the lock file', () => {
@@ -255,16 +275,16 @@ describe('code', () => {
 });
 
 describe.each(packages)('package %s', (name) => {
-  const folder = `packages/${name}`;
+  const packageDir = `packages/${name}`;
 
   it('has the standard files and directories', () => {
     for (const entry of ['package.json', 'README.md', 'tsconfig.json', 'src/index.ts', 'test']) {
-      expect(existsSync(join(root, folder, entry)), entry).toBe(true);
+      expect(existsSync(join(root, packageDir, entry)), entry).toBe(true);
     }
   });
 
   it('has a README with an example, a guarantees section and a link to the docs', () => {
-    const text = read(`${folder}/README.md`);
+    const text = read(`${packageDir}/README.md`);
     expect(text.startsWith(`# @corral/${name}\n`) || text.startsWith(`# ${name}\n`)).toBe(true);
     expect(text).toContain('```');
     expect(text).toMatch(/## .*(guarantee|promise)/i);
@@ -272,19 +292,25 @@ describe.each(packages)('package %s', (name) => {
   });
 
   it('has tsconfig references to exactly the Corral packages that it depends on', () => {
-    const manifest = json(`${folder}/package.json`) as { dependencies: Record<string, string> };
-    const wanted = Object.keys(manifest.dependencies)
+    const manifest = readJson(`${packageDir}/package.json`) as {
+      dependencies: Record<string, string>;
+    };
+    const expectedReferences = Object.keys(manifest.dependencies)
       .filter((dependency) => dependency.startsWith('@corral/'))
       .map((dependency) => `../${dependency.slice('@corral/'.length)}/tsconfig.build.json`);
-    const build = json(`${folder}/tsconfig.build.json`) as { references: { path: string }[] };
-    expect(build.references.map((reference) => reference.path).sort()).toEqual(wanted.sort());
+    const build = readJson(`${packageDir}/tsconfig.build.json`) as {
+      references: { path: string }[];
+    };
+    expect(build.references.map((reference) => reference.path).sort()).toEqual(
+      expectedReferences.sort(),
+    );
   });
 
   it('has each of its error codes covered by a test', () => {
-    const own = production.filter((path) => path.startsWith(`${folder}/src/`));
-    const codes = new Set(own.flatMap((path) => read(path).match(/'E_[A-Z0-9_]+'/g) ?? []));
-    const tested = tests.map(read).join('\n');
-    const missing = [...codes].filter((code) => !tested.includes(code.slice(1, -1)));
+    const files = productionFiles.filter((path) => path.startsWith(`${packageDir}/src/`));
+    const codes = new Set(files.flatMap((path) => read(path).match(/'E_[A-Z0-9_]+'/g) ?? []));
+    const testSource = testFiles.map(read).join('\n');
+    const missing = [...codes].filter((code) => !testSource.includes(code.slice(1, -1)));
     expect(missing).toEqual([]);
   });
 });

@@ -14,13 +14,13 @@ import { programNamesIn } from '@corral/kit';
 /** @typedef {{ readonly cell: string, readonly messages: readonly string[] }} Result */
 
 /** @type {Readonly<Record<string, Setup>>} */
-const places = {
+const setups = {
   'CENTRAL 1': { central: 1, workers: 0, role: 'central' },
   'CENTRAL 3': { central: 3, workers: 0, role: 'central' },
   WORKER: { central: 1, workers: 1, role: 'worker' },
 };
-const own = new Set(programNamesIn('everywhere'));
-const limitMs = 60_000;
+const builtinNames = new Set(programNamesIn('everywhere'));
+const bootTimeoutMs = 60_000;
 const usage = `usage: node tools/try-cloud-configs.js DIRECTORY [--units] [FILTER...]
 
 Boots each cloud-config (*.yaml, *.yml) in DIRECTORY in three setups: on one central node, on three central
@@ -39,18 +39,22 @@ Files with "validate-only" in their names are never booted. Exits with 1 if a bo
  * @param {CloudConfigFile} file
  * @returns {readonly string[]}
  */
-function foreignPrograms({ text }) {
+function listThirdPartyPrograms({ text }) {
   const address = '127.0.0.1';
   const data = parseUserData(
     substituteAddresses(text, { privateIpv4: address, publicIpv4: address }),
   );
   if (data.kind !== 'cloud-config') return [];
-  const texts = data.config.units.flatMap((unit) => [
+  const unitTexts = data.config.units.flatMap((unit) => [
     unit.content,
     ...unit.dropIns.map(({ content }) => content),
   ]);
-  const paths = texts.flatMap((one) => [...one.matchAll(/^\s*Exec\w+\s*=\s*[-@:+!]*(\S+)/gm)]);
-  return [...new Set(paths.map(([, path = '']) => basename(path)))].filter((one) => !own.has(one));
+  const paths = unitTexts.flatMap((unitText) => [
+    ...unitText.matchAll(/^\s*Exec\w+\s*=\s*[-@:+!]*(\S+)/gm),
+  ]);
+  return [...new Set(paths.map(([, path = '']) => basename(path)))].filter(
+    (name) => !builtinNames.has(name),
+  );
 }
 
 /**
@@ -61,35 +65,36 @@ function foreignPrograms({ text }) {
  */
 async function boot(file, { role, central, workers }, home) {
   /** @type {string[]} */
-  const said = [];
-  const begun = performance.now();
+  const messages = [];
+  const startMs = performance.now();
   const name = `try-${process.pid}`;
   const cloudConfigs = { [role]: file };
   const spec = { name, central, workers, cloudConfigs, ignoreUnknown: false };
-  const signal = AbortSignal.timeout(limitMs);
+  const signal = AbortSignal.timeout(bootTimeoutMs);
   /** @param {import('@corral/cluster').Progress} progress */
-  const onProgress = (one) => {
-    if (one.kind === 'warning') said.push(one.text);
+  const onProgress = (progress) => {
+    if (progress.kind === 'warning') messages.push(progress.text);
   };
   try {
     const cluster = await Cluster.up({ home, spec, signal, onProgress });
     try {
-      const seconds = ((performance.now() - begun) / 1000).toFixed(1);
+      const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
       const { nodes } = await cluster.status();
       for (const unit of nodes.at(-1)?.units ?? []) {
-        if (unit.state !== 'active') said.push(`${unit.name} ${unit.state}: ${unit.reason ?? ''}`);
+        if (unit.state !== 'active')
+          messages.push(`${unit.name} ${unit.state}: ${unit.reason ?? ''}`);
       }
-      return { cell: `${seconds} s`, said };
+      return { cell: `${seconds} s`, said: messages };
     } finally {
       await cluster.down();
     }
   } catch (error) {
     const { code = '', message = '', remedies = [] } = /** @type {any} */ (error);
-    const cure = remedies.length > 0 ? `. Fix: ${remedies[0]}` : '';
+    const fixHint = remedies.length > 0 ? `. Fix: ${remedies[0]}` : '';
     // These errors occur before anything starts. They are the expected result for a file that
     // cannot boot.
     const cell = ['E_CLOUD_CONFIG', 'E_CONFIG'].includes(code) ? 'refused' : 'FAILED';
-    return { cell, said: [...said, `${code} ${message}${cure}`] };
+    return { cell, said: [...messages, `${code} ${message}${fixHint}`] };
   }
 }
 
@@ -99,21 +104,25 @@ async function boot(file, { role, central, workers }, home) {
  * @param {string} home
  * @returns {Promise<Result[]>}
  */
-async function tryFile(path, mayRun, home) {
+async function tryFile(path, allowThirdParty, home) {
   try {
     const file = readCloudConfig(path);
-    const foreign = mayRun ? [] : foreignPrograms(file);
-    if (path.includes('validate-only') || foreign.length > 0) {
+    const thirdPartyPrograms = allowThirdParty ? [] : listThirdPartyPrograms(file);
+    if (path.includes('validate-only') || thirdPartyPrograms.length > 0) {
       const { findings } = parseUserData(file.text);
-      const why =
-        foreign.length > 0
-          ? [`its units run third-party programs (use --units to boot it): ${foreign.join(' ')}`]
+      const skipReasons =
+        thirdPartyPrograms.length > 0
+          ? [
+              `its units run third-party programs (use --units to boot it): ${thirdPartyPrograms.join(' ')}`,
+            ]
           : [];
-      const found = findings.map(({ line, column, message }) => `${line}:${column} ${message}`);
-      return [{ cell: 'not booted', said: [...why, ...found] }];
+      const findingLines = findings.map(
+        ({ line, column, message }) => `${line}:${column} ${message}`,
+      );
+      return [{ cell: 'not booted', said: [...skipReasons, ...findingLines] }];
     }
     const results = [];
-    for (const place of Object.values(places)) results.push(await boot(file, place, home));
+    for (const setup of Object.values(setups)) results.push(await boot(file, setup, home));
     return results;
   } catch (error) {
     return [{ cell: 'refused', said: [String(error)] }];
@@ -124,12 +133,12 @@ async function tryFile(path, mayRun, home) {
  * @param {string} message
  * @returns {never}
  */
-function refuse(why) {
-  process.stderr.write(`${why}. Run node tools/try-cloud-configs.js --help for usage.\n`);
+function exitWithUsageError(message) {
+  process.stderr.write(`${message}. Run node tools/try-cloud-configs.js --help for usage.\n`);
   process.exit(2);
 }
 
-function readWords() {
+function parseCommandLine() {
   try {
     return parseArgs({
       allowPositionals: true,
@@ -141,42 +150,43 @@ function readWords() {
   } catch (error) {
     // Keep only the first sentence. The rest of the parseArgs message is advice on arguments that
     // start with a dash.
-    return refuse(/** @type {Error} */ (error).message.split('. ')[0] ?? '');
+    return exitWithUsageError(/** @type {Error} */ (error).message.split('. ')[0] ?? '');
   }
 }
 
 /** @param {string} dir */
-function listFiles(folder) {
+function listFiles(dir) {
   try {
-    return readdirSync(folder).filter((name) => /\.ya?ml$/.test(name));
+    return readdirSync(dir).filter((name) => /\.ya?ml$/.test(name));
   } catch (error) {
-    return refuse(`${folder} cannot be read: ${/** @type {Error} */ (error).message}`);
+    return exitWithUsageError(`${dir} cannot be read: ${/** @type {Error} */ (error).message}`);
   }
 }
 
-const { values, positionals } = readWords();
+const { values, positionals } = parseCommandLine();
 if (values.help) {
   process.stdout.write(usage);
   process.exit();
 }
-const [folder = refuse('DIRECTORY is missing'), ...parts] = positionals;
-const names = listFiles(folder);
-const wanted = names.filter(
-  (name) => parts.length === 0 || parts.some((one) => name.includes(one)),
+const [dir = exitWithUsageError('DIRECTORY is missing'), ...filters] = positionals;
+const names = listFiles(dir);
+const selectedNames = names.filter(
+  (name) => filters.length === 0 || filters.some((filter) => name.includes(filter)),
 );
-if (wanted.length === 0) refuse(`${folder} contains no matching *.yaml or *.yml file`);
-const width = Math.max(0, ...wanted.map((name) => name.length));
+if (selectedNames.length === 0)
+  exitWithUsageError(`${dir} contains no matching *.yaml or *.yml file`);
+const width = Math.max(0, ...selectedNames.map((name) => name.length));
 const home = mkdtempSync(join(tmpdir(), 'corral-try-'));
 let failures = 0;
-const heads = Object.keys(places).map((head) => head.padEnd(10));
-process.stdout.write(`${'FILE'.padEnd(width)}  ${heads.join('')}\n`);
-for (const name of wanted.sort()) {
-  const results = await tryFile(join(folder, name), values.units, home);
+const headers = Object.keys(setups).map((header) => header.padEnd(10));
+process.stdout.write(`${'FILE'.padEnd(width)}  ${headers.join('')}\n`);
+for (const name of selectedNames.sort()) {
+  const results = await tryFile(join(dir, name), values.units, home);
   failures += results.filter(({ cell }) => cell === 'FAILED').length;
   const cells = results.map(({ cell }) => cell.padEnd(10)).join('');
   process.stdout.write(`${name.padEnd(width)}  ${cells.trimEnd()}\n`);
-  const said = new Set(results.flatMap((one) => one.said));
-  for (const line of said) process.stdout.write(`    ${line.replaceAll(`${folder}/`, '')}\n`);
+  const messages = new Set(results.flatMap((result) => result.said));
+  for (const line of messages) process.stdout.write(`    ${line.replaceAll(`${dir}/`, '')}\n`);
 }
 rmSync(home, { recursive: true, force: true });
 process.exitCode = failures > 0 ? 1 : 0;

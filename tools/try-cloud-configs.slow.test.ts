@@ -3,9 +3,9 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-function run(...words: readonly string[]) {
+function run(...args: readonly string[]) {
   const file = join(import.meta.dirname, 'try-cloud-configs.js');
-  return spawnSync(process.execPath, [file, ...words], { encoding: 'utf8' });
+  return spawnSync(process.execPath, [file, ...args], { encoding: 'utf8' });
 }
 
 it('prints the usage for --help', () => {
@@ -19,11 +19,14 @@ it.each([
   [['--unit', 'x'], /^Unknown option '--unit'/],
   [[], /^DIRECTORY is missing/],
   [['/none/here'], /^\/none\/here cannot be read: ENOENT/],
-])('rejects the arguments %j with a one-line error that points to --help', (words, why) => {
-  const { stdout, stderr, status } = run(...words);
+])(
+  'rejects the arguments %j with a one-line error that points to --help',
+  (args, expectedError) => {
+    const { stdout, stderr, status } = run(...args);
 
-  expect(stderr).toMatch(why);
-  expect(stderr).toMatch(/ --help [^\n]*\n$/);
-  expect(stderr.split('\n')).toHaveLength(2);
-  expect([stdout, status]).toEqual(['', 2]);
-});
+    expect(stderr).toMatch(expectedError);
+    expect(stderr).toMatch(/ --help [^\n]*\n$/);
+    expect(stderr.split('\n')).toHaveLength(2);
+    expect([stdout, status]).toEqual(['', 2]);
+  },
+);

@@ -8,39 +8,39 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 
-const top = join(import.meta.dirname, '..');
-const twins = join(top, '.cache/types');
+const root = join(import.meta.dirname, '..');
+const shadowRoot = join(root, '.cache/types');
 const [directory] = process.argv.slice(2);
-const names = directory
+const configNames = directory
   ? [join(directory, 'tsconfig.json')]
   : ['tsconfig.json', 'tsconfig.test.json'];
-const roots = names.map((name) => join(top, name));
+const rootConfigs = configNames.map((name) => join(root, name));
 
-const seen = new Set();
-for (const root of roots) writeTwin(root);
-const compiler = join(top, 'node_modules/typescript/bin/tsc');
-const words = [compiler, '-b', '--checkers', '1', ...roots.map(twinOf)];
-const { status } = spawnSync(process.execPath, words, { cwd: top, stdio: 'inherit' });
+const visited = new Set();
+for (const config of rootConfigs) writeShadowConfig(config);
+const compiler = join(root, 'node_modules/typescript/bin/tsc');
+const args = [compiler, '-b', '--checkers', '1', ...rootConfigs.map(toShadowPath)];
+const { status } = spawnSync(process.execPath, args, { cwd: root, stdio: 'inherit' });
 process.exitCode = status ?? 1;
 
-function twinOf(path) {
-  return join(twins, relative(top, path));
+function toShadowPath(path) {
+  return join(shadowRoot, relative(root, path));
 }
 
 /** Writes the shadow tsconfig for the tsconfig at `path`, and for every project that it references. */
-function writeTwin(path) {
-  if (seen.has(path)) return;
-  seen.add(path);
+function writeShadowConfig(path) {
+  if (visited.has(path)) return;
+  visited.add(path);
   const { references = [], files } = JSON.parse(readFileSync(path, 'utf8'));
-  const others = references.map((one) => join(dirname(path), one.path));
-  const folder = dirname(twinOf(path));
-  const out = twinOf(path).replace(/\.json$/, '');
+  const referencedConfigs = references.map((reference) => join(dirname(path), reference.path));
+  const shadowDir = dirname(toShadowPath(path));
+  const outDir = toShadowPath(path).replace(/\.json$/, '');
   const text = JSON.stringify({
     extends: path,
     ...(files === undefined ? {} : { files }),
     compilerOptions: {
-      outDir: out,
-      tsBuildInfoFile: `${out}.tsbuildinfo`,
+      outDir,
+      tsBuildInfoFile: `${outDir}.tsbuildinfo`,
       emitDeclarationOnly: true,
       declarationMap: false,
       sourceMap: false,
@@ -48,15 +48,15 @@ function writeTwin(path) {
       // projects.
       customConditions: ['@corral/source'],
     },
-    references: others.map((other) => ({ path: twinOf(other) })),
+    references: referencedConfigs.map((config) => ({ path: toShadowPath(config) })),
   });
-  mkdirSync(folder, { recursive: true });
+  mkdirSync(shadowDir, { recursive: true });
   // Skip the write if nothing changed, because tsc treats a rewritten file as modified.
-  if (read(twinOf(path)) !== text) writeFileSync(twinOf(path), text);
-  for (const other of others) writeTwin(other);
+  if (readIfExists(toShadowPath(path)) !== text) writeFileSync(toShadowPath(path), text);
+  for (const config of referencedConfigs) writeShadowConfig(config);
 }
 
-function read(path) {
+function readIfExists(path) {
   try {
     return readFileSync(path, 'utf8');
   } catch {

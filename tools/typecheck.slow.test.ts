@@ -14,41 +14,41 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 
 const repository = join(import.meta.dirname, '..');
-let tree: string;
+let fixtureRoot: string;
 
 const write = (path: string, content: string | object): void => {
-  const file = join(tree, path);
+  const file = join(fixtureRoot, path);
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, typeof content === 'string' ? content : JSON.stringify(content));
 };
 
 function writePackage(name: string, references: readonly string[], source: string): void {
-  const home = `packages/${name}`;
-  write(`${home}/package.json`, {
+  const packageDir = `packages/${name}`;
+  write(`${packageDir}/package.json`, {
     name: `@corral/${name}`,
     type: 'module',
     exports: { '@corral/source': './src/index.ts', types: './dist/index.d.ts' },
   });
-  write(`${home}/tsconfig.build.json`, {
+  write(`${packageDir}/tsconfig.build.json`, {
     extends: '../../tsconfig.base.json',
     compilerOptions: { rootDir: 'src', outDir: 'dist', types: [] },
     include: ['src'],
-    references: references.map((other) => ({ path: `../${other}/tsconfig.build.json` })),
+    references: references.map((reference) => ({ path: `../${reference}/tsconfig.build.json` })),
   });
-  write(`${home}/src/index.ts`, source);
-  mkdirSync(join(tree, 'node_modules/@corral'), { recursive: true });
-  symlinkSync(join(tree, home), join(tree, 'node_modules/@corral', name));
+  write(`${packageDir}/src/index.ts`, source);
+  mkdirSync(join(fixtureRoot, 'node_modules/@corral'), { recursive: true });
+  symlinkSync(join(fixtureRoot, packageDir), join(fixtureRoot, 'node_modules/@corral', name));
 }
 
-function check(): { readonly status: number | null; readonly stdout: string } {
-  const words = [join(tree, 'tools/typecheck.js')];
-  return spawnSync(process.execPath, words, { encoding: 'utf8', cwd: tmpdir() });
+function runTypecheck(): { readonly status: number | null; readonly stdout: string } {
+  const args = [join(fixtureRoot, 'tools/typecheck.js')];
+  return spawnSync(process.execPath, args, { encoding: 'utf8', cwd: tmpdir() });
 }
 
 beforeEach(() => {
-  tree = mkdtempSync(join(tmpdir(), 'corral-types-'));
+  fixtureRoot = mkdtempSync(join(tmpdir(), 'corral-types-'));
   for (const file of ['tools/typecheck.js', 'tsconfig.base.json']) {
-    cpSync(join(repository, file), join(tree, file));
+    cpSync(join(repository, file), join(fixtureRoot, file));
   }
   write('package.json', { type: 'module' });
   write('tsconfig.json', { files: [], references: [{ path: 'packages/b/tsconfig.build.json' }] });
@@ -59,18 +59,23 @@ beforeEach(() => {
     ['a'],
     `import { count } from '@corral/a';\nexport const next: number = count;\n`,
   );
-  symlinkSync(join(repository, 'node_modules/typescript'), join(tree, 'node_modules/typescript'));
+  symlinkSync(
+    join(repository, 'node_modules/typescript'),
+    join(fixtureRoot, 'node_modules/typescript'),
+  );
 });
 
-afterEach(() => rmSync(tree, { recursive: true }));
+afterEach(() => rmSync(fixtureRoot, { recursive: true }));
 
 it('reports an error caused by a change in a dependency, and writes no dist directory', () => {
-  const before = check();
+  const before = runTypecheck();
   write('packages/a/src/index.ts', `export const count = 'one';\n`);
-  const after = check();
+  const after = runTypecheck();
 
   expect(before).toMatchObject({ status: 0, stdout: '' });
   expect(after.status).not.toBe(0);
   expect(after.stdout).toMatch(/^packages\/b\/src\/index\.ts\(2,14\): error TS2322: /);
-  expect(['a', 'b'].filter((name) => existsSync(join(tree, 'packages', name, 'dist')))).toEqual([]);
+  expect(
+    ['a', 'b'].filter((name) => existsSync(join(fixtureRoot, 'packages', name, 'dist'))),
+  ).toEqual([]);
 });

@@ -22,10 +22,10 @@ export type Case = {
    */
   readonly times?: number | undefined;
   /** Sends the request and returns its duration in milliseconds. If it rejects, the duration counts as infinite. */
-  readonly play: (trio: Trio) => Promise<number>;
+  readonly play: (cluster: Trio) => Promise<number>;
 };
 
-export type Large = {
+export type LargeBenchmarkOptions = {
   readonly rounds: number;
   /** Starts a cluster and loads the data that the requests operate on. */
   readonly start: (side: 0 | 1, round: number) => Promise<Trio>;
@@ -33,13 +33,15 @@ export type Large = {
 };
 
 /** The latency of the background clients, in milliseconds. */
-type Seen = Readonly<Record<keyof Waits, { readonly p99: number; readonly slowest: number }>>;
+type LatencyStats = Readonly<
+  Record<keyof Waits, { readonly p99: number; readonly slowest: number }>
+>;
 
-type Turn = {
-  readonly quiet: Seen;
+type RoundResult = {
+  readonly quiet: LatencyStats;
   readonly cases: readonly {
     readonly tookMs: number;
-    readonly seen: Seen;
+    readonly seen: LatencyStats;
     readonly elections: number;
   }[];
   /** The resident memory of the largest member, in MiB. */
@@ -48,117 +50,130 @@ type Turn = {
 };
 
 /** How much a large request may add to the p99 latency of other clients. */
-const slowerMostMs = 50;
+const addedLatencyMaxMs = 50;
 
-export async function playLarge(context: Context, large: Large): Promise<readonly Figure[]> {
-  const rounds = Math.min(context.rounds, large.rounds);
-  const results = await turns({ ...context, rounds }, async (side, round): Promise<Turn> => {
-    await using trio = await large.start(side, round);
-    const say = (text: string): void => context.say(`${trio.side.name}: ${text}`);
-    const loaded = mibOf(trio);
-    say(`loaded: ${Math.round(loaded)} MiB a member`);
-    const seen = await playCases(context, trio, large.cases, say);
-    const played = mibOf(trio);
-    const restartMs = await restarted(trio);
-    const memory = { loaded, played, again: mibOf(trio) };
-    say(
-      `${Math.round(played)} MiB; ${Math.round(memory.again)} after ${Math.round(restartMs)} ms of restart`,
+export async function playLarge(
+  context: Context,
+  options: LargeBenchmarkOptions,
+): Promise<readonly Figure[]> {
+  const rounds = Math.min(context.rounds, options.rounds);
+  const results = await turns({ ...context, rounds }, async (side, round): Promise<RoundResult> => {
+    await using cluster = await options.start(side, round);
+    const log = (text: string): void => context.say(`${cluster.side.name}: ${text}`);
+    const afterLoad = rssMiB(cluster);
+    log(`loaded: ${Math.round(afterLoad)} MiB a member`);
+    const measurements = await measureRequests(context, cluster, options.cases, log);
+    const afterRequests = rssMiB(cluster);
+    const restartMs = await restarted(cluster);
+    const memory = { loaded: afterLoad, played: afterRequests, again: rssMiB(cluster) };
+    log(
+      `${Math.round(afterRequests)} MiB; ${Math.round(memory.again)} after ${Math.round(restartMs)} ms of restart`,
     );
-    return { ...seen, memory, restartMs };
+    return { ...measurements, memory, restartMs };
   });
-  return figuresOf(results, large.cases);
+  return toMetrics(results, options.cases);
 }
 
-async function playCases(
+async function measureRequests(
   { seconds }: Context,
-  trio: Trio,
-  cases: readonly Case[],
-  say: (text: string) => void,
-): Promise<Pick<Turn, 'quiet' | 'cases'>> {
-  using others = new SteadyClients(trio);
+  cluster: Trio,
+  requests: readonly Case[],
+  log: (text: string) => void,
+): Promise<Pick<RoundResult, 'quiet' | 'cases'>> {
+  using backgroundClients = new SteadyClients(cluster);
   // Warm up the background clients, whose code is not JIT-compiled yet.
-  await others.during(() => pause(seconds * 1000));
-  const quiet = seenOf((await others.during(() => pause(seconds * 1000))).waits);
-  say(`quiet: ${describe(quiet)}`);
-  const played: Turn['cases'][number][] = [];
-  for (const { what, times, play } of cases) {
-    const term = await termOf(trio);
-    const { result: eachMs, waits } = await others.during(() =>
-      again({ times, seconds }, () => play(trio)).catch((error: unknown) => {
-        say(`${what}: ${errorMessage(error)}`);
+  await backgroundClients.during(() => sleep(seconds * 1000));
+  const baseline = toLatencyStats(
+    (await backgroundClients.during(() => sleep(seconds * 1000))).waits,
+  );
+  log(`quiet: ${formatLatencyStats(baseline)}`);
+  const requestResults: RoundResult['cases'][number][] = [];
+  for (const { what: description, times, play: run } of requests) {
+    const term = await fetchTerm(cluster);
+    const { result: durationsMs, waits: latencies } = await backgroundClients.during(() =>
+      repeat({ times, seconds }, () => run(cluster)).catch((error: unknown) => {
+        log(`${description}: ${errorMessage(error)}`);
         return [Infinity];
       }),
     );
-    const tookMs = median(eachMs);
-    const seen = seenOf(waits);
-    const elections = (await termOf(trio)) - term;
-    const took = `${eachMs.length} x ${Math.round(tookMs)} ms`;
-    say(`${what}: ${took}; ${describe(seen)}; ${elections} elections`);
-    played.push({ tookMs, seen, elections });
+    const durationMs = median(durationsMs);
+    const latency = toLatencyStats(latencies);
+    const elections = (await fetchTerm(cluster)) - term;
+    const durationText = `${durationsMs.length} x ${Math.round(durationMs)} ms`;
+    log(`${description}: ${durationText}; ${formatLatencyStats(latency)}; ${elections} elections`);
+    requestResults.push({ tookMs: durationMs, seen: latency, elections });
   }
-  return { quiet, cases: played };
+  return { quiet: baseline, cases: requestResults };
 }
 
 /** Calls `run` `times` times, or for `seconds` if `times` is undefined. Returns the duration of each call. */
-async function again(
+async function repeat(
   { times, seconds }: Pick<Case, 'times'> & Pick<Context, 'seconds'>,
-  play: () => Promise<number>,
+  run: () => Promise<number>,
 ): Promise<number[]> {
-  const end = performance.now() + seconds * 1000;
-  const eachMs: number[] = [];
-  do eachMs.push(await play());
-  while (times === undefined ? performance.now() < end : eachMs.length < times);
-  return eachMs;
+  const deadline = performance.now() + seconds * 1000;
+  const durationsMs: number[] = [];
+  do durationsMs.push(await run());
+  while (times === undefined ? performance.now() < deadline : durationsMs.length < times);
+  return durationsMs;
 }
 
-function pause(ms: number): Promise<void> {
+function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-function mibOf(trio: Trio): number {
-  return trio.rssBytes() / 2 ** 20;
+function rssMiB(cluster: Trio): number {
+  return cluster.rssBytes() / 2 ** 20;
 }
 
-async function termOf({ members }: Trio): Promise<number> {
-  using caller = new Caller(members[0]?.client ?? '');
-  const { header } = await caller.call(rpcs.range, { key: 'term' });
+async function fetchTerm({ members }: Trio): Promise<number> {
+  using client = new Caller(members[0]?.client ?? '');
+  const { header } = await client.call(rpcs.range, { key: 'term' });
   return header?.raftTerm ?? 0;
 }
 
-function seenOf(waits: Waits): Seen {
-  const of = (list: readonly number[]) => {
-    return { p99: quantile(list, 0.99), slowest: Math.max(...list) };
+function toLatencyStats(latencies: Waits): LatencyStats {
+  const summarize = (latenciesMs: readonly number[]) => {
+    return { p99: quantile(latenciesMs, 0.99), slowest: Math.max(...latenciesMs) };
   };
-  return { writes: of(waits.writes), reads: of(waits.reads) };
+  return { writes: summarize(latencies.writes), reads: summarize(latencies.reads) };
 }
 
-function describe({ writes, reads }: Seen): string {
-  const of = ({ p99, slowest }: Seen['writes']) =>
+function formatLatencyStats({ writes, reads }: LatencyStats): string {
+  const format = ({ p99, slowest }: LatencyStats['writes']) =>
     `p99 ${rounded(p99)}, slowest ${rounded(slowest)} ms`;
-  return `writes ${of(writes)}; reads ${of(reads)}`;
+  return `writes ${format(writes)}; reads ${format(reads)}`;
 }
 
-function figuresOf(results: Pair<readonly Turn[]>, cases: readonly Case[]): readonly Figure[] {
-  const electionsOf = (list: readonly Turn[]) => [
-    sum(list, (turn) => sum(turn.cases, ({ elections }) => elections)),
+function toMetrics(
+  results: Pair<readonly RoundResult[]>,
+  requests: readonly Case[],
+): readonly Figure[] {
+  const countElections = (rounds: readonly RoundResult[]) => [
+    sum(rounds, (round) => sum(round.cases, ({ elections }) => elections)),
   ];
-  const memory = (what: string, of: (memory: Turn['memory']) => number): Figure =>
-    figure(results, what, 'MiB', (turn) => of(turn.memory), { ratioMost: 1 });
+  const memoryMetric = (
+    description: string,
+    select: (memoryMetric: RoundResult['memory']) => number,
+  ): Figure =>
+    figure(results, description, 'MiB', (round) => select(round.memory), { ratioMost: 1 });
   return [
-    ...cases.map(({ what }, i) =>
-      figure(results, what, 'ms', (turn) => turn.cases[i]?.tookMs ?? Number.NaN, { ratioMost: 1 }),
+    ...requests.map(({ what: description }, i) =>
+      figure(results, description, 'ms', (round) => round.cases[i]?.tookMs ?? Number.NaN, {
+        ratioMost: 1,
+      }),
     ),
     {
       what: 'elections during these',
       unit: '',
-      values: [electionsOf(results[0]), electionsOf(results[1])],
+      values: [countElections(results[0]), countElections(results[1])],
       goal: { most: 0 },
     },
-    ...waitsOf(results, 'writes'),
-    ...waitsOf(results, 'reads'),
-    memory('memory of a member, loaded', ({ loaded }) => loaded),
-    memory('after these requests', ({ played }) => played),
-    memory('after a restart', ({ again }) => again),
+    ...toLatencyMetrics(results, 'writes'),
+    ...toLatencyMetrics(results, 'reads'),
+    memoryMetric('memory of a member, loaded', ({ loaded: afterLoad }) => afterLoad),
+    memoryMetric('after these requests', ({ played: afterRequests }) => afterRequests),
+    memoryMetric('after a restart', ({ again: afterRestart }) => afterRestart),
     figure(results, 'restart, until the first write', 'ms', ({ restartMs }) => restartMs, {
       ratioMost: 1,
     }),
@@ -166,17 +181,23 @@ function figuresOf(results: Pair<readonly Turn[]>, cases: readonly Case[]): read
 }
 
 /** Returns the background clients' latency metrics, both undisturbed and during the worst of the large requests. */
-function waitsOf(results: Pair<readonly Turn[]>, kind: keyof Waits): readonly Figure[] {
-  const quiet = figure(results, `other clients' ${kind}, p99, undisturbed`, 'ms', (turn) => {
-    return turn.quiet[kind].p99;
+function toLatencyMetrics(
+  results: Pair<readonly RoundResult[]>,
+  kind: keyof Waits,
+): readonly Figure[] {
+  const baseline = figure(results, `other clients' ${kind}, p99, undisturbed`, 'ms', (round) => {
+    return round.quiet[kind].p99;
   });
-  const worst = (of: 'p99' | 'slowest') => (turn: Turn) =>
-    Math.max(...turn.cases.map(({ seen }) => seen[kind][of]));
-  const most = Math.round(median(quiet.values[0]) + slowerMostMs);
+  const worst = (statistic: 'p99' | 'slowest') => (round: RoundResult) =>
+    Math.max(...round.cases.map(({ seen: latency }) => latency[kind][statistic]));
+  const p99Max = Math.round(median(baseline.values[0]) + addedLatencyMaxMs);
   return [
-    quiet,
-    figure(results, 'p99 during the worst of these', 'ms', worst('p99'), { most, ratioMost: 1 }),
-    figure(results, 'slowest, undisturbed', 'ms', (turn) => turn.quiet[kind].slowest),
+    baseline,
+    figure(results, 'p99 during the worst of these', 'ms', worst('p99'), {
+      most: p99Max,
+      ratioMost: 1,
+    }),
+    figure(results, 'slowest, undisturbed', 'ms', (round) => round.quiet[kind].slowest),
     figure(results, 'slowest during the worst of these', 'ms', worst('slowest')),
   ];
 }

@@ -5,9 +5,9 @@ import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
 import type { Rpc } from '@corral/etcd3';
 import { framed } from './grpc.js';
 
-const headBytes = 5;
+const messageHeaderBytes = 5;
 const windowBytes = 2 ** 30;
-const grpc = { 'content-type': 'application/grpc', te: 'trailers', ':method': 'POST' };
+const grpcHeaders = { 'content-type': 'application/grpc', te: 'trailers', ':method': 'POST' };
 
 export class Caller implements Disposable {
   readonly #session: ClientHttp2Session;
@@ -26,21 +26,22 @@ export class Caller implements Disposable {
     request: Parameters<Rpc<Request, Response>['request']['encode']>[0],
   ): Promise<Response> {
     return new Promise((resolve, reject) => {
-      const stream = this.#session.request({ ...grpc, ':path': rpc.path });
+      const stream = this.#session.request({ ...grpcHeaders, ':path': rpc.path });
       const chunks: Buffer[] = [];
-      let refusal = '';
-      const note = (got: IncomingHttpHeaders): void => {
-        const status = String(got['grpc-status'] ?? '0');
-        if (status !== '0') refusal = `${rpc.path}: ${status} ${String(got['grpc-message'])}`;
+      let errorText = '';
+      const checkStatus = (headers: IncomingHttpHeaders): void => {
+        const status = String(headers['grpc-status'] ?? '0');
+        if (status !== '0') errorText = `${rpc.path}: ${status} ${String(headers['grpc-message'])}`;
       };
-      stream.on('response', note);
-      stream.on('trailers', note);
+      stream.on('response', checkStatus);
+      stream.on('trailers', checkStatus);
       stream.on('data', (chunk: Buffer) => chunks.push(chunk));
       stream.on('error', reject);
       stream.on('close', () => {
         const bytes = Buffer.concat(chunks);
-        if (refusal !== '' || bytes.length < headBytes) reject(new Error(refusal || 'no response'));
-        else resolve(rpc.response.decode(bytes.subarray(headBytes)));
+        if (errorText !== '' || bytes.length < messageHeaderBytes)
+          reject(new Error(errorText || 'no response'));
+        else resolve(rpc.response.decode(bytes.subarray(messageHeaderBytes)));
       });
       stream.end(framed(rpc.request.encode(request)));
     });
@@ -53,12 +54,12 @@ export class Caller implements Disposable {
     text: string,
   ): Promise<void> {
     return new Promise((resolve, reject) => {
-      const stream = this.#session.request({ ...grpc, ':path': rpc.path });
-      let end = Buffer.alloc(0);
+      const stream = this.#session.request({ ...grpcHeaders, ':path': rpc.path });
+      let tail = Buffer.alloc(0);
       stream.on('data', (chunk: Buffer) => {
         // Keep the end of the previous chunk, because `text` may span two chunks.
-        end = Buffer.concat([end.subarray(-text.length), chunk]);
-        if (!end.includes(text)) return;
+        tail = Buffer.concat([tail.subarray(-text.length), chunk]);
+        if (!tail.includes(text)) return;
         resolve();
         stream.destroy();
       });

@@ -5,19 +5,22 @@ import { cpus } from 'node:os';
 import type { Trio } from './trio.js';
 
 /** Runs `measure` with all members on the first core and the load generators on the others. */
-export async function withOwnCores<T>(trios: readonly Trio[], play: () => Promise<T>): Promise<T> {
-  const last = cpus().length - 1;
-  if (last < 1) throw new Error('this row needs two cores: one for members, one for the load');
-  const members = trios.flatMap((trio) => trio.members.map(({ child }) => child?.pid));
+export async function withOwnCores<T>(
+  clusters: readonly Trio[],
+  measure: () => Promise<T>,
+): Promise<T> {
+  const lastCore = cpus().length - 1;
+  if (lastCore < 1) throw new Error('this row needs two cores: one for members, one for the load');
+  const memberPids = clusters.flatMap((cluster) => cluster.members.map(({ child }) => child?.pid));
   const pin = (pid: number | undefined, cores: string): void => {
     if (pid !== undefined) execFileSync('taskset', ['-apc', cores, `${pid}`], { stdio: 'ignore' });
   };
   // Child processes inherit this process's CPU affinity.
-  pin(process.pid, `1-${last}`);
-  for (const pid of members) pin(pid, '0');
+  pin(process.pid, `1-${lastCore}`);
+  for (const pid of memberPids) pin(pid, '0');
   try {
-    return await play();
+    return await measure();
   } finally {
-    for (const pid of [process.pid, ...members]) pin(pid, `0-${last}`);
+    for (const pid of [process.pid, ...memberPids]) pin(pid, `0-${lastCore}`);
   }
 }

@@ -6,14 +6,14 @@ import type { Result } from './report.js';
 
 /** Returns the results whose CPU time per request exceeds the other side's by more than `tolerance`, a fraction. */
 export function dearer(results: readonly Result[], tolerance: number): readonly Result[] {
-  return results.filter((result) => costOf(result) > 1 + tolerance);
+  return results.filter((result) => cpuRatio(result) > 1 + tolerance);
 }
 
 export function describeCost(result: Result): string {
-  const percent = Math.round((costOf(result) - 1) * 100);
+  const percent = Math.round((cpuRatio(result) - 1) * 100);
   return `${result.what}: ${percent} % more CPU time per request`;
 }
 
-function costOf({ figures }: Result): number {
+function cpuRatio({ figures }: Result): number {
   return Math.max(0, ...figures.filter(({ unit }) => unit.startsWith('µs')).map(ratioOf));
 }

@@ -1,13 +1,13 @@
 // Encodes gRPC calls as raw bytes, for clients that must use very little CPU.
 const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
 const frameTypes = { data: 0, headers: 1, settings: 4 };
-const endOfHeaders = 4;
+const endHeadersFlag = 4;
 
 /** Adds gRPC's length prefix to an uncompressed message. */
 export function framed(message: Uint8Array): Buffer {
-  const head = Buffer.alloc(5);
-  head.writeUInt32BE(message.length, 1);
-  return Buffer.concat([head, message]);
+  const header = Buffer.alloc(5);
+  header.writeUInt32BE(message.length, 1);
+  return Buffer.concat([header, message]);
 }
 
 /** Encodes the connection preface and a first call, whose stream stays open after `message`. */
@@ -19,25 +19,25 @@ export function openCall(host: string, path: string, message: Uint8Array): Buffe
     ':authority': host,
     'content-type': 'application/grpc',
     te: 'trailers',
-  }).flatMap(([name, value]) => [Buffer.of(0), short(name), short(value)]);
+  }).flatMap(([name, value]) => [Buffer.of(0), encodeHpackString(name), encodeHpackString(value)]);
   return Buffer.concat([
     Buffer.from(preface),
-    frame(frameTypes.settings, 0, 0, Buffer.alloc(0)),
-    frame(frameTypes.headers, endOfHeaders, 1, Buffer.concat(headers)),
-    frame(frameTypes.data, 0, 1, framed(message)),
+    encodeFrame(frameTypes.settings, 0, 0, Buffer.alloc(0)),
+    encodeFrame(frameTypes.headers, endHeadersFlag, 1, Buffer.concat(headers)),
+    encodeFrame(frameTypes.data, 0, 1, framed(message)),
   ]);
 }
 
 /** Encodes a string literal of at most 126 bytes for an HPACK header block. */
-function short(text: string): Buffer {
+function encodeHpackString(text: string): Buffer {
   return Buffer.concat([Buffer.of(text.length), Buffer.from(text)]);
 }
 
-function frame(type: number, flags: number, stream: number, payload: Buffer): Buffer {
-  const head = Buffer.alloc(9);
-  head.writeUIntBE(payload.length, 0, 3);
-  head.writeUInt8(type, 3);
-  head.writeUInt8(flags, 4);
-  head.writeUInt32BE(stream, 5);
-  return Buffer.concat([head, payload]);
+function encodeFrame(type: number, flags: number, streamId: number, payload: Buffer): Buffer {
+  const header = Buffer.alloc(9);
+  header.writeUIntBE(payload.length, 0, 3);
+  header.writeUInt8(type, 3);
+  header.writeUInt8(flags, 4);
+  header.writeUInt32BE(streamId, 5);
+  return Buffer.concat([header, payload]);
 }

@@ -15,62 +15,65 @@ export type Call = {
   readonly message: Uint8Array;
 };
 
-type Load = {
+type GrpcLoadOptions = {
   readonly urls: readonly string[];
   readonly callers: number;
   readonly seconds: number;
 };
 
 const connectionsPerMember = 2;
-const headers = ['content-type: application/grpc', 'te: trailers'].flatMap((one) => ['-H', one]);
+const headers = ['content-type: application/grpc', 'te: trailers'].flatMap((header) => [
+  '-H',
+  header,
+]);
 
 /** Repeats `call` against all `urls` for `seconds`, with `concurrency` calls in flight in total. */
 export async function loadCalls(
-  folder: string,
+  dir: string,
   call: Call,
-  { urls, callers, seconds }: Load,
+  { urls, callers: concurrency, seconds }: GrpcLoadOptions,
 ): Promise<LoadResult> {
   // Write all message files before the first process reads one.
-  const words = urls.map((url) => wordsOf(folder, call, url));
-  const parts = await Promise.all(
+  const argsByUrl = urls.map((url) => prepareCallArgs(dir, call, url));
+  const memberResults = await Promise.all(
     urls.map(async (url, i) => {
-      const streams = streamsOf(i, urls, callers);
-      const to = words[i] ?? [];
-      const probe = readSummary(await h2load(['-n', '1', ...to]));
+      const streams = streamsPerConnection(i, urls, concurrency);
+      const targetArgs = argsByUrl[i] ?? [];
+      const probe = readSummary(await h2load(['-n', '1', ...targetArgs]));
       if (probe.dataBytes === 0) throw new Error(`${url} rejected ${call.path}`);
-      const log = join(folder, `${call.name}-${i}.log`);
-      const load = ['-D', `${seconds}`, '-c', `${connectionsPerMember}`, '-m', `${streams}`];
+      const logPath = join(dir, `${call.name}-${i}.log`);
+      const loadArgs = ['-D', `${seconds}`, '-c', `${connectionsPerMember}`, '-m', `${streams}`];
       const { requests, dataBytes } = readSummary(
-        await h2load([...load, '--log-file', log, ...to]),
+        await h2load([...loadArgs, '--log-file', logPath, ...targetArgs]),
       );
-      const times = readFileSync(log, 'latin1').trimEnd().split('\n').map(msOf);
-      rmSync(log);
+      const latenciesMs = readFileSync(logPath, 'latin1').trimEnd().split('\n').map(parseLatencyMs);
+      rmSync(logPath);
       // A failed gRPC call has HTTP status 200 and no message, so estimate the errors from the
       // bytes received. Responses are never shorter than the probe's, because their revisions only
       // grow.
       const errors = Math.max(0, requests - Math.floor(dataBytes / probe.dataBytes));
-      return { requests, errors, p50Ms: median(times), p99Ms: quantile(times, 0.99) };
+      return { requests, errors, p50Ms: median(latenciesMs), p99Ms: quantile(latenciesMs, 0.99) };
     }),
   );
-  const requests = sum(parts, (part) => part.requests);
+  const requests = sum(memberResults, (result) => result.requests);
   return {
     requests,
     perSecond: requests / seconds,
-    p50Ms: median(parts.map(({ p50Ms }) => p50Ms)),
-    p99Ms: Math.max(...parts.map(({ p99Ms }) => p99Ms)),
-    errors: sum(parts, ({ errors }) => errors),
+    p50Ms: median(memberResults.map(({ p50Ms }) => p50Ms)),
+    p99Ms: Math.max(...memberResults.map(({ p99Ms }) => p99Ms)),
+    errors: sum(memberResults, ({ errors }) => errors),
   };
 }
 
-type Times = { readonly url: string; readonly times: number; readonly callers?: number };
+type RepeatOptions = { readonly url: string; readonly times: number; readonly callers?: number };
 
 /** Sends `call` a fixed number of times, sequentially by default. */
 export async function callTimes(
-  folder: string,
+  dir: string,
   call: Call,
-  { url, times, callers = 1 }: Times,
+  { url, times, callers: concurrency = 1 }: RepeatOptions,
 ): Promise<void> {
-  await h2load(['-n', `${times}`, '-m', `${callers}`, ...wordsOf(folder, call, url)]);
+  await h2load(['-n', `${times}`, '-m', `${concurrency}`, ...prepareCallArgs(dir, call, url)]);
 }
 
 /** When a call was sent and when its response arrived, in milliseconds since the epoch. */
@@ -82,42 +85,50 @@ export type Timed = { readonly sentAt: number; readonly doneAt: number };
  * the calls were sent.
  */
 export function timeCalls(
-  folder: string,
+  dir: string,
   call: Call,
-  { urls, callers, seconds, header }: Load & { readonly header: string },
+  { urls, callers: concurrency, seconds, header }: GrpcLoadOptions & { readonly header: string },
 ): Promise<Timed[][]> {
   const connections = urls.flatMap((url, i) => {
-    const words = ['-m', `${streamsOf(i, urls, callers)}`, ...wordsOf(folder, call, url)];
-    return Array.from({ length: connectionsPerMember }, () => words);
+    const args = [
+      '-m',
+      `${streamsPerConnection(i, urls, concurrency)}`,
+      ...prepareCallArgs(dir, call, url),
+    ];
+    return Array.from({ length: connectionsPerMember }, () => args);
   });
   return Promise.all(
-    connections.map(async (words, i) => {
-      const log = join(folder, `${call.name}-${i}.log`);
-      await h2load(['-D', `${seconds}`, '-H', `${header}: ${i}`, '--log-file', log, ...words]);
-      const lines = readFileSync(log, 'latin1').trimEnd().split('\n');
-      rmSync(log);
-      const timed = lines.map((line) => {
+    connections.map(async (args, i) => {
+      const logPath = join(dir, `${call.name}-${i}.log`);
+      await h2load(['-D', `${seconds}`, '-H', `${header}: ${i}`, '--log-file', logPath, ...args]);
+      const lines = readFileSync(logPath, 'latin1').trimEnd().split('\n');
+      rmSync(logPath);
+      const timings = lines.map((line) => {
         const sentAt = Number(line.split('\t')[0]) / 1000;
-        return { sentAt, doneAt: sentAt + msOf(line) };
+        return { sentAt, doneAt: sentAt + parseLatencyMs(line) };
       });
-      return timed.sort((a, b) => a.sentAt - b.sentAt);
+      return timings.sort((a, b) => a.sentAt - b.sentAt);
     }),
   );
 }
 
 /** Writes the call's message to a file, and returns the h2load arguments that send it to `url`. */
-function wordsOf(folder: string, { name, path, message }: Call, url: string): string[] {
-  const data = join(folder, name);
-  writeFileSync(data, framed(message));
-  return ['-d', data, ...headers, `${url}${path}`];
+function prepareCallArgs(dir: string, { name, path, message }: Call, url: string): string[] {
+  const bodyPath = join(dir, name);
+  writeFileSync(bodyPath, framed(message));
+  return ['-d', bodyPath, ...headers, `${url}${path}`];
 }
 
 /**
  * Returns the number of concurrent streams on each of a member's connections, dividing
  * `concurrency` as evenly as possible.
  */
-function streamsOf(member: number, urls: readonly string[], callers: number): number {
-  return Math.floor((callers / connectionsPerMember + member) / urls.length);
+function streamsPerConnection(
+  memberIndex: number,
+  urls: readonly string[],
+  concurrency: number,
+): number {
+  return Math.floor((concurrency / connectionsPerMember + memberIndex) / urls.length);
 }
 
 /** Parses the summary that h2load prints when it finishes. */
@@ -131,13 +142,13 @@ export function readSummary(text: string): { requests: number; dataBytes: number
 }
 
 /** Runs h2load and returns its stdout. */
-export async function h2load(words: readonly string[]): Promise<string> {
-  const running = promisify(execFile)('h2load', words);
+export async function h2load(args: readonly string[]): Promise<string> {
+  const running = promisify(execFile)('h2load', args);
   held(running.child);
   return (await running).stdout;
 }
 
 /** Parses a line of h2load's log. Its third column is the time to the end of the response, in microseconds. */
-function msOf(line: string): number {
+function parseLatencyMs(line: string): number {
   return Number(line.split('\t')[2]) / 1000;
 }

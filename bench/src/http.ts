@@ -7,11 +7,11 @@ import { poll, systemClock } from '@corral/kit';
 export type Api = 'v2' | 'v3';
 
 export type Answer = { readonly status: number; readonly text: string };
-export type Exchange = (method: string, url: string, body?: string) => Promise<Answer>;
+export type SendRequest = (method: string, url: string, body?: string) => Promise<Answer>;
 
-const form = { 'Content-Type': 'application/x-www-form-urlencoded' };
-const requestMs = 8_000;
-const serveWaitMs = 60_000;
+const formHeaders = { 'Content-Type': 'application/x-www-form-urlencoded' };
+const requestTimeoutMs = 8_000;
+const readyTimeoutMs = 60_000;
 const agent = new Agent({ keepAlive: true });
 
 /** Rejects on a connection error or a timeout, but not on an error status. */
@@ -22,9 +22,9 @@ export function exchange(
   options: { readonly agent?: Agent | false; readonly timeoutMs?: number } = {},
 ): Promise<Answer> {
   return new Promise((resolve, reject) => {
-    const headers = body === undefined ? {} : form;
-    const signal = AbortSignal.timeout(options.timeoutMs ?? requestMs);
-    const asked = request(
+    const headers = body === undefined ? {} : formHeaders;
+    const signal = AbortSignal.timeout(options.timeoutMs ?? requestTimeoutMs);
+    const httpRequest = request(
       url,
       { method, agent: options.agent ?? agent, headers, signal },
       (response) => {
@@ -35,56 +35,69 @@ export function exchange(
         response.on('end', () => resolve({ status: response.statusCode ?? 0, text }));
       },
     );
-    asked.on('error', reject);
-    asked.end(body);
+    httpRequest.on('error', reject);
+    httpRequest.end(body);
   });
 }
 
 /** Calls `attempt` until it returns a value, ignoring its errors. Rejects after `timeoutMs`. */
 export function until<T>(
-  what: string,
+  description: string,
   timeoutMs: number,
-  attempt: (ask: Exchange) => Promise<T | undefined>,
+  attempt: (send: SendRequest) => Promise<T | undefined>,
   signal?: AbortSignal,
 ): Promise<T> {
-  const pace = { clock: systemClock, intervalMs: 2, intervalMaxMs: 5, ...(signal && { signal }) };
-  return poll(() => attempt(exchange).catch(() => undefined), { ...pace, what, timeoutMs });
+  const pollOptions = {
+    clock: systemClock,
+    intervalMs: 2,
+    intervalMaxMs: 5,
+    ...(signal && { signal }),
+  };
+  return poll(() => attempt(exchange).catch(() => undefined), {
+    ...pollOptions,
+    what: description,
+    timeoutMs,
+  });
 }
 
-export async function serves(client: string, api: Api = 'v2', signal?: AbortSignal): Promise<void> {
-  const write = async (ask: Exchange): Promise<true | undefined> => {
+export async function serves(
+  clientUrl: string,
+  api: Api = 'v2',
+  signal?: AbortSignal,
+): Promise<void> {
+  const tryWrite = async (send: SendRequest): Promise<true | undefined> => {
     const { status } = await (api === 'v3'
-      ? putOverJson(client, 'ready', '1')
-      : ask('PUT', `${client}/v2/keys/ready`, 'value=1'));
+      ? putOverJson(clientUrl, 'ready', '1')
+      : send('PUT', `${clientUrl}/v2/keys/ready`, 'value=1'));
     return status < 300 ? true : undefined;
   };
-  await until(`write at ${client}`, serveWaitMs, write, signal);
+  await until(`write at ${clientUrl}`, readyTimeoutMs, tryWrite, signal);
 }
 
 /** Rejects if the member is not running. */
-export async function isLeader(client: string, api: Api): Promise<boolean> {
+export async function isLeader(clientUrl: string, api: Api): Promise<boolean> {
   if (api === 'v3') {
-    const { text } = await exchange('POST', `${client}/v3/maintenance/status`, '{}');
+    const { text } = await exchange('POST', `${clientUrl}/v3/maintenance/status`, '{}');
     const { header, leader } = JSON.parse(text) as Record<string, unknown> & {
       readonly header: { readonly member_id: string };
     };
     return leader === header.member_id;
   }
-  const { status, text } = await exchange('GET', `${client}/v2/stats/self`);
+  const { status, text } = await exchange('GET', `${clientUrl}/v2/stats/self`);
   return status === 200 && (JSON.parse(text) as { state: string }).state === 'StateLeader';
 }
 
 /** Writes a key through the v3 JSON gateway, which needs no gRPC client. */
 export function putOverJson(
-  client: string,
+  clientUrl: string,
   key: string,
   value: string,
-  timeoutMs = requestMs,
+  timeoutMs = requestTimeoutMs,
 ): Promise<Answer> {
   const body = writeJson(putRequest, { key, value });
-  return exchange('POST', `${client}/v3/kv/put`, body, { timeoutMs });
+  return exchange('POST', `${clientUrl}/v3/kv/put`, body, { timeoutMs });
 }
 
-export function rangeOverJson(client: string, key: string): Promise<Answer> {
-  return exchange('POST', `${client}/v3/kv/range`, writeJson(rangeRequest, { key }));
+export function rangeOverJson(clientUrl: string, key: string): Promise<Answer> {
+  return exchange('POST', `${clientUrl}/v3/kv/range`, writeJson(rangeRequest, { key }));
 }

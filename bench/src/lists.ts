@@ -9,43 +9,47 @@ import { h2load, readSummary } from './h2load.js';
 export type ListApi = 'gRPC' | 'JSON' | 'v2';
 
 /** The h2load arguments and the URL path of a list request. */
-type Question = { readonly words: readonly string[]; readonly path: string };
+type ListRequest = { readonly words: readonly string[]; readonly path: string };
 
 /** The minimum size of a list response. A smaller one is an error, which gRPC also sends with HTTP status 200. */
-export type Expected = { readonly leastBytes: number };
+export type ExpectedSize = { readonly leastBytes: number };
 
 /**
  * Lists all keys under `prefix` with `clients` concurrent clients, and returns the milliseconds
  * until the last one finishes. Rejects if any request failed.
  */
 export async function list(
-  folder: string,
+  dir: string,
   url: string,
-  ask: { readonly api: ListApi; readonly prefix: string; readonly clients: number } & Expected,
+  options: {
+    readonly api: ListApi;
+    readonly prefix: string;
+    readonly clients: number;
+  } & ExpectedSize,
 ): Promise<number> {
-  const { words, path } = questionOf(folder, ask);
-  const clients = `${ask.clients}`;
-  const begun = performance.now();
-  const output = await h2load(['-n', clients, '-c', clients, '-m', '1', ...words, `${url}${path}`]);
-  const tookMs = performance.now() - begun;
+  const { words: args, path } = prepareListRequest(dir, options);
+  const clients = `${options.clients}`;
+  const startMs = performance.now();
+  const output = await h2load(['-n', clients, '-c', clients, '-m', '1', ...args, `${url}${path}`]);
+  const durationMs = performance.now() - startMs;
   const { dataBytes: bytes } = readSummary(output);
-  if (bytes >= ask.clients * ask.leastBytes) return tookMs;
+  if (bytes >= options.clients * options.leastBytes) return durationMs;
   throw new Error(`${clients} lists have ${bytes} bytes`);
 }
 
-function questionOf(
-  folder: string,
+function prepareListRequest(
+  dir: string,
   { api, prefix }: { readonly api: ListApi; readonly prefix: string },
-): Question {
+): ListRequest {
   if (api === 'v2') return { words: ['--h1'], path: `/v2/keys/${prefix}?recursive=true` };
   // '0' is the character after '/', so this range covers every key under the prefix.
   const range = { key: `${prefix}/`, rangeEnd: `${prefix}0` };
-  const data = join(folder, `list-${api}`);
+  const bodyPath = join(dir, `list-${api}`);
   if (api === 'gRPC') {
-    writeFileSync(data, framed(rangeRequest.encode(range)));
+    writeFileSync(bodyPath, framed(rangeRequest.encode(range)));
     const headers = ['-H', 'content-type: application/grpc', '-H', 'te: trailers'];
-    return { words: [...headers, '-d', data], path: rpcs.range.path };
+    return { words: [...headers, '-d', bodyPath], path: rpcs.range.path };
   }
-  writeFileSync(data, writeJson(rangeRequest, range));
-  return { words: ['--h1', '-d', data], path: '/v3/kv/range' };
+  writeFileSync(bodyPath, writeJson(rangeRequest, range));
+  return { words: ['--h1', '-d', bodyPath], path: '/v3/kv/range' };
 }

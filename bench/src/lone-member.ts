@@ -7,36 +7,42 @@ import { defaultConfig } from '@corral/raft';
 
 const id = 'a1';
 const peerUrls = ['http://a1:2380'];
-const done = Promise.resolve();
+const resolved = Promise.resolve();
 
-const forgetful: Storage = {
-  save: () => done,
+const noopStorage: Storage = {
+  save: () => resolved,
   createSnapshot: () => Promise.reject(new Error('no-op storage has no snapshots')),
-  commitSnapshot: () => done,
+  commitSnapshot: () => resolved,
   readSnapshot: () => {
     throw new Error('no-op storage has no snapshots');
   },
   onSpace: () => undefined,
   onFailure: () => undefined,
   stats: { fsyncs: 0, lastFsyncMs: 0, lastSavedIndex: 0 },
-  close: () => done,
+  close: () => resolved,
 };
 
-const nobody: Transport = {
+const noopTransport: Transport = {
   send: () => undefined,
   sendHost: () => undefined,
   setPeers: () => undefined,
   setRemoved: () => undefined,
   connected: () => false,
   stats: () => [],
-  close: () => done,
+  close: () => resolved,
 };
 
 /** The member elects itself within one election timeout. */
 export function startLoneMember(): EtcdServer {
   const context = encodeChangeContext({ peerUrls, session: 0, sequence: 0 });
   const change = { kind: 'add', node: id, context } as const;
-  const first = { index: 1, term: 1, kind: 'membership', data: new Uint8Array(0), change } as const;
+  const firstEntry = {
+    index: 1,
+    term: 1,
+    kind: 'membership',
+    data: new Uint8Array(0),
+    change,
+  } as const;
   const server = new EtcdServer({
     name: id,
     advertiseClientUrls: [],
@@ -44,11 +50,11 @@ export function startLoneMember(): EtcdServer {
       identity: { clusterId: 'c1', memberId: id },
       hardState: { term: 1, vote: undefined, commit: 1 },
       snapshot: undefined,
-      entries: [first],
+      entries: [firstEntry],
     },
     seedPeers: [{ id, peerUrls }],
-    storage: forgetful,
-    makeTransport: () => nobody,
+    storage: noopStorage,
+    makeTransport: () => noopTransport,
     raft: { ...defaultConfig, random: { next: () => 0 } },
     tickMs: 10,
     snapshotCount: Infinity,

@@ -21,61 +21,61 @@ import { Trio, corralOf, environment, newestEtcdWith } from './trio.js';
 import type { Api, Side } from './trio.js';
 
 const { stdout, stderr } = process;
-const repository = join(import.meta.dirname, '../..');
-const missingProgram = 5;
-const ours = corralOf('corral', repository);
+const repoRoot = join(import.meta.dirname, '../..');
+const missingProgramExitCode = 5;
+const corralSide = corralOf('corral', repoRoot);
 /** Returns the side to compare with for an API, or undefined if this host has none. */
-type Opponents = (api: Api) => Side | undefined;
+type FindOtherSide = (api: Api) => Side | undefined;
 
-function opponents({ against }: BenchOptions, folder: string): Opponents {
+function prepareOtherSides({ against }: BenchOptions, dir: string): FindOtherSide {
   if (against === undefined) {
     const sides = { v2: newestEtcdWith('v2'), v3: newestEtcdWith('v3') };
     return (api) => sides[api];
   }
   const name = nameOf(against);
-  const tree = join(folder, 'tree');
+  const tree = join(dir, 'tree');
   stderr.write(`building ${name}\n`);
   buildCommit(name, tree);
   const side = corralOf(name, tree);
   return () => side;
 }
 
-async function play(
+async function runBenchmarks(
   options: BenchOptions,
-  opponent: Opponents,
-  folder: string,
-  onRow: (results: readonly Result[]) => void = () => undefined,
+  findOtherSide: FindOtherSide,
+  dir: string,
+  onResult: (results: readonly Result[]) => void = () => undefined,
 ): Promise<readonly Result[]> {
   let shared: { readonly api: Api; readonly trios: Pair<Trio> } | undefined;
   const startBoth = async (api: Api, sides: Pair<Side>): Promise<Pair<Trio>> => {
-    const place = mkdtempSync(join(folder, 'warm-'));
-    const start = (side: Side): Promise<Trio> => Trio.start({ side, folder: place, api });
+    const sharedDir = mkdtempSync(join(dir, 'warm-'));
+    const start = (side: Side): Promise<Trio> => Trio.start({ side, folder: sharedDir, api });
     return [await start(sides[0]), await start(sides[1])];
   };
   const stopBoth = async (): Promise<void> => {
-    for (const trio of shared?.trios ?? []) await trio.stop();
+    for (const cluster of shared?.trios ?? []) await cluster.stop();
     shared = undefined;
   };
   const results: Result[] = [];
   try {
-    for (const row of options.rows) {
-      const say = (text: string): void => void stderr.write(`${row.id.padEnd(12)} ${text}\n`);
-      const theirs = opponent(row.api ?? 'v2');
-      if (theirs === undefined) {
-        say('skipped: no etcd on PATH has the v2 API');
+    for (const benchmark of options.rows) {
+      const log = (text: string): void => void stderr.write(`${benchmark.id.padEnd(12)} ${text}\n`);
+      const otherSide = findOtherSide(benchmark.api ?? 'v2');
+      if (otherSide === undefined) {
+        log('skipped: no etcd on PATH has the v2 API');
         continue;
       }
-      const sides: Pair<Side> = [ours, theirs];
-      const place = join(folder, row.id);
-      mkdirSync(place, { recursive: true });
-      if (row.isWarm !== true) await stopBoth();
+      const sides: Pair<Side> = [corralSide, otherSide];
+      const benchmarkDir = join(dir, benchmark.id);
+      mkdirSync(benchmarkDir, { recursive: true });
+      if (benchmark.isWarm !== true) await stopBoth();
       const context: Context = {
         sides,
-        folder: place,
+        folder: benchmarkDir,
         rounds: options.rounds,
         seconds: options.seconds,
         scale: options.scale,
-        say,
+        say: log,
         shared: async (api) => {
           if (shared?.api !== api) {
             await stopBoth();
@@ -84,15 +84,21 @@ async function play(
           return shared.trios;
         },
       };
-      const figures = await row.play(context);
-      if (figures.length === 0) continue;
+      const metrics = await benchmark.play(context);
+      if (metrics.length === 0) continue;
       // Goals are defined relative to etcd, so drop them when comparing with another commit.
-      const asked = options.against === undefined ? figures : figures.map(withoutGoal);
-      const result = { id: row.id, what: row.what, etcd: theirs.version, figures: asked };
+      const reportedMetrics = options.against === undefined ? metrics : metrics.map(withoutGoal);
+      const result = {
+        id: benchmark.id,
+        what: benchmark.what,
+        etcd: otherSide.version,
+        figures: reportedMetrics,
+      };
       results.push(result);
-      onRow(results);
-      rmSync(place, { recursive: true, force: true });
-      if (options.rows.length > 1) stderr.write(renderTable([result], [ours.name, theirs.name]));
+      onResult(results);
+      rmSync(benchmarkDir, { recursive: true, force: true });
+      if (options.rows.length > 1)
+        stderr.write(renderTable([result], [corralSide.name, otherSide.name]));
     }
   } finally {
     await stopBoth();
@@ -101,16 +107,16 @@ async function play(
 }
 
 /** If `--tolerance` is set, reruns the benchmarks that exceed it, and returns those that still do. */
-async function judged(
+async function confirmRegressions(
   results: readonly Result[],
-  { rows, tolerance }: BenchOptions,
-  playAgain: (rows: BenchOptions['rows']) => Promise<readonly Result[]>,
+  { rows: benchmarks, tolerance }: BenchOptions,
+  rerun: (benchmarks: BenchOptions['rows']) => Promise<readonly Result[]>,
 ): Promise<readonly Result[]> {
-  const doubtful = tolerance === undefined ? [] : dearer(results, tolerance);
-  if (tolerance === undefined || doubtful.length === 0) return [];
-  for (const result of doubtful) stderr.write(`${describeCost(result)}: measuring again\n`);
-  const ids = doubtful.map(({ id }) => id);
-  return dearer(await playAgain(rows.filter(({ id }) => ids.includes(id))), tolerance);
+  const suspected = tolerance === undefined ? [] : dearer(results, tolerance);
+  if (tolerance === undefined || suspected.length === 0) return [];
+  for (const result of suspected) stderr.write(`${describeCost(result)}: measuring again\n`);
+  const ids = suspected.map(({ id }) => id);
+  return dearer(await rerun(benchmarks.filter(({ id }) => ids.includes(id))), tolerance);
 }
 
 function withoutGoal({ what, unit, values }: Figure): Figure {
@@ -118,30 +124,30 @@ function withoutGoal({ what, unit, values }: Figure): Figure {
 }
 
 /** Lists the required programs, each with its Debian package. */
-function neededBy({ kind, against }: BenchOptions): (readonly [string, string])[] {
+function listRequiredPrograms({ kind, against }: BenchOptions): (readonly [string, string])[] {
   if (kind === 'trace') return [];
   const etcd = kind === 'rows' && against === undefined ? [['etcd', 'etcd-server'] as const] : [];
   return [['wrk', 'wrk'], ['h2load', 'nghttp2-client'], ...etcd];
 }
 
 async function main(options: BenchOptions): Promise<number> {
-  const missing = neededBy(options).find(([program]) => !isInstalled(program));
+  const missing = listRequiredPrograms(options).find(([program]) => !isInstalled(program));
   if (missing !== undefined) {
-    const [program, from] = missing;
-    stderr.write(`${program} is not installed: apt-get install ${from}\n`);
-    return missingProgram;
+    const [program, debianPackage] = missing;
+    stderr.write(`${program} is not installed: apt-get install ${debianPackage}\n`);
+    return missingProgramExitCode;
   }
   if (options.kind === 'components') {
     await measureComponents((line) => stdout.write(`${line}\n`));
     return 0;
   }
-  const load = loadavg()[0] ?? 0;
+  const loadAverage = loadavg()[0] ?? 0;
   // Resolve the commit now, because HEAD may move during the run.
   const commit = nameOf('HEAD');
-  const folder = mkdtempSync(join(tmpdir(), 'corral-bench-'));
+  const dir = mkdtempSync(join(tmpdir(), 'corral-bench-'));
   const cleanUp = (): void => {
     endAll();
-    rmSync(folder, { recursive: true, force: true, maxRetries: 9 });
+    rmSync(dir, { recursive: true, force: true, maxRetries: 9 });
   };
   for (const [signal, code] of [
     ['SIGINT', 130],
@@ -154,52 +160,54 @@ async function main(options: BenchOptions): Promise<number> {
   }
   try {
     if (options.kind === 'trace' || options.kind === 'slowest') {
-      const look = { trace: showTrace, slowest: explainSlowest }[options.kind];
-      stdout.write(await look(put, folder, options.rounds * options.seconds));
+      const inspect = { trace: showTrace, slowest: explainSlowest }[options.kind];
+      stdout.write(await inspect(put, dir, options.rounds * options.seconds));
       return 0;
     }
-    const opponent = opponents(options, folder);
-    const newest = opponent('v3');
-    if (newest === undefined) throw new Error('there is no real etcd on PATH');
-    const about: About = {
-      sides: [ours.name, newest.name],
+    const findOtherSide = prepareOtherSides(options, dir);
+    const otherSide = findOtherSide('v3');
+    if (otherSide === undefined) throw new Error('there is no real etcd on PATH');
+    const runInfo: About = {
+      sides: [corralSide.name, otherSide.name],
       commit,
       date: new Date().toISOString().slice(0, 10),
       host: `Node ${process.version}, Linux ${release()}, ${cpus().length} cores`,
-      load,
+      load: loadAverage,
       rounds: options.rounds,
       seconds: options.seconds,
     };
     // Save after each benchmark, so that an interrupted run keeps its results.
-    const results = await play(options, opponent, folder, (measured) => {
-      if (options.write !== undefined) write(options.write, measured, about);
+    const results = await runBenchmarks(options, findOtherSide, dir, (resultsSoFar) => {
+      if (options.write !== undefined) writeResults(options.write, resultsSoFar, runInfo);
     });
-    if (results.length === 0) return missingProgram;
+    if (results.length === 0) return missingProgramExitCode;
     stdout.write(
-      options.json ? renderJson(results, about) : `\n${renderTable(results, about.sides)}`,
+      options.json ? renderJson(results, runInfo) : `\n${renderTable(results, runInfo.sides)}`,
     );
-    const worse = await judged(results, options, (rows) => {
-      const again = { ...options, rows, rounds: 2 * options.rounds };
-      return play(again, opponent, join(folder, 'again'));
+    const regressions = await confirmRegressions(results, options, (benchmarks) => {
+      const rerunOptions = { ...options, rows: benchmarks, rounds: 2 * options.rounds };
+      return runBenchmarks(rerunOptions, findOtherSide, join(dir, 'again'));
     });
-    for (const result of worse) stderr.write(`${describeCost(result)}\n`);
-    return worse.length > 0 ? 9 : 0;
+    for (const result of regressions) stderr.write(`${describeCost(result)}\n`);
+    return regressions.length > 0 ? 9 : 0;
   } finally {
     cleanUp();
   }
 }
 
 /** Writes the result files. Benchmarks that did not run this time keep their previous results. */
-function write(folder: string, played: readonly Result[], about: About): void {
-  mkdirSync(folder, { recursive: true });
-  const path = join(folder, 'results.json');
-  const known = existsSync(path) ? readResults(readFileSync(path, 'utf8'), about.sides) : [];
+function writeResults(dir: string, newResults: readonly Result[], runInfo: About): void {
+  mkdirSync(dir, { recursive: true });
+  const path = join(dir, 'results.json');
+  const previousResults = existsSync(path)
+    ? readResults(readFileSync(path, 'utf8'), runInfo.sides)
+    : [];
   const results = rows.flatMap(({ id }) => {
-    return [...played, ...known].find((result) => result.id === id) ?? [];
+    return [...newResults, ...previousResults].find((result) => result.id === id) ?? [];
   });
-  writeFileSync(path, renderJson(results, about));
-  writeFileSync(join(folder, 'results.svg'), renderPicture(results, about.sides));
-  writeFileSync(join(folder, 'results.md'), renderMarkdown(results, about, 'results.svg'));
+  writeFileSync(path, renderJson(results, runInfo));
+  writeFileSync(join(dir, 'results.svg'), renderPicture(results, runInfo.sides));
+  writeFileSync(join(dir, 'results.md'), renderMarkdown(results, runInfo, 'results.svg'));
 }
 
 function isInstalled(program: string): boolean {

@@ -17,70 +17,78 @@ export type Objects = {
 };
 
 const transactionBytes = 2 ** 20;
-const operationsMost = 10_000;
-const transactionsAtOnce = 4;
+const operationsMax = 10_000;
+const transactionConcurrency = 4;
 const connections = 64;
-const patienceMs = 60_000;
+const retryTimeoutMs = 60_000;
 
-const keyOf = ({ prefix }: Objects, i: number): string =>
+const objectKey = ({ prefix }: Objects, i: number): string =>
   `${prefix}/k${i.toString().padStart(7, '0')}`;
 
-export async function fill(trio: Trio, objects: Objects): Promise<void> {
+export async function fill(cluster: Trio, objects: Objects): Promise<void> {
   const { count, valueBytes } = objects;
-  const least = keyOf(objects, 0).length + valueBytes;
-  const size = Math.max(1, Math.min(operationsMost, Math.floor(transactionBytes / (least + 16))));
-  const { client } = await trio.leader();
-  using caller = new Caller(client);
-  await atOnce(transactionsAtOnce, Math.ceil(count / size), async (part) => {
-    const txn = transactionOf(objects, part * size, Math.min((part + 1) * size, count));
-    await persistently(() => caller.call(rpcs.txn, txn));
+  const objectBytes = objectKey(objects, 0).length + valueBytes;
+  const batchSize = Math.max(
+    1,
+    Math.min(operationsMax, Math.floor(transactionBytes / (objectBytes + 16))),
+  );
+  const { client: clientUrl } = await cluster.leader();
+  using grpcClient = new Caller(clientUrl);
+  await runConcurrently(transactionConcurrency, Math.ceil(count / batchSize), async (batch) => {
+    const txn = transactionOf(objects, batch * batchSize, Math.min((batch + 1) * batchSize, count));
+    await retryWrite(() => grpcClient.call(rpcs.txn, txn));
   });
 }
 
 /** Builds a transaction that writes the objects from index `start` up to, but not including, `end`. */
-export function transactionOf(objects: Objects, begin: number, end: number) {
+export function transactionOf(objects: Objects, start: number, end: number) {
   const value = 'v'.repeat(objects.valueBytes);
-  const success = Array.from({ length: end - begin }, (_, i) => ({
-    requestPut: { key: keyOf(objects, begin + i), value },
+  const success = Array.from({ length: end - start }, (_, i) => ({
+    requestPut: { key: objectKey(objects, start + i), value },
   }));
   return { success };
 }
 
 /** Writes the objects through the v2 API, which takes one key per request. */
-export async function fillV2(trio: Trio, objects: Objects): Promise<void> {
-  const { client } = await trio.leader();
+export async function fillV2(cluster: Trio, objects: Objects): Promise<void> {
+  const { client: clientUrl } = await cluster.leader();
   const body = `value=${'v'.repeat(objects.valueBytes)}`;
   const agent = new Agent({ keepAlive: true });
-  await atOnce(connections, objects.count, async (i) => {
-    const { status } = await exchange('PUT', `${client}/v2/keys/${keyOf(objects, i)}`, body, {
-      agent,
-    });
-    if (status > 201) throw new Error(`${client} rejected a key: status ${status}`);
+  await runConcurrently(connections, objects.count, async (i) => {
+    const { status } = await exchange(
+      'PUT',
+      `${clientUrl}/v2/keys/${objectKey(objects, i)}`,
+      body,
+      {
+        agent,
+      },
+    );
+    if (status > 201) throw new Error(`${clientUrl} rejected a key: status ${status}`);
   });
   agent.destroy();
 }
 
 /** Retries a write, because a member under this much load may reject some. Writing a key twice is harmless. */
-async function persistently(write: () => Promise<unknown>): Promise<void> {
-  const end = performance.now() + patienceMs;
+async function retryWrite(write: () => Promise<unknown>): Promise<void> {
+  const deadline = performance.now() + retryTimeoutMs;
   for (;;) {
     try {
       await write();
       return;
     } catch (error) {
-      if (performance.now() > end) throw error;
+      if (performance.now() > deadline) throw error;
     }
   }
 }
 
-async function atOnce(
+async function runConcurrently(
   workers: number,
   count: number,
   work: (i: number) => Promise<void>,
 ): Promise<void> {
-  const next = Array.from({ length: count }, (_, i) => i).values();
+  const indexes = Array.from({ length: count }, (_, i) => i).values();
   const worker = async (): Promise<void> => {
-    for (const i of next) await work(i);
+    for (const i of indexes) await work(i);
   };
   await Promise.all(Array.from({ length: workers }, worker));
 }

@@ -23,7 +23,7 @@ export const usage = `npm run bench -- [ROW...] [options]
 
 Benchmarks three members of Corral's store against three members of the newest etcd on PATH, in alternating rounds,
 and prints medians and ratios. The v2 rows need etcd 3.5 or older. Without ROW, runs all rows that take under a minute.
-${rows.map((row) => `  ${row.id.padEnd(16)} ${row.what}${noteOn(row)}`).join('\n')}
+${rows.map((benchmark) => `  ${benchmark.id.padEnd(16)} ${benchmark.what}${formatUsageNote(benchmark)}`).join('\n')}
   components       microbenchmarks of the parts of a member, without etcd
 
   --all               also run the rows that take minutes
@@ -40,15 +40,15 @@ ${rows.map((row) => `  ${row.id.padEnd(16)} ${row.what}${noteOn(row)}`).join('\n
 Exit codes: 0 success, 2 usage error, 5 a program is missing, 9 slower than --tolerance allows.
 `;
 
-function noteOn({ long, isHuge }: Row): string {
+function formatUsageNote({ long: isLong, isHuge }: Row): string {
   if (isHuge === true) return ' (over 20 GB of memory; not part of --all)';
-  return long === true ? ' (minutes)' : '';
+  return isLong === true ? ' (minutes)' : '';
 }
 
 /** Throws a user-facing error if the arguments are invalid. */
-export function readOptions(words: readonly string[]): BenchOptions | 'help' {
+export function readOptions(args: readonly string[]): BenchOptions | 'help' {
   const { values, positionals } = parseArgs({
-    args: [...words],
+    args: [...args],
     allowPositionals: true,
     options: {
       all: { type: 'boolean', default: false },
@@ -68,46 +68,48 @@ export function readOptions(words: readonly string[]): BenchOptions | 'help' {
   const { output, tolerance } = values;
   if (output !== 'table' && output !== 'json')
     throw new Error(`-o ${output}: expected table or json`);
-  const parts = positionals.includes('components');
-  if (parts && positionals.length > 1)
+  const isComponents = positionals.includes('components');
+  if (isComponents && positionals.length > 1)
     throw new Error('components: cannot be combined with other rows');
-  const looks = (['slowest', 'trace'] as const).filter((name) => values[name]);
-  const [look] = looks;
-  if (looks.length > 1) throw new Error(`--${look} and --${looks[1]}: use only one of them`);
-  if (look !== undefined && positionals.join() !== 'v3-put') {
-    throw new Error(`--${look}: works only with the row v3-put`);
+  const probeModes = (['slowest', 'trace'] as const).filter((name) => values[name]);
+  const [probeMode] = probeModes;
+  if (probeModes.length > 1)
+    throw new Error(`--${probeMode} and --${probeModes[1]}: use only one of them`);
+  if (probeMode !== undefined && positionals.join() !== 'v3-put') {
+    throw new Error(`--${probeMode}: works only with the row v3-put`);
   }
   return {
-    kind: look ?? (parts ? 'components' : 'rows'),
-    rows: parts ? [] : chosen(positionals, values.all),
-    rounds: whole('--rounds', values.rounds),
-    seconds: whole('--seconds', values.seconds),
-    scale: positive('--scale', values.scale),
+    kind: probeMode ?? (isComponents ? 'components' : 'rows'),
+    rows: isComponents ? [] : selectBenchmarks(positionals, values.all),
+    rounds: parsePositiveInteger('--rounds', values.rounds),
+    seconds: parsePositiveInteger('--seconds', values.seconds),
+    scale: parsePositive('--scale', values.scale),
     against: values.against,
-    tolerance: tolerance === undefined ? undefined : positive('--tolerance', tolerance) / 100,
+    tolerance: tolerance === undefined ? undefined : parsePositive('--tolerance', tolerance) / 100,
     json: output === 'json',
     write: values.write,
   };
 }
 
-function chosen(ids: readonly string[], all: boolean): readonly Row[] {
-  if (ids.length === 0) return rows.filter(({ long, isHuge }) => (all ? isHuge : long) !== true);
+function selectBenchmarks(ids: readonly string[], all: boolean): readonly Row[] {
+  if (ids.length === 0)
+    return rows.filter(({ long: isLong, isHuge }) => (all ? isHuge : isLong) !== true);
   return ids.map((id) => {
-    const row = rows.find((one) => one.id === id);
-    if (row !== undefined) return row;
-    const known = rows.map((one) => one.id).join(' ');
-    throw new Error(`no such row: ${id}. Available rows: ${known} components`);
+    const benchmark = rows.find((candidate) => candidate.id === id);
+    if (benchmark !== undefined) return benchmark;
+    const allIds = rows.map((candidate) => candidate.id).join(' ');
+    throw new Error(`no such row: ${id}. Available rows: ${allIds} components`);
   });
 }
 
-function positive(name: string, text: string): number {
+function parsePositive(name: string, text: string): number {
   const number = Number(text);
   if (text.trim() !== '' && Number.isFinite(number) && number > 0) return number;
   throw new Error(`${name} ${text}: expected a number above 0`);
 }
 
-function whole(name: string, text: string): number {
-  const number = positive(name, text);
+function parsePositiveInteger(name: string, text: string): number {
+  const number = parsePositive(name, text);
   if (Number.isInteger(number)) return number;
   throw new Error(`${name} ${text}: expected a whole number`);
 }

@@ -5,33 +5,34 @@ import { cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageNames } from '@corral/kit';
 
-const ownRepository = join(import.meta.dirname, '../..');
+const repoRoot = join(import.meta.dirname, '../..');
 
 /** Builds `commit` in `dir`, with the dependencies in that commit's lock file. */
-export function buildCommit(commit: string, folder: string, repository = ownRepository): void {
-  mkdirSync(folder, { recursive: true });
+export function buildCommit(commit: string, dir: string, repository = repoRoot): void {
+  mkdirSync(dir, { recursive: true });
   const archive = execFileSync('git', ['archive', commit], {
     cwd: repository,
     maxBuffer: 2 ** 30,
   });
-  execFileSync('tar', ['-x', '-C', folder], { input: archive });
-  const npm = (...words: readonly string[]): void => {
-    execFileSync('npm', words, { cwd: folder, stdio: 'inherit' });
+  execFileSync('tar', ['-x', '-C', dir], { input: archive });
+  const npm = (...args: readonly string[]): void => {
+    execFileSync('npm', args, { cwd: dir, stdio: 'inherit' });
   };
-  const lockOf = (tree: string): string => readFileSync(join(tree, 'package-lock.json'), 'utf8');
-  if (lockOf(folder) === lockOf(repository)) copyInstalled(repository, folder);
+  const readLockFile = (tree: string): string =>
+    readFileSync(join(tree, 'package-lock.json'), 'utf8');
+  if (readLockFile(dir) === readLockFile(repository)) copyNodeModules(repository, dir);
   else npm('ci', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error');
   npm('run', '--silent', 'build');
 }
 
 /** Copying is faster than `npm ci` and needs no registry. */
-function copyInstalled(repository: string, folder: string): void {
-  const places = ['.', ...packageNames(repository).map((name) => `packages/${name}`)];
-  for (const place of places) {
-    const installed = join(repository, place, 'node_modules');
+function copyNodeModules(repository: string, dir: string): void {
+  const packageDirs = ['.', ...packageNames(repository).map((name) => `packages/${name}`)];
+  for (const packageDir of packageDirs) {
+    const nodeModules = join(repository, packageDir, 'node_modules');
     // The workspace symlinks are relative, so in the copy they point to that commit's packages.
-    if (!existsSync(installed) || !existsSync(join(folder, place))) continue;
-    cpSync(installed, join(folder, place, 'node_modules'), {
+    if (!existsSync(nodeModules) || !existsSync(join(dir, packageDir))) continue;
+    cpSync(nodeModules, join(dir, packageDir, 'node_modules'), {
       recursive: true,
       verbatimSymlinks: true,
     });
@@ -41,8 +42,8 @@ function copyInstalled(repository: string, folder: string): void {
 /** Returns a commit's short hash. Throws a user-facing error if the commit does not exist. */
 export function nameOf(commit: string): string {
   try {
-    const words = ['rev-parse', '--short', '--verify', '--quiet', `${commit}^{commit}`];
-    return execFileSync('git', words, { cwd: ownRepository, encoding: 'utf8' }).trim();
+    const args = ['rev-parse', '--short', '--verify', '--quiet', `${commit}^{commit}`];
+    return execFileSync('git', args, { cwd: repoRoot, encoding: 'utf8' }).trim();
   } catch (error) {
     throw new Error(`--against ${commit}: this repository has no such commit`, { cause: error });
   }

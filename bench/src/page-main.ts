@@ -30,7 +30,7 @@ const { values } = parseArgs({
 const settleMs = 3_000;
 const fakeServer = join(import.meta.dirname, '../../packages/dashboard/test/support/serve-fake.js');
 /** This much history fills the charts for a screenshot. */
-const pastMs = 15_000;
+const historyMs = 15_000;
 
 async function main(): Promise<void> {
   const home = mkdtempSync(join(tmpdir(), 'corral-page-'));
@@ -40,7 +40,7 @@ async function main(): Promise<void> {
   const cluster = await Cluster.up({ home, spec, environment: process.env });
   const browser = await chromium.launch(browserOptions);
   try {
-    if (values.picture !== undefined) await draw(cluster, browser, values.picture);
+    if (values.picture !== undefined) await takeScreenshot(cluster, browser, values.picture);
     else {
       await measure(cluster, browser);
       await measureLarge(browser);
@@ -54,18 +54,19 @@ async function main(): Promise<void> {
 
 async function measure(cluster: Cluster, browser: Browser): Promise<void> {
   await systemClock.sleep(settleMs);
-  const alone = await coresOf(cluster.folder);
-  const page = await open(cluster, browser);
+  const coresWithoutDashboard = await measureCoreUsage(cluster.folder);
+  const page = await openDashboard(cluster, browser);
   await systemClock.sleep(settleMs);
-  const shared = await coresOf(cluster.folder);
+  const coresWithDashboard = await measureCoreUsage(cluster.folder);
   const percent = (cores: number): string => `${(cores * 100).toFixed(1)} %`;
-  say(
-    `an idle cluster of 3 + 2: ${percent(alone)} of a core, ${percent(shared)} with the dashboard open`,
+  print(
+    `an idle cluster of 3 + 2: ${percent(coresWithoutDashboard)} of a core, ${percent(coresWithDashboard)} with the dashboard open`,
   );
-  const told: number[] = [];
-  for (let i = 0; i < Number(values.failovers); i += 1) told.push(await failover(cluster, page));
-  say(
-    `a new leader is displayed after ${median(told).toFixed(0)} ms, at most ${Math.max(...told)} ms`,
+  const delaysMs: number[] = [];
+  for (let i = 0; i < Number(values.failovers); i += 1)
+    delaysMs.push(await measureFailoverDelay(cluster, page));
+  print(
+    `a new leader is displayed after ${median(delaysMs).toFixed(0)} ms, at most ${Math.max(...delaysMs)} ms`,
   );
 }
 
@@ -80,40 +81,41 @@ async function measureLarge(browser: Browser): Promise<void> {
     await page.goto(url.toString().trim());
     await page.getByRole('status').filter({ hasText: 'Healthy' }).waitFor();
     await systemClock.sleep(settleMs);
-    const longest = await page.evaluate(
+    const longestTaskMs = await page.evaluate(
       async (ms) => {
-        let most = 0;
+        let longestMs = 0;
         new PerformanceObserver((list) => {
-          for (const { duration } of list.getEntries()) most = Math.max(most, duration);
+          for (const { duration } of list.getEntries()) longestMs = Math.max(longestMs, duration);
         }).observe({ type: 'longtask' });
         await new Promise((resolve) => setTimeout(resolve, ms));
-        return most;
+        return longestMs;
       },
       Number(values.seconds) * 1_000,
     );
-    const most = longest === 0 ? 'no task above 50 ms' : `a task of ${longest.toFixed(0)} ms`;
-    say(`60 nodes and 10,000 events, idle: ${most}`);
+    const summary =
+      longestTaskMs === 0 ? 'no task above 50 ms' : `a task of ${longestTaskMs.toFixed(0)} ms`;
+    print(`60 nodes and 10,000 events, idle: ${summary}`);
   } finally {
     server.kill();
   }
 }
 
 /** Takes a screenshot that shows a leader being killed while clients write. */
-async function draw(cluster: Cluster, browser: Browser, path: string): Promise<void> {
-  const page = await open(cluster, browser);
-  const load = cluster.workload({ clients: 6, rate: 300 });
-  await load.start();
-  await systemClock.sleep(pastMs);
-  await failover(cluster, page);
-  await systemClock.sleep(pastMs);
+async function takeScreenshot(cluster: Cluster, browser: Browser, path: string): Promise<void> {
+  const page = await openDashboard(cluster, browser);
+  const workload = cluster.workload({ clients: 6, rate: 300 });
+  await workload.start();
+  await systemClock.sleep(historyMs);
+  await measureFailoverDelay(cluster, page);
+  await systemClock.sleep(historyMs);
   await page.getByRole('button', { name: 'Kill the leader' }).click();
   await page.getByRole('status').filter({ hasText: 'Degraded' }).waitFor();
   await systemClock.sleep(settleMs);
   await page.screenshot({ path });
-  await load.halt();
+  await workload.halt();
 }
 
-async function open(cluster: Cluster, browser: Browser): Promise<Page> {
+async function openDashboard(cluster: Cluster, browser: Browser): Promise<Page> {
   const page = await browser.newPage({ viewport: { width: 1280, height: 860 } });
   await page.goto(cluster.pageUrl ?? '');
   await page.getByRole('status').filter({ hasText: 'Healthy' }).waitFor();
@@ -121,18 +123,18 @@ async function open(cluster: Cluster, browser: Browser): Promise<Page> {
 }
 
 /** Measures the CPU usage of the daemon and its descendants, as a fraction of one core. */
-async function coresOf(folder: string): Promise<number> {
-  const keeper = readdirSync('/proc').find(
-    (pid) => /^\d+$/.test(pid) && wordsOf(pid).includes(folder),
+async function measureCoreUsage(clusterDir: string): Promise<number> {
+  const daemonPid = readdirSync('/proc').find(
+    (pid) => /^\d+$/.test(pid) && readCommandLine(pid).includes(clusterDir),
   );
-  const before = cpuMsBelow(Number(keeper));
-  const begun = systemClock.now();
+  const cpuMsBefore = processTreeCpuMs(Number(daemonPid));
+  const startMs = systemClock.now();
   await systemClock.sleep(Number(values.seconds) * 1_000);
-  return (cpuMsBelow(Number(keeper)) - before) / (systemClock.now() - begun);
+  return (processTreeCpuMs(Number(daemonPid)) - cpuMsBefore) / (systemClock.now() - startMs);
 }
 
 /** Returns an empty array if the process has exited. */
-function wordsOf(pid: string): readonly string[] {
+function readCommandLine(pid: string): readonly string[] {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
   } catch {
@@ -140,35 +142,35 @@ function wordsOf(pid: string): readonly string[] {
   }
 }
 
-function cpuMsBelow(pid: number): number {
+function processTreeCpuMs(pid: number): number {
   const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? [];
-  return children.reduce((sum, child) => sum + cpuMsBelow(Number(child)), cpuMsOf(pid));
+  return children.reduce((sum, child) => sum + processTreeCpuMs(Number(child)), cpuMsOf(pid));
 }
 
 /** Kills the leader, and returns the milliseconds from the next election until the dashboard shows it. */
-async function failover(cluster: Cluster, page: Page): Promise<number> {
+async function measureFailoverDelay(cluster: Cluster, page: Page): Promise<number> {
   const { events } = await cluster.events();
-  const last = events.findLast((event) => event.kind === 'election');
+  const lastElection = events.findLast((event) => event.kind === 'election');
   await page.getByRole('button', { name: 'Kill the leader' }).click();
-  const told = await page.waitForFunction(
+  const displayedAtHandle = await page.waitForFunction(
     (term) => {
-      const [, next] =
+      const [, displayedTerm] =
         /became leader, term (\d+)/.exec(document.querySelector('.events')?.textContent ?? '') ??
         [];
-      return Number(next) > term ? Date.now() : undefined;
+      return Number(displayedTerm) > term ? Date.now() : undefined;
     },
-    last?.term ?? 0,
+    lastElection?.term ?? 0,
     { polling: 'raf' },
   );
-  const at = (await told.jsonValue()) ?? 0;
-  const now = await cluster.events(last?.id);
-  const won = now.events.find((event) => event.kind === 'election');
+  const displayedAt = (await displayedAtHandle.jsonValue()) ?? 0;
+  const newEvents = await cluster.events(lastElection?.id);
+  const election = newEvents.events.find((event) => event.kind === 'election');
   await cluster.heal();
   await cluster.waitFor.healthy();
-  return at - (won?.at ?? at);
+  return displayedAt - (election?.at ?? displayedAt);
 }
 
-function say(text: string): void {
+function print(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 

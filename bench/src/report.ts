@@ -27,7 +27,7 @@ export type About = {
   readonly seconds: number;
 };
 
-type Line = {
+type TableLine = {
   readonly row: string;
   readonly what: string;
   readonly values: Pair<string>;
@@ -51,21 +51,21 @@ export function ratioOf({ values: [ours, theirs] }: Figure): number {
 }
 
 /** Returns undefined if the metric has no goal. */
-export function isMet(figure: Figure): boolean | undefined {
-  const { ratioLeast, ratioMost, most } = figure.goal ?? {};
-  const ratio = ratioOf(figure);
+export function isMet(metric: Figure): boolean | undefined {
+  const { ratioLeast, ratioMost, most } = metric.goal ?? {};
+  const ratio = ratioOf(metric);
   const met = [
     ratioLeast === undefined ? undefined : ratio >= ratioLeast,
     ratioMost === undefined ? undefined : ratio <= ratioMost,
-    most === undefined ? undefined : median(figure.values[0]) <= most,
-  ].filter((one) => one !== undefined);
-  return met.length === 0 ? undefined : met.every((one) => one);
+    most === undefined ? undefined : median(metric.values[0]) <= most,
+  ].filter((check) => check !== undefined);
+  return met.length === 0 ? undefined : met.every((check) => check);
 }
 
 export function renderTable(results: readonly Result[], sides: Pair<string>): string {
-  const heads = ['', '', ...namesIn(results, sides), 'ratio', 'goal', ''];
-  const table = [heads, ...results.flatMap(linesOf).map(cellsOf)];
-  const widths = heads.map((_, i) => Math.max(...table.map((cells) => cells[i]?.length ?? 0)));
+  const headings = ['', '', ...formatSideNames(results, sides), 'ratio', 'goal', ''];
+  const table = [headings, ...results.flatMap(toTableLines).map(toCells)];
+  const widths = headings.map((_, i) => Math.max(...table.map((cells) => cells[i]?.length ?? 0)));
   const isNumber = (i: number): boolean => i >= 2 && i <= 4;
   return table
     .map((cells) =>
@@ -81,51 +81,58 @@ export function renderTable(results: readonly Result[], sides: Pair<string>): st
 }
 
 /** Returns the sides' names, adding the etcd version if it is the same for all results. */
-function namesIn(results: readonly Result[], [ours, theirs]: Pair<string>): Pair<string> {
-  const [version, ...more] = new Set(results.map(({ etcd }) => etcd));
-  return [ours, version === undefined || more.length > 0 ? theirs : `${theirs} ${version}`];
+function formatSideNames(results: readonly Result[], [ours, theirs]: Pair<string>): Pair<string> {
+  const [version, ...otherVersions] = new Set(results.map(({ etcd }) => etcd));
+  return [
+    ours,
+    version === undefined || otherVersions.length > 0 ? theirs : `${theirs} ${version}`,
+  ];
 }
 
-export function renderMarkdown(results: readonly Result[], about: About, picture: string): string {
-  const { sides, commit, date, host, load } = about;
-  const heads = ['', '', ...namesIn(results, sides), 'ratio', 'goal', ''];
+export function renderMarkdown(
+  results: readonly Result[],
+  runInfo: About,
+  chartFile: string,
+): string {
+  const { sides, commit, date, host, load } = runInfo;
+  const headings = ['', '', ...formatSideNames(results, sides), 'ratio', 'goal', ''];
   const table = [
-    heads,
+    headings,
     ['---', '---', '---:', '---:', '---:', '---', '---'],
-    ...results.flatMap(linesOf).map(cellsOf),
+    ...results.flatMap(toTableLines).map(toCells),
   ];
-  return `# ${namesIn(results, sides).join(' compared with ')}
+  return `# ${formatSideNames(results, sides).join(' compared with ')}
 
 ${date}, commit ${commit}. ${host}, load average ${load.toFixed(1)} at the start.
 
 Each round measures both sides, one after the other, after a warm-up. Values are medians over the rounds. The ratio is
 the median of the per-round ratios, so it can differ from the quotient of the two values.
 
-${versions(results)}${roundsPlayed(results)}
-${earlierRuns(results, commit)}
-![ratios](${picture})
+${formatEtcdVersions(results)}${formatRoundCounts(results)}
+${formatEarlierRuns(results, commit)}
+![ratios](${chartFile})
 
 ${table.map((cells) => `| ${cells.join(' | ')} |`).join('\n')}
 `;
 }
 
-export function renderJson(results: readonly Result[], about: About): string {
-  const rows = results.map(({ id, what, etcd, figures, commit = about.commit }) => ({
+export function renderJson(results: readonly Result[], runInfo: About): string {
+  const rows = results.map(({ id, what, etcd, figures: metrics, commit = runInfo.commit }) => ({
     id,
     what,
     etcd,
     commit,
-    figures: figures.map((figure) => ({
-      what: figure.what,
-      unit: figure.unit,
-      ours: figure.values[0],
-      theirs: figure.values[1],
-      ratio: ratioOf(figure),
-      goal: figure.goal,
-      met: isMet(figure),
+    figures: metrics.map((metric) => ({
+      what: metric.what,
+      unit: metric.unit,
+      ours: metric.values[0],
+      theirs: metric.values[1],
+      ratio: ratioOf(metric),
+      goal: metric.goal,
+      met: isMet(metric),
     })),
   }));
-  return `${JSON.stringify({ schema: 1, ...about, rows }, undefined, 2)}\n`;
+  return `${JSON.stringify({ schema: 1, ...runInfo, rows }, undefined, 2)}\n`;
 }
 
 /**
@@ -133,25 +140,30 @@ export function renderJson(results: readonly Result[], about: About): string {
  * compared different sides.
  */
 export function readResults(json: string, sides: Pair<string>): readonly Result[] {
-  type Row = Omit<Result, 'figures'> & {
+  type JsonRow = Omit<Result, 'figures'> & {
     readonly figures: readonly (Omit<Figure, 'values'> & {
       readonly ours: readonly (number | null)[];
       readonly theirs: readonly (number | null)[];
     })[];
   };
-  type File = Pick<About, 'sides' | 'commit'> & { readonly rows: readonly Row[] };
-  const { sides: measured, commit: all, rows } = JSON.parse(json) as File;
-  if (measured.join() !== sides.join()) return [];
-  return rows.map(({ id, what, etcd, figures, commit = all }) => ({
+  type JsonFile = Pick<About, 'sides' | 'commit'> & { readonly rows: readonly JsonRow[] };
+  const { sides: savedSides, commit: fileCommit, rows } = JSON.parse(json) as JsonFile;
+  if (savedSides.join() !== sides.join()) return [];
+  return rows.map(({ id, what, etcd, figures: metrics, commit = fileCommit }) => ({
     id,
     what,
     etcd,
     commit,
-    figures: figures.map((figure) => {
-      const { ours, theirs, unit, goal } = figure;
+    figures: metrics.map((metric) => {
+      const { ours, theirs, unit, goal } = metric;
       // JSON stores Infinity as null.
-      const endless = (value: number | null): number => value ?? Infinity;
-      return { what: figure.what, unit, values: [ours.map(endless), theirs.map(endless)], goal };
+      const nullToInfinity = (value: number | null): number => value ?? Infinity;
+      return {
+        what: metric.what,
+        unit,
+        values: [ours.map(nullToInfinity), theirs.map(nullToInfinity)],
+        goal,
+      };
     }),
   }));
 }
@@ -161,95 +173,97 @@ export function readResults(json: string, sides: Pair<string>): readonly Result[
  * line marks parity.
  */
 export function renderPicture(results: readonly Result[], sides: Pair<string>): string {
-  const bars = results.flatMap(({ what, figures }) =>
-    figures
+  const bars = results.flatMap(({ what, figures: metrics }) =>
+    metrics
       .filter(({ goal, values }) => goal !== undefined && values[1].length > 0)
       .filter(({ goal }) => goal?.ratioLeast !== undefined || goal?.ratioMost !== undefined)
-      .map((figure) => {
-        const ratio = ratioOf(figure);
-        const better = figure.goal?.ratioLeast === undefined ? 1 / ratio : ratio;
-        return { label: `${what}: ${figure.what}`, better, isMet: isMet(figure) === true };
+      .map((metric) => {
+        const ratio = ratioOf(metric);
+        const speedup = metric.goal?.ratioLeast === undefined ? 1 / ratio : ratio;
+        return { label: `${what}: ${metric.what}`, better: speedup, isMet: isMet(metric) === true };
       }),
   );
   const height = (bars.length + 2) * lineHeight;
   const scale = barWidth / ratioMax;
-  const rows = bars.map(({ label, better, isMet: met }, i) => {
+  const rows = bars.map(({ label, better: speedup, isMet: met }, i) => {
     const y = (i + 1) * lineHeight;
-    const width = Math.max(1, Math.min(ratioMax, better) * scale);
-    return `  <text x="${labelWidth - 8}" y="${y + 15}" text-anchor="end">${escaped(label)}</text>
+    const width = Math.max(1, Math.min(ratioMax, speedup) * scale);
+    return `  <text x="${labelWidth - 8}" y="${y + 15}" text-anchor="end">${escapeXml(label)}</text>
   <rect x="${labelWidth}" y="${y + 4}" width="${width.toFixed(1)}" height="14" fill="${met ? '#2a7f62' : '#c0653a'}"/>
-  <text x="${(labelWidth + width + 6).toFixed(1)}" y="${y + 15}">${rounded(better)}x</text>`;
+  <text x="${(labelWidth + width + 6).toFixed(1)}" y="${y + 15}">${rounded(speedup)}x</text>`;
   });
-  const equal = labelWidth + scale;
+  const parityX = labelWidth + scale;
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${labelWidth + barWidth + 60}" height="${height}" font-family="sans-serif" font-size="12">
   <rect width="100%" height="100%" fill="#fff"/>
-  <text x="${labelWidth}" y="15">times better than ${escaped(namesIn(results, sides)[1])}; green: goal met</text>
+  <text x="${labelWidth}" y="15">times better than ${escapeXml(formatSideNames(results, sides)[1])}; green: goal met</text>
 ${rows.join('\n')}
-  <line x1="${equal}" y1="${lineHeight}" x2="${equal}" y2="${height - lineHeight / 2}" stroke="#333" stroke-dasharray="3 3"/>
+  <line x1="${parityX}" y1="${lineHeight}" x2="${parityX}" y2="${height - lineHeight / 2}" stroke="#333" stroke-dasharray="3 3"/>
 </svg>
 `;
 }
 
 /** Lists the benchmarks by etcd version, unless all used the same one. The v2 benchmarks may need an older etcd. */
-function versions(results: readonly Result[]): string {
-  const all = [...new Set(results.map(({ etcd }) => etcd))].filter((one) => one !== undefined);
-  if (all.length === 1) return '';
-  return all
+function formatEtcdVersions(results: readonly Result[]): string {
+  const versions = [...new Set(results.map(({ etcd }) => etcd))].filter(
+    (version) => version !== undefined,
+  );
+  if (versions.length === 1) return '';
+  return versions
     .map((version) => {
-      const of = results.filter(({ etcd }) => etcd === version).map(({ id }) => id);
-      return `- compared with etcd ${version}: ${of.join(', ')}\n`;
+      const ids = results.filter(({ etcd }) => etcd === version).map(({ id }) => id);
+      return `- compared with etcd ${version}: ${ids.join(', ')}\n`;
     })
     .join('');
 }
 
 /** Lists the benchmarks by their number of rounds, which can differ between runs. */
-function roundsPlayed(results: readonly Result[]): string {
-  const roundsOf = ({ figures }: Result): number => figures[0]?.values[0].length ?? 0;
-  return [...new Set(results.map(roundsOf))]
+function formatRoundCounts(results: readonly Result[]): string {
+  const countRounds = ({ figures: metrics }: Result): number => metrics[0]?.values[0].length ?? 0;
+  return [...new Set(results.map(countRounds))]
     .sort((a, b) => a - b)
     .map((rounds) => {
-      const of = results.filter((result) => roundsOf(result) === rounds).map(({ id }) => id);
-      return `- ${rounds} ${rounds === 1 ? 'round' : 'rounds'}: ${of.join(', ')}`;
+      const ids = results.filter((result) => countRounds(result) === rounds).map(({ id }) => id);
+      return `- ${rounds} ${rounds === 1 ? 'round' : 'rounds'}: ${ids.join(', ')}`;
     })
     .join('\n');
 }
 
-function earlierRuns(results: readonly Result[], current: string): string {
+function formatEarlierRuns(results: readonly Result[], current: string): string {
   const commits = [...new Set(results.map(({ commit }) => commit))];
   return commits
     .filter((commit) => commit !== undefined && commit !== current)
     .map((commit) => {
-      const of = results.filter((result) => result.commit === commit);
-      return `\nFrom an earlier run, at commit ${commit}: ${of.map(({ id }) => id).join(', ')}.\n`;
+      const commitResults = results.filter((result) => result.commit === commit);
+      return `\nFrom an earlier run, at commit ${commit}: ${commitResults.map(({ id }) => id).join(', ')}.\n`;
     })
     .join('');
 }
 
-function linesOf({ what, figures }: Result): Line[] {
-  return figures.map((figure, i) => {
-    const [ours, theirs] = figure.values;
-    const unit = figure.unit === '' ? '' : ` ${figure.unit}`;
-    const met = isMet(figure);
+function toTableLines({ what, figures: metrics }: Result): TableLine[] {
+  return metrics.map((metric, i) => {
+    const [ours, theirs] = metric.values;
+    const unit = metric.unit === '' ? '' : ` ${metric.unit}`;
+    const met = isMet(metric);
     return {
       row: i === 0 ? what : '',
-      what: figure.what,
+      what: metric.what,
       values: [
         `${rounded(median(ours))}${unit}`,
         theirs.length === 0 ? '' : rounded(median(theirs)),
       ],
       // Leave the ratio empty if it is undefined, as for 0 divided by 0.
-      ratio: Number.isFinite(ratioOf(figure)) ? ratioOf(figure).toFixed(2) : '',
-      goal: goalText(figure.goal, unit),
+      ratio: Number.isFinite(ratioOf(metric)) ? ratioOf(metric).toFixed(2) : '',
+      goal: formatGoal(metric.goal, unit),
       verdict: met === undefined ? '' : met ? 'met' : 'missed',
     };
   });
 }
 
-function cellsOf({ row, what, values, ratio, goal, verdict }: Line): string[] {
+function toCells({ row, what, values, ratio, goal, verdict }: TableLine): string[] {
   return [row, what, ...values, ratio, goal, verdict];
 }
 
-function goalText(goal: Goal | undefined, unit: string): string {
+function formatGoal(goal: Goal | undefined, unit: string): string {
   const { ratioLeast, ratioMost, most } = goal ?? {};
   return [
     ...(ratioLeast === undefined ? [] : [`>= ${ratioLeast}x`]),
@@ -258,6 +272,6 @@ function goalText(goal: Goal | undefined, unit: string): string {
   ].join(', ');
 }
 
-function escaped(text: string): string {
+function escapeXml(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
 }

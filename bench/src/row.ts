@@ -66,12 +66,12 @@ export type Row = {
  */
 export async function turns<T>(
   context: Pick<Context, 'rounds' | 'say'>,
-  turn: (side: 0 | 1, round: number) => Promise<T>,
+  measure: (side: 0 | 1, round: number) => Promise<T>,
 ): Promise<Pair<readonly T[]>> {
   const results: [T[], T[]] = [[], []];
   for (let round = 0; round < context.rounds; round += 1) {
     const order = round % 2 === 0 ? ([0, 1] as const) : ([1, 0] as const);
-    for (const side of order) results[side].push(await turn(side, round));
+    for (const side of order) results[side].push(await measure(side, round));
     context.say(`round ${round + 1} of ${context.rounds}`);
   }
   return results;
@@ -82,8 +82,8 @@ export function figure<T>(
   results: Pair<readonly T[]>,
   what: string,
   unit: string,
-  of: (result: T) => number,
+  select: (result: T) => number,
   goal?: Goal,
 ): Figure {
-  return { what, unit, values: [results[0].map(of), results[1].map(of)], goal };
+  return { what, unit, values: [results[0].map(select), results[1].map(select)], goal };
 }

@@ -4,49 +4,49 @@ import { rpcs } from '@corral/etcd3';
 import { Caller } from './caller.js';
 import type { Waits } from './steady.js';
 
-const everyMs = 50;
+const intervalMs = 50;
 const retryMs = 10;
 const value = 'v'.repeat(256);
 const urls = process.argv.slice(2);
 
-let waits: { -readonly [Kind in keyof Waits]: number[] } = { writes: [], reads: [] };
-const open = new Set<Promise<void>>();
+let latencies: { -readonly [Kind in keyof Waits]: number[] } = { writes: [], reads: [] };
+const inFlight = new Set<Promise<void>>();
 
 /** Retries until the request succeeds, because that is how long a real client would wait. */
-async function ask(url: string, kind: keyof Waits, due: number): Promise<void> {
-  const { [kind]: list } = waits;
+async function sendWithRetry(url: string, kind: keyof Waits, dueAt: number): Promise<void> {
+  const { [kind]: samples } = latencies;
   const key = `steady/${url}`;
   for (;;) {
     try {
-      const caller = callerOf(url);
-      if (kind === 'writes') await caller.call(rpcs.put, { key, value });
-      else await caller.call(rpcs.range, { key });
-      list.push(performance.now() - due);
+      const client = getClient(url);
+      if (kind === 'writes') await client.call(rpcs.put, { key, value });
+      else await client.call(rpcs.range, { key });
+      samples.push(performance.now() - dueAt);
       return;
     } catch {
-      callers.delete(url);
+      clients.delete(url);
       await new Promise((resolve) => setTimeout(resolve, retryMs));
     }
   }
 }
 
-const callers = new Map<string, Caller>();
+const clients = new Map<string, Caller>();
 
-function callerOf(url: string): Caller {
-  const caller = callers.get(url) ?? new Caller(url);
-  callers.set(url, caller);
-  return caller;
+function getClient(url: string): Caller {
+  const client = clients.get(url) ?? new Caller(url);
+  clients.set(url, client);
+  return client;
 }
 
 // Latency is measured from the time a request was due, and a slow request does not delay later
 // ones. This avoids coordinated omission.
-let due = performance.now();
+let dueAt = performance.now();
 setInterval(() => {
-  for (; due <= performance.now(); due += everyMs) {
+  for (; dueAt <= performance.now(); dueAt += intervalMs) {
     for (const url of urls) {
       for (const kind of ['writes', 'reads'] as const) {
-        const asked = ask(url, kind, due).finally(() => open.delete(asked));
-        open.add(asked);
+        const request = sendWithRetry(url, kind, dueAt).finally(() => inFlight.delete(request));
+        inFlight.add(request);
       }
     }
   }
@@ -55,9 +55,9 @@ setInterval(() => {
 // Each message from the parent ends a measurement window. The reply has the latencies of all
 // requests that started in it.
 process.on('message', () => {
-  const over = waits;
-  const asked = [...open];
-  waits = { writes: [], reads: [] };
-  void Promise.all(asked).then(() => process.send?.(over));
+  const finished = latencies;
+  const pending = [...inFlight];
+  latencies = { writes: [], reads: [] };
+  void Promise.all(pending).then(() => process.send?.(finished));
 });
 process.on('disconnect', () => process.exit());

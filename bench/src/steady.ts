@@ -11,7 +11,7 @@ import type { Trio } from './trio.js';
 const program = join(import.meta.dirname, '../dist/steady-main.js');
 
 /** A shorter window might contain no requests. */
-const spanLeastMs = 150;
+const windowMinMs = 150;
 
 /** The latency of each request, in milliseconds. */
 export type Waits = { readonly writes: readonly number[]; readonly reads: readonly number[] };
@@ -19,26 +19,26 @@ export type Waits = { readonly writes: readonly number[]; readonly reads: readon
 export class SteadyClients implements Disposable {
   readonly #child: ChildProcess;
 
-  constructor(trio: Trio) {
-    const urls = trio.members.map(({ client }) => client);
+  constructor(cluster: Trio) {
+    const urls = cluster.members.map(({ client: clientUrl }) => clientUrl);
     this.#child = held(fork(program, urls, { env: environment, execArgv: [] }));
   }
 
   /** Runs `work`, and returns its result with the clients' latencies during that time. */
   async during<T>(work: () => Promise<T>): Promise<{ readonly result: T; readonly waits: Waits }> {
-    await this.#next();
+    await this.#nextWindow();
     const [result] = await Promise.all([
       work(),
-      new Promise((resolve) => setTimeout(resolve, spanLeastMs)),
+      new Promise((resolve) => setTimeout(resolve, windowMinMs)),
     ]);
-    return { result, waits: await this.#next() };
+    return { result, waits: await this.#nextWindow() };
   }
 
-  async #next(): Promise<Waits> {
-    const answer = once(this.#child, 'message');
+  async #nextWindow(): Promise<Waits> {
+    const reply = once(this.#child, 'message');
     this.#child.send('next');
-    const [waits] = (await answer) as [Waits];
-    return waits;
+    const [latencies] = (await reply) as [Waits];
+    return latencies;
   }
 
   [Symbol.dispose](): void {

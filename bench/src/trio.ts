@@ -36,7 +36,7 @@ export type Member = {
   child: ChildProcess | undefined;
 };
 
-export type TrioOptions = {
+export type BenchClusterOptions = {
   readonly side: Side;
   /** The directory in which the members store their data. */
   readonly folder: string;
@@ -52,57 +52,59 @@ export type TrioOptions = {
 const clockTicksPerSecond = 100;
 
 /** If this variable is set, every Node process spends 40 ms reading the certificates at startup. */
-const certificates = 'NODE_EXTRA_CA_CERTS';
+const extraCaCertsVariable = 'NODE_EXTRA_CA_CERTS';
 
 /** PATH without the node_modules directories, which contain Corral's own `etcd` command. */
 const searchPath = (process.env['PATH'] ?? '')
   .split(':')
-  .filter((folder) => !folder.includes('node_modules'))
+  .filter((dir) => !dir.includes('node_modules'))
   .join(':');
 
 /** The environment for members, and for the empty Node process that serves as a baseline. */
 export const environment = {
-  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => name !== certificates)),
+  ...Object.fromEntries(
+    Object.entries(process.env).filter(([name]) => name !== extraCaCertsVariable),
+  ),
   PATH: searchPath,
 };
-const leaderWaitMs = 20_000;
+const leaderTimeoutMs = 20_000;
 
 /** Returns the newest real etcd on PATH that supports `api`. */
 export function newestEtcdWith(api: Api): Side | undefined {
-  const found = findRealEtcds(searchPath).find(({ hasV2 }) => api === 'v3' || hasV2);
-  if (found === undefined) return undefined;
-  const { version, hasV2, path } = found;
+  const etcd = findRealEtcds(searchPath).find(({ hasV2 }) => api === 'v3' || hasV2);
+  if (etcd === undefined) return undefined;
+  const { version, hasV2, path } = etcd;
   const program = join(path.slice(0, path.indexOf(delimiter)), 'etcd');
-  const words = [program, ...(hasV2 ? ['--enable-v2'] : []), '--log-level', 'error'];
-  return { name: 'etcd', version, program: words, v3Flags: [] };
+  const args = [program, ...(hasV2 ? ['--enable-v2'] : []), '--log-level', 'error'];
+  return { name: 'etcd', version, program: args, v3Flags: [] };
 }
 
 export function start(
-  { program: [program = '', ...words] }: Side,
+  { program: [program = '', ...args] }: Side,
   flags: readonly string[],
-  variables: Readonly<Record<string, string>> = {},
+  extraEnv: Readonly<Record<string, string>> = {},
 ) {
-  const env = { ...environment, ...variables };
-  return held(spawn(program, [...words, ...flags], { stdio: 'ignore', env }));
+  const env = { ...environment, ...extraEnv };
+  return held(spawn(program, [...args, ...flags], { stdio: 'ignore', env }));
 }
 
 /**
  * The second octet of all member addresses. It depends on the pid, so that concurrent runs on one
  * host are unlikely to collide.
  */
-const ofRun = 100 + (process.pid % 150);
-let networks = 0;
+const runOctet = 100 + (process.pid % 150);
+let networkCount = 0;
 
 export class Trio implements AsyncDisposable {
   readonly side: Side;
   readonly members: readonly Member[];
-  readonly #options: TrioOptions;
+  readonly #options: BenchClusterOptions;
 
-  constructor(options: TrioOptions) {
+  constructor(options: BenchClusterOptions) {
     this.#options = options;
     this.side = options.side;
-    networks += 1;
-    const network = `127.${ofRun}.${networks}`;
+    networkCount += 1;
+    const network = `127.${runOctet}.${networkCount}`;
     this.members = Array.from({ length: options.members ?? 3 }, (_, i) => ({
       name: `m${i + 1}`,
       client: `http://${network}.${i + 1}:2379`,
@@ -112,56 +114,56 @@ export class Trio implements AsyncDisposable {
   }
 
   /** Starts all members and waits until they accept writes. */
-  static async start(options: TrioOptions): Promise<Trio> {
-    const trio = new Trio(options);
+  static async start(options: BenchClusterOptions): Promise<Trio> {
+    const cluster = new Trio(options);
     try {
-      for (const member of trio.members) trio.begin(member);
-      await trio.ready();
-      return trio;
+      for (const member of cluster.members) cluster.begin(member);
+      await cluster.ready();
+      return cluster;
     } catch (error) {
-      await trio.stop();
+      await cluster.stop();
       throw error;
     }
   }
 
   get cluster(): string {
-    return this.members.map(({ name, peer }) => `${name}=${peer}`).join(',');
+    return this.members.map(({ name, peer: peerUrl }) => `${name}=${peerUrl}`).join(',');
   }
 
   /** Returns the name and URLs for an additional member, without starting it. */
   spare(): Member {
     const name = `m${this.members.length + 1}`;
-    const [first] = this.members;
-    const host = `${new URL(first?.client ?? '').hostname.slice(0, -1)}${this.members.length + 1}`;
+    const [firstMember] = this.members;
+    const host = `${new URL(firstMember?.client ?? '').hostname.slice(0, -1)}${this.members.length + 1}`;
     return { name, client: `http://${host}:2379`, peer: `http://${host}:2380`, child: undefined };
   }
 
   /** Starts a member's process. `extraFlags` override the common flags. */
-  begin(member: Member, more: readonly string[] = []): void {
-    const { folder, flags = [], side, api, failover } = this.#options;
-    const { name, client, peer } = member;
-    const words = [
+  begin(member: Member, extraFlags: readonly string[] = []): void {
+    const { folder: dir, flags = [], side, api, failover } = this.#options;
+    const { name, client: clientUrl, peer: peerUrl } = member;
+    const args = [
       '--name',
       name,
       '--data-dir',
-      join(folder, side.name, name),
+      join(dir, side.name, name),
       '--listen-client-urls',
-      client,
+      clientUrl,
       '--advertise-client-urls',
-      client,
+      clientUrl,
       '--listen-peer-urls',
-      peer,
+      peerUrl,
       '--initial-advertise-peer-urls',
-      peer,
+      peerUrl,
       '--initial-cluster',
       this.cluster,
       '--initial-cluster-token',
       side.name,
       ...(api === 'v3' ? side.v3Flags : []),
       ...flags,
-      ...more,
+      ...extraFlags,
     ];
-    member.child = start(side, words, failover && { ETCD_FAILOVER: failover });
+    member.child = start(side, args, failover && { ETCD_FAILOVER: failover });
   }
 
   get api(): Api {
@@ -170,35 +172,37 @@ export class Trio implements AsyncDisposable {
 
   async ready(): Promise<void> {
     await this.whileAllRun((signal) =>
-      Promise.all(this.members.map(({ client }) => serves(client, this.api, signal))),
+      Promise.all(this.members.map(({ client: clientUrl }) => serves(clientUrl, this.api, signal))),
     );
   }
 
   /** Runs `wait` with a signal that aborts as soon as a member exits. */
   async whileAllRun(wait: (signal: AbortSignal) => Promise<unknown>): Promise<void> {
-    const lost = new AbortController();
-    const unwatch = this.members.map(({ name, child }) => {
+    const exitController = new AbortController();
+    const removeListeners = this.members.map(({ name, child }) => {
       const onExit = (code: number | null, signal: string | null): void => {
         const command = child?.spawnargs.map(shellQuote).join(' ') ?? '';
-        const what = `${name} of ${this.side.name} exited with ${code ?? signal} before it was ready`;
-        lost.abort(new Error(`${what}. To see why, run it yourself: ${command}`));
+        const message = `${name} of ${this.side.name} exited with ${code ?? signal} before it was ready`;
+        exitController.abort(new Error(`${message}. To see why, run it yourself: ${command}`));
       };
       child?.once('exit', onExit);
       return () => child?.off('exit', onExit);
     });
     try {
-      await wait(lost.signal);
+      await wait(exitController.signal);
     } finally {
-      for (const stop of unwatch) stop();
+      for (const removeListener of removeListeners) removeListener();
     }
   }
 
   leader(): Promise<Member> {
-    return until(`a leader of ${this.side.name}`, leaderWaitMs, async () => {
-      const leads = await Promise.all(
-        this.members.map(({ client }) => isLeader(client, this.api).catch(() => false)),
+    return until(`a leader of ${this.side.name}`, leaderTimeoutMs, async () => {
+      const leaderFlags = await Promise.all(
+        this.members.map(({ client: clientUrl }) =>
+          isLeader(clientUrl, this.api).catch(() => false),
+        ),
       );
-      return this.members[leads.indexOf(true)];
+      return this.members[leaderFlags.indexOf(true)];
     });
   }
 
@@ -209,7 +213,7 @@ export class Trio implements AsyncDisposable {
 
   /** Returns the resident memory of the largest member. */
   rssBytes(): number {
-    return Math.max(...this.members.map(({ child }) => rssBytesOf(child?.pid)));
+    return Math.max(...this.members.map(({ child }) => readRssBytes(child?.pid)));
   }
 
   async stop(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
@@ -225,9 +229,9 @@ export class Trio implements AsyncDisposable {
 export async function end(member: Member, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
   const { child } = member;
   if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
-  const gone = new Promise((resolve) => child.once('exit', resolve));
+  const exited = new Promise((resolve) => child.once('exit', resolve));
   child.kill(signal);
-  await gone;
+  await exited;
 }
 
 /** Reads a process's user and system CPU time from /proc/PID/stat. */
@@ -238,7 +242,7 @@ export function cpuMsOf(pid: number | undefined): number {
   return ((Number(fields[11]) + Number(fields[12])) * 1000) / clockTicksPerSecond;
 }
 
-export function rssBytesOf(pid: number | undefined): number {
+export function readRssBytes(pid: number | undefined): number {
   if (pid === undefined) return 0;
   const kib = /VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1];
   return Number(kib ?? 0) * 1024;

@@ -7,37 +7,38 @@ import { load } from './wrk.js';
 
 const warmUpSeconds = 15;
 const connections = 64;
-const warm = new WeakSet<Trio>();
+const warmClusters = new WeakSet<Trio>();
 
 /** Returns the shared v2 clusters, and warms them up on first use. */
 export async function warmTrios(context: Context): Promise<Pair<Trio>> {
-  const trios = await context.shared('v2');
-  const cold = trios.filter((trio) => !warm.has(trio));
-  if (cold.length > 0) context.say(`warming up: loading keys, then ${warmUpSeconds} s of writes`);
+  const clusters = await context.shared('v2');
+  const coldClusters = clusters.filter((cluster) => !warmClusters.has(cluster));
+  if (coldClusters.length > 0)
+    context.say(`warming up: loading keys, then ${warmUpSeconds} s of writes`);
   // Warm up both sides concurrently, which halves the time and is still enough load.
   await Promise.all(
-    cold.map(async (trio) => {
-      warm.add(trio);
-      await fill(trio);
-      const urls = trio.members.map(({ client }) => client);
-      const to = { urls, connections, seconds: warmUpSeconds };
-      await load(context.folder, { name: 'warm', writes: 1 }, to);
+    coldClusters.map(async (cluster) => {
+      warmClusters.add(cluster);
+      await loadKeys(cluster);
+      const urls = cluster.members.map(({ client: clientUrl }) => clientUrl);
+      const target = { urls, connections, seconds: warmUpSeconds };
+      await load(context.folder, { name: 'warm', writes: 1 }, target);
     }),
   );
-  return trios;
+  return clusters;
 }
 
 /** Writes the keys that the read benchmarks fetch. */
-async function fill({ members }: Trio): Promise<void> {
-  const client = members[0]?.client ?? '';
+async function loadKeys({ members }: Trio): Promise<void> {
+  const clientUrl = members[0]?.client ?? '';
   const value = `value=${'v'.repeat(32)}`;
   const paths = [
     ...Array.from({ length: 1_000 }, (_, i) => `bench/k${i + 1}`),
     ...Array.from({ length: 100 }, (_, i) => `directory/k${i + 1}`),
   ];
-  const next = paths.values();
+  const pendingPaths = paths.values();
   const worker = async (): Promise<void> => {
-    for (const path of next) await exchange('PUT', `${client}/v2/keys/${path}`, value);
+    for (const path of pendingPaths) await exchange('PUT', `${clientUrl}/v2/keys/${path}`, value);
   };
   await Promise.all(Array.from({ length: 32 }, worker));
 }

@@ -4,7 +4,7 @@ import type { Trio } from './trio.js';
 import { load } from './wrk.js';
 import type { LoadResult, Workload } from './wrk.js';
 
-export type Writes = {
+export type WriteOptions = {
   readonly wanted: number;
   readonly workload: Workload;
   /** The URLs to send to. Defaults to all members. */
@@ -14,21 +14,24 @@ export type Writes = {
 
 /** Returns the result of each wrk run. Rejects if any request failed. */
 export async function write(
-  { folder, seconds, say }: Context,
-  trio: Trio,
-  writes: Writes,
+  { folder: dir, seconds, say: log }: Context,
+  cluster: Trio,
+  options: WriteOptions,
 ): Promise<readonly LoadResult[]> {
-  const { wanted, workload, connections = 256 } = writes;
-  const urls = writes.urls ?? trio.members.map(({ client }) => client);
-  const parts: LoadResult[] = [];
+  const { wanted: countMin, workload, connections = 256 } = options;
+  const urls = options.urls ?? cluster.members.map(({ client: clientUrl }) => clientUrl);
+  const results: LoadResult[] = [];
   let written = 0;
-  while (written < wanted) {
-    const name = `${workload.name}${parts.length}`;
-    const part = await load(folder, { ...workload, name }, { urls, connections, seconds });
-    if (part.errors > 0) throw new Error(`${trio.side.name}: ${part.errors} requests failed`);
-    parts.push(part);
-    written += part.requests;
-    say(`${trio.side.name}: ${written} of ${wanted} writes, ${Math.round(part.perSecond)}/s`);
+  while (written < countMin) {
+    const name = `${workload.name}${results.length}`;
+    const result = await load(dir, { ...workload, name }, { urls, connections, seconds });
+    if (result.errors > 0)
+      throw new Error(`${cluster.side.name}: ${result.errors} requests failed`);
+    results.push(result);
+    written += result.requests;
+    log(
+      `${cluster.side.name}: ${written} of ${countMin} writes, ${Math.round(result.perSecond)}/s`,
+    );
   }
-  return parts;
+  return results;
 }

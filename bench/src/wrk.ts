@@ -33,63 +33,67 @@ export type LoadResult = {
 };
 
 /** Gives each run its own script files, because runs may be concurrent. */
-let loads = 0;
+let runCount = 0;
 
 /** Runs a workload against all `urls` for `seconds`, dividing `connections` among them. */
 export async function load(
-  folder: string,
+  dir: string,
   workload: Workload,
-  to: { readonly urls: readonly string[]; readonly connections: number; readonly seconds: number },
+  target: {
+    readonly urls: readonly string[];
+    readonly connections: number;
+    readonly seconds: number;
+  },
 ): Promise<LoadResult> {
-  const { urls, connections, seconds } = to;
+  const { urls, connections, seconds } = target;
   const perUrl = Math.floor(connections / urls.length);
-  const more = connections % urls.length;
-  loads += 1;
-  const script = join(folder, `${workload.name}-${loads}`);
-  const parts = await Promise.all(
+  const remainder = connections % urls.length;
+  runCount += 1;
+  const scriptPath = join(dir, `${workload.name}-${runCount}`);
+  const results = await Promise.all(
     urls.map((url, i) => {
-      const part = `${script}-${i}.lua`;
-      writeFileSync(part, luaOf(workload, i));
-      return run(part, url, perUrl + (i < more ? 1 : 0), seconds);
+      const scriptFile = `${scriptPath}-${i}.lua`;
+      writeFileSync(scriptFile, luaOf(workload, i));
+      return spawnWrk(scriptFile, url, perUrl + (i < remainder ? 1 : 0), seconds);
     }),
   );
   return {
-    requests: sum(parts, ({ requests }) => requests),
-    perSecond: sum(parts, ({ perSecond }) => perSecond),
-    p50Ms: median(parts.map(({ p50Ms }) => p50Ms)),
-    p99Ms: Math.max(...parts.map(({ p99Ms }) => p99Ms)),
-    errors: sum(parts, ({ errors }) => errors),
+    requests: sum(results, ({ requests }) => requests),
+    perSecond: sum(results, ({ perSecond }) => perSecond),
+    p50Ms: median(results.map(({ p50Ms }) => p50Ms)),
+    p99Ms: Math.max(...results.map(({ p99Ms }) => p99Ms)),
+    errors: sum(results, ({ errors }) => errors),
   };
 }
 
-function run(
-  script: string,
+function spawnWrk(
+  scriptPath: string,
   url: string,
   connections: number,
   seconds: number,
 ): Promise<LoadResult> {
   return new Promise((resolve, reject) => {
-    const words = [
+    const args = [
       '-t1',
       `-c${connections}`,
       `-d${seconds}s`,
       '--timeout',
       '10s',
       '-s',
-      script,
+      scriptPath,
       url,
     ];
-    const wrk = held(spawn('wrk', words, { stdio: ['ignore', 'pipe', 'inherit'] }));
+    const wrk = held(spawn('wrk', args, { stdio: ['ignore', 'pipe', 'inherit'] }));
     let output = '';
     wrk.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
     wrk.on('error', reject);
     wrk.on('close', () => {
-      const found = /RESULT (\d+) (\d+) ([\d.]+) ([\d.]+) (\d+)/.exec(output);
-      if (found === null) {
+      const match = /RESULT (\d+) (\d+) ([\d.]+) ([\d.]+) (\d+)/.exec(output);
+      if (match === null) {
         reject(new Error(`wrk gave no result for ${url}: ${output}`));
         return;
       }
-      const [requests = 0, micros = 1, p50Ms = 0, p99Ms = 0, errors = 0] = found
+      const [requests = 0, micros = 1, p50Ms = 0, p99Ms = 0, errors = 0] = match
         .slice(1)
         .map(Number);
       resolve({ requests, perSecond: (requests / micros) * 1e6, p50Ms, p99Ms, errors });
@@ -98,18 +102,19 @@ function run(
 }
 
 /** Builds the wrk script for the URL at `urlIndex`. */
-export function luaOf(workload: Workload, number: number): string {
+export function luaOf(workload: Workload, urlIndex: number): string {
   const {
     name,
-    writes,
+    writes: writeRatio,
     valueBytes = 32,
     keys = 1_000,
-    growing = false,
+    growing: isGrowing = false,
     query = '',
     path,
   } = workload;
   // In a mixed workload, every nth request is of the rarer kind.
-  const every = writes > 0 && writes < 1 ? Math.round(1 / Math.min(writes, 1 - writes)) : 0;
+  const rareInterval =
+    writeRatio > 0 && writeRatio < 1 ? Math.round(1 / Math.min(writeRatio, 1 - writeRatio)) : 0;
   return `
 local keys, value, n = ${keys}, string.rep("v", ${valueBytes}), 0
 local headers = { ["Content-Type"] = "application/x-www-form-urlencoded" }
@@ -118,7 +123,7 @@ local function put(key)
   return wrk.format("PUT", "/v2/keys/bench/" .. key, headers, "value=" .. value)
 end
 init = function()
-  ${growing ? 'do return end' : ''}
+  ${isGrowing ? 'do return end' : ''}
   for i = 1, keys do
     puts[i] = put("k" .. i)
     gets[i] = wrk.format("GET", ${path === undefined ? `"/v2/keys/bench/k" .. i .. "${query}"` : `"${path}"`})
@@ -126,9 +131,9 @@ init = function()
 end
 request = function()
   n = n + 1
-  ${growing ? `do return put("${name}-${number}/" .. math.floor(n / 1000) .. "/k" .. n) end` : ''}
+  ${isGrowing ? `do return put("${name}-${urlIndex}/" .. math.floor(n / 1000) .. "/k" .. n) end` : ''}
   local i = (n * 7919) % keys + 1
-  ${requestLua(writes, every)}
+  ${buildRequestLua(writeRatio, rareInterval)}
 end
 done = function(summary, latency)
   local errors = summary.errors
@@ -139,9 +144,9 @@ end
 `;
 }
 
-function requestLua(writes: number, every: number): string {
-  if (every === 0) return `return ${writes > 0 ? 'puts' : 'gets'}[i]`;
-  const [rare, common] = writes < 0.5 ? ['puts', 'gets'] : ['gets', 'puts'];
-  return `if n % ${every} == 0 then return ${rare}[i] end
+function buildRequestLua(writeRatio: number, rareInterval: number): string {
+  if (rareInterval === 0) return `return ${writeRatio > 0 ? 'puts' : 'gets'}[i]`;
+  const [rare, common] = writeRatio < 0.5 ? ['puts', 'gets'] : ['gets', 'puts'];
+  return `if n % ${rareInterval} == 0 then return ${rare}[i] end
   return ${common}[i]`;
 }

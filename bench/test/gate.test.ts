@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { dearer, describeCost } from '../src/gate.js';
 import type { Result } from '../src/report.js';
 
-const resultOf = (id: string, ours: number, theirs: number): Result => ({
+const makeResult = (id: string, ours: number, theirs: number): Result => ({
   id,
   what: id.toUpperCase(),
   figures: [
@@ -13,7 +13,11 @@ const resultOf = (id: string, ours: number, theirs: number): Result => ({
 });
 
 it('reports only CPU time regressions that exceed the tolerance', () => {
-  const results = [resultOf('get', 55, 50), resultOf('put', 65, 50), resultOf('watch', 40, 50)];
+  const results = [
+    makeResult('get', 55, 50),
+    makeResult('put', 65, 50),
+    makeResult('watch', 40, 50),
+  ];
 
   expect(dearer(results, 0.2).map(describeCost)).toEqual(['PUT: 30 % more CPU time per request']);
   expect(dearer(results, 0.05)).toHaveLength(2);

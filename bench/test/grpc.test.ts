@@ -13,10 +13,10 @@ it('encodes a call whose stream stays open after the first message', async () =>
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
   try {
-    const called = once(server, 'stream') as Promise<[ServerHttp2Stream, IncomingHttpHeaders]>;
+    const streamEvent = once(server, 'stream') as Promise<[ServerHttp2Stream, IncomingHttpHeaders]>;
     const message = Buffer.from('question');
     socket.write(openCall('here', '/Service/Method', message));
-    const [stream, headers] = await called;
+    const [stream, headers] = await streamEvent;
     expect(headers).toMatchObject({
       ':path': '/Service/Method',
       ':authority': 'here',

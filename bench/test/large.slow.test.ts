@@ -8,48 +8,48 @@ import { largeRows } from '../src/rows/large.js';
 import { corralOf } from '../src/trio.js';
 import type { Side } from '../src/trio.js';
 
-const repository = join(import.meta.dirname, '../..');
-const compiler = join(repository, 'node_modules/typescript/bin/tsc');
+const repoRoot = join(import.meta.dirname, '../..');
+const compiler = join(repoRoot, 'node_modules/typescript/bin/tsc');
 const hasH2load = spawnSync('h2load', ['--version']).status === 0;
 const withoutV2: Side = {
   name: 'other',
-  program: [process.execPath, join(repository, 'packages/kv-raft/bin/etcd.js')],
+  program: [process.execPath, join(repoRoot, 'packages/kv-raft/bin/etcd.js')],
   v3Flags: [],
 };
 
 beforeAll(() => {
-  const project = join(repository, 'bench/tsconfig.build.json');
+  const project = join(repoRoot, 'bench/tsconfig.build.json');
   execFileSync(process.execPath, [compiler, '-b', project], { stdio: 'inherit' });
 });
 
 it.runIf(hasH2load)(
   'gives both sides the same work and reports a positive value for each metric',
   async () => {
-    const row = largeRows.find(({ id }) => id === 'v3-large-changes');
-    const folder = mkdtempSync(join(tmpdir(), 'corral-bench-'));
-    onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 9 }));
-    const said: string[] = [];
+    const benchmark = largeRows.find(({ id }) => id === 'v3-large-changes');
+    const dir = mkdtempSync(join(tmpdir(), 'corral-bench-'));
+    onTestFinished(() => rmSync(dir, { recursive: true, force: true, maxRetries: 9 }));
+    const logLines: string[] = [];
 
-    const figures = await row!.play({
-      sides: [corralOf('one', repository), withoutV2],
-      folder,
+    const metrics = await benchmark!.play({
+      sides: [corralOf('one', repoRoot), withoutV2],
+      folder: dir,
       rounds: 1,
       seconds: 0.1,
       scale: 0.001,
-      say: (text) => said.push(text),
+      say: (text) => logLines.push(text),
       shared: () => Promise.reject(new Error('this benchmark must not use the shared clusters')),
     });
 
-    expect(said.flatMap((text) => /^\w+: transaction .*: \d+ x/.exec(text) ?? [])).toEqual([
+    expect(logLines.flatMap((text) => /^\w+: transaction .*: \d+ x/.exec(text) ?? [])).toEqual([
       'one: transaction of 10,000 operations: 30 x',
       'other: transaction of 10,000 operations: 30 x',
     ]);
-    const found = new Map(figures.map(({ what, values }) => [what, values]));
-    expect(found.get('snapshot for a new member')).toEqual([
+    const valuesByName = new Map(metrics.map(({ what, values }) => [what, values]));
+    expect(valuesByName.get('snapshot for a new member')).toEqual([
       [expect.any(Number)],
       [expect.any(Number)],
     ]);
-    for (const { what, values } of figures) {
+    for (const { what, values } of metrics) {
       if (!what.startsWith('elections'))
         expect(Math.min(...values.flat()), what).toBeGreaterThan(0);
     }

@@ -3,17 +3,17 @@ import { expect, it } from 'vitest';
 import { readOptions, usageError } from '../src/options.js';
 import { rows } from '../src/rows.js';
 
-const idsOf = (...words: string[]): readonly string[] => {
-  const options = readOptions(words);
+const selectIds = (...args: string[]): readonly string[] => {
+  const options = readOptions(args);
   return options === 'help' ? [] : options.rows.map(({ id }) => id);
 };
 
 it('selects the short benchmarks by default, and long ones with --all or by name', () => {
-  expect(idsOf()).toContain('put-64');
-  expect(idsOf()).not.toContain('growth');
-  expect(idsOf('--all')).toContain('growth');
-  expect(idsOf('--all')).not.toContain('v3-larger-lists');
-  expect(idsOf('growth', 'get')).toEqual(['growth', 'get']);
+  expect(selectIds()).toContain('put-64');
+  expect(selectIds()).not.toContain('growth');
+  expect(selectIds('--all')).toContain('growth');
+  expect(selectIds('--all')).not.toContain('v3-larger-lists');
+  expect(selectIds('growth', 'get')).toEqual(['growth', 'get']);
 });
 
 it.each([
@@ -25,8 +25,8 @@ it.each([
   [['--seconds', '0'], '--seconds 0: expected a number above 0'],
   [['--tolerance', 'ten'], '--tolerance ten: expected a number above 0'],
   [['-o', 'yaml'], '-o yaml: expected table or json'],
-])('rejects the arguments %j with a clear error', (words, message) => {
-  expect(() => readOptions(words)).toThrow(message);
+])('rejects the arguments %j with a clear error', (args, message) => {
+  expect(() => readOptions(args)).toThrow(message);
 });
 
 it('points to --help after a usage error', () => {
@@ -34,7 +34,7 @@ it('points to --help after a usage error', () => {
 });
 
 it('requires the v2 API only for the v3 benchmarks that also list through v2', () => {
-  const needV2 = rows.filter(({ id, api }) => id.startsWith('v3-') && api !== 'v3');
+  const requiringV2 = rows.filter(({ id, api }) => id.startsWith('v3-') && api !== 'v3');
 
-  expect(needV2.map(({ id }) => id)).toEqual(['v3-large-lists', 'v3-larger-lists']);
+  expect(requiringV2.map(({ id }) => id)).toEqual(['v3-large-lists', 'v3-larger-lists']);
 });

@@ -7,21 +7,23 @@ import { expect, it, onTestFinished } from 'vitest';
 import { buildCommit } from '../src/other-tree.js';
 
 it('builds a commit whose dependency has since been removed', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-other-tree-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  const [repository, tree] = [join(folder, 'repository'), join(folder, 'tree')];
+  const dir = mkdtempSync(join(tmpdir(), 'corral-other-tree-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  const [repository, tree] = [join(dir, 'repository'), join(dir, 'tree')];
   const write = (file: string, text: string): void => writeFileSync(join(repository, file), text);
-  const run = (line: string): unknown => execFileSync('sh', ['-c', line], { cwd: repository });
-  const lock = 'npm install --package-lock-only --offline --no-audit --silent';
+  const run = (command: string): unknown =>
+    execFileSync('sh', ['-c', command], { cwd: repository });
+  const updateLockFile = 'npm install --package-lock-only --offline --no-audit --silent';
   const build = `node -p "require('then')" >built`;
-  for (const place of ['packages', 'then']) mkdirSync(join(repository, place), { recursive: true });
+  for (const subdir of ['packages', 'then'])
+    mkdirSync(join(repository, subdir), { recursive: true });
   write('then/package.json', '{"name":"then","version":"1.0.0"}');
   write('then/index.js', 'module.exports = "of that time"');
   write('package.json', JSON.stringify({ scripts: { build }, dependencies: { then: './then' } }));
-  run(`${lock} && git init -q && git add -A`);
+  run(`${updateLockFile} && git init -q && git add -A`);
   run('git -c user.name=a -c user.email=a@example.org -c commit.gpgsign=false commit -qm then');
   write('package.json', '{}');
-  run(lock);
+  run(updateLockFile);
 
   buildCommit('HEAD', tree, repository);
 

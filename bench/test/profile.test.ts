@@ -18,10 +18,10 @@ it('computes shares of the busy time within the analysis window', () => {
     frame(7, 'apply', '/a/main.cjs', 7),
   ];
   const samples = [3, 1, 2, 3, 4, 5, 6, 7, 3];
-  const ms = [500, 100, 10, 40, 10, 20, 15, 5, 500];
+  const durationsMs = [500, 100, 10, 40, 10, 20, 15, 5, 500];
 
   const shares = sharesOf(
-    { nodes, samples, timeDeltas: ms.map((one) => one * 1000) },
+    { nodes, samples, timeDeltas: durationsMs.map((durationMs) => durationMs * 1000) },
     { fromEndMs: 690, toEndMs: 10 },
   );
 

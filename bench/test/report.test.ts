@@ -59,23 +59,25 @@ it('renders medians, ratios and goal verdicts in the table', () => {
 
 it('shows the etcd version in the heading only if all results share it', () => {
   const [put, start] = results;
-  const one = [{ ...put!, etcd: '3.5.30' }];
-  const two = [...one, { ...start!, etcd: '3.6.14' }];
+  const singleVersion = [{ ...put!, etcd: '3.5.30' }];
+  const mixedVersions = [...singleVersion, { ...start!, etcd: '3.6.14' }];
 
-  expect(renderTable(one, ['corral', 'etcd'])).toContain('corral  etcd 3.5.30  ratio');
-  expect(renderTable(two, ['corral', 'etcd'])).toMatch(/corral +etcd +ratio/);
-  expect(renderMarkdown(two, about, 'results.svg')).toContain(
+  expect(renderTable(singleVersion, ['corral', 'etcd'])).toContain('corral  etcd 3.5.30  ratio');
+  expect(renderTable(mixedVersions, ['corral', 'etcd'])).toMatch(/corral +etcd +ratio/);
+  expect(renderMarkdown(mixedVersions, runInfo, 'results.svg')).toContain(
     '- compared with etcd 3.5.30: put\n- compared with etcd 3.6.14: start\n',
   );
-  expect(renderMarkdown(one, about, 'results.svg')).toContain('| corral | etcd 3.5.30 | ratio |');
-  expect(renderPicture(one, about.sides)).toContain('times better than etcd 3.5.30');
+  expect(renderMarkdown(singleVersion, runInfo, 'results.svg')).toContain(
+    '| corral | etcd 3.5.30 | ratio |',
+  );
+  expect(renderPicture(singleVersion, runInfo.sides)).toContain('times better than etcd 3.5.30');
 });
 
 it('reports no verdict for a metric without a goal', () => {
   expect(results[0]!.figures.map(isMet)).toEqual([true, false, undefined]);
 });
 
-const about = {
+const runInfo = {
   sides: ['corral', 'etcd'] as const,
   commit: 'abc1234',
   date: '2026-01-02',
@@ -86,7 +88,7 @@ const about = {
 };
 
 it('includes the commit, the host and the round counts in the Markdown', () => {
-  const text = renderMarkdown(results, about, 'results.svg');
+  const text = renderMarkdown(results, runInfo, 'results.svg');
 
   expect(text).toContain('2026-01-02, commit abc1234. Node v20, 2 cores, load average 0.3');
   expect(text).toContain('- 1 round: start\n- 3 rounds: put\n');
@@ -94,11 +96,11 @@ it('includes the commit, the host and the round counts in the Markdown', () => {
 });
 
 it('draws a bar for each ratio that has a goal', () => {
-  const picture = renderPicture(results, ['corral', 'etcd']);
+  const chart = renderPicture(results, ['corral', 'etcd']);
 
-  expect(picture.match(/<rect x=/g)).toHaveLength(2);
-  expect(picture).toContain('>2.10x<');
-  expect(picture).toContain('>0.810x<');
+  expect(chart.match(/<rect x=/g)).toHaveLength(2);
+  expect(chart).toContain('>2.10x<');
+  expect(chart).toContain('>0.810x<');
 });
 
 it('formats numbers with three significant digits', () => {
@@ -117,15 +119,15 @@ it('picks an actual value as a quantile instead of interpolating', () => {
 });
 
 it('reads saved results back with the commit that produced them', () => {
-  const again = readResults(renderJson(results, about), about.sides);
+  const parsed = readResults(renderJson(results, runInfo), runInfo.sides);
 
-  expect(again).toEqual(results.map((result) => ({ ...result, commit: 'abc1234' })));
-  expect(renderMarkdown(again, { ...about, commit: 'def5678' }, 'results.svg')).toContain(
+  expect(parsed).toEqual(results.map((result) => ({ ...result, commit: 'abc1234' })));
+  expect(renderMarkdown(parsed, { ...runInfo, commit: 'def5678' }, 'results.svg')).toContain(
     'From an earlier run, at commit abc1234: put, start.',
   );
-  expect(renderMarkdown(again, about, 'results.svg')).not.toContain('earlier run');
+  expect(renderMarkdown(parsed, runInfo, 'results.svg')).not.toContain('earlier run');
 });
 
 it('ignores saved results that compared different sides', () => {
-  expect(readResults(renderJson(results, about), ['corral', 'abc1234'])).toEqual([]);
+  expect(readResults(renderJson(results, runInfo), ['corral', 'abc1234'])).toEqual([]);
 });

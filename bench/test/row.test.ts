@@ -3,14 +3,14 @@ import { expect, it } from 'vitest';
 import { turns } from '../src/row.js';
 
 it("alternates which side goes first and keeps each side's results separate", async () => {
-  const played: number[] = [];
+  const order: number[] = [];
 
   const results = await turns({ rounds: 3, say: () => undefined }, (side, round) => {
-    played.push(side);
+    order.push(side);
     return Promise.resolve(`${side} in ${round}`);
   });
 
-  expect(played).toEqual([0, 1, 1, 0, 0, 1]);
+  expect(order).toEqual([0, 1, 1, 0, 0, 1]);
   expect(results).toEqual([
     ['0 in 0', '0 in 1', '0 in 2'],
     ['1 in 0', '1 in 1', '1 in 2'],

@@ -2,23 +2,23 @@
 import { expect, it } from 'vitest';
 import { drawTrace } from '../src/inside/trace.js';
 
-const turn = [
+const commonSteps = [
   { name: '', file: 'host.ts', line: 1 },
   { name: 'Host.turn', file: 'host.ts', line: 2 },
   { name: 'Host.handle', file: 'host.ts', line: 3 },
 ];
-const save = [
-  ...turn,
+const saveChain = [
+  ...commonSteps,
   { name: 'Log.save', file: 'log.ts', line: 7 },
   { name: 'fs.write', file: undefined },
 ];
-const send = [...turn, { name: 'Link.send', file: 'link.ts' }];
+const sendChain = [...commonSteps, { name: 'Link.send', file: 'link.ts' }];
 
 it('prints one line per file and omits repeated calls', () => {
   const text = drawTrace([
-    { member: 'leader', steps: save },
-    { member: 'leader', steps: send },
-    { member: 'follower', steps: save },
+    { member: 'leader', steps: saveChain },
+    { member: 'leader', steps: sendChain },
+    { member: 'follower', steps: saveChain },
   ]);
 
   expect(text.replace(/(?<=\S) {2,}/g, ' in ').split('\n')).toEqual([

@@ -3,18 +3,18 @@ import { expect, it } from 'vitest';
 import { markKind } from '../src/inside/marks.js';
 import { causes, waysOf } from '../src/inside/ways.js';
 
-type Noted = readonly [kind: keyof typeof markKind, at: number, ...numbers: number[]];
+type MarkTuple = readonly [kind: keyof typeof markKind, at: number, ...numbers: number[]];
 
-function marksOf(...noted: Noted[]): Float64Array {
+function encodeMarks(...marks: MarkTuple[]): Float64Array {
   return Float64Array.from(
-    noted.flatMap(([kind, at, first = 0, second = 0, third = 0]) => {
+    marks.flatMap(([kind, at, first = 0, second = 0, third = 0]) => {
       return [markKind[kind], at, first, second, third];
     }),
   );
 }
 
 const [session, sequence, index] = [77, 5, 900];
-const asked = marksOf(
+const servingMember = encodeMarks(
   ['collected', 101, 6],
   ['read', 110, sequence, 0, 3],
   ['handed', 111, session, sequence],
@@ -25,7 +25,7 @@ const asked = marksOf(
   ['applied', 132, sequence],
   ['answered', 133],
 );
-const leader = marksOf(
+const leader = encodeMarks(
   ['arrived', 114, session, sequence],
   ['hadNoCore', 114, 2],
   ['appended', 115, session, sequence, index],
@@ -34,17 +34,20 @@ const leader = marksOf(
   ['committed', 130, index],
   ['saved', 150, index],
 );
-const other = marksOf(
+const otherFollower = encodeMarks(
   ['received', 117, index],
   ['saving', 120, index + 1],
   ['saved', 129, index + 1],
 );
-const earlier = { sentAt: 1, doneAt: 2 };
+const earlierCall = { sentAt: 1, doneAt: 2 };
 
 it('follows the member that completed the quorum and attributes each interval to one cause', () => {
-  const ways = waysOf([asked, leader, other], [[earlier, { sentAt: 100, doneAt: 135 }]]);
+  const timelines = waysOf(
+    [servingMember, leader, otherFollower],
+    [[earlierCall, { sentAt: 100, doneAt: 135 }]],
+  );
 
-  const told = ways.flatMap(({ steps }) =>
+  const stepLines = timelines.flatMap(({ steps }) =>
     steps().map(({ name, ms }) => {
       const shares = causes
         .filter((cause) => ms[cause] > 0)
@@ -53,7 +56,7 @@ it('follows the member that completed the quorum and attributes each interval to
     }),
   );
 
-  expect(told).toEqual([
+  expect(stepLines).toEqual([
     'socket: until it is read: 6 garbage collector, 4 event loop',
     'queue: until it goes to the leader: 1 event loop',
     'network: to the leader: 2 no core, 1 event loop',
@@ -70,5 +73,5 @@ it('follows the member that completed the quorum and attributes each interval to
 });
 
 it("omits a request whose client timing contradicts the members' marks", () => {
-  expect(waysOf([asked, leader, other], [[earlier, earlier]])).toEqual([]);
+  expect(waysOf([servingMember, leader, otherFollower], [[earlierCall, earlierCall]])).toEqual([]);
 });

@@ -19,16 +19,16 @@ export type RunOptions = {
   readonly variables?: Readonly<Record<string, string>>;
 };
 
-export type Running = {
+export type RunningCommand = {
   /** The output so far. */
   readonly output: { readonly stdout: string; readonly stderr: string };
   readonly exited: Promise<Ran>;
   stop(): Promise<Ran>;
 };
 
-const cli = dirname(createRequire(import.meta.url).resolve('@corral/cli/package.json'));
+const cliDir = dirname(createRequire(import.meta.url).resolve('@corral/cli/package.json'));
 /** The directory in which npm links this repository's commands. */
-export const bins = join(cli, '../../node_modules/.bin');
+export const bins = join(cliDir, '../../node_modules/.bin');
 
 export class DefaultCluster implements AsyncDisposable {
   /**
@@ -42,9 +42,9 @@ export class DefaultCluster implements AsyncDisposable {
   static async up(): Promise<DefaultCluster> {
     const cluster = new DefaultCluster();
     try {
-      const printed = /^ {2}store +(\S+)$/m.exec(await cluster.corral('up'))?.[1];
-      if (printed === undefined) throw new Error('corral up printed no addresses');
-      cluster.urls = printed.split(',');
+      const endpoints = /^ {2}store +(\S+)$/m.exec(await cluster.corral('up'))?.[1];
+      if (endpoints === undefined) throw new Error('corral up printed no addresses');
+      cluster.urls = endpoints.split(',');
       return cluster;
     } catch (error) {
       await cluster[Symbol.asyncDispose]();
@@ -53,9 +53,9 @@ export class DefaultCluster implements AsyncDisposable {
   }
 
   /** Runs `corral` and returns its stdout. Rejects if the exit code is not 0. */
-  async corral(...words: readonly string[]): Promise<string> {
-    const { code, stdout, stderr } = await this.run(['corral', ...words]);
-    if (code !== 0) throw new Error(`corral ${words.join(' ')} exited with ${code}\n${stderr}`);
+  async corral(...args: readonly string[]): Promise<string> {
+    const { code, stdout, stderr } = await this.run(['corral', ...args]);
+    if (code !== 0) throw new Error(`corral ${args.join(' ')} exited with ${code}\n${stderr}`);
     return stdout;
   }
 
@@ -67,19 +67,19 @@ export class DefaultCluster implements AsyncDisposable {
     return this.start(command, options).exited;
   }
 
-  start([program = '', ...words]: readonly string[], options: RunOptions = {}): Running {
-    const inherited = Object.entries(process.env).filter(
+  start([program = '', ...args]: readonly string[], options: RunOptions = {}): RunningCommand {
+    const inheritedEnv = Object.entries(process.env).filter(
       ([name]) => !/^(ETCD|CORRAL_NAME)/.test(name),
     );
     const env = {
-      ...Object.fromEntries(inherited),
+      ...Object.fromEntries(inheritedEnv),
       CORRAL_HOME: this.home,
       CORRAL_RUNTIME: 'process',
       CORRAL_NAME: 'default',
       PATH: `${bins}${delimiter}${process.env['PATH'] ?? ''}`,
       ...options.variables,
     };
-    const child = spawn(program, words, { cwd: this.home, env });
+    const child = spawn(program, args, { cwd: this.home, env });
     const output = { stdout: '', stderr: '' };
     for (const stream of ['stdout', 'stderr'] as const) {
       child[stream].setEncoding('utf8').on('data', (text: string) => (output[stream] += text));

@@ -9,10 +9,10 @@ import { afterAll, beforeAll } from 'vitest';
 
 /** Finds the container engine. If there is none, reports why the image tests are skipped. */
 export async function engineForImages(): Promise<Engine | undefined> {
-  const found = await findEngine(process.env);
-  if (found.engine === undefined)
-    reportNotTested(`images are not tested here: ${found.error.message}`);
-  return found.engine;
+  const result = await findEngine(process.env);
+  if (result.engine === undefined)
+    reportNotTested(`images are not tested here: ${result.error.message}`);
+  return result.engine;
 }
 
 /**
@@ -24,32 +24,33 @@ export function useImages<Target extends ImageTarget>(
   targets: readonly Target[],
 ): (target: Target) => string {
   const references = new Map<ImageTarget, string>();
-  const names: string[] = [];
+  const builtReferences: string[] = [];
   /**
    * The ID of each repository's `latest` image before the build. A build moves that tag away from
    * the user's image, so it is restored afterwards.
    */
-  const latest = new Map<string, string>();
+  const previousLatestIds = new Map<string, string>();
   beforeAll(async () => {
     // Build one image at a time, so that the earlier ones are still removed if a later build fails.
     for (const target of targets) {
       const repo = `corral/${target}`;
-      const [before] = await engine.docker.listImages({
+      const [previousLatest] = await engine.docker.listImages({
         filters: { reference: [`${repo}:latest`] },
       });
-      if (before !== undefined) latest.set(repo, before.Id);
+      if (previousLatest !== undefined) previousLatestIds.set(repo, previousLatest.Id);
       for (const { reference, cached } of await buildImages(engine, {
         targets: [target],
         pull: false,
       })) {
         references.set(target, reference);
-        if (!cached) names.push(reference);
+        if (!cached) builtReferences.push(reference);
       }
     }
   }, 600_000);
   afterAll(async () => {
-    for (const [repo, id] of latest) await engine.docker.getImage(id).tag({ repo, tag: 'latest' });
-    if (names.length > 0) await removeImages(engine, { names });
+    for (const [repo, id] of previousLatestIds)
+      await engine.docker.getImage(id).tag({ repo, tag: 'latest' });
+    if (builtReferences.length > 0) await removeImages(engine, { names: builtReferences });
   });
   return (target) => references.get(target) ?? `${target} was not built`;
 }
@@ -61,14 +62,15 @@ export function useImages<Target extends ImageTarget>(
 export async function filesOf(
   { docker }: Engine,
   image: string,
-  isRead: (path: string) => boolean,
+  shouldRead: (path: string) => boolean,
 ): Promise<ReadonlyMap<string, string>> {
   const container = await docker.createContainer({ Image: image });
   try {
     const files = new Map<string, string>();
     for await (const entry of (await container.export()).pipe(extract())) {
       const path = `/${entry.header.name}`;
-      if (entry.header.type !== 'directory') files.set(path, isRead(path) ? await text(entry) : '');
+      if (entry.header.type !== 'directory')
+        files.set(path, shouldRead(path) ? await text(entry) : '');
       entry.resume();
     }
     return files;

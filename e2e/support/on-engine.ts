@@ -15,13 +15,13 @@ export function onEngine(home: string): string[] {
     ['network', 'ls', '-q'],
     ['volume', 'ls', '-q'],
   ]
-    .map((words) => docker(...words, ...filter))
+    .map((args) => docker(...args, ...filter))
     .filter((text) => text !== '');
 }
 
 /** Runs the `docker` command and returns its trimmed stdout. */
-export function docker(...words: readonly string[]): string {
-  return execFileSync('docker', words).toString().trim();
+export function docker(...args: readonly string[]): string {
+  return execFileSync('docker', args).toString().trim();
 }
 
 /**
@@ -30,29 +30,32 @@ export function docker(...words: readonly string[]): string {
  */
 export async function killKeeper(home: string): Promise<void> {
   const pid = keeperOf(home) ?? NaN;
-  const inodes = socketsOf(pid);
+  const inodes = listSocketInodes(pid);
   process.kill(pid, 'SIGKILL');
   // A killed process disappears from the process list slightly before its sockets are closed.
-  const isOpen = (): boolean => {
-    const open = readFileSync('/proc/net/unix', 'utf8');
-    return inodes.some((inode) => open.includes(` ${inode} `));
+  const hasOpenSocket = (): boolean => {
+    const unixSockets = readFileSync('/proc/net/unix', 'utf8');
+    return inodes.some((inode) => unixSockets.includes(` ${inode} `));
   };
-  await poll(() => Promise.resolve(keeperOf(home) !== undefined || isOpen() ? undefined : true), {
-    clock: systemClock,
-    what: 'the daemon to exit',
-    timeoutMs: 10_000,
-  });
+  await poll(
+    () => Promise.resolve(keeperOf(home) !== undefined || hasOpenSocket() ? undefined : true),
+    {
+      clock: systemClock,
+      what: 'the daemon to exit',
+      timeoutMs: 10_000,
+    },
+  );
 }
 
-function socketsOf(pid: number): readonly string[] {
+function listSocketInodes(pid: number): readonly string[] {
   return readdirSync(`/proc/${pid}/fd`).flatMap((fd) => {
-    const [, inode] = /^socket:\[(\d+)\]$/.exec(linkOf(`/proc/${pid}/fd/${fd}`)) ?? [];
+    const [, inode] = /^socket:\[(\d+)\]$/.exec(tryReadLink(`/proc/${pid}/fd/${fd}`)) ?? [];
     return inode === undefined ? [] : [inode];
   });
 }
 
 /** Returns the target of a symlink, or '' if the link no longer exists. */
-function linkOf(path: string): string {
+function tryReadLink(path: string): string {
   try {
     return readlinkSync(path);
   } catch {
@@ -63,13 +66,13 @@ function linkOf(path: string): string {
 /** Finds the pid of a daemon that runs a cluster in the given CORRAL_HOME. */
 export function keeperOf(home: string): number | undefined {
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
-  const found = pids.find((pid) => {
+  const daemonPid = pids.find((pid) => {
     try {
-      const words = readFileSync(`/proc/${pid}/cmdline`, 'latin1');
-      return words.includes('keeper-main') && words.includes(home);
+      const commandLine = readFileSync(`/proc/${pid}/cmdline`, 'latin1');
+      return commandLine.includes('keeper-main') && commandLine.includes(home);
     } catch {
       return false;
     }
   });
-  return found === undefined ? undefined : Number(found);
+  return daemonPid === undefined ? undefined : Number(daemonPid);
 }

@@ -1,9 +1,9 @@
 // Parsers for the option values of the commands in e2e/tools. They throw user-facing errors.
 
-export function oneOf<T extends string>(option: string, text: string, known: readonly T[]): T {
-  const found = known.find((one) => one === text);
-  if (found !== undefined) return found;
-  throw new Error(`${option} ${text}: must be ${known.join(' or ')}`);
+export function oneOf<T extends string>(option: string, text: string, choices: readonly T[]): T {
+  const match = choices.find((choice) => choice === text);
+  if (match !== undefined) return match;
+  throw new Error(`${option} ${text}: must be ${choices.join(' or ')}`);
 }
 
 export function positive(name: string, text: string): number {

@@ -5,23 +5,23 @@ import { buildComponent, findComponent } from '@corral/cluster/dev';
 import type { TreeCopy } from './tree-copy.js';
 import type { World } from './world.js';
 
-const store = findComponent('kv-raft');
+const storeComponent = findComponent('kv-raft');
 
-export async function versions(world: World): Promise<Readonly<Record<string, string>>> {
-  const found: Record<string, string> = {};
-  for (const { name, clientUrls } of (await world.cluster.status()).nodes) {
-    const answer = await fetch(`${clientUrls[0] ?? ''}/version`);
-    found[name] = ((await answer.json()) as { readonly etcdserver: string }).etcdserver;
+export async function versions(fixture: World): Promise<Readonly<Record<string, string>>> {
+  const versionByNode: Record<string, string> = {};
+  for (const { name, clientUrls } of (await fixture.cluster.status()).nodes) {
+    const response = await fetch(`${clientUrls[0] ?? ''}/version`);
+    versionByNode[name] = ((await response.json()) as { readonly etcdserver: string }).etcdserver;
   }
-  return found;
+  return versionByNode;
 }
 
 export async function putStore(
-  world: World,
+  fixture: World,
   tree: TreeCopy,
   nodes?: readonly string[],
 ): Promise<RollReport & { readonly hash: string }> {
-  const { text, hash } = await buildComponent(store, tree.folder);
-  const report = await world.cluster.dev({ component: 'kv-raft', text, nodes });
+  const { text, hash } = await buildComponent(storeComponent, tree.folder);
+  const report = await fixture.cluster.dev({ component: 'kv-raft', text, nodes });
   return { ...report, hash };
 }

@@ -6,23 +6,26 @@ import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
 import { onTestFinished } from 'vitest';
 
-const top = join(import.meta.dirname, '../..');
+const repoRoot = join(import.meta.dirname, '../..');
 
 /** Starts a server that runs until the test finishes, and waits until `url` responds successfully. */
-export async function serve(program: string, words: readonly string[], url: string): Promise<void> {
-  const server = spawn(process.execPath, [join(top, 'packages', program), ...words], {
+export async function serve(program: string, args: readonly string[], url: string): Promise<void> {
+  const server = spawn(process.execPath, [join(repoRoot, 'packages', program), ...args], {
     stdio: ['ignore', 'ignore', 'pipe'],
   });
-  let said = '';
-  server.stderr.on('data', (data: Buffer) => (said = (said + data.toString()).slice(-2_000)));
-  const ended = once(server, 'exit');
+  let stderrTail = '';
+  server.stderr.on(
+    'data',
+    (data: Buffer) => (stderrTail = (stderrTail + data.toString()).slice(-2_000)),
+  );
+  const exited = once(server, 'exit');
   onTestFinished(async () => {
     server.kill('SIGKILL');
-    await ended;
+    await exited;
   });
   await poll(
     async () => {
-      if (server.exitCode !== null) throw new Error(`${program} exited: ${said}`);
+      if (server.exitCode !== null) throw new Error(`${program} exited: ${stderrTail}`);
       return (await fetch(url).catch(() => undefined))?.ok === true ? true : undefined;
     },
     { clock: systemClock, what: `${program} at ${url}`, timeoutMs: 60_000 },
@@ -30,14 +33,14 @@ export async function serve(program: string, words: readonly string[], url: stri
 }
 
 /** Starts a single-member cluster and returns its client URL. */
-export async function member(folder: string, ...more: string[]): Promise<string> {
-  const [client, peer] = await freePorts(2);
-  const url = `http://127.0.0.1:${client}`;
-  const urls = ['--listen-client-urls', url, '--advertise-client-urls', url];
-  const peers = ['--listen-peer-urls', `http://127.0.0.1:${peer}`];
+export async function member(dataDir: string, ...extraArgs: string[]): Promise<string> {
+  const [clientPort, peerPort] = await freePorts(2);
+  const url = `http://127.0.0.1:${clientPort}`;
+  const clientFlags = ['--listen-client-urls', url, '--advertise-client-urls', url];
+  const peerFlags = ['--listen-peer-urls', `http://127.0.0.1:${peerPort}`];
   await serve(
     'kv-raft/bin/etcd2.js',
-    ['--data-dir', folder, ...urls, ...peers, ...more],
+    ['--data-dir', dataDir, ...clientFlags, ...peerFlags, ...extraArgs],
     `${url}/health`,
   );
   return url;

@@ -5,31 +5,31 @@ import { join } from 'node:path';
 import { findTree } from '@corral/cluster/dev';
 import { packageNames } from '@corral/kit';
 
-const repository = findTree(import.meta.dirname);
+const repoRoot = findTree(import.meta.dirname);
 
 export class TreeCopy {
   readonly folder = mkdtempSync(join(tmpdir(), 'corral-tree-'));
 
   constructor() {
-    for (const name of packageNames(repository)) {
-      for (const part of ['src', 'package.json']) {
-        const path = join('packages', name, part);
-        cpSync(join(repository, path), join(this.folder, path), { recursive: true });
+    for (const name of packageNames(repoRoot)) {
+      for (const entry of ['src', 'package.json']) {
+        const path = join('packages', name, entry);
+        cpSync(join(repoRoot, path), join(this.folder, path), { recursive: true });
       }
     }
     for (const file of ['package.json', 'tsconfig.base.json']) {
-      cpSync(join(repository, file), join(this.folder, file));
+      cpSync(join(repoRoot, file), join(this.folder, file));
     }
-    symlinkSync(join(repository, 'node_modules'), join(this.folder, 'node_modules'));
+    symlinkSync(join(repoRoot, 'node_modules'), join(this.folder, 'node_modules'));
   }
 
   /** Replaces `oldText`, which must occur exactly once in the file. */
-  edit(path: string, before: string, after: string): void {
+  edit(path: string, oldText: string, newText: string): void {
     const file = join(this.folder, path);
-    const parts = readFileSync(file, 'utf8').split(before);
+    const parts = readFileSync(file, 'utf8').split(oldText);
     if (parts.length !== 2)
-      throw new Error(`${path} has ${parts.length - 1} occurrences of ${before}`);
-    writeFileSync(file, parts.join(after));
+      throw new Error(`${path} has ${parts.length - 1} occurrences of ${oldText}`);
+    writeFileSync(file, parts.join(newText));
   }
 
   [Symbol.dispose](): void {

@@ -27,27 +27,27 @@ import { reportNotTested } from '@corral/kit/testing';
  * The runtimes that are available on this host. Tests use only the public `Cluster` API, so they
  * can run on any of them.
  */
-export const runtimes = await runtimesHere();
+export const runtimes = await detectRuntimes();
 
 const homePattern = /^corral-e2e-(\d+)-/;
-let swept: Promise<void> | undefined;
-let count = 0;
+let staleHomeCleanup: Promise<void> | undefined;
+let bootCount = 0;
 /** The shared fixture that the previous test in this file released. */
-let idle: World | undefined;
+let idleFixture: World | undefined;
 
 /**
  * Requests per second for a client that is pinned to one node. This is enough load, and leaves
  * capacity for nodes that are starting.
  */
-const clientRate = 20;
+const pinnedClientRate = 20;
 /**
  * Requests per second for a client that knows all members and must not notice when one of them
  * stops. The rate is higher because an idle connection is closed without notice, possibly just as
  * the next request is sent.
  */
-const freeClientRate = 30;
+const unpinnedClientRate = 30;
 /** One client for each of three members, so that any member that stops has a client. */
-const clientsWithoutNodes = 3;
+const unpinnedClientCount = 3;
 
 export class World {
   readonly cluster: Cluster;
@@ -56,7 +56,7 @@ export class World {
   /** Multiplies the default timeouts of the wait methods. */
   patience = 1;
   readonly #clients: EtcdClient[] = [];
-  readonly #loads: Workload[] = [];
+  readonly #workloads: Workload[] = [];
   #isShared = false;
 
   private constructor(cluster: Cluster, home: string, spec: ClusterSpec) {
@@ -70,29 +70,29 @@ export class World {
    * cluster is reused only if its spec matches and it still has the nodes and the code that it was
    * booted with, so tests that share should not change those.
    */
-  static async share(wanted: Wanted = {}): Promise<World> {
-    const before = idle;
-    idle = undefined;
-    if (before !== undefined) {
-      const isWanted = isDeepStrictEqual(before.spec, specOf(wanted, before.spec.name));
-      if (isWanted && (await before.#renew())) return before;
-      await before.end();
+  static async share(options: FixtureOptions = {}): Promise<World> {
+    const previous = idleFixture;
+    idleFixture = undefined;
+    if (previous !== undefined) {
+      const hasSameSpec = isDeepStrictEqual(previous.spec, buildSpec(options, previous.spec.name));
+      if (hasSameSpec && (await previous.#tryReset())) return previous;
+      await previous.end();
     }
-    const world = await World.boot(wanted);
-    world.#isShared = true;
-    return world;
+    const fixture = await World.boot(options);
+    fixture.#isShared = true;
+    return fixture;
   }
 
   /** Boots a cluster that is not shared. If `signal` aborts, cleans up and then rejects. */
-  static async boot(wanted: Wanted, signal?: AbortSignal): Promise<World> {
-    await (swept ??= sweep());
+  static async boot(options: FixtureOptions, signal?: AbortSignal): Promise<World> {
+    await (staleHomeCleanup ??= removeStaleHomes());
     const home = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
-    count += 1;
-    const spec = specOf(wanted, `e2e-${process.pid}-${count}`);
+    bootCount += 1;
+    const spec = buildSpec(options, `e2e-${process.pid}-${bootCount}`);
     try {
       const { env: environment } = process;
-      const options = { home, spec, environment, ...(signal === undefined ? {} : { signal }) };
-      return new World(await Cluster.up(options), home, spec);
+      const upOptions = { home, spec, environment, ...(signal === undefined ? {} : { signal }) };
+      return new World(await Cluster.up(upOptions), home, spec);
     } catch (error) {
       rmSync(home, { recursive: true, force: true });
       throw error;
@@ -120,28 +120,28 @@ export class World {
    * Otherwise, every client knows all central nodes.
    */
   async load(through?: readonly string[], options: WorkloadOptions = {}): Promise<Workload> {
-    const clients = through?.length ?? clientsWithoutNodes;
-    const load = this.cluster.workload({
+    const clients = through?.length ?? unpinnedClientCount;
+    const workload = this.cluster.workload({
       timeoutMs: 10_000,
       clients,
-      rate: clients * (through === undefined ? freeClientRate : clientRate),
+      rate: clients * (through === undefined ? unpinnedClientRate : pinnedClientRate),
       ...(through === undefined ? {} : { through }),
       ...options,
     });
-    this.#loads.push(load);
-    await load.start();
-    return load;
+    this.#workloads.push(workload);
+    await workload.start();
+    return workload;
   }
 
   /** Runs a command on a node, and returns its exit code and output. */
   async run(
     name: string,
-    words: readonly string[],
+    args: readonly string[],
   ): Promise<{ readonly code: number; readonly stdout: string; readonly stderr: string }> {
     const node = await this.cluster.resolve(name);
-    const [stdout, stderr] = [new Collector(), new Collector()];
+    const [stdout, stderr] = [new TextCollector(), new TextCollector()];
     const access = this.cluster.access(node, process.env);
-    const code = await access.run(words, { stdin: undefined, stdout, stderr });
+    const code = await access.run(args, { stdin: undefined, stdout, stderr });
     return { code, stdout: stdout.text, stderr: stderr.text };
   }
 
@@ -166,11 +166,11 @@ export class World {
   }
 
   until<T>(
-    look: (status: ClusterStatus) => T | undefined,
-    what: string,
+    check: (status: ClusterStatus) => T | undefined,
+    description: string,
     within = 15_000 * this.patience,
   ): Promise<T> {
-    return this.cluster.waitFor.until(what, look, { within });
+    return this.cluster.waitFor.until(description, check, { within });
   }
 
   healthy(within = 20_000 * this.patience): Promise<ClusterStatus> {
@@ -180,12 +180,14 @@ export class World {
   /** Waits until every running central node has `value` at the v2 key `key`. */
   async everywhere(key: string, value: string): Promise<void> {
     const { nodes } = await this.cluster.status();
-    for (const node of nodes.filter((one) => one.role === 'central' && one.state === 'running')) {
+    for (const node of nodes.filter(
+      (candidate) => candidate.role === 'central' && candidate.state === 'running',
+    )) {
       const client = this.#connect([node]);
       await poll(
         async () => {
-          const got = await client.keys.get(key).catch(() => undefined);
-          return got?.node.value === value ? true : undefined;
+          const response = await client.keys.get(key).catch(() => undefined);
+          return response?.node.value === value ? true : undefined;
         },
         { clock: systemClock, what: `${key} on ${node.name}`, timeoutMs: 10_000 * this.patience },
       );
@@ -196,17 +198,17 @@ export class World {
    * Stops the workload and asserts that its history is linearizable. The history ends with reads of
    * the written keys, so a lost write fails the check.
    */
-  async expectNothingLost(load: Workload): Promise<Counts> {
-    const verdict = checkHistory(await load.stop(20_000));
+  async expectNothingLost(workload: Workload): Promise<Counts> {
+    const verdict = checkHistory(await workload.stop(20_000));
     assert.equal(verdict.kind, 'linearizable', JSON.stringify(verdict));
-    assert.ok(load.counts.acknowledged > 0, 'nothing was acknowledged');
-    return load.counts;
+    assert.ok(workload.counts.acknowledged > 0, 'nothing was acknowledged');
+    return workload.counts;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.#loads.splice(0).map((load) => load.halt()));
+    await Promise.all(this.#workloads.splice(0).map((workload) => workload.halt()));
     for (const client of this.#clients.splice(0)) client.close();
-    if (this.#isShared) giveBack(this);
+    if (this.#isShared) releaseShared(this);
     else await this.end();
   }
 
@@ -219,14 +221,14 @@ export class World {
    * Resets the cluster for the next test. Returns false if the previous test changed something that
    * a reset does not restore.
    */
-  async #renew(): Promise<boolean> {
+  async #tryReset(): Promise<boolean> {
     try {
-      const names = [
+      const expectedNames = [
         ...Array.from({ length: this.spec.central }, (_, i) => `n${i + 1}`),
         ...Array.from({ length: this.spec.workers }, (_, i) => `w${i + 1}`),
       ];
-      const planned = this.cluster.plan.nodes.map(({ name }) => name);
-      if (planned.sort().join() !== names.join()) return false;
+      const plannedNames = this.cluster.plan.nodes.map(({ name }) => name);
+      if (plannedNames.sort().join() !== expectedNames.join()) return false;
       const { nodes } = await this.cluster.reset();
       return nodes.every(({ dev }) => Object.keys(dev).length === 0);
     } catch {
@@ -236,10 +238,10 @@ export class World {
 }
 
 /** Removes the clusters and CORRAL_HOME directories of test processes that were killed. */
-async function sweep(): Promise<void> {
+async function removeStaleHomes(): Promise<void> {
   for (const name of readdirSync(tmpdir())) {
-    const [, maker] = homePattern.exec(name) ?? [];
-    if (maker === undefined || existsSync(`/proc/${maker}`)) continue;
+    const [, ownerPid] = homePattern.exec(name) ?? [];
+    if (ownerPid === undefined || existsSync(`/proc/${ownerPid}`)) continue;
     const home = join(tmpdir(), name);
     // A leftover mount makes removing the cluster fail, but its processes are stopped anyway.
     await endAbandoned(home).catch(() => undefined);
@@ -247,24 +249,24 @@ async function sweep(): Promise<void> {
   }
 }
 
-function giveBack(world: World): void {
-  idle = world;
+function releaseShared(fixture: World): void {
+  idleFixture = fixture;
 }
 
 /** Destroys the cluster that the tests of the current file shared. */
 export async function endShared(): Promise<void> {
-  const world = idle;
-  idle = undefined;
-  await world?.end();
+  const fixture = idleFixture;
+  idleFixture = undefined;
+  await fixture?.end();
 }
 
-type Wanted = Partial<Omit<ClusterSpec, 'name'>>;
+type FixtureOptions = Partial<Omit<ClusterSpec, 'name'>>;
 
 /**
  * The options for most scenarios. They match the default cluster, except that a crashed member
  * restarts after 5 seconds instead of CoreOS's 10.
  */
-export function usual(runtime: RuntimeKind): Wanted {
+export function usual(runtime: RuntimeKind): FixtureOptions {
   const central = {
     file: 'usual.yaml',
     text: `#cloud-config
@@ -290,13 +292,13 @@ coreos:
  * Fills in the defaults. Quick failover is the default, so that tests wait for a normal election
  * only if they ask for it.
  */
-function specOf(wanted: Wanted, name: string): ClusterSpec {
-  const usual = { runtime: 'process', central: 3, workers: 2, cloudConfigs: {} } as const;
-  const failover = wanted.store === 'etcd' ? undefined : 'quick';
-  return { ...usual, failover, ignoreUnknown: false, ...wanted, name };
+function buildSpec(options: FixtureOptions, name: string): ClusterSpec {
+  const defaults = { runtime: 'process', central: 3, workers: 2, cloudConfigs: {} } as const;
+  const failover = options.store === 'etcd' ? undefined : 'quick';
+  return { ...defaults, failover, ignoreUnknown: false, ...options, name };
 }
 
-class Collector extends Writable {
+class TextCollector extends Writable {
   text = '';
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, done: () => void): void {
@@ -305,10 +307,10 @@ class Collector extends Writable {
   }
 }
 
-async function runtimesHere(): Promise<readonly RuntimeKind[]> {
-  const { runtime, why } = await chooseRuntime(process.env);
+async function detectRuntimes(): Promise<readonly RuntimeKind[]> {
+  const { runtime, why: reason } = await chooseRuntime(process.env);
   if (runtime === 'docker') return ['process', 'docker'];
-  reportNotTested(`containers are not tested here: ${why}`);
+  reportNotTested(`containers are not tested here: ${reason}`);
   return ['process'];
 }
 

@@ -10,17 +10,18 @@ test(
   { timeout: 60_000 },
   async ({ cluster, onTestFinished }) => {
     const env = { ...process.env, ETCD_ENDPOINTS: (await cluster.endpoints()).join(',') };
-    const program = spawn('node', ['heartbeat.js'], { cwd: import.meta.dirname, env });
-    onTestFinished(() => void program.kill());
+    const app = spawn('node', ['heartbeat.js'], { cwd: import.meta.dirname, env });
+    onTestFinished(() => void app.kill());
     await using etcd = await cluster.etcd3(); // not affected by faults on `client`
-    const lastBeat = async () => Number((await etcd.get('heartbeat'))?.value ?? 0);
-    const beatsAgain = () => expect.poll(lastBeat, { timeout: 10_000 }).toBeGreaterThan(Date.now());
-    await beatsAgain();
+    const readHeartbeat = async () => Number((await etcd.get('heartbeat'))?.value ?? 0);
+    const expectNewHeartbeat = () =>
+      expect.poll(readHeartbeat, { timeout: 10_000 }).toBeGreaterThan(Date.now());
+    await expectNewHeartbeat();
 
     await cluster.resetConnections('client', 'leader');
-    await beatsAgain();
+    await expectNewHeartbeat();
 
     await cluster.partition('client', ['n1', 'n2', 'n3'], { forMs: 3_000 });
-    await beatsAgain();
+    await expectNewHeartbeat();
   },
 );

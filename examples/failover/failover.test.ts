@@ -8,18 +8,18 @@ test(
   'loses no acknowledged write when two leaders fail in a row',
   { timeout: 120_000 },
   async ({ cluster, seed }) => {
-    const load = cluster.workload({ clients: 4, keys: 6, rate: 400, seed });
-    await load.start();
+    const workload = cluster.workload({ clients: 4, keys: 6, rate: 400, seed });
+    await workload.start();
 
-    const old = await cluster.waitFor.leader();
-    await cluster.isolate(old.name);
-    const next = await cluster.waitFor.leader({ not: old });
-    await load.progress(50);
-    await cluster.kill(next.name);
+    const firstLeader = await cluster.waitFor.leader();
+    await cluster.isolate(firstLeader.name);
+    const secondLeader = await cluster.waitFor.leader({ not: firstLeader });
+    await workload.progress(50);
+    await cluster.kill(secondLeader.name);
     await cluster.heal();
     await cluster.waitFor.converged({ within: '30s' });
 
-    const history = await load.stop();
+    const history = await workload.stop();
     expect(history).toHaveLostNoAcknowledgedWrite();
     expect(history).toBeLinearizable();
     expect(history).toHaveWriteGapBelow('30s');

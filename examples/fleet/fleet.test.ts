@@ -16,14 +16,14 @@ test(
     const fleet = cluster.fleet();
     await fleet.submit('web@', '[Service]\nExecStart=/bin/sleep %i\n');
     await fleet.start('web@1000');
-    const before = await fleet.waitFor('web@1000', 'running', { within: '30s' });
-    const first = before.places[0]?.node ?? '';
+    const unitBefore = await fleet.waitFor('web@1000', 'running', { within: '30s' });
+    const firstNode = unitBefore.places[0]?.node ?? '';
 
-    await cluster.kill(first);
-    const after = await fleet.waitFor('web@1000', 'running', { within: '60s' });
+    await cluster.kill(firstNode);
+    const unitAfter = await fleet.waitFor('web@1000', 'running', { within: '60s' });
 
-    expect(before.places).toHaveLength(1);
-    expect(after.places).toHaveLength(1);
-    expect(await fleet.nodeOf('web@1000')).not.toBe(first);
+    expect(unitBefore.places).toHaveLength(1);
+    expect(unitAfter.places).toHaveLength(1);
+    expect(await fleet.nodeOf('web@1000')).not.toBe(firstNode);
   },
 );

@@ -11,16 +11,16 @@ test(
   { timeout: 60_000 },
   async ({ cluster }) => {
     await using etcd = await cluster.etcd3();
-    const full = 'etcdserver: mvcc: database space exceeded';
+    const quotaError = 'etcdserver: mvcc: database space exceeded';
     const write = () => etcd.put('big', 'x'.repeat(100_000));
     const fill = async (): Promise<never> => {
       for (;;) await write();
     };
-    await expect(fill()).rejects.toThrow(full);
+    await expect(fill()).rejects.toThrow(quotaError);
 
     const { revision } = await etcd.list('big');
     await etcd.call('compact', { revision, physical: true });
-    await expect(write()).rejects.toThrow(full);
+    await expect(write()).rejects.toThrow(quotaError);
 
     for (const { name } of (await cluster.status()).nodes) {
       await using member = await cluster.etcd3({ node: name });
@@ -37,16 +37,16 @@ test(
   { timeout: 60_000 },
   async ({ cluster }) => {
     await using etcd = await cluster.etcd3();
-    const { name: node } = await cluster.resolve('follower');
-    await using other = await cluster.etcd3({ node });
+    const { name: followerName } = await cluster.resolve('follower');
+    await using follower = await cluster.etcd3({ node: followerName });
     const { revision } = await etcd.put('color', 'blue');
-    const changes = other.watch('color', { fromRevision: revision });
+    const changes = follower.watch('color', { fromRevision: revision });
     expect((await changes.next()).value).toMatchObject({ kv: { value: 'blue' } });
 
-    await cluster.kill(node);
+    await cluster.kill(followerName);
     await etcd.put('color', 'green');
-    const last = await etcd.put('color', 'red');
-    await etcd.call('compact', { revision: last.revision });
+    const lastWrite = await etcd.put('color', 'red');
+    await etcd.call('compact', { revision: lastWrite.revision });
     await cluster.heal();
 
     await expect(changes.next()).rejects.toThrow('required revision has been compacted');

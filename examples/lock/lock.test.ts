@@ -8,18 +8,18 @@ test('gives the lock to one worker at a time', { timeout: 120_000 }, async ({ cl
   await using etcd = await cluster.etcd3();
   // The TTL must outlast an election on a busy host.
   const options = { ttlSeconds: 60 };
-  const first = await etcd.lock('jobs', options);
-  await etcd.put('done', 'nothing', { lease: first.lease.id });
-  const next = etcd.lock('jobs', options);
+  const firstLock = await etcd.lock('jobs', options);
+  await etcd.put('done', 'nothing', { lease: firstLock.lease.id });
+  const pendingLock = etcd.lock('jobs', options);
 
   await cluster.kill('leader');
   await cluster.waitFor.leader();
-  expect(first.lost.aborted).toBe(false);
+  expect(firstLock.lost.aborted).toBe(false);
   expect(await etcd.get('done')).toMatchObject({ value: 'nothing' });
 
   // Releasing the lock revokes its lease, which deletes the keys attached to it.
-  await first.release();
-  await using second = await next;
-  expect(second.key).not.toBe(first.key);
+  await firstLock.release();
+  await using secondLock = await pendingLock;
+  expect(secondLock.key).not.toBe(firstLock.key);
   expect(await etcd.get('done')).toBeUndefined();
 });

@@ -14,14 +14,17 @@ import { promisify } from 'node:util';
 import { expect, test } from 'corral/vitest';
 import { beforeEach, vi } from 'vitest';
 
-const programs = '/usr/lib/postgresql';
-const version = existsSync(programs) ? readdirSync(programs).sort().at(-1) : undefined;
+const postgresRoot = '/usr/lib/postgresql';
+const version = existsSync(postgresRoot) ? readdirSync(postgresRoot).sort().at(-1) : undefined;
 const isInstalled = version !== undefined && existsSync('/usr/bin/patroni');
 /** PostgreSQL refuses to run as root, so root runs it as the `postgres` user. */
-const owner = /^postgres:[^:]*:(\d+):(\d+)/m.exec(readFileSync('/etc/passwd', 'utf8'));
-const identity = userInfo().uid === 0 ? { uid: Number(owner?.[1]), gid: Number(owner?.[2]) } : {};
+const postgresAccount = /^postgres:[^:]*:(\d+):(\d+)/m.exec(readFileSync('/etc/passwd', 'utf8'));
+const runAs =
+  userInfo().uid === 0
+    ? { uid: Number(postgresAccount?.[1]), gid: Number(postgresAccount?.[2]) }
+    : {};
 
-type Node = {
+type PatroniNode = {
   readonly patroni: ChildProcess;
   readonly api: string;
   readonly address: string;
@@ -35,42 +38,43 @@ beforeEach(({ skip }) => {
 });
 
 test('survives the loss of both leaders', { timeout: 180_000 }, async ({ cluster }) => {
-  const folder = await mkdtemp(join(tmpdir(), 'corral-patroni-'));
-  if (identity.uid !== undefined) await chown(folder, identity.uid, identity.gid);
-  const { nodes: stores } = await cluster.status();
-  const hosts = stores.flatMap(({ clientUrls }) => clientUrls.map((url) => new URL(url).host));
+  const dir = await mkdtemp(join(tmpdir(), 'corral-patroni-'));
+  if (runAs.uid !== undefined) await chown(dir, runAs.uid, runAs.gid);
+  const { nodes: etcdNodes } = await cluster.status();
+  const hosts = etcdNodes.flatMap(({ clientUrls }) => clientUrls.map((url) => new URL(url).host));
   const nodes = [
-    start('pg1', addressOf(1), folder, hosts.join()),
-    start('pg2', addressOf(2), folder, hosts.join()),
+    startPatroni('pg1', loopbackAddress(1), dir, hosts.join()),
+    startPatroni('pg2', loopbackAddress(2), dir, hosts.join()),
   ] as const;
   try {
-    const leader = await leaderOf(nodes);
-    await sql(leader, 'create table accounts (id int)');
+    const primary = await waitForPrimary(nodes);
+    await runSql(primary, 'create table accounts (id int)');
 
     await cluster.kill('leader');
-    for (let id = 1; id <= 10; id += 1) await sql(leader, `insert into accounts values (${id})`);
-    expect(await leaderOf(nodes)).toBe(leader);
+    for (let id = 1; id <= 10; id += 1)
+      await runSql(primary, `insert into accounts values (${id})`);
+    expect(await waitForPrimary(nodes)).toBe(primary);
 
-    await kill(leader);
-    const next = await leaderOf(nodes.filter((node) => node !== leader));
-    expect(await sql(next, 'select count(*) from accounts')).toBe('10');
+    await killPatroni(primary);
+    const newPrimary = await waitForPrimary(nodes.filter((node) => node !== primary));
+    expect(await runSql(newPrimary, 'select count(*) from accounts')).toBe('10');
   } finally {
-    for (const node of nodes) await kill(node);
-    await rm(folder, { recursive: true, maxRetries: 9 });
+    for (const node of nodes) await killPatroni(node);
+    await rm(dir, { recursive: true, maxRetries: 9 });
   }
 });
 
 /** Derives a loopback address from the pid, so that concurrent test runs can all use the default ports. */
-function addressOf(node: number): string {
-  return `127.${100 + node}.${(process.pid >> 8) & 255}.${process.pid & 255 || 1}`;
+function loopbackAddress(nodeNumber: number): string {
+  return `127.${100 + nodeNumber}.${(process.pid >> 8) & 255}.${process.pid & 255 || 1}`;
 }
 
-function start(name: string, address: string, folder: string, hosts: string): Node {
-  const data = join(folder, name);
-  const log = openSync(`${data}.log`, 'a');
+function startPatroni(name: string, address: string, dir: string, hosts: string): PatroniNode {
+  const dataDir = join(dir, name);
+  const log = openSync(`${dataDir}.log`, 'a');
   const patroni = spawn('patroni', [join(import.meta.dirname, 'patroni.yaml')], {
-    cwd: folder,
-    ...identity,
+    cwd: dir,
+    ...runAs,
     stdio: ['ignore', log, log],
     env: {
       PATH: process.env['PATH'],
@@ -80,50 +84,50 @@ function start(name: string, address: string, folder: string, hosts: string): No
       PATRONI_RESTAPI_CONNECT_ADDRESS: `${address}:8008`,
       PATRONI_POSTGRESQL_LISTEN: `${address}:5432`,
       PATRONI_POSTGRESQL_CONNECT_ADDRESS: `${address}:5432`,
-      PATRONI_POSTGRESQL_BIN_DIR: join(programs, version ?? '', 'bin'),
-      PATRONI_POSTGRESQL_DATA_DIR: data,
-      PATRONI_POSTGRESQL_PGPASS: `${data}.pgpass`,
+      PATRONI_POSTGRESQL_BIN_DIR: join(postgresRoot, version ?? '', 'bin'),
+      PATRONI_POSTGRESQL_DATA_DIR: dataDir,
+      PATRONI_POSTGRESQL_PGPASS: `${dataDir}.pgpass`,
     },
   });
   closeSync(log);
-  return { patroni, address, data, api: `http://${address}:8008` };
+  return { patroni, address, data: dataDir, api: `http://${address}:8008` };
 }
 
 /** Waits for a primary and, if there is a second node, for a synchronous replica. Returns the primary. */
-async function leaderOf(nodes: readonly Node[]): Promise<Node> {
-  const answers = async (path: string): Promise<Node | undefined> => {
-    const asked = nodes.map(async (node) => {
+async function waitForPrimary(nodes: readonly PatroniNode[]): Promise<PatroniNode> {
+  const findNodeByRole = async (path: string): Promise<PatroniNode | undefined> => {
+    const checks = nodes.map(async (node) => {
       const { ok } = await fetch(`${node.api}${path}`).catch(() => ({ ok: false }));
       return ok ? node : undefined;
     });
-    return (await Promise.all(asked)).find((node) => node !== undefined);
+    return (await Promise.all(checks)).find((node) => node !== undefined);
   };
   return vi.waitFor(
     async () => {
-      const leader = await answers('/primary');
-      const replica = nodes.length > 1 ? await answers('/synchronous') : leader;
+      const primary = await findNodeByRole('/primary');
+      const replica = nodes.length > 1 ? await findNodeByRole('/synchronous') : primary;
       return replica === undefined
         ? expect.fail('no synchronous replica or primary yet')
-        : (leader ?? expect.fail());
+        : (primary ?? expect.fail());
     },
     { timeout: 90_000, interval: 200 },
   );
 }
 
-async function sql({ address }: Node, text: string): Promise<string> {
-  const words = ['-h', address, '-U', 'postgres', '-tAc', text];
-  return (await promisify(execFile)('psql', words)).stdout.trim();
+async function runSql({ address }: PatroniNode, query: string): Promise<string> {
+  const args = ['-h', address, '-U', 'postgres', '-tAc', query];
+  return (await promisify(execFile)('psql', args)).stdout.trim();
 }
 
 /** Simulates a crash, so that Patroni cannot release its lease. */
-async function kill({ patroni, data }: Node): Promise<void> {
+async function killPatroni({ patroni, data: dataDir }: PatroniNode): Promise<void> {
   if (patroni.exitCode !== null || patroni.signalCode !== null) return;
   patroni.kill('SIGKILL');
   await once(patroni, 'exit');
-  const file = join(data, 'postmaster.pid');
-  if (!existsSync(file)) return;
-  const [pid] = readFileSync(file, 'utf8').split('\n');
+  const pidFile = join(dataDir, 'postmaster.pid');
+  if (!existsSync(pidFile)) return;
+  const [pid] = readFileSync(pidFile, 'utf8').split('\n');
   // SIGQUIT is PostgreSQL's immediate shutdown. SIGKILL would leak its shared memory.
   process.kill(Number(pid), 'SIGQUIT');
-  await vi.waitFor(() => expect(existsSync(file)).toBe(false), { timeout: 30_000 });
+  await vi.waitFor(() => expect(existsSync(pidFile)).toBe(false), { timeout: 30_000 });
 }

@@ -14,19 +14,19 @@ test(
     onTestFinished(() => void service.kill());
     const saved: string[] = [];
     const save = async (note: string) => {
-      const put = fetch(`http://127.0.0.1:8123/${note}`, { method: 'PUT' });
-      const isSaved = await put.then(({ ok }) => ok).catch(() => false);
+      const response = fetch(`http://127.0.0.1:8123/${note}`, { method: 'PUT' });
+      const isSaved = await response.then(({ ok }) => ok).catch(() => false);
       if (isSaved) saved.push(`notes/${note}`);
       return isSaved;
     };
     await expect.poll(() => save('first'), { timeout: 10_000 }).toBe(true);
 
-    const asked: Promise<unknown>[] = [];
-    const steadily = setInterval(() => asked.push(save(`note-${asked.length}`)), 20);
+    const requests: Promise<unknown>[] = [];
+    const timer = setInterval(() => requests.push(save(`note-${requests.length}`)), 20);
     await cluster.kill('leader');
     await cluster.waitFor.leader();
-    clearInterval(steadily);
-    await Promise.all(asked); // a write that the killed leader lost fails after 7 s
+    clearInterval(timer);
+    await Promise.all(requests); // a write that the killed leader lost fails after 7 s
     await expect.poll(() => save('last'), { timeout: 10_000 }).toBe(true);
 
     await using etcd = await cluster.etcd3();

@@ -11,13 +11,13 @@ import { join } from 'node:path';
  */
 export type Answers = Readonly<Record<string, readonly string[]>>;
 
-const config = `#cloud-config
+const baseConfig = `#cloud-config
 coreos:
   etcd2:
     discovery: https://discovery.etcd.io/0123456789abcdef0123456789abcdef
     listen-client-urls: http://$private_ipv4:2379
 `;
-const central = `${config}    listen-peer-urls: http://$private_ipv4:2380
+const centralConfig = `${baseConfig}    listen-peer-urls: http://$private_ipv4:2380
     initial-advertise-peer-urls: http://$private_ipv4:2380
     advertise-client-urls: http://$private_ipv4:2379
   units:
@@ -45,33 +45,33 @@ const discoveryRoutes = `GET /|GET /new?size=3|PUT /new|GET /TOKEN|GET /TOKEN/_c
 export async function listAnswers(root: string): Promise<Answers> {
   const home = mkdtempSync(join(tmpdir(), 'corral-released-'));
   const name = `released-${process.pid}`;
-  const answers: Record<string, readonly string[]> = {};
-  const corral = async (...words: string[]): Promise<unknown> => {
-    const text = await run(join(root, 'packages/cli/bin/corral'), words, home);
-    answers[`corral ${words[0] === 'node' ? `node ${words[1]}` : words[0]}`] = fieldsOf(text);
-    return text;
+  const shapes: Record<string, readonly string[]> = {};
+  const corral = async (...args: string[]): Promise<unknown> => {
+    const output = await run(join(root, 'packages/cli/bin/corral'), args, home);
+    shapes[`corral ${args[0] === 'node' ? `node ${args[1]}` : args[0]}`] = listFields(output);
+    return output;
   };
-  const ask = async (server: string, base: string, routes: string): Promise<void> => {
+  const recordRoutes = async (server: string, baseUrl: string, routes: string): Promise<void> => {
     for (const route of routes.split(/\||\n\s*/)) {
       const [method = '', path = ''] = route.split(' ');
-      const token = /[^/]+$/.exec(base)?.[0] ?? '';
-      const url = new URL(path.replace('TOKEN', token), base);
+      const token = /[^/]+$/.exec(baseUrl)?.[0] ?? '';
+      const url = new URL(path.replace('TOKEN', token), baseUrl);
       // Do not follow redirects, because their targets are not part of this route.
       const response = await fetch(url, { method, redirect: 'manual' });
-      const fields = fieldsOf(parsed(await response.text()));
-      answers[`${server}: ${route}`] = [`status ${response.status}`, ...fields];
+      const fields = listFields(tryParseJson(await response.text()));
+      shapes[`${server}: ${route}`] = [`status ${response.status}`, ...fields];
     }
   };
   let isUp = false;
   try {
-    writeFileSync(join(home, 'central.yaml'), central);
-    writeFileSync(join(home, 'worker.yaml'), `${config}    proxy: on\n`);
-    const files = ['central', 'worker'].flatMap((role) => [
+    writeFileSync(join(home, 'central.yaml'), centralConfig);
+    writeFileSync(join(home, 'worker.yaml'), `${baseConfig}    proxy: on\n`);
+    const configFlags = ['central', 'worker'].flatMap((role) => [
       '--cloud-config',
       `${role}=${join(home, `${role}.yaml`)}`,
     ]);
-    const size = ['--central', '1', '--workers', '1', '--runtime', 'process'];
-    await corral('up', name, ...size, ...files, '-o', 'json');
+    const sizeFlags = ['--central', '1', '--workers', '1', '--runtime', 'process'];
+    await corral('up', name, ...sizeFlags, ...configFlags, '-o', 'json');
     isUp = true;
     const status = (await corral('status', name, '-o', 'json')) as Status;
     await corral('ls', '-o', 'json');
@@ -79,11 +79,11 @@ export async function listAnswers(root: string): Promise<Answers> {
     await corral('node', 'inspect', 'n1', '-n', name, '-o', 'json');
     await corral('version', '-o', 'json');
     const [member, worker] = status.nodes;
-    await ask('store', member?.clientUrls[0] ?? '', storeRoutes);
-    await ask('peer', member?.peerUrls[0] ?? '', peerRoutes);
-    await ask('proxy', worker?.clientUrls[0] ?? '', proxyRoutes);
+    await recordRoutes('store', member?.clientUrls[0] ?? '', storeRoutes);
+    await recordRoutes('peer', member?.peerUrls[0] ?? '', peerRoutes);
+    await recordRoutes('proxy', worker?.clientUrls[0] ?? '', proxyRoutes);
     const { url, token } = status.discovery;
-    await ask(
+    await recordRoutes(
       'discovery',
       `${url.replace(/\/$/, '').replace(`/${token}`, '')}/${token}`,
       discoveryRoutes,
@@ -92,7 +92,7 @@ export async function listAnswers(root: string): Promise<Answers> {
     if (isUp) await corral('down', name, '-o', 'json');
     rmSync(home, { recursive: true, force: true });
   }
-  return answers;
+  return shapes;
 }
 
 type Status = {
@@ -103,17 +103,17 @@ type Status = {
   readonly discovery: { readonly url: string; readonly token: string };
 };
 
-function run(file: string, words: readonly string[], home: string): Promise<unknown> {
+function run(file: string, args: readonly string[], home: string): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const env = { ...process.env, CORRAL_HOME: home };
-    execFile(file, [...words], { env, maxBuffer: 2 ** 26 }, (error, stdout, stderr) => {
-      if (error === null) resolve(parsed(stdout));
-      else reject(new Error(`corral ${words.join(' ')}: ${stderr}${stdout}`, { cause: error }));
+    execFile(file, [...args], { env, maxBuffer: 2 ** 26 }, (error, stdout, stderr) => {
+      if (error === null) resolve(tryParseJson(stdout));
+      else reject(new Error(`corral ${args.join(' ')}: ${stderr}${stdout}`, { cause: error }));
     });
   });
 }
 
-function parsed(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -125,21 +125,21 @@ function parsed(text: string): unknown {
  * Lists the fields of a JSON value as "nodes[].raft.term number". A null field is listed without a
  * type, because its type is unknown.
  */
-function fieldsOf(value: unknown): readonly string[] {
-  const found = new Set<string>();
-  const visit = (one: unknown, path: string): void => {
-    if (one === null || one === undefined) return;
-    if (Array.isArray(one)) one.forEach((item) => visit(item, `${path}[]`));
-    else if (typeof one !== 'object') found.add(`${path || '.'} ${typeof one}`);
+function listFields(value: unknown): readonly string[] {
+  const fields = new Set<string>();
+  const visit = (current: unknown, path: string): void => {
+    if (current === null || current === undefined) return;
+    if (Array.isArray(current)) current.forEach((item) => visit(item, `${path}[]`));
+    else if (typeof current !== 'object') fields.add(`${path || '.'} ${typeof current}`);
     else {
-      for (const [key, item] of Object.entries(one)) {
+      for (const [key, item] of Object.entries(current)) {
         // Some responses use member IDs as keys, so replace these with a wildcard.
         const name = /^[0-9a-f]{12,16}$/.test(key) ? '*' : key;
-        if (item === null) found.add(`${path}.${name}`);
+        if (item === null) fields.add(`${path}.${name}`);
         visit(item, `${path}.${name}`);
       }
     }
   };
   visit(value, '');
-  return [...found].sort();
+  return [...fields].sort();
 }

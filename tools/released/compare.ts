@@ -2,34 +2,39 @@
 import type { Contract } from './contract.js';
 
 /** Returns one line for each breaking change. */
-export function lacking(released: Contract, today: Contract): readonly string[] {
-  const exports = Object.entries(released.exports).flatMap(([entry, names]) =>
+export function lacking(released: Contract, current: Contract): readonly string[] {
+  const exportProblems = Object.entries(released.exports).flatMap(([entry, names]) =>
     Object.entries(names).flatMap(([name, kind]) => {
-      const now = today.exports[entry]?.[name];
-      if (now === kind || now === 'value') return [];
-      const what = now === undefined ? 'is missing' : 'is exported only as a type';
-      return [`${entry}: ${name} ${what}. Keep exporting it from here, even if the code has moved`];
+      const currentKind = current.exports[entry]?.[name];
+      if (currentKind === kind || currentKind === 'value') return [];
+      const problem = currentKind === undefined ? 'is missing' : 'is exported only as a type';
+      return [
+        `${entry}: ${name} ${problem}. Keep exporting it from here, even if the code has moved`,
+      ];
     }),
   );
-  const flags = Object.entries(released.programs).flatMap(([command, known]) => {
-    const now = today.programs[command];
-    if (now === undefined) return [`${command}: the command is missing`];
-    return known
-      .filter((flag) => !now.includes(flag))
+  const flagProblems = Object.entries(released.programs).flatMap(([command, releasedFlags]) => {
+    const currentFlags = current.programs[command];
+    if (currentFlags === undefined) return [`${command}: the command is missing`];
+    return releasedFlags
+      .filter((flag) => !currentFlags.includes(flag))
       .map((flag) => `${command}: ${flag} is missing`);
   });
-  const answers = Object.entries(released.answers).flatMap(([question, fields]) => {
-    const now = today.answers[question] ?? [];
+  const responseProblems = Object.entries(released.answers).flatMap(([request, fields]) => {
+    const currentFields = current.answers[request] ?? [];
     return fields
-      .filter((field) => !now.some((one) => isSame(field, one)))
-      .map((field) => `${question}: "${field}" is missing from the JSON output`);
+      .filter((field) => !currentFields.some((currentField) => isSameField(field, currentField)))
+      .map((field) => `${request}: "${field}" is missing from the JSON output`);
   });
-  return [...exports, ...flags, ...answers];
+  return [...exportProblems, ...flagProblems, ...responseProblems];
 }
 
 /** A field without a type was null when it was recorded, so it matches every type. */
-function isSame(released: string, today: string): boolean {
-  const [field, kind] = released.split(' ');
-  const [other, now] = today.split(' ');
-  return field === other && (kind === now || kind === undefined || now === undefined);
+function isSameField(released: string, current: string): boolean {
+  const [releasedPath, releasedType] = released.split(' ');
+  const [currentPath, currentType] = current.split(' ');
+  return (
+    releasedPath === currentPath &&
+    (releasedType === currentType || releasedType === undefined || currentType === undefined)
+  );
 }

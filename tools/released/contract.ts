@@ -16,7 +16,7 @@ export type Contract = {
   readonly answers: Answers;
 };
 
-const folder = join(import.meta.dirname, 'contracts');
+const contractsDir = join(import.meta.dirname, 'contracts');
 
 /** Records the contract of the built checkout at `root` in contracts/NAME.json. */
 export async function recordContract(root: string, name: string): Promise<string> {
@@ -25,15 +25,15 @@ export async function recordContract(root: string, name: string): Promise<string
     programs: await listPrograms(root),
     answers: await listAnswers(root),
   };
-  const path = join(folder, `${name}.json`);
+  const path = join(contractsDir, `${name}.json`);
   writeFileSync(path, `${JSON.stringify(contract, null, 1)}\n`);
   return path;
 }
 
 /** Returns the recorded contracts as pairs of release name and contract. */
 export function readContracts(): readonly (readonly [string, Contract])[] {
-  return readdirSync(folder).map((file) => {
-    const text = readFileSync(join(folder, file), 'utf8');
+  return readdirSync(contractsDir).map((file) => {
+    const text = readFileSync(join(contractsDir, file), 'utf8');
     return [file.replace(/\.json$/, ''), JSON.parse(text) as Contract] as const;
   });
 }

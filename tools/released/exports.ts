@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { packageNames } from '@corral/kit';
 import { API, ModuleKind, ScriptTarget, SymbolFlags } from 'typescript/sync';
 
-type Kind = 'value' | 'type';
-export type Exports = Readonly<Record<string, Readonly<Record<string, Kind>>>>;
+type ExportKind = 'value' | 'type';
+export type Exports = Readonly<Record<string, Readonly<Record<string, ExportKind>>>>;
 type Manifest = {
   readonly name: string;
   readonly exports?: Readonly<Record<string, string | { readonly '@corral/source'?: string }>>;
@@ -14,13 +14,13 @@ type Manifest = {
 /** Lists the exports of the sources in `root` by entry point, such as "@corral/kit/testing". */
 export function listExports(root: string): Exports {
   const entries = new Map(
-    packageNames(root).flatMap((folder): [string, string][] => {
-      const place = join(root, 'packages', folder);
-      const text = readFileSync(join(place, 'package.json'), 'utf8');
+    packageNames(root).flatMap((packageName): [string, string][] => {
+      const packageDir = join(root, 'packages', packageName);
+      const text = readFileSync(join(packageDir, 'package.json'), 'utf8');
       const { name, exports = {} } = JSON.parse(text) as Manifest;
       return Object.entries(exports).flatMap(([path, target]): [string, string][] => {
         const source = typeof target === 'string' ? undefined : target['@corral/source'];
-        return source === undefined ? [] : [[join(name, path), join(place, source)]];
+        return source === undefined ? [] : [[join(name, path), join(packageDir, source)]];
       });
     }),
   );
@@ -37,17 +37,17 @@ export function listExports(root: string): Exports {
   });
   const checker = snapshot.getProject(snapshot.operation.createdPrograms[0].id)?.checker;
   if (checker === undefined) throw new Error('the compiler has no project of the packages');
-  const found = [...entries]
+  const exportsByEntry = [...entries]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([entry, file]) => {
       const module = checker.getSymbolOfSourceFile(file);
-      const names = module === undefined ? [] : checker.getExportsOfModule(module);
-      const kinds = names.map((one): [string, Kind] => {
+      const symbols = module === undefined ? [] : checker.getExportsOfModule(module);
+      const kinds = symbols.map((symbol): [string, ExportKind] => {
         // A name that is exported with `export type` does not count as a value.
-        const isValue = (checker.getSymbolFlags(one, true) & SymbolFlags.Value) !== 0;
-        return [one.name, isValue ? 'value' : 'type'];
+        const isValue = (checker.getSymbolFlags(symbol, true) & SymbolFlags.Value) !== 0;
+        return [symbol.name, isValue ? 'value' : 'type'];
       });
       return [entry, Object.fromEntries(kinds.sort(([a], [b]) => (a < b ? -1 : 1)))] as const;
     });
-  return Object.fromEntries(found);
+  return Object.fromEntries(exportsByEntry);
 }

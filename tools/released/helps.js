@@ -7,21 +7,21 @@ import { pathToFileURL } from 'node:url';
 
 const [root, program, commands] = process.argv.slice(2);
 const { signal } = new AbortController();
-const colour = { stdout: false, stderr: false };
+const color = { stdout: false, stderr: false };
 
 /**
  * Loaders for the built programs that have subcommands. Each returns a function that takes
  * arguments and streams.
  */
-const programs = {
+const loaders = {
   async corral() {
     const { runCommand } = await load('cli/dist/index.js');
-    const terminal = { live: false, screen: false, colour, unicode: true, width: 200 };
-    return (words, streams) => runCommand(words, { streams, terminal, environment: {}, signal });
+    const terminal = { live: false, screen: false, colour: color, unicode: true, width: 200 };
+    return (args, streams) => runCommand(args, { streams, terminal, environment: {}, signal });
   },
   async etcdctl() {
     const { runEtcdctl } = await load('etcd-client/dist/etcdctl/run.js');
-    return (words, streams) => runEtcdctl(words, { ...streams, environment: {}, signal });
+    return (args, streams) => runEtcdctl(args, { ...streams, environment: {}, signal });
   },
   async etcdutl() {
     const { runEtcdutl } = await load('etcd-client/dist/etcdutl/run.js');
@@ -29,11 +29,11 @@ const programs = {
   },
   async fleetctl() {
     const { runFleetctl } = await load('fleet/dist/fleetctl/run.js');
-    return (words, streams) => runFleetctl(words, { ...streams, environment: {}, signal });
+    return (args, streams) => runFleetctl(args, { ...streams, environment: {}, signal });
   },
   async locksmithctl() {
     const { runLocksmithctl } = await load('locksmith/dist/locksmithctl/run.js');
-    return (words, streams) => runLocksmithctl(words, { ...streams, environment: {}, signal });
+    return (args, streams) => runLocksmithctl(args, { ...streams, environment: {}, signal });
   },
 };
 
@@ -41,12 +41,12 @@ function load(path) {
   return import(pathToFileURL(join(root, 'packages', path)).href);
 }
 
-const run = await programs[program]();
-const helps = [];
-for (const words of JSON.parse(commands)) {
+const run = await loaders[program]();
+const helpTexts = [];
+for (const args of JSON.parse(commands)) {
   let text = '';
-  const show = (more) => (text += more);
-  await run([...words, '--help'], { stdout: show, stderr: show });
-  helps.push(text);
+  const append = (chunk) => (text += chunk);
+  await run([...args, '--help'], { stdout: append, stderr: append });
+  helpTexts.push(text);
 }
-process.stdout.write(JSON.stringify(helps));
+process.stdout.write(JSON.stringify(helpTexts));

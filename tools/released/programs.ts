@@ -11,69 +11,76 @@ export type Programs = Readonly<Record<string, readonly string[]>>;
  * Lists the commands and flags of the programs built in `root`. Also probes the `releasedCommands`
  * that no help text lists, because they may be hidden.
  */
-export async function listPrograms(root: string, known: readonly string[] = []): Promise<Programs> {
-  const bins = packageNames(root).flatMap((folder) => {
-    const place = join(root, 'packages', folder);
-    const text = readFileSync(join(place, 'package.json'), 'utf8');
+export async function listPrograms(
+  root: string,
+  releasedCommands: readonly string[] = [],
+): Promise<Programs> {
+  const bins = packageNames(root).flatMap((packageName) => {
+    const packageDir = join(root, 'packages', packageName);
+    const text = readFileSync(join(packageDir, 'package.json'), 'utf8');
     const { bin = {} } = JSON.parse(text) as { readonly bin?: Record<string, string> };
-    return Object.entries(bin).map(([name, path]) => ({ name, path: join(place, path) }));
+    return Object.entries(bin).map(([name, path]) => ({ name, path: join(packageDir, path) }));
   });
-  const found = new Map<string, readonly string[]>();
+  const flagsByCommand = new Map<string, readonly string[]>();
   for (const { name, path } of bins.sort((a, b) => (a.name < b.name ? -1 : 1))) {
     let commands: readonly (readonly string[])[] = [[]];
-    let helps = [await output(path, ['--help'])];
+    let helpTexts = [await captureOutput(path, ['--help'])];
     while (commands.length > 0) {
-      const below = commands.flatMap((words, i) => {
-        const help = helps[i] ?? '';
-        found.set([name, ...words].join(' '), flagsIn(help, name));
-        return words.at(-1) === 'help' ? [] : commandsIn(help).map((one) => [...words, one]);
+      const subcommands = commands.flatMap((args, i) => {
+        const help = helpTexts[i] ?? '';
+        flagsByCommand.set([name, ...args].join(' '), parseFlags(help, name));
+        return args.at(-1) === 'help'
+          ? []
+          : parseSubcommands(help).map((subcommand) => [...args, subcommand]);
       });
-      commands = below.filter((words) => !found.has([name, ...words].join(' ')));
-      helps = commands.length === 0 ? [] : await helpsOf(root, name, commands);
+      commands = subcommands.filter((args) => !flagsByCommand.has([name, ...args].join(' ')));
+      helpTexts = commands.length === 0 ? [] : await readHelpTexts(root, name, commands);
     }
-    const hidden = known.filter((one) => one.startsWith(`${name} `) && !found.has(one));
-    if (hidden.length === 0) continue;
-    const words = hidden.map((one) => one.split(' ').slice(1));
-    for (const [i, help] of (await helpsOf(root, name, words)).entries()) {
-      const command = hidden[i] ?? '';
-      if (help.includes(`Usage: ${command} `)) found.set(command, flagsIn(help, name));
+    const unlistedCommands = releasedCommands.filter(
+      (command) => command.startsWith(`${name} `) && !flagsByCommand.has(command),
+    );
+    if (unlistedCommands.length === 0) continue;
+    const args = unlistedCommands.map((command) => command.split(' ').slice(1));
+    for (const [i, help] of (await readHelpTexts(root, name, args)).entries()) {
+      const command = unlistedCommands[i] ?? '';
+      if (help.includes(`Usage: ${command} `)) flagsByCommand.set(command, parseFlags(help, name));
     }
   }
-  return Object.fromEntries(found);
+  return Object.fromEntries(flagsByCommand);
 }
 
-async function helpsOf(
+async function readHelpTexts(
   root: string,
   name: string,
   commands: readonly (readonly string[])[],
 ): Promise<string[]> {
   const tool = join(import.meta.dirname, 'print-help.js');
-  const text = await output(process.execPath, [tool, root, name, JSON.stringify(commands)]);
+  const text = await captureOutput(process.execPath, [tool, root, name, JSON.stringify(commands)]);
   return JSON.parse(text) as string[];
 }
 
 /** Runs a program and returns its stdout and stderr, whatever its exit code. */
-function output(path: string, words: readonly string[]): Promise<string> {
+function captureOutput(path: string, args: readonly string[]): Promise<string> {
   return new Promise((resolve) => {
     const env = { ...process.env, COLUMNS: '200', NO_COLOR: '1' };
-    execFile(path, [...words], { env, maxBuffer: 2 ** 26 }, (_error, stdout, stderr) => {
+    execFile(path, [...args], { env, maxBuffer: 2 ** 26 }, (_error, stdout, stderr) => {
       resolve(`${stdout}\n${stderr}`);
     });
   });
 }
 
 /** Extracts the flags from the first column of a help text, and ignores flags that the descriptions mention. */
-function flagsIn(help: string, program: string): readonly string[] {
+function parseFlags(help: string, program: string): readonly string[] {
   const flags = help.split('\n').flatMap((line) => {
     // A line that is indented further continues the description of the previous flag.
-    const [first = ''] = /^\s{0,8}\S/.test(line) ? line.trim().split(/\s{2,}|\t/) : [];
-    if (!first.startsWith('-') && !first.startsWith(`${program} `)) return [];
-    return first.match(/(?<![\w-])--?[a-z][\w-]*/gi) ?? [];
+    const [firstColumn = ''] = /^\s{0,8}\S/.test(line) ? line.trim().split(/\s{2,}|\t/) : [];
+    if (!firstColumn.startsWith('-') && !firstColumn.startsWith(`${program} `)) return [];
+    return firstColumn.match(/(?<![\w-])--?[a-z][\w-]*/gi) ?? [];
   });
   return [...new Set(flags)].sort();
 }
 
-function commandsIn(help: string): readonly string[] {
+function parseSubcommands(help: string): readonly string[] {
   const [, list = ''] = /^commands:\n((?:[ \t]+.*\n|\n)*)/im.exec(help) ?? [];
   return list.split('\n').flatMap((line) => /^(?: {2,3}|\t)([a-z][\w-]*)/.exec(line)?.[1] ?? []);
 }

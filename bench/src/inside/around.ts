@@ -11,15 +11,15 @@ export async function load<Module>(file: string): Promise<Module> {
 export async function around<Result>(
   file: string,
   name: `${string}.${string}`,
-  instead: (run: () => Result, words: never, self: never) => Result,
+  wrapper: (run: () => Result, args: never, self: never) => Result,
 ): Promise<void> {
-  type Method = (this: never, ...words: unknown[]) => Result;
-  const [owner = '', method = ''] = name.split('.');
+  type Method = (this: never, ...args: unknown[]) => Result;
+  const [className = '', methodName = ''] = name.split('.');
   const module = await load<Record<string, { prototype: Record<string, Method> }>>(file);
-  const prototype = module[owner]?.prototype;
-  const original = prototype?.[method];
+  const prototype = module[className]?.prototype;
+  const original = prototype?.[methodName];
   if (prototype === undefined || original === undefined) throw new Error(`${file} has no ${name}`);
-  prototype[method] = function (...words) {
-    return instead(() => original.apply(this, words), words as never, this);
+  prototype[methodName] = function (...args) {
+    return wrapper(() => original.apply(this, args), args as never, this);
   };
 }

@@ -9,36 +9,31 @@ import { until } from '../http.js';
 import { Trio } from '../trio.js';
 
 export const packagesFolder = join(import.meta.dirname, '../../../packages');
-const answerWaitMs = 30_000;
+const reportTimeoutMs = 30_000;
 
 /**
  * The members run the compiled files instead of the bundle, in which a probe could not find classes
  * or file names.
  */
-export function startProbed(probe: URL, folder: string): Promise<Trio> {
+export function startProbed(probe: URL, dir: string): Promise<Trio> {
   const main = join(packagesFolder, 'kv-raft/dist/main.js');
-  const program = [
-    process.execPath,
-    '--import',
-    `${probe.href}?${encodeURIComponent(folder)}`,
-    main,
-  ];
+  const program = [process.execPath, '--import', `${probe.href}?${encodeURIComponent(dir)}`, main];
   const side = { name: 'corral', program, v3Flags: ['--enable-v3'] };
-  return Trio.start({ side, folder, api: 'v3' });
+  return Trio.start({ side, folder: dir, api: 'v3' });
 }
 
 /** Returns one report for each member, in member order. */
-export function askProbes<Seen>({ members }: Trio, folder: string): Promise<Seen[]> {
+export function askProbes<Report>({ members }: Trio, dir: string): Promise<Report[]> {
   return Promise.all(
     members.map(async ({ name, child }) => {
-      const file = join(folder, `${child?.pid}.seen`);
+      const file = join(dir, `${child?.pid}.seen`);
       child?.kill('SIGUSR2');
-      await until(`the probe in ${name}`, answerWaitMs, () =>
+      await until(`the probe in ${name}`, reportTimeoutMs, () =>
         Promise.resolve(existsSync(file) ? true : undefined),
       );
-      const seen = deserialize(readFileSync(file)) as Seen;
+      const report = deserialize(readFileSync(file)) as Report;
       rmSync(file);
-      return seen;
+      return report;
     }),
   );
 }
@@ -48,20 +43,20 @@ export function askProbes<Seen>({ members }: Trio, folder: string): Promise<Seen
  * Node's own code and for probes.
  */
 export function sourceOf(url: string): string | undefined {
-  const built = url.startsWith('file:') ? relative(packagesFolder, fileURLToPath(url)) : '';
-  if (!/^[\w-]+\/dist\//.test(built)) return undefined;
-  return built.replace('/dist/', '/src/').replace(/js$/, 'ts');
+  const builtPath = url.startsWith('file:') ? relative(packagesFolder, fileURLToPath(url)) : '';
+  if (!/^[\w-]+\/dist\//.test(builtPath)) return undefined;
+  return builtPath.replace('/dist/', '/src/').replace(/js$/, 'ts');
 }
 
 /**
  * Makes a probe write the result of `takeReport` to a file on SIGUSR2. `probeUrl` is the probe's
  * `import.meta.url`.
  */
-export function answerWith(probeUrl: string, take: () => unknown): void {
-  const folder = decodeURIComponent(new URL(probeUrl).search.slice(1));
-  const file = join(folder, `${process.pid}.seen`);
+export function answerWith(probeUrl: string, takeReport: () => unknown): void {
+  const dir = decodeURIComponent(new URL(probeUrl).search.slice(1));
+  const file = join(dir, `${process.pid}.seen`);
   process.on('SIGUSR2', () => {
-    writeFileSync(`${file}.part`, serialize(take()));
+    writeFileSync(`${file}.part`, serialize(takeReport()));
     renameSync(`${file}.part`, file);
   });
 }

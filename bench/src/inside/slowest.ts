@@ -13,65 +13,67 @@ import type { Step, Way } from './ways.js';
 const sampleMax = 5_000;
 
 /** Returns the report as text. */
-export async function explainSlowest(call: Call, folder: string, seconds: number): Promise<string> {
-  const ways = await followCalls(call, folder, seconds);
-  const times = ways.map(({ ms }) => ms);
-  const p99 = quantile(times, 0.99);
-  const every = Math.ceil(ways.length / sampleMax);
+export async function explainSlowest(call: Call, dir: string, seconds: number): Promise<string> {
+  const timelines = await traceCalls(call, dir, seconds);
+  const latenciesMs = timelines.map(({ ms }) => ms);
+  const p99 = quantile(latenciesMs, 0.99);
+  const stride = Math.ceil(timelines.length / sampleMax);
   return [
-    `${rounded(ways.length / seconds)} calls per second traced; ` +
-      `p50 ${rounded(median(times))} ms, p99 ${rounded(p99)} ms`,
-    tableOf(
+    `${rounded(timelines.length / seconds)} calls per second traced; ` +
+      `p50 ${rounded(median(latenciesMs))} ms, p99 ${rounded(p99)} ms`,
+    formatTable(
       'Slowest 1 %',
-      ways.filter(({ ms }) => ms >= p99),
+      timelines.filter(({ ms }) => ms >= p99),
     ),
-    tableOf(
+    formatTable(
       'All calls',
-      ways.filter((_, i) => i % every === 0),
+      timelines.filter((_, i) => i % stride === 0),
     ),
   ]
     .join('\n\n')
     .concat('\n');
 }
 
-async function followCalls(call: Call, folder: string, seconds: number): Promise<readonly Way[]> {
-  await using trio = await startProbed(new URL('./slowest-probe.js', import.meta.url), folder);
-  const urls = trio.members.map(({ client }) => client);
-  await loadCalls(folder, call, { urls, callers, seconds: Math.min(seconds, warmUpSeconds) });
-  await askProbes(trio, folder);
-  const timed = await timeCalls(folder, call, { urls, callers, seconds, header: connectionHeader });
-  return waysOf(await askProbes<Float64Array>(trio, folder), timed);
+async function traceCalls(call: Call, dir: string, seconds: number): Promise<readonly Way[]> {
+  await using cluster = await startProbed(new URL('./slowest-probe.js', import.meta.url), dir);
+  const urls = cluster.members.map(({ client: clientUrl }) => clientUrl);
+  await loadCalls(dir, call, { urls, callers, seconds: Math.min(seconds, warmUpSeconds) });
+  await askProbes(cluster, dir);
+  const timings = await timeCalls(dir, call, { urls, callers, seconds, header: connectionHeader });
+  return waysOf(await askProbes<Float64Array>(cluster, dir), timings);
 }
 
 /** Formats each step's time by cause. It uses means because, unlike medians, they add up to the total. */
-function tableOf(title: string, ways: readonly Way[]): string {
-  const steps = ways.flatMap((way) => way.steps());
-  const meansOf = (some: readonly Step[]): number[] => {
-    const means = causes.map((cause) => sum(some, ({ ms }) => ms[cause]) / ways.length);
+function formatTable(title: string, timelines: readonly Way[]): string {
+  const steps = timelines.flatMap((timeline) => timeline.steps());
+  const computeMeans = (selectedSteps: readonly Step[]): number[] => {
+    const means = causes.map(
+      (cause) => sum(selectedSteps, ({ ms }) => ms[cause]) / timelines.length,
+    );
     return [sum(means, (ms) => ms), ...means];
   };
-  const heads = ['all', ...causes];
-  const line = (name: string, cells: readonly string[]): string =>
+  const headings = ['all', ...causes];
+  const formatLine = (name: string, cells: readonly string[]): string =>
     name.padEnd(38) +
-    cells.map((cell, i) => cell.padStart(Math.max(6, heads[i]?.length ?? 0) + 2)).join('');
-  const lineOf = (name: string, some: readonly Step[]): string =>
-    line(
+    cells.map((cell, i) => cell.padStart(Math.max(6, headings[i]?.length ?? 0) + 2)).join('');
+  const formatStepLine = (name: string, selectedSteps: readonly Step[]): string =>
+    formatLine(
       name,
-      meansOf(some).map((ms) => ms.toFixed(2)),
+      computeMeans(selectedSteps).map((ms) => ms.toFixed(2)),
     );
-  const [all = 0] = meansOf(steps);
+  const [totalMs = 0] = computeMeans(steps);
   return [
-    line(`${title}, mean ms`, heads),
+    formatLine(`${title}, mean ms`, headings),
     ...[...new Set(steps.map(({ name }) => name))].map((name) =>
-      lineOf(
+      formatStepLine(
         name,
         steps.filter((step) => step.name === name),
       ),
     ),
-    lineOf('total', steps),
-    line(
+    formatStepLine('total', steps),
+    formatLine(
       '',
-      meansOf(steps).map((ms) => `${Math.round((100 * ms) / all)} %`),
+      computeMeans(steps).map((ms) => `${Math.round((100 * ms) / totalMs)} %`),
     ),
   ].join('\n');
 }

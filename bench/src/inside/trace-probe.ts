@@ -6,7 +6,7 @@ import { around } from './around.js';
 import { answerWith } from './probed-trio.js';
 import type { Frame, Stack } from './trace.js';
 
-const stops = [
+const tracepoints = [
   ['kv-raft/dist/member/requests/proposals.js', 'Proposals.add'],
   ['kv-raft/dist/peer/link.js', 'Link.send'],
   ['kv-raft/dist/member/requests/proposer.js', 'Proposer.receive'],
@@ -21,21 +21,21 @@ const stops = [
   ['grpc/dist/streams/sender.js', 'FrameSender.sendResponse'],
 ] as const;
 
-const seen: Stack[] = [];
+const stacks: Stack[] = [];
 
-function note(stop: Stack['stop']): void {
-  seen.push({ at: process.hrtime.bigint(), frames: callers(), stop });
+function recordStack(tracepoint: Stack['stop']): void {
+  stacks.push({ at: process.hrtime.bigint(), frames: captureFrames(), stop: tracepoint });
 }
 
 /** Returns the current call stack, outermost frame first, without async frames. */
-function callers(): Frame[] {
+function captureFrames(): Frame[] {
   // Restore `Error` afterwards, because Node's own code expects stack traces to be strings.
-  const before = Object.getOwnPropertyDescriptors(Error);
+  const originalDescriptors = Object.getOwnPropertyDescriptors(Error);
   Error.stackTraceLimit = Infinity;
   Error.prepareStackTrace = (_error, sites) => sites;
   const sites = new Error().stack as unknown as NodeJS.CallSite[];
   Reflect.deleteProperty(Error, 'prepareStackTrace');
-  Object.defineProperties(Error, before);
+  Object.defineProperties(Error, originalDescriptors);
   return sites
     .filter((site) => !site.isAsync())
     .map((site) => ({
@@ -48,17 +48,17 @@ function callers(): Frame[] {
     .reverse();
 }
 
-for (const [file, name] of stops) {
+for (const [file, name] of tracepoints) {
   await around(file, name, (run) => {
-    note({ file, name });
+    recordStack({ file, name });
     return run();
   });
 }
 const { write } = fs;
-fs.write = ((...words: Parameters<typeof write>) => {
-  note({ file: undefined, name: 'fs.write' });
-  write(...words);
+fs.write = ((...args: Parameters<typeof write>) => {
+  recordStack({ file: undefined, name: 'fs.write' });
+  write(...args);
 }) as typeof write;
 syncBuiltinESMExports();
 
-answerWith(import.meta.url, () => seen.splice(0));
+answerWith(import.meta.url, () => stacks.splice(0));

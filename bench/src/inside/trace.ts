@@ -31,60 +31,72 @@ export type Stack = {
 /** One call in a chain. `file` is a source path under packages/. */
 type Step = { readonly name: string; readonly file: string | undefined; readonly line?: number };
 export type Chain = { readonly member: string; readonly steps: readonly Step[] };
-type Span = { readonly from: bigint; readonly to: bigint };
+type TimeRange = { readonly from: bigint; readonly to: bigint };
 
-const calls = 20;
+const callCount = 20;
 /** Lets the members finish one write before the next is sent. */
 const pauseMs = 30;
 
 /** Returns the trace as text. */
-export async function showTrace(call: Call, folder: string): Promise<string> {
-  await using trio = await startProbed(new URL('./trace-probe.js', import.meta.url), folder);
-  const leader = await trio.leader();
-  const asked = trio.members.find((member) => member !== leader);
-  const spans = await putInTurn(asked?.client ?? '', call);
-  const seen = await askProbes<Stack[]>(trio, folder);
-  const stacks = trio.members
-    .flatMap((one, at) => {
-      const member = one === leader ? 'leader' : one === asked ? 'follower' : 'other follower';
-      return (seen[at] ?? []).map((stack) => ({ ...stack, member }));
+export async function showTrace(call: Call, dir: string): Promise<string> {
+  await using cluster = await startProbed(new URL('./trace-probe.js', import.meta.url), dir);
+  const leader = await cluster.leader();
+  const follower = cluster.members.find((member) => member !== leader);
+  const callRanges = await putSequentially(follower?.client ?? '', call);
+  const stacksByMember = await askProbes<Stack[]>(cluster, dir);
+  const stacks = cluster.members
+    .flatMap((clusterMember, index) => {
+      const member =
+        clusterMember === leader
+          ? 'leader'
+          : clusterMember === follower
+            ? 'follower'
+            : 'other follower';
+      return (stacksByMember[index] ?? []).map((stack) => ({ ...stack, member }));
     })
     // Drop the pings of idle peer connections.
-    .filter((stack) => !isOf(stack, '#onTimer'))
-    .sort((one, other) => Number(one.at - other.at));
+    .filter((stack) => !hasFrame(stack, '#onTimer'))
+    .sort((a, b) => Number(a.at - b.at));
   // Skip the first call, which opens the connection and creates the key.
-  const writes = spans
+  const writes = callRanges
     .slice(1)
     .map(({ from, to }) => stacks.filter(({ at }) => at >= from && at <= to))
     // Drop the stacks that belong to the end of the previous write.
-    .map((all) => all.slice(all.findIndex(({ stop }) => stop.name === 'Proposals.add')))
-    .sort((one, other) => one.length - other.length);
+    .map((writeStacks) =>
+      writeStacks.slice(
+        writeStacks.findIndex(({ stop: tracepoint }) => tracepoint.name === 'Proposals.add'),
+      ),
+    )
+    .sort((a, b) => a.length - b.length);
   // Prefer a write that did not overlap a Raft tick. On a busy host all of them may, and the tick
   // is then shown too.
-  const calm = writes.filter((all) => !all.some((stack) => isOf(stack, '#onTick')));
-  const shown = calm[Math.floor(calm.length / 2)] ?? writes[0] ?? [];
+  const writesWithoutTicks = writes.filter(
+    (writeStacks) => !writeStacks.some((stack) => hasFrame(stack, '#onTick')),
+  );
+  const typicalWrite =
+    writesWithoutTicks[Math.floor(writesWithoutTicks.length / 2)] ?? writes[0] ?? [];
   return drawTrace(
-    shown
+    typicalWrite
       .filter(({ member }) => member !== 'other follower')
-      .map((stack) => ({ member: stack.member, steps: stepsOf(stack) })),
+      .map((stack) => ({ member: stack.member, steps: toSteps(stack) })),
   );
 }
 
-function isOf({ frames }: Stack, method: string): boolean {
+function hasFrame({ frames }: Stack, method: string): boolean {
   return frames.some(({ name }) => name === method);
 }
 
-async function putInTurn(url: string, { message }: Call): Promise<Span[]> {
-  using caller = new Caller(url);
+async function putSequentially(url: string, { message }: Call): Promise<TimeRange[]> {
+  using client = new Caller(url);
   const request = rpcs.put.request.decode(message);
-  const spans: Span[] = [];
-  while (spans.length < calls) {
+  const callRanges: TimeRange[] = [];
+  while (callRanges.length < callCount) {
     const from = process.hrtime.bigint();
-    await caller.call(rpcs.put, request);
-    spans.push({ from, to: process.hrtime.bigint() });
+    await client.call(rpcs.put, request);
+    callRanges.push({ from, to: process.hrtime.bigint() });
     await pause(pauseMs);
   }
-  return spans;
+  return callRanges;
 }
 
 /**
@@ -93,55 +105,60 @@ async function putInTurn(url: string, { message }: Call): Promise<Span[]> {
  */
 export function drawTrace(chains: readonly Chain[]): string {
   const lines: string[] = [];
-  const shown = new Set<string>();
+  const printedChains = new Set<string>();
   let member = '';
-  let before: readonly string[] = [];
+  let previousLines: readonly string[] = [];
   for (const chain of chains) {
     if (chain.member !== member) {
       lines.push(`at the ${chain.member}:`);
-      before = [];
+      previousLines = [];
     }
     member = chain.member;
-    const all = linesOf(chain.steps);
-    const isKnown = shown.has(all.join());
-    shown.add(all.join());
-    const parted = all.findIndex((line, at) => line !== before[at]);
-    lines.push(...(isKnown ? [` ${chain.steps.at(-1)?.name}, as above`] : all.slice(parted)));
-    before = isKnown ? [] : all;
+    const chainLines = formatChain(chain.steps);
+    const isRepeated = printedChains.has(chainLines.join());
+    printedChains.add(chainLines.join());
+    const firstDifference = chainLines.findIndex((line, index) => line !== previousLines[index]);
+    lines.push(
+      ...(isRepeated
+        ? [` ${chain.steps.at(-1)?.name}, as above`]
+        : chainLines.slice(firstDifference)),
+    );
+    previousLines = isRepeated ? [] : chainLines;
   }
   return `${lines.join('\n')}\n`;
 }
 
-function linesOf(steps: readonly Step[]): string[] {
+function formatChain(steps: readonly Step[]): string[] {
   const lines: string[] = [];
   let names: string[] = [];
-  for (const [at, { name, file, line }] of steps.entries()) {
+  for (const [index, { name, file, line }] of steps.entries()) {
     const [owner] = name.split('.');
-    const isOfSame = names.some((known) => known.startsWith(`${owner}.`));
-    if (name !== '') names.push(isOfSame ? name.slice(name.indexOf('.') + 1) : name);
-    if (at + 1 < steps.length && steps[at + 1]?.file === file) continue;
-    const place =
+    const hasSameOwner = names.some((previousName) => previousName.startsWith(`${owner}.`));
+    if (name !== '') names.push(hasSameOwner ? name.slice(name.indexOf('.') + 1) : name);
+    if (index + 1 < steps.length && steps[index + 1]?.file === file) continue;
+    const location =
       file === undefined ? '' : `packages/${file}${line === undefined ? '' : `:${line}`}`;
     const text = `${' '.repeat(lines.length + 1)}${names.join(' > ') || '(a callback)'}`;
-    lines.push(`${text.padEnd(60)} ${place}`.trimEnd());
+    lines.push(`${text.padEnd(60)} ${location}`.trimEnd());
     names = [];
   }
   return lines;
 }
 
-function stepsOf({ frames, stop }: Stack): Step[] {
+function toSteps({ frames, stop: tracepoint }: Stack): Step[] {
   const steps = frames.flatMap(({ url, line, column, owner, name }) => {
     const file = sourceOf(url);
     if (file === undefined) return [];
     const map = JSON.parse(readFileSync(new URL(`${url}.map`), 'utf8')) as SourceMapPayload;
-    const found = new SourceMap(map).findEntry(line - 1, column - 1);
+    const entry = new SourceMap(map).findEntry(line - 1, column - 1);
     const isMethod = !['', 'Object', 'Module'].includes(owner);
     return {
       name: isMethod && name !== '' ? `${owner}.${name}` : name,
       file,
-      line: 'originalLine' in found ? found.originalLine + 1 : 0,
+      line: 'originalLine' in entry ? entry.originalLine + 1 : 0,
     };
   });
-  const file = stop.file && sourceOf(pathToFileURL(join(packagesFolder, stop.file)).href);
-  return [...steps, { name: stop.name, file }];
+  const file =
+    tracepoint.file && sourceOf(pathToFileURL(join(packagesFolder, tracepoint.file)).href);
+  return [...steps, { name: tracepoint.name, file }];
 }

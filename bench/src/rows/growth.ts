@@ -8,13 +8,13 @@ import { Trio } from '../trio.js';
 import { write } from '../writes.js';
 import { restarted } from './memory.js';
 
-const keysWanted = 500_000;
+const keyCount = 500_000;
 const flags = ['--snapshot-count', '10000'];
-const askEveryMs = 2;
+const probeIntervalMs = 2;
 /** The number of snapshots to measure. */
-const snapshots = 5;
+const snapshotCount = 5;
 
-type Seen = {
+type GrowthResult = {
   readonly perSecond: number;
   /** The write rate in the last fifth of the run, divided by the rate in the first fifth. */
   readonly flatness: number;
@@ -28,22 +28,25 @@ export const growthRows: readonly Row[] = [
     id: 'growth',
     what: 'PUT, 256 connections, while the store grows to 500,000 keys',
     long: true,
-    play,
+    play: runGrowthBenchmark,
   },
   {
     id: 'snapshot',
     what: 'snapshot of 500,000 keys on a single member',
     long: true,
     play: async (context) => {
-      const results = [await waits(context, 0), await waits(context, 1)] as const;
+      const results = [
+        await measureSnapshotLatencies(context, 0),
+        await measureSnapshotLatencies(context, 1),
+      ] as const;
       return [figure(results, 'slowest response during it', 'ms', (ms) => ms, { most: 30 })];
     },
   },
 ];
 
-async function play(context: Context): Promise<readonly Figure[]> {
-  const ours = await grow(context, 0);
-  const theirs = await grow(context, 1);
+async function runGrowthBenchmark(context: Context): Promise<readonly Figure[]> {
+  const ours = await measureGrowth(context, 0);
+  const theirs = await measureGrowth(context, 1);
   const results = [[ours], [theirs]] as const;
   return [
     figure(results, 'requests', '/s', ({ perSecond }) => perSecond, { ratioLeast: 3 }),
@@ -56,21 +59,21 @@ async function play(context: Context): Promise<readonly Figure[]> {
   ];
 }
 
-async function grow(context: Context, number: 0 | 1): Promise<Seen> {
-  const { folder, scale, sides } = context;
-  await using trio = await Trio.start({ side: sides[number], folder, flags });
+async function measureGrowth(context: Context, sideIndex: 0 | 1): Promise<GrowthResult> {
+  const { folder: dir, scale, sides } = context;
+  await using cluster = await Trio.start({ side: sides[sideIndex], folder: dir, flags });
   const workload = { name: 'grow', writes: 1, growing: true };
-  const parts = await write(context, trio, { wanted: keysWanted * scale, workload });
-  const rates = parts.map(({ perSecond }) => perSecond);
-  const requests = sum(parts, (part) => part.requests);
+  const loadResults = await write(context, cluster, { wanted: keyCount * scale, workload });
+  const rates = loadResults.map(({ perSecond }) => perSecond);
+  const requests = sum(loadResults, (result) => result.requests);
   const fifth = Math.max(1, Math.floor(rates.length / 5));
-  const rssMib = trio.rssBytes() / 2 ** 20;
+  const rssMib = cluster.rssBytes() / 2 ** 20;
   return {
-    perSecond: requests / sum(parts, (part) => part.requests / part.perSecond),
+    perSecond: requests / sum(loadResults, (result) => result.requests / result.perSecond),
     flatness: median(rates.slice(-fifth)) / median(rates.slice(0, fifth)),
-    p99Ms: Math.max(...parts.map(({ p99Ms }) => p99Ms)),
+    p99Ms: Math.max(...loadResults.map(({ p99Ms }) => p99Ms)),
     rssMib,
-    restartMs: await restarted(trio),
+    restartMs: await restarted(cluster),
   };
 }
 
@@ -78,36 +81,45 @@ async function grow(context: Context, number: 0 | 1): Promise<Seen> {
  * Returns the slowest response time during each snapshot. It uses a single member, because other
  * members on the host would add to the latency.
  */
-async function waits(context: Context, number: 0 | 1): Promise<readonly number[]> {
-  const { folder, scale, sides } = context;
-  await using trio = await Trio.start({ side: sides[number], folder, flags, members: 1 });
+async function measureSnapshotLatencies(
+  context: Context,
+  sideIndex: 0 | 1,
+): Promise<readonly number[]> {
+  const { folder: dir, scale, sides } = context;
+  await using cluster = await Trio.start({
+    side: sides[sideIndex],
+    folder: dir,
+    flags,
+    members: 1,
+  });
   const workload = { name: 'grow', writes: 1, growing: true };
-  await write(context, trio, { wanted: keysWanted * scale, workload });
-  const longest: number[] = [];
-  while (longest.length < snapshots) longest.push(await longestWait(context, trio));
-  return longest;
+  await write(context, cluster, { wanted: keyCount * scale, workload });
+  const slowestMs: number[] = [];
+  while (slowestMs.length < snapshotCount)
+    slowestMs.push(await measureSlowestProbe(context, cluster));
+  return slowestMs;
 }
 
 /** Writes enough to trigger a snapshot, and returns the slowest of the small requests that were sent meanwhile. */
-async function longestWait(context: Context, trio: Trio): Promise<number> {
-  const client = trio.members[0]?.client ?? '';
-  let over = false;
+async function measureSlowestProbe(context: Context, cluster: Trio): Promise<number> {
+  const clientUrl = cluster.members[0]?.client ?? '';
+  let isDone = false;
   let longestMs = 0;
-  const ask = async (): Promise<void> => {
-    while (!over) {
-      const begun = performance.now();
-      await exchange('GET', `${client}/version`);
-      longestMs = Math.max(longestMs, performance.now() - begun);
-      await new Promise((resolve) => setTimeout(resolve, askEveryMs));
+  const probe = async (): Promise<void> => {
+    while (!isDone) {
+      const startMs = performance.now();
+      await exchange('GET', `${clientUrl}/version`);
+      longestMs = Math.max(longestMs, performance.now() - startMs);
+      await new Promise((resolve) => setTimeout(resolve, probeIntervalMs));
     }
   };
-  const asking = ask();
-  await write(context, trio, {
+  const probing = probe();
+  await write(context, cluster, {
     wanted: 10_000,
     workload: { name: 'more', writes: 1 },
     connections: 4,
   });
-  over = true;
-  await asking;
+  isDone = true;
+  await probing;
   return longestMs;
 }

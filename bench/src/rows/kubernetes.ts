@@ -12,116 +12,132 @@ import type { Context, Figure, Row } from '../row.js';
 import { Trio, cpuMsOf, environment } from '../trio.js';
 
 /** `rate` is in objects per second, and CPU times are in µs per object. */
-type Turn = { readonly rate: number; readonly cpu: Readonly<Record<Program, number>> };
+type RoundResult = { readonly rate: number; readonly cpu: Readonly<Record<ProcessKind, number>> };
 type Pids = readonly (number | undefined)[];
 type Target = {
   readonly api: KubernetesApi;
-  readonly pids: Readonly<Record<Program, Pids>>;
-  readonly turns: Turn[];
+  readonly pids: Readonly<Record<ProcessKind, Pids>>;
+  readonly turns: RoundResult[];
 };
-type Program = 'apiServer' | 'members' | 'keeper';
+type ProcessKind = 'apiServer' | 'members' | 'keeper';
 
-const objects = 2_000;
-const writers = 16;
+const objectCount = 2_000;
+const writerCount = 16;
 /** These rounds are not measured, because the JIT needs them to optimize the JavaScript servers. */
 const warmUpRounds = 2;
 
 export const kubernetesRows: readonly Row[] = [
   {
     id: 'kubernetes',
-    what: `2,000 objects through the API server of Kubernetes, ${writers} writers`,
+    what: `2,000 objects through the API server of Kubernetes, ${writerCount} writers`,
     api: 'v3',
     long: true,
-    play,
+    play: runKubernetesBenchmark,
   },
 ];
 
-async function play({ sides, folder, rounds, scale, say }: Context): Promise<readonly Figure[]> {
-  const programs = findApiServer();
+async function runKubernetesBenchmark({
+  sides,
+  folder: dir,
+  rounds,
+  scale,
+  say: log,
+}: Context): Promise<readonly Figure[]> {
+  const programs = findKubernetesPrograms();
   if (programs === undefined) {
-    say('skipped: no kube-apiserver in KUBEBUILDER_ASSETS or on PATH');
+    log('skipped: no kube-apiserver in KUBEBUILDER_ASSETS or on PATH');
     return [];
   }
-  const planeOn = (name: string, etcdServers: readonly string[]): Promise<ControlPlane> =>
-    ControlPlane.start({ programs, etcdServers, folder: join(folder, `api-${name}`) });
-  const targetOf = (
+  const startControlPlane = (name: string, etcdServers: readonly string[]): Promise<ControlPlane> =>
+    ControlPlane.start({ programs, etcdServers, folder: join(dir, `api-${name}`) });
+  const createTarget = (
     name: string,
     { api }: ControlPlane,
     members: Pids,
     cluster?: Cluster,
   ): Target => {
-    const apiServer = pidsWith(join(folder, `api-${name}`));
-    const keeper = cluster === undefined ? [] : pidsWith(`${cluster.folder}\0`);
-    return { api, pids: { apiServer, members, keeper }, turns: [] };
+    const apiServer = findPids(join(dir, `api-${name}`));
+    const daemon = cluster === undefined ? [] : findPids(`${cluster.folder}\0`);
+    return { api, pids: { apiServer, members, keeper: daemon }, turns: [] };
   };
-  await using first = await boot(folder, 'own');
-  await using second = await boot(folder, 'doors');
-  await using trio = await Trio.start({ side: sides[1], folder, api: 'v3' });
-  const [{ nodes }, { nodes: behindDoors }] = [await first.status(), await second.status()];
-  await using own = await planeOn(
+  await using directCluster = await boot(dir, 'own');
+  await using proxiedCluster = await boot(dir, 'doors');
+  await using etcdCluster = await Trio.start({ side: sides[1], folder: dir, api: 'v3' });
+  const [{ nodes }, { nodes: proxiedNodes }] = [
+    await directCluster.status(),
+    await proxiedCluster.status(),
+  ];
+  await using directPlane = await startControlPlane(
     'own',
     nodes.flatMap(({ clientUrls }) => clientUrls.slice(0, 1)),
   );
-  await using doors = await planeOn('doors', await second.endpoints());
-  await using theirs = await planeOn(
+  await using proxiedPlane = await startControlPlane('doors', await proxiedCluster.endpoints());
+  await using etcdPlane = await startControlPlane(
     'theirs',
-    trio.members.map(({ client }) => client),
+    etcdCluster.members.map(({ client: clientUrl }) => clientUrl),
   );
   const targets = [
-    targetOf(
+    createTarget(
       'own',
-      own,
+      directPlane,
       nodes.map(({ pid }) => pid ?? undefined),
-      first,
+      directCluster,
     ),
-    targetOf(
+    createTarget(
       'doors',
-      doors,
-      behindDoors.map(({ pid }) => pid ?? undefined),
-      second,
+      proxiedPlane,
+      proxiedNodes.map(({ pid }) => pid ?? undefined),
+      proxiedCluster,
     ),
-    targetOf(
+    createTarget(
       'theirs',
-      theirs,
-      trio.members.map(({ child }) => child?.pid),
+      etcdPlane,
+      etcdCluster.members.map(({ child }) => child?.pid),
     ),
   ];
 
   for (let round = -warmUpRounds; round < rounds; round += 1) {
     for (const target of round % 2 === 0 ? targets : targets.toReversed()) {
-      const turn = await createAll(target, Math.ceil(objects * scale));
-      if (round >= 0) target.turns.push(turn);
+      const result = await createObjects(target, Math.ceil(objectCount * scale));
+      if (round >= 0) target.turns.push(result);
     }
-    if (round >= 0) say(`round ${round + 1} of ${rounds}`);
+    if (round >= 0) log(`round ${round + 1} of ${rounds}`);
   }
-  const [ofOwn = [], ofDoors = [], ofTheirs = []] = targets.map(({ turns }) => turns);
-  const costs = ofDoors.map(({ rate }, i) => 100 * (1 - rate / (ofOwn[i]?.rate ?? Number.NaN)));
+  const [direct = [], proxied = [], etcd = []] = targets.map(({ turns: results }) => results);
+  const throughputLosses = proxied.map(
+    ({ rate }, i) => 100 * (1 - rate / (direct[i]?.rate ?? Number.NaN)),
+  );
   // The rates vary by more than the proxies cost. The daemon's share of the total CPU time is more
   // stable.
-  const cpuCosts = ofDoors.map(({ cpu }, i) => {
-    const ofDoorsAlone = cpu.keeper - (ofOwn[i]?.cpu.keeper ?? Number.NaN);
-    return (100 * ofDoorsAlone) / (cpu.apiServer + cpu.members + cpu.keeper);
+  const cpuShares = proxied.map(({ cpu }, i) => {
+    const proxyCpu = cpu.keeper - (direct[i]?.cpu.keeper ?? Number.NaN);
+    return (100 * proxyCpu) / (cpu.apiServer + cpu.members + cpu.keeper);
   });
-  const rateOf = ({ rate }: Turn): number => rate;
+  const rateOf = ({ rate }: RoundResult): number => rate;
   const unit = 'µs/object';
   return [
-    figure([ofOwn, ofTheirs], 'direct to the nodes', '/s', rateOf, { ratioLeast: 1.3 }),
-    figure([ofDoors, ofTheirs], 'through the client proxies', '/s', rateOf),
-    { what: 'throughput lost to the proxies', unit: '%', values: [costs, []], goal: { most: 5 } },
+    figure([direct, etcd], 'direct to the nodes', '/s', rateOf, { ratioLeast: 1.3 }),
+    figure([proxied, etcd], 'through the client proxies', '/s', rateOf),
+    {
+      what: 'throughput lost to the proxies',
+      unit: '%',
+      values: [throughputLosses, []],
+      goal: { most: 5 },
+    },
     {
       what: "proxies' share of all CPU time",
       unit: '%',
-      values: [cpuCosts, []],
+      values: [cpuShares, []],
       goal: { most: 5 },
     },
-    figure([ofOwn, ofTheirs], 'CPU of the API server', unit, ({ cpu }) => cpu.apiServer),
-    figure([ofOwn, ofTheirs], 'CPU of the members', unit, ({ cpu }) => cpu.members),
-    figure([ofOwn, []], 'CPU of the cluster daemon', unit, ({ cpu }) => cpu.keeper),
-    figure([ofDoors, []], 'CPU of the cluster daemon, with proxies', unit, ({ cpu }) => cpu.keeper),
+    figure([direct, etcd], 'CPU of the API server', unit, ({ cpu }) => cpu.apiServer),
+    figure([direct, etcd], 'CPU of the members', unit, ({ cpu }) => cpu.members),
+    figure([direct, []], 'CPU of the cluster daemon', unit, ({ cpu }) => cpu.keeper),
+    figure([proxied, []], 'CPU of the cluster daemon, with proxies', unit, ({ cpu }) => cpu.keeper),
   ];
 }
 
-function findApiServer(): ReturnType<typeof findPrograms> | undefined {
+function findKubernetesPrograms(): ReturnType<typeof findPrograms> | undefined {
   try {
     return findPrograms(environment, { hasControllers: false });
   } catch {
@@ -134,35 +150,40 @@ function boot(home: string, name: string): Promise<Cluster> {
   return Cluster.up({ home, spec: { name, runtime: 'process', ...nodes }, environment });
 }
 
-async function createAll({ api, pids }: Target, count: number): Promise<Turn> {
+async function createObjects({ api, pids }: Target, count: number): Promise<RoundResult> {
   const data = { value: 'v'.repeat(1_024) };
-  let left = count;
+  let remaining = count;
   const write = async (): Promise<void> => {
-    while (left > 0) {
-      left -= 1;
+    while (remaining > 0) {
+      remaining -= 1;
       const metadata = { name: `bench-${crypto.randomUUID()}` };
       await api.askForText('POST', '/api/v1/namespaces/default/configmaps', { metadata, data });
     }
   };
-  const cpuMs = (): Turn['cpu'] => ({
+  const cpuMs = (): RoundResult['cpu'] => ({
     apiServer: sum(pids.apiServer, cpuMsOf),
     members: sum(pids.members, cpuMsOf),
     keeper: sum(pids.keeper, cpuMsOf),
   });
-  const before = cpuMs();
-  const begun = performance.now();
-  await Promise.all(Array.from({ length: writers }, write));
-  const rate = (1000 * count) / (performance.now() - begun);
-  const after = cpuMs();
-  const of = (program: Program): number => (1000 * (after[program] - before[program])) / count;
+  const cpuBefore = cpuMs();
+  const startMs = performance.now();
+  await Promise.all(Array.from({ length: writerCount }, write));
+  const rate = (1000 * count) / (performance.now() - startMs);
+  const cpuAfter = cpuMs();
+  const cpuPerObject = (kind: ProcessKind): number =>
+    (1000 * (cpuAfter[kind] - cpuBefore[kind])) / count;
   return {
     rate,
-    cpu: { apiServer: of('apiServer'), members: of('members'), keeper: of('keeper') },
+    cpu: {
+      apiServer: cpuPerObject('apiServer'),
+      members: cpuPerObject('members'),
+      keeper: cpuPerObject('keeper'),
+    },
   };
 }
 
 /** Returns the pids of the processes whose command line contains `text`. */
-function pidsWith(text: string): number[] {
+function findPids(text: string): number[] {
   return readdirSync('/proc').flatMap((pid) => {
     try {
       return readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(text) ? [Number(pid)] : [];

@@ -6,7 +6,7 @@ import { warmTrios } from '../warm.js';
 import { load } from '../wrk.js';
 import type { LoadResult, Workload } from '../wrk.js';
 
-type LoadRow = {
+type LoadSpec = {
   readonly id: string;
   readonly what: string;
   readonly workload: Omit<Workload, 'name'>;
@@ -20,7 +20,7 @@ type LoadRow = {
 
 const warmUpSeconds = 5;
 const warmUpConnections = 64;
-const directory = '/v2/keys/directory?recursive=true';
+const directoryPath = '/v2/keys/directory?recursive=true';
 
 export const loadRows: readonly Row[] = (
   [
@@ -104,7 +104,7 @@ export const loadRows: readonly Row[] = (
     {
       id: 'directory',
       what: 'recursive GET of 100 keys, 64 connections',
-      workload: { writes: 0, path: directory },
+      workload: { writes: 0, path: directoryPath },
       connections: 64,
       asks: 'all',
       rate: {},
@@ -117,29 +117,34 @@ export const loadRows: readonly Row[] = (
       asks: 'all',
       rate: { ratioLeast: 1.2 },
     },
-  ] satisfies readonly LoadRow[]
-).map((row) => ({
-  id: row.id,
-  what: row.what,
+  ] satisfies readonly LoadSpec[]
+).map((spec) => ({
+  id: spec.id,
+  what: spec.what,
   isWarm: true,
-  play: (context) => play(row, context),
+  play: (context) => runLoadBenchmark(spec, context),
 }));
 
-async function play(row: LoadRow, context: Context): Promise<readonly Figure[]> {
-  const { folder } = context;
-  const trios = await warmTrios(context);
-  const ask = async (
-    trio: Trio,
-    forSeconds: number,
-    connections = row.connections,
+async function runLoadBenchmark(spec: LoadSpec, context: Context): Promise<readonly Figure[]> {
+  const { folder: dir } = context;
+  const clusters = await warmTrios(context);
+  const runLoad = async (
+    cluster: Trio,
+    seconds: number,
+    connections = spec.connections,
   ): Promise<LoadResult> => {
-    const asked = row.asks === 'leader' ? [await trio.leader()] : trio.members;
-    const urls = asked.map(({ client }) => client);
-    const to = { urls, connections, seconds: forSeconds };
-    return load(folder, { ...row.workload, name: row.id }, to);
+    const targetMembers = spec.asks === 'leader' ? [await cluster.leader()] : cluster.members;
+    const urls = targetMembers.map(({ client: clientUrl }) => clientUrl);
+    const target = { urls, connections, seconds };
+    return load(dir, { ...spec.workload, name: spec.id }, target);
   };
   // Warm up without measuring, because the JIT may not have seen this kind of request yet.
-  await Promise.all(trios.map((trio) => ask(trio, warmUpSeconds, warmUpConnections)));
-  const { rate, p99, onOneCore } = row;
-  return measureRates(context, trios, { ask, rate, p99, onOneCore });
+  await Promise.all(clusters.map((cluster) => runLoad(cluster, warmUpSeconds, warmUpConnections)));
+  const { rate: rateGoal, p99: p99Goal, onOneCore: oneCoreGoal } = spec;
+  return measureRates(context, clusters, {
+    ask: runLoad,
+    rate: rateGoal,
+    p99: p99Goal,
+    onOneCore: oneCoreGoal,
+  });
 }

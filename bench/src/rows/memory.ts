@@ -10,16 +10,16 @@ import type { Context, Figure, Row } from '../row.js';
 import { fill, largeFlags } from '../objects.js';
 import { write } from '../writes.js';
 
-const restartWaitMs = 300_000;
+const restartTimeoutMs = 300_000;
 const valueBytes = 32;
 
 export const memoryRows: readonly Row[] = [
-  { id: 'memory', what: 'memory after 100,000 writes', play: afterWrites },
+  { id: 'memory', what: 'memory after 100,000 writes', play: runMemoryBenchmark },
   {
     id: 'heap',
     what: 'heap of the v2 key tree, per key, with a million keys',
     play: ({ scale }) => {
-      const bytes = heapPerKey(1_000_000 * scale);
+      const bytes = measureHeapPerKey(1_000_000 * scale);
       const goal = { most: 350 };
       return Promise.resolve([
         { what: 'without its value', unit: 'B', values: [[bytes], []], goal },
@@ -30,90 +30,102 @@ export const memoryRows: readonly Row[] = [
     id: 'restart',
     what: 'restart with a million keys and up to 100,000 log entries, until the first write',
     long: true,
-    play: restart,
+    play: runRestartBenchmark,
   },
 ];
 
-async function afterWrites(context: Context): Promise<readonly Figure[]> {
-  const of = async (side: 0 | 1): Promise<number> => {
+async function runMemoryBenchmark(context: Context): Promise<readonly Figure[]> {
+  const measure = async (side: 0 | 1): Promise<number> => {
     const options = { side: context.sides[side], folder: context.folder };
-    await using trio = await Trio.start(options);
+    await using cluster = await Trio.start(options);
     const workload = { name: 'write', writes: 1 };
-    await write(context, trio, { wanted: 100_000 * context.scale, workload });
-    return trio.rssBytes() / 2 ** 20;
+    await write(context, cluster, { wanted: 100_000 * context.scale, workload });
+    return cluster.rssBytes() / 2 ** 20;
   };
-  const results = [[await of(0)], [await of(1)]] as const;
+  const results = [[await measure(0)], [await measure(1)]] as const;
   return [figure(results, 'per member', 'MiB', (mib) => mib, { ratioMost: 2 })];
 }
 
-function heapPerKey(keys: number): number {
+function measureHeapPerKey(keys: number): number {
   setFlagsFromString('--expose-gc');
-  const collect = runInNewContext('gc') as () => void;
+  const collectGarbage = runInNewContext('gc') as () => void;
   const store = new Store({ namespaces: ['/0', '/1'] });
-  const used = (): number => {
-    collect();
+  const heapUsed = (): number => {
+    collectGarbage();
     return process.memoryUsage().heapUsed;
   };
-  const before = used();
-  const more = { dir: false, expiration: undefined, refresh: false };
+  const heapBefore = heapUsed();
+  const setOptions = { dir: false, expiration: undefined, refresh: false };
   for (let i = 0; i < keys; i += 1) {
     // Allocate a separate string for each value, as decoding the log would.
     const value = Buffer.alloc(valueBytes, `${i}`).toString('latin1');
-    store.apply({ kind: 'set', path: `/1/bench/k${i}`, value, ...more });
+    store.apply({ kind: 'set', path: `/1/bench/k${i}`, value, ...setOptions });
   }
-  const bytes = (used() - before) / keys - valueBytes;
+  const bytes = (heapUsed() - heapBefore) / keys - valueBytes;
   if (store.index < keys) throw new Error('the store has lost keys');
   return bytes;
 }
 
-async function restart(context: Context): Promise<readonly Figure[]> {
-  const of = async (side: 0 | 1): Promise<number> => {
+async function runRestartBenchmark(context: Context): Promise<readonly Figure[]> {
+  const measure = async (side: 0 | 1): Promise<number> => {
     const flags = ['--snapshot-count', '100000'];
     const options = { side: context.sides[side], folder: context.folder, flags };
-    await using trio = await Trio.start(options);
+    await using cluster = await Trio.start(options);
     const workload = { name: 'write', writes: 1, growing: true };
-    await write(context, trio, { wanted: 1_000_000 * context.scale, workload });
-    return await restarted(trio);
+    await write(context, cluster, { wanted: 1_000_000 * context.scale, workload });
+    return await restarted(cluster);
   };
-  const results = [[await of(0)], [await of(1)]] as const;
+  const results = [[await measure(0)], [await measure(1)]] as const;
   return [
     figure(results, 'time', 'ms', (ms) => ms, { most: 5_000 }),
-    ...(await restartV3(context)),
+    ...(await runV3RestartBenchmark(context)),
   ];
 }
 
 /** Measures the restart time and the memory usage with a million v3 keys. */
-async function restartV3({ folder, scale, sides, say }: Context): Promise<readonly Figure[]> {
+async function runV3RestartBenchmark({
+  folder: dir,
+  scale,
+  sides,
+  say: log,
+}: Context): Promise<readonly Figure[]> {
   const objects = { prefix: 'large', count: Math.ceil(1_000_000 * scale), valueBytes };
-  const of = async (number: 0 | 1) => {
-    const place = join(folder, 'v3');
-    const options = { side: sides[number], folder: place, api: 'v3', flags: largeFlags } as const;
-    await using trio = await Trio.start(options);
-    await fill(trio, objects);
-    const loaded = trio.rssBytes() / 2 ** 20;
-    say(`${trio.side.name}: ${objects.count} keys of the v3 API, ${Math.round(loaded)} MiB`);
-    const ms = await restarted(trio);
-    return { loaded, ms, again: trio.rssBytes() / 2 ** 20 };
+  const measure = async (sideIndex: 0 | 1) => {
+    const v3Dir = join(dir, 'v3');
+    const options = {
+      side: sides[sideIndex],
+      folder: v3Dir,
+      api: 'v3',
+      flags: largeFlags,
+    } as const;
+    await using cluster = await Trio.start(options);
+    await fill(cluster, objects);
+    const loadedMiB = cluster.rssBytes() / 2 ** 20;
+    log(`${cluster.side.name}: ${objects.count} keys of the v3 API, ${Math.round(loadedMiB)} MiB`);
+    const ms = await restarted(cluster);
+    return { loaded: loadedMiB, ms, again: cluster.rssBytes() / 2 ** 20 };
   };
-  const results = [[await of(0)], [await of(1)]] as const;
+  const results = [[await measure(0)], [await measure(1)]] as const;
   return [
     figure(results, 'v3: time', 'ms', ({ ms }) => ms, { most: 5_000 }),
-    figure(results, 'memory before', 'MiB', ({ loaded }) => loaded, { ratioMost: 1 }),
-    figure(results, 'memory after', 'MiB', ({ again }) => again, { ratioMost: 1 }),
+    figure(results, 'memory before', 'MiB', ({ loaded: loadedMiB }) => loadedMiB, { ratioMost: 1 }),
+    figure(results, 'memory after', 'MiB', ({ again: restartedMiB }) => restartedMiB, {
+      ratioMost: 1,
+    }),
   ];
 }
 
 /** Kills and restarts all members, and returns the milliseconds until a write succeeds. */
-export async function restarted(trio: Trio): Promise<number> {
-  await Promise.all(trio.members.map((member) => end(member)));
-  const begun = performance.now();
-  for (const member of trio.members) trio.begin(member);
-  const client = trio.members[0]?.client ?? '';
-  await until('write after the restart', restartWaitMs, async (ask) => {
-    const { status } = await (trio.api === 'v3'
-      ? putOverJson(client, 'back', '1')
-      : ask('PUT', `${client}/v2/keys/back`, 'value=1'));
+export async function restarted(cluster: Trio): Promise<number> {
+  await Promise.all(cluster.members.map((member) => end(member)));
+  const startMs = performance.now();
+  for (const member of cluster.members) cluster.begin(member);
+  const clientUrl = cluster.members[0]?.client ?? '';
+  await until('write after the restart', restartTimeoutMs, async (send) => {
+    const { status } = await (cluster.api === 'v3'
+      ? putOverJson(clientUrl, 'back', '1')
+      : send('PUT', `${clientUrl}/v2/keys/back`, 'value=1'));
     return status < 300 ? true : undefined;
   });
-  return performance.now() - begun;
+  return performance.now() - startMs;
 }

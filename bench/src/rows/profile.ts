@@ -30,88 +30,102 @@ const loadSeconds = 15;
  * The part of the profile to analyze. Before it the JIT is still warming up, and after it the
  * process is shutting down.
  */
-const lookedAt = { fromEndMs: 7_000, toEndMs: 1_000 };
+const analysisWindow = { fromEndMs: 7_000, toEndMs: 1_000 };
 
 export const profileRows: readonly Row[] = [
   {
     id: 'profile',
     what: "leader's main thread: PUT, 64 connections",
-    play: (context) => play(context, 'v2', ({ members }) => putFrom(context, members, 64)),
+    play: (context) => runProfile(context, 'v2', ({ members }) => runPutLoad(context, members, 64)),
   },
   {
     id: 'put-1-profile',
     what: "leader's main thread: PUT to the leader, 1 connection",
     play: (context) =>
-      play(context, 'v2', async (trio) => putFrom(context, [await trio.leader()], 1)),
+      runProfile(context, 'v2', async (cluster) =>
+        runPutLoad(context, [await cluster.leader()], 1),
+      ),
   },
-  profileOf('v3-profile', 'Put', put),
-  profileOf('v3-txn-profile', 'Txn', txn),
-  profileOf('v3-range-profile', 'linearizable Range', range),
+  defineV3Profile('v3-profile', 'Put', put),
+  defineV3Profile('v3-txn-profile', 'Txn', txn),
+  defineV3Profile('v3-range-profile', 'linearizable Range', range),
   {
     id: 'v3-list-profile',
     api: 'v3',
     what: "v3: leader's main thread: lists of 50,000 objects of 2 KiB",
     long: true,
-    play: (context) => play(context, 'v3', (trio) => listAgain(context, trio)),
+    play: (context) => runProfile(context, 'v3', (cluster) => listRepeatedly(context, cluster)),
   },
 ];
 
-function profileOf(id: string, what: string, call: Call): Row {
-  const ask = async ({ folder }: Context, { members }: Trio): Promise<void> => {
-    const urls = members.map(({ client }) => client);
+function defineV3Profile(id: string, callName: string, call: Call): Row {
+  const runLoad = async ({ folder: dir }: Context, { members }: Trio): Promise<void> => {
+    const urls = members.map(({ client: clientUrl }) => clientUrl);
     // Create the key first, because the measured call may read it.
-    await callTimes(folder, put, { url: urls[0] ?? '', times: 1 });
-    await loadCalls(folder, call, { urls, callers, seconds: loadSeconds });
+    await callTimes(dir, put, { url: urls[0] ?? '', times: 1 });
+    await loadCalls(dir, call, { urls, callers, seconds: loadSeconds });
   };
   return {
     id,
     api: 'v3',
-    what: `v3: leader's main thread: ${what}, ${callers} callers`,
-    play: (context) => play(context, 'v3', (trio) => ask(context, trio)),
+    what: `v3: leader's main thread: ${callName}, ${callers} callers`,
+    play: (context) => runProfile(context, 'v3', (cluster) => runLoad(context, cluster)),
   };
 }
 
-function putFrom({ folder }: Context, asked: readonly Member[], connections: number) {
-  const urls = asked.map(({ client }) => client);
-  return load(folder, { name: 'put', writes: 1 }, { urls, connections, seconds: loadSeconds });
+function runPutLoad(
+  { folder: dir }: Context,
+  targetMembers: readonly Member[],
+  connections: number,
+) {
+  const urls = targetMembers.map(({ client: clientUrl }) => clientUrl);
+  return load(dir, { name: 'put', writes: 1 }, { urls, connections, seconds: loadSeconds });
 }
 
-async function play(
-  { sides: [side], folder, say }: Context,
+async function runProfile(
+  { sides: [side], folder: dir, say: log }: Context,
   api: Api,
-  ask: (trio: Trio) => Promise<unknown>,
+  runLoad: (cluster: Trio) => Promise<unknown>,
 ): Promise<readonly Figure[]> {
-  say(`${loadSeconds} s of requests`);
+  log(`${loadSeconds} s of requests`);
   const [node = '', ...program] = side.program;
-  const flags = ['--cpu-prof', '--cpu-prof-interval', '500', '--cpu-prof-dir', folder];
+  const flags = ['--cpu-prof', '--cpu-prof-interval', '500', '--cpu-prof-dir', dir];
   const profiled = { ...side, program: [node, ...flags, ...program] };
   // A member without the v3 API rejects these flags.
-  const more = api === 'v3' ? largeFlags : [];
-  const trio = await Trio.start({ side: profiled, folder, api, flags: more });
-  const { child } = await trio.leader();
-  await ask(trio);
-  await trio.stop('SIGINT');
-  const name = readdirSync(folder).find((one) => one.includes(`.${child?.pid}.`)) ?? '';
-  return sharesOf(JSON.parse(readFileSync(join(folder, name), 'utf8')) as CpuProfile);
+  const storeFlags = api === 'v3' ? largeFlags : [];
+  const cluster = await Trio.start({ side: profiled, folder: dir, api, flags: storeFlags });
+  const { child } = await cluster.leader();
+  await runLoad(cluster);
+  await cluster.stop('SIGINT');
+  const name = readdirSync(dir).find((file) => file.includes(`.${child?.pid}.`)) ?? '';
+  return sharesOf(JSON.parse(readFileSync(join(dir, name), 'utf8')) as CpuProfile);
 }
 
-async function listAgain({ folder, scale }: Context, trio: Trio): Promise<void> {
+async function listRepeatedly({ folder: dir, scale }: Context, cluster: Trio): Promise<void> {
   const objects = { prefix: 'large', count: Math.ceil(50_000 * scale), valueBytes: 2_048 };
-  await fill(trio, objects);
-  const { client } = await trio.leader();
-  const leastBytes = objects.count * objects.valueBytes;
-  const end = performance.now() + loadSeconds * 1000;
-  while (performance.now() < end) {
-    await list(folder, client, { api: 'gRPC', prefix: objects.prefix, clients: 1, leastBytes });
+  await fill(cluster, objects);
+  const { client: clientUrl } = await cluster.leader();
+  const bytesMin = objects.count * objects.valueBytes;
+  const deadline = performance.now() + loadSeconds * 1000;
+  while (performance.now() < deadline) {
+    await list(dir, clientUrl, {
+      api: 'gRPC',
+      prefix: objects.prefix,
+      clients: 1,
+      leastBytes: bytesMin,
+    });
   }
 }
 
 /** Returns each category's share of the busy time. Only the first metric, idle, is a share of the total time. */
-export function sharesOf({ nodes, samples, timeDeltas }: CpuProfile, span = lookedAt): Figure[] {
+export function sharesOf(
+  { nodes, samples, timeDeltas }: CpuProfile,
+  window = analysisWindow,
+): Figure[] {
   const frames = new Map(nodes.map(({ id, callFrame }) => [id, callFrame]));
   const endUs = timeDeltas.reduce((sum, delta) => sum + delta, 0);
-  const times = new Map<string, number>();
-  const functions = new Map<string, number>();
+  const usByCategory = new Map<string, number>();
+  const usByFunction = new Map<string, number>();
   const add = (map: Map<string, number>, key: string, us: number): void => {
     map.set(key, (map.get(key) ?? 0) + us);
   };
@@ -121,28 +135,32 @@ export function sharesOf({ nodes, samples, timeDeltas }: CpuProfile, span = look
     us += delta;
     const toEndMs = (endUs - us) / 1000;
     const frame = frames.get(sample);
-    if (toEndMs > span.fromEndMs || toEndMs < span.toEndMs || frame === undefined) continue;
-    const kind = kindOf(frame);
-    add(times, kind, delta);
-    if (kind === "Corral's code")
-      add(functions, `${frame.functionName}:${frame.lineNumber}`, delta);
+    if (toEndMs > window.fromEndMs || toEndMs < window.toEndMs || frame === undefined) continue;
+    const category = categorize(frame);
+    add(usByCategory, category, delta);
+    if (category === "Corral's code")
+      add(usByFunction, `${frame.functionName}:${frame.lineNumber}`, delta);
   }
-  const all = [...times.values()].reduce((sum, time) => sum + time, 0);
-  const idle = times.get('idle') ?? 0;
-  const share = (what: string, time = times.get(what) ?? 0, of = all - idle): Figure => {
-    return { what, unit: '%', values: [[(100 * time) / of], []] };
+  const totalUs = [...usByCategory.values()].reduce((sum, time) => sum + time, 0);
+  const idleUs = usByCategory.get('idle') ?? 0;
+  const share = (
+    name: string,
+    time = usByCategory.get(name) ?? 0,
+    baseUs = totalUs - idleUs,
+  ): Figure => {
+    return { what: name, unit: '%', values: [[(100 * time) / baseUs], []] };
   };
   return [
-    share('idle', idle, all),
+    share('idle', idleUs, totalUs),
     share('of busy time: system calls'),
     share('garbage collector'),
     share("Node's code"),
     share("Corral's code"),
-    share("Corral's most expensive function", Math.max(0, ...functions.values())),
+    share("Corral's most expensive function", Math.max(0, ...usByFunction.values())),
   ];
 }
 
-function kindOf({ functionName, url }: CpuProfile['nodes'][number]['callFrame']): string {
+function categorize({ functionName, url }: CpuProfile['nodes'][number]['callFrame']): string {
   if (functionName === '(idle)') return 'idle';
   if (functionName === '(garbage collector)') return 'garbage collector';
   if (url.startsWith('node:')) return "Node's code";

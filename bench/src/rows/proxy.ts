@@ -16,33 +16,38 @@ export const proxyRows: readonly Row[] = [
     id: 'proxy-get',
     what: 'GET through a proxy, 64 connections',
     isWarm: true,
-    play: (context) => play(context, 0),
+    play: (context) => runProxyBenchmark(context, 0),
   },
   {
     id: 'proxy-put',
     what: 'PUT through a proxy, 64 connections',
     isWarm: true,
-    play: (context) => play(context, 1),
+    play: (context) => runProxyBenchmark(context, 1),
   },
 ];
 
-async function play(context: Context, writes: number): Promise<readonly Figure[]> {
-  const { folder, seconds } = context;
-  const trios = await warmTrios(context);
-  const proxies = trios.map((trio, i) => startProxy(trio, folder, `http://127.76.0.${i + 1}:2379`));
+async function runProxyBenchmark(context: Context, writeRatio: number): Promise<readonly Figure[]> {
+  const { folder: dir, seconds } = context;
+  const clusters = await warmTrios(context);
+  const proxies = clusters.map((cluster, i) =>
+    startProxy(cluster, dir, `http://127.76.0.${i + 1}:2379`),
+  );
   try {
-    for (const { client } of proxies) await serves(client);
-    const ask = ({ client }: Member, forSeconds: number): Promise<LoadResult> => {
-      const to = { urls: [client], connections: 64, seconds: forSeconds };
-      return load(folder, { name: `proxy-${writes}`, writes }, to);
+    for (const { client: clientUrl } of proxies) await serves(clientUrl);
+    const runLoad = (
+      { client: clientUrl }: Member,
+      durationSeconds: number,
+    ): Promise<LoadResult> => {
+      const target = { urls: [clientUrl], connections: 64, seconds: durationSeconds };
+      return load(dir, { name: `proxy-${writeRatio}`, writes: writeRatio }, target);
     };
-    for (const proxy of proxies) await ask(proxy, warmUpSeconds);
+    for (const proxy of proxies) await runLoad(proxy, warmUpSeconds);
     const results = await turns(context, async (side) => {
       const proxy = proxies[side];
       if (proxy === undefined) throw new Error('no proxy');
-      const before = cpuMsOf(proxy.child?.pid);
-      const result = await ask(proxy, seconds);
-      const cpuMs = cpuMsOf(proxy.child?.pid) - before;
+      const cpuMsBefore = cpuMsOf(proxy.child?.pid);
+      const result = await runLoad(proxy, seconds);
+      const cpuMs = cpuMsOf(proxy.child?.pid) - cpuMsBefore;
       return { ...result, cpuMicros: (cpuMs * 1000) / result.requests };
     });
     return [
@@ -55,18 +60,18 @@ async function play(context: Context, writes: number): Promise<readonly Figure[]
   }
 }
 
-export function startProxy(trio: Trio, folder: string, client: string, name = 'proxy'): Member {
-  const child = start(trio.side, [
+export function startProxy(cluster: Trio, dir: string, clientUrl: string, name = 'proxy'): Member {
+  const child = start(cluster.side, [
     '--proxy',
     'on',
     '--listen-client-urls',
-    client,
+    clientUrl,
     '--name',
     name,
     '--data-dir',
-    join(folder, `${name}-${trio.side.name}`),
+    join(dir, `${name}-${cluster.side.name}`),
     '--initial-cluster',
-    trio.cluster,
+    cluster.cluster,
   ]);
-  return { name, client, peer: '', child };
+  return { name, client: clientUrl, peer: '', child };
 }

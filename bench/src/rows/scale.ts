@@ -11,18 +11,18 @@ import { startProxy } from './proxy.js';
 import { fanOut, v2Watch } from './watch.js';
 
 const connections = 64;
-const waiting = 5_000;
-const proxies = 10;
+const watcherCount = 5_000;
+const proxyCount = 10;
 const warmUpSeconds = 5;
 
 export const scaleRows: readonly Row[] = [3, 5, 7].map((members) => ({
   id: `scale-${members}`,
-  what: `${members} members: writes, ${waiting.toLocaleString('en')} waiting clients, ${proxies} workers behind proxies`,
+  what: `${members} members: writes, ${watcherCount.toLocaleString('en')} waiting clients, ${proxyCount} workers behind proxies`,
   long: true,
-  play: (context) => play(members, context),
+  play: (context) => runScaleBenchmark(members, context),
 }));
 
-type Turn = {
+type RoundResult = {
   readonly puts: LoadResult;
   readonly gets: LoadResult;
   readonly heardMs: number;
@@ -30,34 +30,38 @@ type Turn = {
 };
 
 /** Runs one side at a time, because even idle members of the other side would use part of the host. */
-async function play(members: number, context: Context): Promise<readonly Figure[]> {
-  const { folder, seconds, sides } = context;
-  const results = await turns(context, async (side, round): Promise<Turn> => {
-    const place = join(folder, String(round));
-    await using trio = await Trio.start({ side: sides[side], folder: place, members });
-    const ask = (
-      writes: number,
+async function runScaleBenchmark(members: number, context: Context): Promise<readonly Figure[]> {
+  const { folder: dir, seconds, sides } = context;
+  const results = await turns(context, async (side, round): Promise<RoundResult> => {
+    const roundDir = join(dir, String(round));
+    await using cluster = await Trio.start({ side: sides[side], folder: roundDir, members });
+    const runLoad = (
+      writeRatio: number,
       urls: readonly string[],
-      forSeconds: number,
+      durationSeconds: number,
     ): Promise<LoadResult> =>
-      load(folder, { name: `scale-${writes}`, writes }, { urls, connections, seconds: forSeconds });
-    const urls = trio.members.map(({ client }) => client);
-    await ask(1, urls, warmUpSeconds);
-    const puts = await ask(1, urls, seconds);
-    const gets = await ask(0, urls, seconds);
-    await fanOut(v2Watch, trio, 'warm', waiting);
-    const { tookMs: heardMs } = await fanOut(v2Watch, trio, 'heard', waiting);
-    const workers = Array.from({ length: proxies }, (_, i) =>
-      startProxy(trio, place, `http://127.76.${i + 1}.${side + 1}:2379`, `proxy${i + 1}`),
+      load(
+        dir,
+        { name: `scale-${writeRatio}`, writes: writeRatio },
+        { urls, connections, seconds: durationSeconds },
+      );
+    const urls = cluster.members.map(({ client: clientUrl }) => clientUrl);
+    await runLoad(1, urls, warmUpSeconds);
+    const puts = await runLoad(1, urls, seconds);
+    const gets = await runLoad(0, urls, seconds);
+    await fanOut(v2Watch, cluster, 'warm', watcherCount);
+    const { tookMs: fanOutMs } = await fanOut(v2Watch, cluster, 'heard', watcherCount);
+    const workers = Array.from({ length: proxyCount }, (_, i) =>
+      startProxy(cluster, roundDir, `http://127.76.${i + 1}.${side + 1}:2379`, `proxy${i + 1}`),
     );
     try {
-      await Promise.all(workers.map(({ client }) => serves(client)));
-      const through = await ask(
+      await Promise.all(workers.map(({ client: clientUrl }) => serves(clientUrl)));
+      const proxiedPuts = await runLoad(
         1,
-        workers.map(({ client }) => client),
+        workers.map(({ client: clientUrl }) => clientUrl),
         seconds,
       );
-      return { puts, gets, heardMs, through };
+      return { puts, gets, heardMs: fanOutMs, through: proxiedPuts };
     } finally {
       await Promise.all(workers.map((worker) => end(worker)));
     }
@@ -65,7 +69,17 @@ async function play(members: number, context: Context): Promise<readonly Figure[
   return [
     figure(results, 'PUT, 64 connections', '/s', ({ puts }) => puts.perSecond),
     figure(results, 'GET, 64 connections', '/s', ({ gets }) => gets.perSecond),
-    figure(results, 'one write to 5,000 watchers, last response', 'ms', ({ heardMs }) => heardMs),
-    figure(results, 'PUT through 10 proxies', '/s', ({ through }) => through.perSecond),
+    figure(
+      results,
+      'one write to 5,000 watchers, last response',
+      'ms',
+      ({ heardMs: fanOutMs }) => fanOutMs,
+    ),
+    figure(
+      results,
+      'PUT through 10 proxies',
+      '/s',
+      ({ through: proxiedPuts }) => proxiedPuts.perSecond,
+    ),
   ];
 }

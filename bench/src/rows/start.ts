@@ -8,19 +8,21 @@ import { figure, turns } from '../row.js';
 import type { Context, Row } from '../row.js';
 import { Trio, environment } from '../trio.js';
 
-const startMs = 30_000;
+const startTimeoutMs = 30_000;
 
 export const startRows: readonly Row[] = [
   {
     id: 'start',
     what: 'start of one member, until the first response',
     play: async (context) => {
-      const results = await turns(context, (side, round) => begin(context, side, round, 1));
+      const results = await turns(context, (side, round) => measureStart(context, side, round, 1));
       // Node's own startup time is a floor that Corral cannot improve on.
-      const node = await turns(context, (side) => Promise.resolve(side === 0 ? emptyNodeMs() : 0));
+      const nodeBaseline = await turns(context, (side) =>
+        Promise.resolve(side === 0 ? measureEmptyNodeMs() : 0),
+      );
       return [
         figure(results, 'time', 'ms', (ms) => ms, { most: 150 }),
-        { what: 'an empty Node program', unit: 'ms', values: [node[0], []] },
+        { what: 'an empty Node program', unit: 'ms', values: [nodeBaseline[0], []] },
       ];
     },
   },
@@ -28,36 +30,40 @@ export const startRows: readonly Row[] = [
     id: 'boot',
     what: 'start of three members, until the first write',
     play: async (context) => {
-      const results = await turns(context, (side, round) => begin(context, side, round, 3));
+      const results = await turns(context, (side, round) => measureStart(context, side, round, 3));
       return [figure(results, 'time', 'ms', (ms) => ms, { ratioMost: 0.5 })];
     },
   },
 ];
 
-function emptyNodeMs(): number {
-  const begun = performance.now();
+function measureEmptyNodeMs(): number {
+  const startMs = performance.now();
   execFileSync(process.execPath, ['-e', '0'], { env: environment });
-  return performance.now() - begun;
+  return performance.now() - startMs;
 }
 
-async function begin(
+async function measureStart(
   context: Context,
   side: 0 | 1,
   round: number,
   members: number,
 ): Promise<number> {
-  const folder = join(context.folder, `${round}`);
-  mkdirSync(folder, { recursive: true });
-  await using trio = new Trio({ side: context.sides[side], folder, members });
-  const begun = performance.now();
-  for (const member of trio.members) trio.begin(member);
-  const client = trio.members[0]?.client ?? '';
+  const roundDir = join(context.folder, `${round}`);
+  mkdirSync(roundDir, { recursive: true });
+  await using cluster = new Trio({ side: context.sides[side], folder: roundDir, members });
+  const startMs = performance.now();
+  for (const member of cluster.members) cluster.begin(member);
+  const clientUrl = cluster.members[0]?.client ?? '';
   if (members === 1) {
-    const answers = async (): Promise<true | undefined> => {
-      const { status } = await exchange('GET', `${client}/v2/keys/`, undefined, { agent: false });
+    const isResponding = async (): Promise<true | undefined> => {
+      const { status } = await exchange('GET', `${clientUrl}/v2/keys/`, undefined, {
+        agent: false,
+      });
       return status === 200 ? true : undefined;
     };
-    await trio.whileAllRun((signal) => until('a response', startMs, answers, signal));
-  } else await trio.ready();
-  return performance.now() - begun;
+    await cluster.whileAllRun((signal) =>
+      until('a response', startTimeoutMs, isResponding, signal),
+    );
+  } else await cluster.ready();
+  return performance.now() - startMs;
 }

@@ -6,7 +6,7 @@ import { measureRates, writesOnOneCore } from '../rates.js';
 import type { Context, Figure, Goal, Row } from '../row.js';
 import type { Trio } from '../trio.js';
 
-type CallRow = {
+type CallSpec = {
   readonly id: string;
   readonly what: string;
   readonly call: Omit<Call, 'name'>;
@@ -19,15 +19,15 @@ export const callers = 64;
 export const warmUpSeconds = 10;
 const key = 'bench';
 const value = 'v'.repeat(256);
-const kv = '/etcdserverpb.KV';
+const kvService = '/etcdserverpb.KV';
 export const put: Call = {
   name: 'put',
-  path: `${kv}/Put`,
+  path: `${kvService}/Put`,
   message: putRequest.encode({ key, value }),
 };
 export const txn: Call = {
   name: 'txn',
-  path: `${kv}/Txn`,
+  path: `${kvService}/Txn`,
   message: txnRequest.encode({
     compare: [{ key, target: 1, result: 1, createRevision: 0 }],
     success: [{ requestPut: { key, value } }, { requestRange: { key } }],
@@ -35,7 +35,7 @@ export const txn: Call = {
 };
 export const range: Call = {
   name: 'range',
-  path: `${kv}/Range`,
+  path: `${kvService}/Range`,
   message: rangeRequest.encode({ key }),
 };
 
@@ -65,34 +65,37 @@ export const v3Rows: readonly Row[] = (
     {
       id: 'v3-serializable',
       what: 'serializable Range of one key',
-      call: { path: `${kv}/Range`, message: rangeRequest.encode({ key, serializable: true }) },
+      call: {
+        path: `${kvService}/Range`,
+        message: rangeRequest.encode({ key, serializable: true }),
+      },
       rate: { ratioLeast: 2 },
     },
-  ] satisfies readonly CallRow[]
-).map((row) => ({
-  id: row.id,
-  what: `v3: ${row.what}, ${callers} callers`,
+  ] satisfies readonly CallSpec[]
+).map((spec) => ({
+  id: spec.id,
+  what: `v3: ${spec.what}, ${callers} callers`,
   api: 'v3',
   isWarm: true,
-  play: (context) => play(row, context),
+  play: (context) => runCallBenchmark(spec, context),
 }));
 
-async function play(row: CallRow, context: Context): Promise<readonly Figure[]> {
-  const trios = await context.shared('v3');
-  const ask = (trio: Trio, call: Call, seconds: number) => {
-    const urls = trio.members.map(({ client }) => client);
+async function runCallBenchmark(spec: CallSpec, context: Context): Promise<readonly Figure[]> {
+  const clusters = await context.shared('v3');
+  const runLoad = (cluster: Trio, call: Call, seconds: number) => {
+    const urls = cluster.members.map(({ client: clientUrl }) => clientUrl);
     return loadCalls(context.folder, call, { urls, callers, seconds });
   };
-  const call = { ...row.call, name: row.id };
+  const call = { ...spec.call, name: spec.id };
   // Create the key and warm up the JIT, without measuring.
-  for (const trio of trios) {
-    await ask(trio, put, 1);
-    await ask(trio, call, warmUpSeconds);
+  for (const cluster of clusters) {
+    await runLoad(cluster, put, 1);
+    await runLoad(cluster, call, warmUpSeconds);
   }
-  return measureRates(context, trios, {
-    ask: (trio, seconds) => ask(trio, call, seconds),
-    rate: row.rate,
-    p99: row.p99,
-    onOneCore: row.onOneCore,
+  return measureRates(context, clusters, {
+    ask: (cluster, seconds) => runLoad(cluster, call, seconds),
+    rate: spec.rate,
+    p99: spec.p99,
+    onOneCore: spec.onOneCore,
   });
 }

@@ -10,18 +10,18 @@ import type { Context, Figure, Pair, Row } from '../row.js';
 import type { Trio } from '../trio.js';
 import { warmTrios } from '../warm.js';
 
-const atOnce = 250;
+const connectBatchSize = 250;
 /**
  * The number of events to deliver before measuring. It is the same for both APIs, because V8
  * optimizes code only after enough calls.
  */
-const warmUpAnswers = 20_000;
+const warmUpEvents = 20_000;
 /** File descriptors to leave for the members, the log files and this process's own use. */
-const filesKept = 200;
+const reservedFiles = 200;
 /** A distinctive watch ID, so that other bytes are not mistaken for the response that confirms the watch. */
 const watchId = 2 ** 40 + 77;
 
-type Kind = {
+type WatchProtocol = {
   readonly waiting: number;
   readonly trios: (context: Context) => Promise<Pair<Trio>>;
   /** Returns the bytes that start a watch on `key`. */
@@ -30,20 +30,20 @@ type Kind = {
   readonly begun: string;
   /** Returns text that appears in the event for `key`. */
   readonly told: (key: string) => string;
-  readonly write: (client: string, key: string) => Promise<unknown>;
+  readonly write: (clientUrl: string, key: string) => Promise<unknown>;
 };
 
-export const v2Watch: Kind = {
+export const v2Watch: WatchProtocol = {
   waiting: 5_000,
   trios: warmTrios,
   question: (host, key) => `GET /v2/keys/${key}?wait=true HTTP/1.1\r\nHost: ${host}\r\n\r\n`,
   // Both etcd and Corral send the response headers as soon as the watch starts.
   begun: '\r\n\r\n',
   told: () => '"action"',
-  write: (client, key) => exchange('PUT', `${client}/v2/keys/${key}`, 'value=1'),
+  write: (clientUrl, key) => exchange('PUT', `${clientUrl}/v2/keys/${key}`, 'value=1'),
 };
 
-const v3: Kind = {
+const v3Watch: WatchProtocol = {
   waiting: 1_000,
   trios: (context) => context.shared('v3'),
   question: (host, key) => {
@@ -52,7 +52,7 @@ const v3: Kind = {
   },
   begun: Buffer.from(watchResponse.encode({ watchId })).toString('latin1'),
   told: (key) => key,
-  write: (client, key) => putOverJson(client, key, '1'),
+  write: (clientUrl, key) => putOverJson(clientUrl, key, '1'),
 };
 
 export const watchRows: readonly Row[] = [
@@ -60,77 +60,83 @@ export const watchRows: readonly Row[] = [
     id: 'watch',
     what: 'one write to 5,000 watchers, last response',
     isWarm: true,
-    play: (context) => play(v2Watch, context),
+    play: (context) => runWatchBenchmark(v2Watch, context),
   },
   {
     id: 'v3-watch',
     what: 'v3: one write to 1,000 watchers, last event',
     api: 'v3',
     isWarm: true,
-    play: (context) => play(v3, context),
+    play: (context) => runWatchBenchmark(v3Watch, context),
   },
 ];
 
-async function play(kind: Kind, context: Context): Promise<readonly Figure[]> {
-  const trios = await kind.trios(context);
-  const waiting = Math.max(1, Math.min(kind.waiting, filesMax() - filesKept));
-  if (waiting < kind.waiting)
-    context.say(`${waiting} clients: limited by the number of open files`);
+async function runWatchBenchmark(
+  protocol: WatchProtocol,
+  context: Context,
+): Promise<readonly Figure[]> {
+  const clusters = await protocol.trios(context);
+  const watcherCount = Math.max(1, Math.min(protocol.waiting, openFilesMax() - reservedFiles));
+  if (watcherCount < protocol.waiting)
+    context.say(`${watcherCount} clients: limited by the number of open files`);
   // Warm up the watch code paths without measuring.
-  for (const trio of trios) {
-    for (let answers = 0; answers < warmUpAnswers; answers += waiting) {
-      await fanOut(kind, trio, `warm${answers}`, waiting);
+  for (const cluster of clusters) {
+    for (let eventCount = 0; eventCount < warmUpEvents; eventCount += watcherCount) {
+      await fanOut(protocol, cluster, `warm${eventCount}`, watcherCount);
     }
   }
   const results = await turns(context, async (side, round) => {
-    return fanOut(kind, trios[side], `watched${round}`, waiting);
+    return fanOut(protocol, clusters[side], `watched${round}`, watcherCount);
   });
   return [
-    figure(results, 'time', 'ms', ({ tookMs }) => tookMs, { ratioMost: 1 }),
+    figure(results, 'time', 'ms', ({ tookMs: durationMs }) => durationMs, { ratioMost: 1 }),
     figure(results, 'CPU', 'µs/client', ({ cpuMicros }) => cpuMicros),
     figure(results, 'elections', '', ({ elections }) => elections, { most: 0 }),
   ];
 }
 
 export async function fanOut(
-  kind: Kind,
-  trio: Trio,
+  protocol: WatchProtocol,
+  cluster: Trio,
   key: string,
-  waiting: number,
+  watcherCount: number,
 ): Promise<{ tookMs: number; cpuMicros: number; elections: number }> {
-  const leader = await trio.leader();
+  const leader = await cluster.leader();
   const { hostname, port } = new URL(leader.client);
-  const question = kind.question(hostname, key);
+  const watchBytes = protocol.question(hostname, key);
   const sockets: Socket[] = [];
-  const answers: Promise<void>[] = [];
-  while (sockets.length < waiting) {
-    const some = Array.from({ length: Math.min(atOnce, waiting - sockets.length) }, () => {
-      const socket = connect({ host: hostname, port: Number(port) });
-      socket.write(question);
-      return socket;
-    });
-    sockets.push(...some);
-    await Promise.all(some.map((socket) => heard(socket, kind.begun)));
-    answers.push(...some.map((socket) => heard(socket, kind.told(key))));
+  const events: Promise<void>[] = [];
+  while (sockets.length < watcherCount) {
+    const batch = Array.from(
+      { length: Math.min(connectBatchSize, watcherCount - sockets.length) },
+      () => {
+        const socket = connect({ host: hostname, port: Number(port) });
+        socket.write(watchBytes);
+        return socket;
+      },
+    );
+    sockets.push(...batch);
+    await Promise.all(batch.map((socket) => waitForText(socket, protocol.begun)));
+    events.push(...batch.map((socket) => waitForText(socket, protocol.told(key))));
   }
-  const cpuMs = trio.cpuMs();
-  const begun = performance.now();
-  await kind.write(leader.client, key);
-  await Promise.all(answers);
-  const tookMs = performance.now() - begun;
-  const cpuMicros = ((trio.cpuMs() - cpuMs) * 1000) / waiting;
+  const cpuMs = cluster.cpuMs();
+  const startMs = performance.now();
+  await protocol.write(leader.client, key);
+  await Promise.all(events);
+  const durationMs = performance.now() - startMs;
+  const cpuMicros = ((cluster.cpuMs() - cpuMs) * 1000) / watcherCount;
   for (const socket of sockets) socket.destroy();
-  const elections = (await trio.leader()) === leader ? 0 : 1;
-  return { tookMs, cpuMicros, elections };
+  const elections = (await cluster.leader()) === leader ? 0 : 1;
+  return { tookMs: durationMs, cpuMicros, elections };
 }
 
 /** Resolves once the socket has received `text`. */
-function heard(socket: Socket, text: string): Promise<void> {
+function waitForText(socket: Socket, text: string): Promise<void> {
   return new Promise((resolve, reject) => {
-    let seen = '';
+    let received = '';
     const onData = (chunk: Buffer): void => {
-      seen += chunk.toString('latin1');
-      if (!seen.includes(text)) return;
+      received += chunk.toString('latin1');
+      if (!received.includes(text)) return;
       socket.off('data', onData);
       socket.off('error', reject);
       resolve();
@@ -140,7 +146,7 @@ function heard(socket: Socket, text: string): Promise<void> {
   });
 }
 
-function filesMax(): number {
+function openFilesMax(): number {
   const limits = process.report.getReport() as {
     userLimits?: { open_files?: { soft?: number | string } };
   };

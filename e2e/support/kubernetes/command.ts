@@ -10,17 +10,17 @@ import { onTestFinished } from 'vitest';
 export const root = join(import.meta.dirname, '../../..');
 
 export function newFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
+  const dir = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  return dir;
 }
 
 export async function corralIn(
-  folder: string,
-  words: readonly string[],
+  dir: string,
+  args: readonly string[],
 ): Promise<{ readonly code: unknown; readonly stdout: string; readonly stderr: string }> {
-  const env = { ...process.env, CORRAL_HOME: join(folder, 'home') };
-  const child = spawn(join(root, 'packages/cli/bin/corral'), words, { cwd: folder, env });
+  const env = { ...process.env, CORRAL_HOME: join(dir, 'home') };
+  const child = spawn(join(root, 'packages/cli/bin/corral'), args, { cwd: dir, env });
   const [stdout, stderr] = await Promise.all([
     text(child.stdout),
     text(child.stderr),
@@ -30,11 +30,11 @@ export async function corralIn(
 }
 
 /** Returns the command lines of the processes whose working directory is inside `dir`. */
-export function processesIn(folder: string): readonly string[] {
+export function processesIn(dir: string): readonly string[] {
   return readdirSync('/proc').flatMap((pid) => {
     try {
-      const isThere = readlinkSync(`/proc/${pid}/cwd`).startsWith(folder);
-      return isThere ? [readFileSync(`/proc/${pid}/cmdline`, 'utf8')] : [];
+      const isInDir = readlinkSync(`/proc/${pid}/cwd`).startsWith(dir);
+      return isInDir ? [readFileSync(`/proc/${pid}/cmdline`, 'utf8')] : [];
     } catch {
       return [];
     }

@@ -6,26 +6,26 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-const top = join(import.meta.dirname, '../../..');
-const bins = join(top, 'node_modules/.bin');
-type Ran = { readonly code: number; readonly stdout: string; readonly stderr: string };
+const repoRoot = join(import.meta.dirname, '../../..');
+const binDir = join(repoRoot, 'node_modules/.bin');
+type RunResult = { readonly code: number; readonly stdout: string; readonly stderr: string };
 
 /** Creates a temporary directory that serves as both CORRAL_HOME and the working directory. */
-function newHome(onTestFinished: (undo: () => void) => void): string {
+function createHome(onTestFinished: (cleanup: () => void) => void): string {
   const home = mkdtempSync(join(tmpdir(), 'corral-main-job-'));
   onTestFinished(() => rmSync(home, { recursive: true, force: true }));
   return home;
 }
 
-function run(home: string, program: string, ...words: readonly string[]): Promise<Ran> {
+function run(home: string, program: string, ...args: readonly string[]): Promise<RunResult> {
   const env = {
     ...process.env,
     CORRAL_HOME: home,
     CORRAL_RUNTIME: 'process',
-    PATH: `${bins}${delimiter}${process.env['PATH'] ?? ''}`,
+    PATH: `${binDir}${delimiter}${process.env['PATH'] ?? ''}`,
   };
   return new Promise((resolve) => {
-    execFile(program, words, { cwd: home, env }, (error, stdout, stderr) =>
+    execFile(program, args, { cwd: home, env }, (error, stdout, stderr) =>
       resolve({ code: error === null ? 0 : Number(error.code), stdout, stderr }),
     );
   });
@@ -42,17 +42,17 @@ describe.concurrent('the default cluster', () => {
   it('keeps writes from before and after a leader failure on every member', async ({
     onTestFinished,
   }) => {
-    const home = newHome(onTestFinished);
-    const corral = async (...words: string[]): Promise<string> => {
-      const { code, stdout, stderr } = await run(home, 'corral', ...words);
-      expect(code, `corral ${words.join(' ')}\n${stderr}`).toBe(0);
+    const home = createHome(onTestFinished);
+    const corral = async (...args: string[]): Promise<string> => {
+      const { code, stdout, stderr } = await run(home, 'corral', ...args);
+      expect(code, `corral ${args.join(' ')}\n${stderr}`).toBe(0);
       return stdout;
     };
     onTestFinished(async () => {
       await run(home, 'corral', 'down', '--all');
     });
-    const booted = JSON.parse(await corral('up', '-o', 'json')) as Status;
-    expect(booted.state).toBe('healthy');
+    const initialStatus = JSON.parse(await corral('up', '-o', 'json')) as Status;
+    expect(initialStatus.state).toBe('healthy');
 
     await corral('etcdctl', 'put', 'before', 'with the first leader');
     await corral('fault', 'kill', 'leader');
@@ -60,13 +60,13 @@ describe.concurrent('the default cluster', () => {
     await corral('fault', 'heal', '--all');
 
     const { leader, nodes } = JSON.parse(await corral('status', '-o', 'json')) as Status;
-    expect(leader).not.toBe(booted.leader);
+    expect(leader).not.toBe(initialStatus.leader);
     const members = nodes.filter(({ role }) => role === 'central');
     expect(members).toHaveLength(3);
     for (const { clientUrls } of members) {
-      const get = ['--endpoints', clientUrls.join(','), 'get', '--print-value-only'];
-      const values = ['before', 'after'].map((key) => run(home, 'etcdctl', ...get, key));
-      expect((await Promise.all(values)).map(({ stdout }) => stdout)).toEqual([
+      const getArgs = ['--endpoints', clientUrls.join(','), 'get', '--print-value-only'];
+      const reads = ['before', 'after'].map((key) => run(home, 'etcdctl', ...getArgs, key));
+      expect((await Promise.all(reads)).map(({ stdout }) => stdout)).toEqual([
         'with the first leader\n',
         'with the next leader\n',
       ]);
@@ -79,14 +79,14 @@ describe.concurrent('the default cluster', () => {
 
 describe.concurrent('corral try', () => {
   /** Runs `corral try` on a copy of examples/jobs/node. With `isFixed`, applies the example's fix first. */
-  async function tryService(home: string, isMended: boolean): Promise<Ran> {
-    cpSync(join(top, 'examples/jobs/node'), home, { recursive: true });
+  async function tryService(home: string, isFixed: boolean): Promise<RunResult> {
+    cpSync(join(repoRoot, 'examples/jobs/node'), home, { recursive: true });
     writeFileSync(join(home, 'package.json'), '{ "type": "module" }');
-    symlinkSync(join(top, 'node_modules'), join(home, 'node_modules'));
-    if (isMended) {
-      const before = readFileSync(join(home, 'jobs.js'));
+    symlinkSync(join(repoRoot, 'node_modules'), join(home, 'node_modules'));
+    if (isFixed) {
+      const original = readFileSync(join(home, 'jobs.js'));
       await run(home, 'git', 'apply', '-p0', 'mended.diff');
-      expect(readFileSync(join(home, 'jobs.js'))).not.toEqual(before);
+      expect(readFileSync(join(home, 'jobs.js'))).not.toEqual(original);
     }
     return run(
       home,
@@ -104,7 +104,7 @@ describe.concurrent('corral try', () => {
   }
 
   it('finds the request that loses a job when its response is lost', async ({ onTestFinished }) => {
-    const { code, stdout, stderr } = await tryService(newHome(onTestFinished), false);
+    const { code, stdout, stderr } = await tryService(createHome(onTestFinished), false);
 
     expect(code, stderr).toBe(9);
     const { findings } = JSON.parse(stdout) as { readonly findings: readonly { id: string }[] };
@@ -114,7 +114,7 @@ describe.concurrent('corral try', () => {
   });
 
   it('reports no findings for the fixed service', async ({ onTestFinished }) => {
-    const { code, stdout, stderr } = await tryService(newHome(onTestFinished), true);
+    const { code, stdout, stderr } = await tryService(createHome(onTestFinished), true);
 
     expect(code, stderr).toBe(0);
     const { survived } = JSON.parse(stdout) as { readonly survived: readonly unknown[] };

@@ -13,35 +13,36 @@ import { ourServers, realEtcd } from '../../tools/answers/servers.js';
  */
 const recordedVersion = '3.5.30';
 
-const [newest] = findRealEtcds(process.env['PATH'] ?? '');
-const real = newest !== undefined && isComparable(newest.version) ? newest : undefined;
-if (real === undefined) {
-  const found = newest === undefined ? 'found none' : `there is ${newest.version}`;
-  reportNotTested(`the live comparison with etcd needs version 3.5 or later: ${found}`);
+const [newestEtcd] = findRealEtcds(process.env['PATH'] ?? '');
+const referenceEtcd =
+  newestEtcd !== undefined && isComparable(newestEtcd.version) ? newestEtcd : undefined;
+if (referenceEtcd === undefined) {
+  const reason = newestEtcd === undefined ? 'found none' : `there is ${newestEtcd.version}`;
+  reportNotTested(`the live comparison with etcd needs version 3.5 or later: ${reason}`);
 }
 
-const folder = join(import.meta.dirname, '../../tools/answers');
+const toolDir = join(import.meta.dirname, '../../tools/answers');
 
-it(`a single member responds like etcd ${real?.version ?? recordedVersion}, except for known differences`, async () => {
-  const played = await playAll(folder, {
-    real: real && realEtcd(join(real.path.split(':')[0] ?? '', 'etcd')),
+it(`a single member responds like etcd ${referenceEtcd?.version ?? recordedVersion}, except for known differences`, async () => {
+  const exchanges = await playAll(toolDir, {
+    real: referenceEtcd && realEtcd(join(referenceEtcd.path.split(':')[0] ?? '', 'etcd')),
     ours: ourServers.etcd,
-    realVersion: real?.version ?? recordedVersion,
+    realVersion: referenceEtcd?.version ?? recordedVersion,
   });
 
-  expect(played.length).toBeGreaterThan(700);
-  expect(faultsOf(played)).toEqual([]);
+  expect(exchanges.length).toBeGreaterThan(700);
+  expect(faultsOf(exchanges)).toEqual([]);
 });
 
 // Each request file gets a new cluster, because the responses contain revisions.
-it.for(readdirSync(join(folder, 'requests')))(
+it.for(readdirSync(join(toolDir, 'requests')))(
   `the default cluster responds to %s like etcd ${recordedVersion}, except for known differences`,
   async (only) => {
     const options = { ours: ourServers.cluster, realVersion: recordedVersion, only };
 
-    const played = await playAll(folder, options);
+    const exchanges = await playAll(toolDir, options);
 
-    expect(played.length).toBeGreaterThan(0);
-    expect(faultsOf(played)).toEqual([]);
+    expect(exchanges.length).toBeGreaterThan(0);
+    expect(faultsOf(exchanges)).toEqual([]);
   },
 );

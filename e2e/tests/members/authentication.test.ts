@@ -12,47 +12,53 @@ beforeAll(async () => {
 afterAll(() => cluster[Symbol.asyncDispose]());
 
 /** Runs `corral etcdctl` with long timeouts, because hashing a password on a busy host can exceed the default. */
-function etcdctl(line: string, options?: RunOptions): Promise<Ran> {
-  const words = line.split(' ');
-  const isV2 = selectApi(words, options?.variables?.['ETCDCTL_API']) === '2';
-  const limits = isV2 ? ['--timeout=60s', '--total-timeout=60s'] : ['--command-timeout=60s'];
-  return cluster.run(['corral', 'etcdctl', ...limits, ...words], options);
+function etcdctl(commandLine: string, options?: RunOptions): Promise<Ran> {
+  const args = commandLine.split(' ');
+  const isV2 = selectApi(args, options?.variables?.['ETCDCTL_API']) === '2';
+  const timeoutFlags = isV2 ? ['--timeout=60s', '--total-timeout=60s'] : ['--command-timeout=60s'];
+  return cluster.run(['corral', 'etcdctl', ...timeoutFlags, ...args], options);
 }
 
-const onV2 = { variables: { ETCDCTL_API: '2' } };
-const onV3 = { variables: { ETCDCTL_API: '3' } };
-const printed = (stdout: string): Ran => ({ code: 0, stdout, stderr: '' });
+const v2Options = { variables: { ETCDCTL_API: '2' } };
+const v3Options = { variables: { ETCDCTL_API: '3' } };
+const successWith = (stdout: string): Ran => ({ code: 0, stdout, stderr: '' });
 
-async function expectRefused(line: string, why: string | RegExp): Promise<void> {
-  const { code, stdout, stderr } = await etcdctl(line);
-  expect(stderr, line).toMatch(why);
-  expect([code === 0, stdout], line).toEqual([false, '']);
+async function expectRejected(commandLine: string, expectedError: string | RegExp): Promise<void> {
+  const { code, stdout, stderr } = await etcdctl(commandLine);
+  expect(stderr, commandLine).toMatch(expectedError);
+  expect([code === 0, stdout], commandLine).toEqual([false, '']);
 }
 
 /** Sends a request without credentials to every member and worker proxy, and returns the distinct status codes. */
-async function anonymous(path: string, request: RequestInit = {}): Promise<readonly number[]> {
+async function fetchAnonymousStatuses(
+  path: string,
+  request: RequestInit = {},
+): Promise<readonly number[]> {
   const workers = (await cluster.status()).nodes.filter(({ role }) => role === 'worker');
   const urls = [...cluster.urls, ...workers.flatMap(({ clientUrls }) => clientUrls)];
   const responses = await Promise.all(urls.map((url) => fetch(url + path, request)));
   return [...new Set(responses.map(({ status }) => status))];
 }
-const readV3 = (): Promise<readonly number[]> =>
-  anonymous('/v3/kv/range', { method: 'POST', body: JSON.stringify({ key: btoa('foo') }) });
+const readV3Anonymously = (): Promise<readonly number[]> =>
+  fetchAnonymousStatuses('/v3/kv/range', {
+    method: 'POST',
+    body: JSON.stringify({ key: btoa('foo') }),
+  });
 
 /** Adds a member that never starts, and removes it again. */
-async function addAndRemove(credentials: string, urls: string): Promise<void> {
-  let added = '';
+async function addAndRemoveMember(credentials: string, urls: string): Promise<void> {
+  let addOutput = '';
   // The cluster rejects a new member until all existing members have been connected for a few seconds.
   await expect
     .poll(async () => {
       const { stdout, stderr } = await etcdctl(`${credentials} member add n4 ${urls}`);
-      added = stdout;
+      addOutput = stdout;
       return stderr;
     })
     .toBe('');
-  const id = /\b[0-9a-f]{12,16}\b/.exec(added)?.[0] ?? '';
-  await expectRefused(`member remove ${id}`, /Insufficient credentials|user name is empty/);
-  expect(await anonymous(`/v2/members/${id}`, { method: 'DELETE' })).toEqual([401]);
+  const id = /\b[0-9a-f]{12,16}\b/.exec(addOutput)?.[0] ?? '';
+  await expectRejected(`member remove ${id}`, /Insufficient credentials|user name is empty/);
+  expect(await fetchAnonymousStatuses(`/v2/members/${id}`, { method: 'DELETE' })).toEqual([401]);
   expect(await etcdctl(`${credentials} member remove ${id}`)).toMatchObject({
     code: 0,
     stderr: '',
@@ -72,8 +78,8 @@ describe("the steps of etcd's authentication guide", () => {
       ['user add user0', 'New password: \nUser user0 created\n', '123\n'],
       ['user grant-role user0 role0', 'Role role0 is granted to user user0\n'],
     ];
-    for (const [line = '', stdout = '', input = ''] of steps) {
-      expect(await etcdctl(line, { input }), line).toEqual(printed(stdout));
+    for (const [commandLine = '', stdout = '', input = ''] of steps) {
+      expect(await etcdctl(commandLine, { input }), commandLine).toEqual(successWith(stdout));
     }
 
     expect(await etcdctl('auth enable')).toEqual({
@@ -83,88 +89,90 @@ describe("the steps of etcd's authentication guide", () => {
         'Warning: these v2 keys remain accessible through the guest role: /* (read, write). To protect them:\n' +
         "  ETCDCTL_API=2 corral etcdctl -u root role revoke guest --path '/*' --readwrite\n",
     });
-    expect(await etcdctl('--user=user0:123 put foo bar')).toEqual(printed('OK\n'));
-    expect(await etcdctl('--user=user0:123 get foo')).toEqual(printed('foo\nbar\n'));
+    expect(await etcdctl('--user=user0:123 put foo bar')).toEqual(successWith('OK\n'));
+    expect(await etcdctl('--user=user0:123 get foo')).toEqual(successWith('foo\nbar\n'));
   });
 
   it('protects v3 keys on every endpoint', async () => {
-    await expectRefused(
+    await expectRejected(
       'get foo',
       /^Error: {2}v3 API: etcdserver: user name is empty\nIn the v2 API: 100: Key not found .*\n$/,
     );
-    await expectRefused('put foo other', 'user name is empty');
-    await expectRefused('--user=user0:123 get foo1', 'permission denied');
-    await expectRefused('--user=user0:wrong get foo', 'authentication failed');
-    expect(await readV3()).toEqual([400]);
+    await expectRejected('put foo other', 'user name is empty');
+    await expectRejected('--user=user0:123 get foo1', 'permission denied');
+    await expectRejected('--user=user0:wrong get foo', 'authentication failed');
+    expect(await readV3Anonymously()).toEqual([400]);
   });
 
   it("protects v2 keys after the guest role's access is revoked", async () => {
-    expect(await etcdctl('set foo of-v2')).toEqual(printed('of-v2\n'));
+    expect(await etcdctl('set foo of-v2')).toEqual(successWith('of-v2\n'));
 
-    const ran = await etcdctl('-u root role revoke guest --path /* --readwrite', { input: 'pw\n' });
+    const result = await etcdctl('-u root role revoke guest --path /* --readwrite', {
+      input: 'pw\n',
+    });
 
-    expect(ran).toEqual(printed('Password: \nRole guest updated\n'));
-    await expectRefused('get foo', 'Insufficient credentials');
-    expect(await etcdctl('-u user0:123 get foo')).toEqual(printed('of-v2\n'));
-    await expect.poll(() => anonymous('/v2/keys/foo')).toEqual([401]);
+    expect(result).toEqual(successWith('Password: \nRole guest updated\n'));
+    await expectRejected('get foo', 'Insufficient credentials');
+    expect(await etcdctl('-u user0:123 get foo')).toEqual(successWith('of-v2\n'));
+    await expect.poll(() => fetchAnonymousStatuses('/v2/keys/foo')).toEqual([401]);
   });
 
   it('lets only root manage users', async () => {
-    await expectRefused('user add eve:pw', 'Insufficient credentials');
-    await expectRefused('--user user0:123 user add eve:pw', 'permission denied');
-    await expectRefused('auth disable', 'Insufficient credentials');
-    expect(await etcdctl('--user root:pw user list')).toEqual(printed('root\nuser0\n'));
+    await expectRejected('user add eve:pw', 'Insufficient credentials');
+    await expectRejected('--user user0:123 user add eve:pw', 'permission denied');
+    await expectRejected('auth disable', 'Insufficient credentials');
+    expect(await etcdctl('--user root:pw user list')).toEqual(successWith('root\nuser0\n'));
   });
 
   it('lets only root change members', async () => {
-    await expectRefused('member add n4 http://127.0.0.1:1', 'Insufficient credentials');
-    await addAndRemove('-u root:pw', 'http://127.0.0.1:1');
+    await expectRejected('member add n4 http://127.0.0.1:1', 'Insufficient credentials');
+    await addAndRemoveMember('-u root:pw', 'http://127.0.0.1:1');
   });
 
   it('lets root save a snapshot', async () => {
-    await expectRefused('snapshot save s.db', 'user name is empty');
+    await expectRejected('snapshot save s.db', 'user name is empty');
     expect(await etcdctl('--user root:pw snapshot save s.db')).toMatchObject({ code: 0 });
   });
 
   it('opens both APIs again after auth disable', async () => {
     expect(await etcdctl('--user root:pw auth disable')).toEqual(
-      printed('Authentication Disabled\n'),
+      successWith('Authentication Disabled\n'),
     );
 
-    await expect.poll(readV3).toEqual([200]);
-    await expect.poll(() => anonymous('/v2/keys/foo')).toEqual([200]);
+    await expect.poll(readV3Anonymously).toEqual([200]);
+    await expect.poll(() => fetchAnonymousStatuses('/v2/keys/foo')).toEqual([200]);
   });
 });
 
 describe('authentication enabled for v3 only', () => {
   it('warns that v2 keys remain unprotected', async () => {
-    const { code, stdout, stderr } = await etcdctl('auth enable', onV3);
+    const { code, stdout, stderr } = await etcdctl('auth enable', v3Options);
 
     expect([code, stdout]).toEqual([0, 'Authentication Enabled\n']);
     expect(stderr).toMatch(/^corral: all v2 keys remain unprotected/);
-    expect(await anonymous('/v2/keys/foo')).toEqual([200]);
+    expect(await fetchAnonymousStatuses('/v2/keys/foo')).toEqual([200]);
   });
 
   it('rejects adding a user without credentials and changes nothing', async () => {
-    await expectRefused('user add eve:pw', /user name is empty\nNothing was changed/);
-    expect(await etcdctl('--user root:pw user list')).toEqual(printed('root\nuser0\n'));
+    await expectRejected('user add eve:pw', /user name is empty\nNothing was changed/);
+    expect(await etcdctl('--user root:pw user list')).toEqual(successWith('root\nuser0\n'));
   });
 
   it.each(['--peer-urls=http://127.0.0.1:1', 'http://127.0.0.1:1'])(
     'lets only root add and remove a member with %s',
     async (urls) => {
-      await expectRefused(`member add n4 ${urls}`, /Insufficient credentials|user name is empty/);
-      await addAndRemove('--user root:pw', urls);
+      await expectRejected(`member add n4 ${urls}`, /Insufficient credentials|user name is empty/);
+      await addAndRemoveMember('--user root:pw', urls);
     },
   );
 });
 
 describe('authentication enabled for v2 and then for v3', () => {
   it("warns about unprotected v3 keys and lists the guest role's v2 keys", async () => {
-    await etcdctl('--user root:pw auth disable', onV3);
-    await etcdctl('role grant guest --path /pub/* --read', onV2);
+    await etcdctl('--user root:pw auth disable', v3Options);
+    await etcdctl('role grant guest --path /pub/* --read', v2Options);
 
-    const { code, stderr } = await etcdctl('auth enable', onV2);
+    const { code, stderr } = await etcdctl('auth enable', v2Options);
 
     expect(code).toBe(0);
     expect(stderr).toMatch(/all v3 keys remain unprotected.* Members can be changed through v3/);
@@ -172,7 +180,7 @@ describe('authentication enabled for v2 and then for v3', () => {
   });
 
   it('warns about the guest role even if reading the role requires a password', async () => {
-    const { code, stderr } = await etcdctl('auth enable', onV3);
+    const { code, stderr } = await etcdctl('auth enable', v3Options);
 
     expect(code).toBe(0);
     expect(stderr).toMatch(

@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import { corralIn, newFolder, processesIn, root } from '../../support/kubernetes/command.js';
 import { programsHere } from '../../support/kubernetes/programs-here.js';
 
-const isHere = programsHere({ hasControllers: true }) !== undefined;
+const hasKubernetes = programsHere({ hasControllers: true }) !== undefined;
 
 /** A test script that creates objects with fixed names, so it fails if a previous run left one behind. */
 const script = `
@@ -37,59 +37,52 @@ await api.follow('/api/v1/pods', ({ type, object }) => {
 }, new AbortController());
 `;
 
-it.runIf(isHere)(
+it.runIf(hasKubernetes)(
   'runs pods with --controllers and resets the cluster between repeats',
   async () => {
-    const folder = newFolder();
-    writeFileSync(join(folder, 'test.mjs'), script);
-    const words = ['run', '--kubernetes', '--controllers', '--central', '1', '--repeat', '2'];
+    const dir = newFolder();
+    writeFileSync(join(dir, 'test.mjs'), script);
+    const args = ['run', '--kubernetes', '--controllers', '--central', '1', '--repeat', '2'];
 
-    const { code, stdout, stderr } = await corralIn(folder, [...words, '--', 'node', 'test.mjs']);
+    const { code, stdout, stderr } = await corralIn(dir, [...args, '--', 'node', 'test.mjs']);
 
     expect(stdout, stderr).toBe('0 pods before, 2 now\n'.repeat(2));
     expect(code).toBe(0);
-    await expect.poll(() => processesIn(folder)).toEqual([]);
+    await expect.poll(() => processesIn(dir)).toEqual([]);
   },
 );
 
-it.runIf(isHere)('kills the processes that envtest leaves running', async () => {
-  const folder = newFolder();
+it.runIf(hasKubernetes)('kills the processes that envtest leaves running', async () => {
+  const dir = newFolder();
   const envtest = ['node', join(root, 'e2e/corpus/kubernetes/envtest.js'), 'leave'];
 
-  const { code } = await corralIn(folder, [
-    'run',
-    '--kubernetes',
-    '--central',
-    '1',
-    '--',
-    ...envtest,
-  ]);
+  const { code } = await corralIn(dir, ['run', '--kubernetes', '--central', '1', '--', ...envtest]);
 
   expect(code).toBe(0);
-  await expect.poll(() => processesIn(folder)).toEqual([]);
+  await expect.poll(() => processesIn(dir)).toEqual([]);
 });
 
-it.runIf(isHere)(
+it.runIf(hasKubernetes)(
   'reports no findings when a test shares the client of a correct controller',
   async () => {
-    const folder = newFolder();
-    cpSync(join(root, 'examples/operator/node'), folder, { recursive: true });
-    execFileSync('patch', ['-p0', '-i', 'mended.diff'], { cwd: folder });
-    const test = join(folder, 'backups.test.js');
+    const dir = newFolder();
+    cpSync(join(root, 'examples/operator/node'), dir, { recursive: true });
+    execFileSync('patch', ['-p0', '-i', 'mended.diff'], { cwd: dir });
+    const testFile = join(dir, 'backups.test.js');
     writeFileSync(
-      test,
-      readFileSync(test, 'utf8').replace('CORRAL_DIRECT_KUBECONFIG', 'KUBECONFIG'),
+      testFile,
+      readFileSync(testFile, 'utf8').replace('CORRAL_DIRECT_KUBECONFIG', 'KUBECONFIG'),
     );
-    writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
+    writeFileSync(join(dir, 'package.json'), '{ "type": "module" }');
 
-    const { code, stdout } = await corralIn(folder, [
+    const { code, stdout } = await corralIn(dir, [
       'try',
       '--kubernetes',
       '-o',
       'json',
       '--',
       'node',
-      test,
+      testFile,
     ]);
 
     expect(JSON.parse(stdout)).toMatchObject({

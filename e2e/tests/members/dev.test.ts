@@ -10,55 +10,55 @@ import { TreeCopy } from '../../support/tree-copy.js';
 import { World } from '../../support/world.js';
 
 const component = 'kv-raft';
-const repository = join(import.meta.dirname, '../../..');
-const stored = join(repository, 'e2e/corpus/released/697853d-etcd2.mjs.gz');
+const repoRoot = join(import.meta.dirname, '../../..');
+const releasedBundle = join(repoRoot, 'e2e/corpus/released/697853d-etcd2.mjs.gz');
 
 describe('Cluster.dev', () => {
   it('keeps a modified build on one node across a restart, until it is reverted', async () => {
-    await using world = await World.share({ workers: 1 });
+    await using fixture = await World.share({ workers: 1 });
     using tree = new TreeCopy();
     tree.edit('packages/kv-raft/src/config/version.ts', `'3.6.14'`, `'3.6.77'`);
-    const follower = (await world.cluster.resolve('follower')).name;
+    const follower = (await fixture.cluster.resolve('follower')).name;
 
-    await putStore(world, tree, [follower]);
-    const mixed = await versions(world);
-    await world.cluster.act(follower, 'restart');
-    await world.healthy();
-    const restarted = await versions(world);
-    await world.cluster.dev({ component, text: undefined });
+    await putStore(fixture, tree, [follower]);
+    const versionsBeforeRestart = await versions(fixture);
+    await fixture.cluster.act(follower, 'restart');
+    await fixture.healthy();
+    const versionsAfterRestart = await versions(fixture);
+    await fixture.cluster.dev({ component, text: undefined });
 
-    const others = ['n1', 'n2', 'n3'].filter((name) => name !== follower);
-    for (const seen of [mixed, restarted]) {
-      expect(seen[follower]).toBe('3.6.77');
-      expect(others.map((name) => seen[name])).toEqual(['3.6.14', '3.6.14']);
+    const otherMembers = ['n1', 'n2', 'n3'].filter((name) => name !== follower);
+    for (const versionByNode of [versionsBeforeRestart, versionsAfterRestart]) {
+      expect(versionByNode[follower]).toBe('3.6.77');
+      expect(otherMembers.map((name) => versionByNode[name])).toEqual(['3.6.14', '3.6.14']);
     }
-    expect(new Set(Object.values(await versions(world)))).toEqual(new Set(['3.6.14']));
+    expect(new Set(Object.values(await versions(fixture)))).toEqual(new Set(['3.6.14']));
   });
 
   it('upgrades from release 697853d to this version without losing a write', async () => {
     // Do not share a cluster, because the old release cannot read v3 data that other tests wrote.
-    await using world = await World.boot({ workers: 1 });
-    const { cluster } = world;
-    await cluster.dev({ component, text: gunzipSync(readFileSync(stored)).toString() });
-    const load = await world.load();
-    await load.progress(50);
+    await using fixture = await World.boot({ workers: 1 });
+    const { cluster } = fixture;
+    await cluster.dev({ component, text: gunzipSync(readFileSync(releasedBundle)).toString() });
+    const workload = await fixture.load();
+    await workload.progress(50);
     const follower = (await cluster.resolve('follower')).name;
-    const { text } = await buildComponent(findComponent(component), repository);
+    const { text } = await buildComponent(findComponent(component), repoRoot);
 
     await cluster.dev({ component, text, nodes: [follower] });
-    const mixed = (await cluster.status()).nodes.map(({ dev }) => dev['etcd2']);
-    await load.progress(50);
+    const deployedBuilds = (await cluster.status()).nodes.map(({ dev }) => dev['etcd2']);
+    await workload.progress(50);
     // At this point the leader runs the older version, and the next leader may run either.
     await cluster.dev({ component, text: undefined });
-    await load.progress(50);
-    await load.halt();
+    await workload.progress(50);
+    await workload.halt();
 
-    expect(new Set(mixed).size).toBe(2);
+    expect(new Set(deployedBuilds).size).toBe(2);
     const { state, nodes } = await cluster.status();
     expect([state, ...nodes.map(({ dev }) => dev)]).toEqual(['healthy', {}, {}, {}, {}]);
-    const check = await world.expectNothingLost(load);
+    const counts = await fixture.expectNothingLost(workload);
     // The old release closes its connections 100 ms after it is told to stop. On a busy host, a
     // write may still be in flight then. Its outcome is unknown, which does not count as a loss.
-    expect(check.notTaken, load.failures.join('\n')).toBe(0);
+    expect(counts.notTaken, workload.failures.join('\n')).toBe(0);
   });
 });

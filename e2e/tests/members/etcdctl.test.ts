@@ -15,16 +15,19 @@ beforeAll(async () => {
 });
 afterAll(() => cluster[Symbol.asyncDispose]());
 
-const etcdctl = (line: string, options?: RunOptions): Promise<Ran> =>
-  cluster.run(['corral', 'etcdctl', ...line.split(' ')], options);
-const printed = (stdout: string): Ran => ({ code: 0, stdout, stderr: '' });
-const saved = expect.objectContaining({ code: 0, stdout: 'Snapshot saved at s.db\n' }) as Ran;
+const etcdctl = (commandLine: string, options?: RunOptions): Promise<Ran> =>
+  cluster.run(['corral', 'etcdctl', ...commandLine.split(' ')], options);
+const successWith = (stdout: string): Ran => ({ code: 0, stdout, stderr: '' });
+const snapshotSaved = expect.objectContaining({
+  code: 0,
+  stdout: 'Snapshot saved at s.db\n',
+}) as Ran;
 
 describe('corral etcdctl with all members running', () => {
   it('supports the v2 commands set, get, ls and member list', async () => {
-    expect(await etcdctl('set /app/color blue')).toEqual(printed('blue\n'));
-    expect(await etcdctl('get /app/color')).toEqual(printed('blue\n'));
-    expect(await etcdctl('ls /app')).toEqual(printed('/app/color\n'));
+    expect(await etcdctl('set /app/color blue')).toEqual(successWith('blue\n'));
+    expect(await etcdctl('get /app/color')).toEqual(successWith('blue\n'));
+    expect(await etcdctl('ls /app')).toEqual(successWith('/app/color\n'));
     expect(await etcdctl('get /app/none')).toMatchObject({
       code: 4,
       stderr: expect.stringMatching(/^Error: {2}100: Key not found \(\/app\/none\)/) as string,
@@ -39,35 +42,35 @@ describe('corral etcdctl with all members running', () => {
     ["a worker's proxy", ['corral', 'exec', 'w1', '--', 'etcdctl', '--no-sync']],
   ])('watches both APIs through %s and exits on a v2 change', async (_, command) => {
     const watch = cluster.start([...command, 'watch', 'hello']);
-    let ran: Ran | undefined;
-    void watch.exited.then((result) => (ran = result));
+    let watchResult: Ran | undefined;
+    void watch.exited.then((exitResult) => (watchResult = exitResult));
     try {
       // The watch prints nothing when it starts, so keep writing until it reports a change.
       await expect
         .poll(async () => (await etcdctl('put hello again'), watch.output.stdout))
         .toContain('PUT\nhello\nagain\n');
-      await expect.poll(async () => (await etcdctl('set hello there'), ran?.code)).toBe(0);
+      await expect.poll(async () => (await etcdctl('set hello there'), watchResult?.code)).toBe(0);
 
-      expect(ran?.stdout).toMatch(/^(PUT\nhello\nagain\n)+there\n$/);
-      expect(ran?.stderr).toBe('');
+      expect(watchResult?.stdout).toMatch(/^(PUT\nhello\nagain\n)+there\n$/);
+      expect(watchResult?.stderr).toBe('');
     } finally {
       await watch.stop();
     }
   });
 
   it('saves a snapshot, but rejects several explicit endpoints', async () => {
-    const two = cluster.urls.slice(1).join(',');
+    const twoEndpoints = cluster.urls.slice(1).join(',');
 
-    expect(await etcdctl('snapshot save s.db')).toEqual(printed('Snapshot saved at s.db\n'));
-    expect((await etcdctl(`--endpoints ${two} snapshot save t.db`)).stderr).toContain(
+    expect(await etcdctl('snapshot save s.db')).toEqual(successWith('Snapshot saved at s.db\n'));
+    expect((await etcdctl(`--endpoints ${twoEndpoints} snapshot save t.db`)).stderr).toContain(
       'must be requested to one selected node',
     );
   });
 
   it('reads a snapshot file without a cluster', async () => {
-    const ran = await etcdctl('snapshot status s.db', { variables: { CORRAL_NAME: 'none' } });
+    const result = await etcdctl('snapshot status s.db', { variables: { CORRAL_NAME: 'none' } });
 
-    expect(ran).toEqual(printed(expect.stringMatching(/^[0-9a-f]+, \d+, \d+, /) as string));
+    expect(result).toEqual(successWith(expect.stringMatching(/^[0-9a-f]+, \d+, \d+, /) as string));
   });
 
   it('connects to the endpoint given with --peers', async () => {
@@ -80,13 +83,13 @@ describe('corral etcdctl with all members running', () => {
 
   it("moves the leader through a worker's proxy", async () => {
     const { nodes, leader } = await cluster.status();
-    const next = nodes.find(({ name, role }) => role === 'central' && name !== leader);
+    const follower = nodes.find(({ name, role }) => role === 'central' && name !== leader);
 
     // Move it twice, because a single request could reach the leader by chance.
-    for (const target of [next, nodes.find(({ name }) => name === leader)]) {
+    for (const target of [follower, nodes.find(({ name }) => name === leader)]) {
       const id = target?.memberId ?? '';
-      const said = await cluster.corral('exec', 'w1', '--', 'etcdctl', 'move-leader', id);
-      expect(said).toMatch(new RegExp(`^Leadership transferred from \\w+ to ${id}\n$`));
+      const output = await cluster.corral('exec', 'w1', '--', 'etcdctl', 'move-leader', id);
+      expect(output).toMatch(new RegExp(`^Leadership transferred from \\w+ to ${id}\n$`));
     }
   });
 });
@@ -96,10 +99,10 @@ describe('corral etcdctl with the first member down', () => {
    * Runs `etcdctl` directly, with the variables that `corral env` sets. The killed member is the
    * first endpoint.
    */
-  const script = (line: string): Promise<Ran> => {
+  const etcdctlFromEnv = (commandLine: string): Promise<Ran> => {
     const urls = cluster.urls.join(',');
-    const variables = { ETCDCTL_ENDPOINTS: urls, CORRAL_ETCDCTL_ENDPOINTS: urls };
-    return cluster.run(['etcdctl', ...line.split(' ')], { variables });
+    const env = { ETCDCTL_ENDPOINTS: urls, CORRAL_ETCDCTL_ENDPOINTS: urls };
+    return cluster.run(['etcdctl', ...commandLine.split(' ')], { variables: env });
   };
   beforeAll(async () => {
     await etcdctl('put only-in-v3 here');
@@ -108,29 +111,33 @@ describe('corral etcdctl with the first member down', () => {
   });
 
   it('saves a snapshot', async () => {
-    expect(await etcdctl('snapshot save s.db')).toEqual(saved);
-    expect(await script('snapshot save s.db')).toEqual(printed('Snapshot saved at s.db\n'));
+    expect(await etcdctl('snapshot save s.db')).toEqual(snapshotSaved);
+    expect(await etcdctlFromEnv('snapshot save s.db')).toEqual(
+      successWith('Snapshot saved at s.db\n'),
+    );
   });
 
   it('moves the leader', async () => {
     const { nodes, leader } = await cluster.status();
-    const next = nodes.find(({ name }) => name === (leader === 'n2' ? 'n3' : 'n2'));
+    const follower = nodes.find(({ name }) => name === (leader === 'n2' ? 'n3' : 'n2'));
 
-    expect(await script(`move-leader ${next?.memberId ?? ''}`)).toMatchObject({ code: 0 });
+    expect(await etcdctlFromEnv(`move-leader ${follower?.memberId ?? ''}`)).toMatchObject({
+      code: 0,
+    });
   });
 
   it.runIf(existsSync(realEtcdctl))(
     "lets etcd's own etcdctl save a snapshot under corral run",
     async () => {
-      const commands = '"$0" fault kill n1 && "$0" wait leader && etcdctl snapshot save r.db';
-      const corral = (await cluster.run(['sh', '-c', 'command -v corral'])).stdout.trim();
-      const variables = { PATH: `/usr/bin:${process.env['PATH'] ?? ''}` };
+      const script = '"$0" fault kill n1 && "$0" wait leader && etcdctl snapshot save r.db';
+      const corralPath = (await cluster.run(['sh', '-c', 'command -v corral'])).stdout.trim();
+      const env = { PATH: `/usr/bin:${process.env['PATH'] ?? ''}` };
 
-      const ran = await cluster.run([corral, 'run', '--', 'sh', '-c', commands, corral], {
-        variables,
+      const result = await cluster.run([corralPath, 'run', '--', 'sh', '-c', script, corralPath], {
+        variables: env,
       });
 
-      expect(ran.stdout, ran.stderr).toContain('Snapshot saved at r.db\n');
+      expect(result.stdout, result.stderr).toContain('Snapshot saved at r.db\n');
     },
   );
 });
@@ -148,13 +155,13 @@ describe('corral etcdctl without a quorum', () => {
   });
 
   it.concurrent('still reads a v2 key', async () => {
-    expect(await etcdctl('get /app/color')).toEqual(printed('blue\n'));
+    expect(await etcdctl('get /app/color')).toEqual(successWith('blue\n'));
   });
 
   it.concurrent('saves a snapshot of the remaining member and warns that it may be stale', async () => {
-    const ran = await etcdctl('snapshot save s.db');
+    const result = await etcdctl('snapshot save s.db');
 
-    expect(ran).toEqual(saved);
-    expect(ran.stderr).toContain('may lack the latest writes');
+    expect(result).toEqual(snapshotSaved);
+    expect(result.stderr).toContain('may lack the latest writes');
   });
 });

@@ -10,21 +10,21 @@ import { programsHere } from '../../support/kubernetes/programs-here.js';
 const ginkgo = programsHere({ hasControllers: false }) && findGinkgo();
 
 type Fault = { readonly id: string };
-type Ranked = Fault & { readonly evidence: string; readonly alike: readonly Fault[] };
-type Report = Record<'findings' | 'toReview', readonly Ranked[]> & {
+type ClassifiedFault = Fault & { readonly evidence: string; readonly alike: readonly Fault[] };
+type Report = Record<'findings' | 'toReview', readonly ClassifiedFault[]> & {
   readonly survived: readonly Fault[];
 };
 
 it.runIf(ginkgo !== undefined)(
   "finds an unasserted bug, leaves short waits for review and skips the test's requests",
   async () => {
-    const folder = newFolder();
-    cpSync(join(root, 'e2e/corpus/kubernetes/ginkgo'), folder, { recursive: true });
-    await ginkgo?.build(folder);
+    const dir = newFolder();
+    cpSync(join(root, 'e2e/corpus/kubernetes/ginkgo'), dir, { recursive: true });
+    await ginkgo?.build(dir);
     const port = await freePort();
     vi.stubEnv('METRICS_PORT', String(port));
 
-    const { code, stdout, stderr } = await corralIn(folder, [
+    const { code, stdout, stderr } = await corralIn(dir, [
       'try',
       '--kubernetes',
       '--jobs',
@@ -54,9 +54,13 @@ it.runIf(ginkgo !== undefined)(
         assertion: expect.objectContaining({ file: 'operator_test.go', line: 49 }) as unknown,
       }),
     );
-    const ranked = [...report.findings, ...report.toReview];
-    const tried = [...ranked, ...ranked.flatMap(({ alike }) => alike), ...report.survived];
-    expect(tried.filter(({ id }) => /^(create|get|delete) /.test(id))).toEqual([]);
+    const classified = [...report.findings, ...report.toReview];
+    const injected = [
+      ...classified,
+      ...classified.flatMap(({ alike }) => alike),
+      ...report.survived,
+    ];
+    expect(injected.filter(({ id }) => /^(create|get|delete) /.test(id))).toEqual([]);
     expect(stderr).toContain(`one job at a time: the tests listen on port ${port}`);
     expect(code).toBe(9);
   },

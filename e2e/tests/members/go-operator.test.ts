@@ -10,17 +10,17 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { corralIn, newFolder, root } from '../../support/kubernetes/command.js';
 import { programsHere } from '../../support/kubernetes/programs-here.js';
 
-const subject = 'examples/operator/go';
-const go = findNewerGo(subject);
-const env = { ...process.env, ...go };
+const examplePath = 'examples/operator/go';
+const goEnv = findNewerGo(examplePath);
+const env = { ...process.env, ...goEnv };
 /**
  * The timeout is long because the first build of controller-runtime takes minutes, and each run
  * starts an API server.
  */
-const slowMs = 900_000;
+const timeoutMs = 900_000;
 const fault = 'create configmap in default#1=answer-lost';
 
-function hasModules(): boolean {
+function canDownloadModules(): boolean {
   // Never skip on GitHub Actions. A module proxy is available there, and a skipped test would go
   // unnoticed.
   if (process.env['GITHUB_ACTIONS']) return true;
@@ -35,34 +35,36 @@ function hasModules(): boolean {
     },
   );
   const reason = stderr.trim().split('\n')[0] || 'no response';
-  if (status !== 0) reportNotTested(`${subject} is not tested without a Go proxy: ${reason}`);
+  if (status !== 0) reportNotTested(`${examplePath} is not tested without a Go proxy: ${reason}`);
   return status === 0;
 }
 
 const canRun =
-  go !== undefined && programsHere({ hasControllers: false }) !== undefined && hasModules();
+  goEnv !== undefined &&
+  programsHere({ hasControllers: false }) !== undefined &&
+  canDownloadModules();
 
-describe.runIf(canRun)('the Go operator example', { timeout: slowMs }, () => {
-  let copy = '';
+describe.runIf(canRun)('the Go operator example', { timeout: timeoutMs }, () => {
+  let buildDir = '';
 
   beforeAll(async () => {
-    copy = mkdtempSync(join(tmpdir(), 'corral-go-operator-'));
-    cpSync(join(root, subject), copy, { recursive: true });
+    buildDir = mkdtempSync(join(tmpdir(), 'corral-go-operator-'));
+    cpSync(join(root, examplePath), buildDir, { recursive: true });
     const run = (program: string, ...args: string[]): Promise<unknown> =>
-      promisify(execFile)(program, args, { cwd: copy, env });
+      promisify(execFile)(program, args, { cwd: buildDir, env });
     await run('go', 'mod', 'tidy');
     await run('go', 'test', '-c', '-o', 'original.test');
     await run('git', 'apply', '-p0', 'mended.diff');
     await run('go', 'test', '-c', '-o', 'fixed.test');
-  }, slowMs);
+  }, timeoutMs);
 
-  afterAll(() => rmSync(copy, { recursive: true, force: true }));
+  afterAll(() => rmSync(buildDir, { recursive: true, force: true }));
 
   function tryBinary(name: string): ReturnType<typeof corralIn> {
-    const directory = newFolder();
-    cpSync(join(root, subject), directory, { recursive: true });
-    cpSync(join(copy, name), join(directory, 'operator.test'));
-    return corralIn(directory, ['try', '--kubernetes', '--only', fault, '--', './operator.test']);
+    const dir = newFolder();
+    cpSync(join(root, examplePath), dir, { recursive: true });
+    cpSync(join(buildDir, name), join(dir, 'operator.test'));
+    return corralIn(dir, ['try', '--kubernetes', '--only', fault, '--', './operator.test']);
   }
 
   it('creates a duplicate invoice when the response to the first create is lost', async () => {

@@ -14,18 +14,18 @@ import { convertedCrd, crdOf, denyingWebhook } from '../../tools/kubernetes/exte
 import { programsHere } from '../../support/kubernetes/programs-here.js';
 
 const programs = programsHere({ hasControllers: false });
-const maps = '/api/v1/namespaces/default/configmaps';
+const configMaps = '/api/v1/namespaces/default/configmaps';
 const services = '/api/v1/namespaces/default/services';
 const cakes = '/apis/shop.test/v1/cakes';
-const named = (name: string, more = {}): object => ({ metadata: { name }, ...more });
+const objectNamed = (name: string, fields = {}): object => ({ metadata: { name }, ...fields });
 
-let folder: string;
+let tempDir: string;
 let cluster: Cluster;
 let testbed: Testbed;
 
 describe.runIf(programs !== undefined)('API servers during a search', () => {
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
+    tempDir = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
     const spec = {
       name: `kept-${process.pid}`,
       runtime: 'process',
@@ -33,7 +33,7 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
       workers: 0,
     } as const;
     cluster = await Cluster.up({
-      home: join(folder, 'home'),
+      home: join(tempDir, 'home'),
       spec: { ...spec, cloudConfigs: {}, ignoreUnknown: false },
     });
     const members = await cluster.endpoints();
@@ -42,170 +42,181 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
       files: findInstallation(),
       etcdServers: members,
       members,
-      folder: join(folder, 'kubernetes'),
+      folder: join(tempDir, 'kubernetes'),
       isForSearch: true,
     });
   }, 120_000);
 
   afterAll(async () => {
     await testbed[Symbol.asyncDispose]();
-    const left = serversRunning();
+    const leakedServers = listApiServerPids();
     await cluster.down();
-    rmSync(folder, { recursive: true, force: true });
-    expect(left).toEqual([]);
+    rmSync(tempDir, { recursive: true, force: true });
+    expect(leakedServers).toEqual([]);
   });
 
   it('reuses a server without leftovers from a run that was killed', async () => {
-    const service = named('web', {
+    const service = objectNamed('web', {
       spec: { type: 'NodePort', clusterIP: '10.0.0.77', ports: [{ port: 80, nodePort: 30_077 }] },
     });
     const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
     const role = '/apis/rbac.authorization.k8s.io/v1/clusterroles/cluster-admin';
-    const ids: string[] = [];
+    const serverIds: string[] = [];
     const statuses: number[][] = [];
-    const test = async (): Promise<void> => {
-      const one = await start();
-      ids.push(await idOf(one));
+    const testBody = async (): Promise<void> => {
+      const env = await startEnvironment();
+      serverIds.push(await fetchServerId(env));
       const responses = [
-        await one.ask('POST', maps, { metadata: { name: 'a', finalizers: ['shop.test/hold'] } }),
-        await one.ask('POST', services, service),
-        await one.ask('POST', leases, named('node-1')),
-        await one.ask('DELETE', role),
-        await one.ask('POST', '/api/v1/namespaces', named('shop')),
-        await one.ask('POST', '/api/v1/namespaces/shop/configmaps', named('a')),
-        await one.ask('DELETE', '/api/v1/namespaces/shop'),
+        await env.ask('POST', configMaps, {
+          metadata: { name: 'a', finalizers: ['shop.test/hold'] },
+        }),
+        await env.ask('POST', services, service),
+        await env.ask('POST', leases, objectNamed('node-1')),
+        await env.ask('DELETE', role),
+        await env.ask('POST', '/api/v1/namespaces', objectNamed('shop')),
+        await env.ask('POST', '/api/v1/namespaces/shop/configmaps', objectNamed('a')),
+        await env.ask('DELETE', '/api/v1/namespaces/shop'),
       ];
       statuses.push(responses.map(({ status }) => status));
-      await one.stop('SIGKILL');
+      await env.stop('SIGKILL');
     };
 
-    const runs = [await run(test), await run(() => test().then(test))];
+    const runs = [await recordRun(testBody), await recordRun(() => testBody().then(testBody))];
 
     expect(statuses).toEqual(Array(3).fill([201, 201, 201, 200, 201, 201, 200]));
-    expect(new Set(ids).size).toBe(1);
+    expect(new Set(serverIds).size).toBe(1);
     expect(runs.map(({ hasReusedServer }) => hasReusedServer)).toEqual([true, true]);
     expect(runs[1]?.told).toEqual([...runs[0]!.told!, ...runs[0]!.told!]);
   });
 
   it('resets users, roles, tokens and webhooks between runs', async () => {
-    const test = async (): Promise<void> => {
+    const testBody = async (): Promise<void> => {
       // The environment is deliberately left running, as it would be after a Go panic.
-      const one = await start();
-      const ann = one.addUser('ann', ['cooks']);
+      const env = await startEnvironment();
+      const ann = env.addUser('ann', ['cooks']);
       const accounts = '/api/v1/namespaces/default/serviceaccounts';
-      await one.ask('POST', accounts, named('bot'));
-      const issued = await one.ask('POST', `${accounts}/bot/token`, { spec: {} });
-      const { token } = (JSON.parse(issued.body) as { status: { token: string } }).status;
-      expect((await one.ask('GET', maps, undefined, ann)).status).toBe(403);
-      expect((await one.ask('GET', maps, undefined, { token })).body).toContain(
+      await env.ask('POST', accounts, objectNamed('bot'));
+      const tokenResponse = await env.ask('POST', `${accounts}/bot/token`, { spec: {} });
+      const { token } = (JSON.parse(tokenResponse.body) as { status: { token: string } }).status;
+      expect((await env.ask('GET', configMaps, undefined, ann)).status).toBe(403);
+      expect((await env.ask('GET', configMaps, undefined, { token })).body).toContain(
         'serviceaccount:default:bot',
       );
-      expect((await one.ask('POST', maps, named('a'))).status).toBe(201);
+      expect((await env.ask('POST', configMaps, objectNamed('a'))).status).toBe(201);
 
       const roleRef = { kind: 'ClusterRole', name: 'cluster-admin' };
-      const binding = named('cooks', { roleRef, subjects: [{ kind: 'Group', name: 'cooks' }] });
-      await one.ask('POST', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', binding);
+      const binding = objectNamed('cooks', {
+        roleRef,
+        subjects: [{ kind: 'Group', name: 'cooks' }],
+      });
+      await env.ask('POST', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', binding);
       const webhooks = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
       await using webhook = await denyingWebhook();
-      await one.ask('POST', webhooks, webhook.configuration);
+      await env.ask('POST', webhooks, webhook.configuration);
       await until(async () =>
-        (await one.ask('POST', `${maps}?dryRun=All`, named('b'), ann)).body.includes(
+        (await env.ask('POST', `${configMaps}?dryRun=All`, objectNamed('b'), ann)).body.includes(
           'denied the request',
         ),
       );
     };
 
-    await run(test);
-    await run(test);
+    await recordRun(testBody);
+    await recordRun(testBody);
   });
 
   it("keeps envtest's CRDs between runs in the same directory, and removes other CRDs", async () => {
     const uids: string[] = [];
-    const test = (cwd: string) => async (): Promise<void> => {
-      await using one = await start({}, cwd);
-      await one.install(crdOf('Cake'));
+    const testBody = (cwd: string) => async (): Promise<void> => {
+      await using env = await startEnvironment({}, cwd);
+      await env.install(crdOf('Cake'));
       // Wait until the CRD's Established time is backdated. The API server delays each create for a
       // newly established CRD.
       await until(async () => {
-        const { body } = await one.ask('GET', `${crds}/cakes.shop.test`);
+        const { body } = await env.ask('GET', `${crds}/cakes.shop.test`);
         type Condition = { type: string; lastTransitionTime: string };
         const crd = JSON.parse(body) as { metadata: Flags; status: { conditions: Condition[] } };
-        const since = crd.status.conditions.find(({ type }) => type === 'Established');
-        return since!.lastTransitionTime < crd.metadata['creationTimestamp']!;
+        const established = crd.status.conditions.find(({ type }) => type === 'Established');
+        return established!.lastTransitionTime < crd.metadata['creationTimestamp']!;
       });
-      uids.push(uidOf(await one.ask('GET', `${crds}/cakes.shop.test`)));
-      expect((await one.ask('GET', '/apis')).body).not.toContain('later.test');
-      expect((await one.ask('POST', crds, crdOf('Pie', 'later.test'))).status).toBe(201);
-      await one.discover('pies.later.test');
-      const cake = named('a', { apiVersion: 'shop.test/v1', kind: 'Cake' });
-      expect((await one.ask('GET', `${cakes}?resourceVersion=0`)).body).not.toContain('"name":"a"');
-      expect((await one.ask('POST', cakes, cake)).status).toBe(201);
+      uids.push(parseUid(await env.ask('GET', `${crds}/cakes.shop.test`)));
+      expect((await env.ask('GET', '/apis')).body).not.toContain('later.test');
+      expect((await env.ask('POST', crds, crdOf('Pie', 'later.test'))).status).toBe(201);
+      await env.discover('pies.later.test');
+      const cake = objectNamed('a', { apiVersion: 'shop.test/v1', kind: 'Cake' });
+      expect((await env.ask('GET', `${cakes}?resourceVersion=0`)).body).not.toContain('"name":"a"');
+      expect((await env.ask('POST', cakes, cake)).status).toBe(201);
     };
-    const other = join(folder, 'other');
-    mkdirSync(other);
+    const otherDir = join(tempDir, 'other');
+    mkdirSync(otherDir);
 
-    const runs = [await run(test(folder)), await run(test(folder)), await run(test(other))];
+    const runs = [
+      await recordRun(testBody(tempDir)),
+      await recordRun(testBody(tempDir)),
+      await recordRun(testBody(otherDir)),
+    ];
 
     expect(uids[1]).toBe(uids[0]);
     expect(uids[2]).not.toBe(uids[0]);
-    expect(runs.map(({ told }) => told)).toEqual(Array(3).fill(['created Cake a']));
+    expect(runs.map(({ told: changeSummaries }) => changeSummaries)).toEqual(
+      Array(3).fill(['created Cake a']),
+    );
   });
 
   it("uses the current run's conversion webhook for a CRD that is kept", async () => {
-    const test = (note: string) => async (): Promise<void> => {
-      await using one = await start();
+    const testBody = (note: string) => async (): Promise<void> => {
+      await using env = await startEnvironment();
       await using webhook = await convertedCrd('Bun', note);
-      await one.install(webhook.crd);
-      const bun = named(note, { apiVersion: 'shop.test/v1', kind: 'Bun' });
-      expect((await one.ask('POST', '/apis/shop.test/v1/buns', bun)).status).toBe(201);
+      await env.install(webhook.crd);
+      const bun = objectNamed(note, { apiVersion: 'shop.test/v1', kind: 'Bun' });
+      expect((await env.ask('POST', '/apis/shop.test/v1/buns', bun)).status).toBe(201);
       let items: unknown[] = [];
       await until(async () => {
         ({ items } = JSON.parse(
-          (await one.ask('GET', '/apis/shop.test/v2/buns?resourceVersion=0')).body,
+          (await env.ask('GET', '/apis/shop.test/v2/buns?resourceVersion=0')).body,
         ) as { items: unknown[] });
         return items.length > 0;
       });
       expect(items).toMatchObject([{ metadata: { name: note }, note }]);
     };
 
-    await run(test('first'));
-    await run(test('second'));
+    await recordRun(testBody('first'));
+    await recordRun(testBody('second'));
   });
 
   it('uses separate servers for concurrent environments and for different flags', async () => {
-    const ids: string[] = [];
-    const test = async (): Promise<void> => {
-      await using one = await start();
-      await using two = await start();
-      for (const each of [one, two]) {
-        ids.push(await idOf(each));
-        expect((await each.ask('POST', maps, named('a'))).status).toBe(201);
+    const serverIds: string[] = [];
+    const testBody = async (): Promise<void> => {
+      await using firstEnv = await startEnvironment();
+      await using secondEnv = await startEnvironment();
+      for (const environment of [firstEnv, secondEnv]) {
+        serverIds.push(await fetchServerId(environment));
+        expect((await environment.ask('POST', configMaps, objectNamed('a'))).status).toBe(201);
       }
     };
-    await run(test);
-    await run(test);
-    expect(ids[0]).not.toBe(ids[1]);
-    expect(ids.slice(2)).toEqual(ids.slice(0, 2));
+    await recordRun(testBody);
+    await recordRun(testBody);
+    expect(serverIds[0]).not.toBe(serverIds[1]);
+    expect(serverIds.slice(2)).toEqual(serverIds.slice(0, 2));
 
-    await run(async () => {
-      await using one = await start({ 'service-cluster-ip-range': '10.7.0.0/24' });
-      expect((await one.ask('GET', `${services}/kubernetes`)).body).toContain('10.7.0.1');
+    await recordRun(async () => {
+      await using env = await startEnvironment({ 'service-cluster-ip-range': '10.7.0.0/24' });
+      expect((await env.ask('GET', `${services}/kubernetes`)).body).toContain('10.7.0.1');
     });
     // Two idle servers remain, plus the one that KUBECONFIG points to.
-    await expect.poll(serversRunning).toHaveLength(3);
+    await expect.poll(listApiServerPids).toHaveLength(3);
   });
 
   it('keeps objects across an API server restart and provides a working etcd', async () => {
-    await run(async () => {
-      await using one = await start();
-      await one.ask('POST', maps, named('a'));
-      await one.restartServer();
-      expect((await one.ask('GET', `${maps}/a`)).status).toBe(200);
+    await recordRun(async () => {
+      await using env = await startEnvironment();
+      await env.ask('POST', configMaps, objectNamed('a'));
+      await env.restartServer();
+      expect((await env.ask('GET', `${configMaps}/a`)).status).toBe(200);
 
-      const call = (name: string): Promise<Response> =>
-        fetch(`${one.etcdUrl}/v3/kv/${name}`, { method: 'POST', body: '{"key":"YQ=="}' });
-      await call('put');
-      expect(await (await call('range')).json()).toMatchObject({ count: '1' });
+      const callEtcd = (name: string): Promise<Response> =>
+        fetch(`${env.etcdUrl}/v3/kv/${name}`, { method: 'POST', body: '{"key":"YQ=="}' });
+      await callEtcd('put');
+      expect(await (await callEtcd('range')).json()).toMatchObject({ count: '1' });
     });
   });
 
@@ -214,19 +225,19 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
     async (needsNewServer) => {
       const {
         changes = [],
-        told,
+        told: changeSummaries,
         hasReusedServer,
-      } = await run(async () => {
-        await using one = await start();
-        await one.install(crdOf('Cake'));
-        await one.ask('POST', maps, named('a', { data: { step: '1' } }));
-        await one.ask('PATCH', `${maps}/a`, { data: { step: '2' } });
-        await one.ask('DELETE', `${maps}/a`);
-        await one.ask('POST', services, named('web', { spec: { ports: [{ port: 80 }] } }));
+      } = await recordRun(async () => {
+        await using env = await startEnvironment();
+        await env.install(crdOf('Cake'));
+        await env.ask('POST', configMaps, objectNamed('a', { data: { step: '1' } }));
+        await env.ask('PATCH', `${configMaps}/a`, { data: { step: '2' } });
+        await env.ask('DELETE', `${configMaps}/a`);
+        await env.ask('POST', services, objectNamed('web', { spec: { ports: [{ port: 80 }] } }));
       }, needsNewServer);
 
       expect(hasReusedServer).toBe(!needsNewServer);
-      expect(told).toEqual([
+      expect(changeSummaries).toEqual([
         'created ConfigMap a',
         'changed ConfigMap a',
         'deleted ConfigMap a',
@@ -239,36 +250,39 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
 
   it('records changes on the KUBECONFIG server, excluding those made by a reset', async () => {
     const config = JSON.parse(readFileSync(testbed.variables['KUBECONFIG']!, 'utf8')) as Kubeconfig;
-    const test = async (): Promise<void> => {
+    const testBody = async (): Promise<void> => {
       const { server, 'certificate-authority-data': ca } = config.clusters[0].cluster;
       const headers = {
         authorization: `Bearer ${config.users[0].user.token}`,
         'content-type': 'application/json',
       };
-      const sent = request(`${server}${maps}`, {
+      const post = request(`${server}${configMaps}`, {
         method: 'POST',
         headers,
         ca: atob(ca),
         agent: false,
       });
-      await once(sent.end(JSON.stringify(named('a'))), 'response');
+      await once(post.end(JSON.stringify(objectNamed('a'))), 'response');
     };
 
-    for (const { told, hasReusedServer } of [await run(test), await run(test)]) {
-      expect(told).toEqual(['created ConfigMap a']);
+    for (const { told: changeSummaries, hasReusedServer } of [
+      await recordRun(testBody),
+      await recordRun(testBody),
+    ]) {
+      expect(changeSummaries).toEqual(['created ConfigMap a']);
       expect(hasReusedServer).toBe(false);
     }
   });
 
   it('starts a new server and records no changes for a custom storage media type', async () => {
-    const ran = await run(async () => {
-      await using one = await start({
+    const record = await recordRun(async () => {
+      await using env = await startEnvironment({
         'storage-media-type': 'application/vnd.kubernetes.protobuf',
       });
-      expect((await one.ask('POST', maps, named('a'))).status).toBe(201);
+      expect((await env.ask('POST', configMaps, objectNamed('a'))).status).toBe(201);
     });
 
-    expect(ran).toMatchObject({ hasReusedServer: false, changes: undefined });
+    expect(record).toMatchObject({ hasReusedServer: false, changes: undefined });
   });
 });
 
@@ -278,37 +292,37 @@ type Kubeconfig = {
 };
 
 /** Resets the testbed and records one run, in the same way as a search does. */
-async function run(
-  test: () => Promise<void>,
+async function recordRun(
+  testBody: () => Promise<void>,
   needsNewServer = false,
 ): Promise<Awaited<ReturnType<Testbed['record']>> & { told: string[] | undefined }> {
   await testbed.witness.begin({ isNoted: false });
   await testbed.reset();
-  const ran = await testbed.record({ needsNewServer }, () => test().then(() => ({})));
-  const told = ran.changes?.map(
+  const record = await testbed.record({ needsNewServer }, () => testBody().then(() => ({})));
+  const changeSummaries = record.changes?.map(
     ({ type, object }) => `${type} ${object.kind} ${object.metadata.name}`,
   );
-  return { ...ran, told };
+  return { ...record, told: changeSummaries };
 }
 
-function start(flags: Flags = {}, cwd = folder): Promise<Environment> {
+function startEnvironment(flags: Flags = {}, cwd = tempDir): Promise<Environment> {
   return Environment.start({ variables: testbed.variables, cwd, flags });
 }
 
 /** Identifies an API server by the UID of its default namespace. */
-async function idOf(environment: Environment): Promise<string> {
-  return uidOf(await environment.ask('GET', '/api/v1/namespaces/default'));
+async function fetchServerId(environment: Environment): Promise<string> {
+  return parseUid(await environment.ask('GET', '/api/v1/namespaces/default'));
 }
 
-function uidOf({ body }: { readonly body: string }): string {
+function parseUid({ body }: { readonly body: string }): string {
   return (JSON.parse(body) as { metadata: { uid: string } }).metadata.uid;
 }
 
-function serversRunning(): readonly string[] {
+function listApiServerPids(): readonly string[] {
   return readdirSync('/proc').filter((pid) => {
     try {
-      const [program, ...words] = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
-      return program === programs?.apiServer && words.join().includes(folder);
+      const [program, ...args] = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
+      return program === programs?.apiServer && args.join().includes(tempDir);
     } catch {
       return false;
     }

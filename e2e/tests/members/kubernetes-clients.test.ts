@@ -8,22 +8,22 @@ import { describe, expect, it } from 'vitest';
 import { corralIn, newFolder, root } from '../../support/kubernetes/command.js';
 import { programsHere } from '../../support/kubernetes/programs-here.js';
 
-type Watched = { readonly messages: readonly string[] };
+type WatchResult = { readonly messages: readonly string[] };
 
-const isHere = programsHere({ hasControllers: false }) !== undefined;
-const run = ['run', '--kubernetes', '--central', '1'];
-const repository = '/usr/share/maven-repo';
+const hasKubernetes = programsHere({ hasControllers: false }) !== undefined;
+const runArgs = ['run', '--kubernetes', '--central', '1'];
+const mavenRepo = '/usr/share/maven-repo';
 
 /**
  * Returns the command that runs the Java tests. If a dependency is missing, reports that and
  * returns an empty array.
  */
-function mavenCommand(): readonly string[] {
+function buildMavenCommand(): readonly string[] {
   const plugins = ['resources', 'compiler', 'surefire'];
-  const pathOf = (name: string): string =>
-    join(repository, `org/apache/maven/plugins/maven-${name}-plugin`);
+  const pluginDir = (name: string): string =>
+    join(mavenRepo, `org/apache/maven/plugins/maven-${name}-plugin`);
   const isInstalled =
-    [...plugins.map(pathOf), join(repository, 'junit/junit')].every((path) => existsSync(path)) &&
+    [...plugins.map(pluginDir), join(mavenRepo, 'junit/junit')].every((path) => existsSync(path)) &&
     spawnSync('sh', ['-c', 'command -v mvn && command -v javac']).status === 0;
   if (!isInstalled) {
     reportNotTested(
@@ -31,29 +31,31 @@ function mavenCommand(): readonly string[] {
     );
     return [];
   }
-  const versions = plugins.map((name) => {
-    const all = readdirSync(pathOf(name)).filter((version) => /^[\d.]+$/.test(version));
-    return `-D${name}.version=${all.toSorted((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0]}`;
+  const versionFlags = plugins.map((name) => {
+    const installedVersions = readdirSync(pluginDir(name)).filter((version) =>
+      /^[\d.]+$/.test(version),
+    );
+    return `-D${name}.version=${installedVersions.toSorted((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0]}`;
   });
   // Do not fork, because Debian's Surefire waits ten seconds after a forked JVM finishes.
-  const options = ['-q', '-o', `-Dmaven.repo.local=${repository}`, '-DforkCount=0', ...versions];
+  const options = ['-q', '-o', `-Dmaven.repo.local=${mavenRepo}`, '-DforkCount=0', ...versionFlags];
   return ['env', 'MAVEN_OPTS=-XX:TieredStopAtLevel=1', 'mvn', ...options, 'test'];
 }
 
-describe.runIf(isHere)('corral run --kubernetes', () => {
+describe.runIf(hasKubernetes)('corral run --kubernetes', () => {
   it('forwards repeated headers and ends WebSocket watches as the API server would', async () => {
-    const folder = newFolder();
-    cpSync(join(root, 'e2e/corpus/kubernetes/java'), folder, { recursive: true });
-    const maven = mavenCommand();
+    const dir = newFolder();
+    cpSync(join(root, 'e2e/corpus/kubernetes/java'), dir, { recursive: true });
+    const maven = buildMavenCommand();
     const command = ['node', join(root, 'e2e/corpus/kubernetes/clients.js'), ...maven];
 
-    const { code, stdout, stderr } = await corralIn(folder, [...run, '--', ...command]);
+    const { code, stdout, stderr } = await corralIn(dir, [...runArgs, '--', ...command]);
 
     expect(code, stderr).toBe(0);
-    const seen = JSON.parse(stdout) as Record<'expired' | 'reallyExpired', Watched>;
+    const results = JSON.parse(stdout) as Record<'expired' | 'reallyExpired', WatchResult>;
     const closed = { code: 1000, protocol: 'x' };
     const hit = { hit: { request: expect.stringContaining('watch configmaps') as unknown } };
-    expect(seen, stderr).toMatchObject({
+    expect(results, stderr).toMatchObject({
       user: { groups: ['a', 'b', 'system:authenticated'], extra: { scopes: ['x', 'y'] } },
       warnings: [expect.stringContaining('one'), expect.stringContaining('two')],
       timedOut: { ...closed, messages: [expect.stringContaining('"ADDED"')] },
@@ -62,15 +64,15 @@ describe.runIf(isHere)('corral run --kubernetes', () => {
       expired: closed,
       ...(maven.length > 0 && { operator: { code: 0, faults: [hit, hit] } }),
     });
-    const masked = ({ messages }: Watched): string =>
+    const maskMessages = ({ messages }: WatchResult): string =>
       messages.join().replace(/"message":".+?"/, '');
-    expect(masked(seen.expired)).toBe(masked(seen.reallyExpired));
+    expect(maskMessages(results.expired)).toBe(maskMessages(results.reallyExpired));
   });
 
   it('fails with --fault if the tests send no request to the API server', async () => {
-    const words = [...run, '--fault', 'kill n1', '--', 'echo', 'passed'];
+    const args = [...runArgs, '--fault', 'kill n1', '--', 'echo', 'passed'];
 
-    const { code, stdout, stderr } = await corralIn(newFolder(), words);
+    const { code, stdout, stderr } = await corralIn(newFolder(), args);
 
     expect([code, stdout]).toEqual([1, 'passed\n']);
     expect(stderr).toContain("no request reached Corral's API server");
@@ -78,15 +80,25 @@ describe.runIf(isHere)('corral run --kubernetes', () => {
   });
 
   it('fails with --fault if only the first run sends requests', async () => {
-    const cached = `
+    const cachingScript = `
       if (fs.existsSync('cached')) process.exit();
       fs.writeFileSync('cached', '');
       const { cluster } = JSON.parse(fs.readFileSync(process.env.KUBECONFIG)).clusters[0];
       const ca = atob(cluster['certificate-authority-data']);
       https.get(cluster.server + '/version', { ca }, () => process.exit());`;
-    const words = [...run, '--repeat', '2', '--fault', 'kill n1', '--', 'node', '-e', cached];
+    const args = [
+      ...runArgs,
+      '--repeat',
+      '2',
+      '--fault',
+      'kill n1',
+      '--',
+      'node',
+      '-e',
+      cachingScript,
+    ];
 
-    const { code, stderr } = await corralIn(newFolder(), words);
+    const { code, stderr } = await corralIn(newFolder(), args);
 
     expect(code, stderr).toBe(1);
     expect(stderr).toContain(
@@ -95,7 +107,7 @@ describe.runIf(isHere)('corral run --kubernetes', () => {
   });
 
   it('does not complain about missing requests without --fault', async () => {
-    const { code, stderr } = await corralIn(newFolder(), [...run, '--', 'true']);
+    const { code, stderr } = await corralIn(newFolder(), [...runArgs, '--', 'true']);
 
     expect(code, stderr).toBe(0);
     expect(stderr).not.toContain('no request reached');

@@ -9,10 +9,17 @@ it.runIf(programs !== undefined)(
   'Kubernetes loses no data when the etcd leader is killed',
   async () => {
     const outages = ['kill'] as const;
-    const say = (): void => undefined;
+    const log = (): void => undefined;
 
     // `runTrial` rejects if any data is lost, so no assertion is needed.
     const { signal } = new AbortController();
-    await runTrial({ programs: programs!, store: 'corral', outages, objects: 200, say, signal });
+    await runTrial({
+      programs: programs!,
+      store: 'corral',
+      outages,
+      objects: 200,
+      say: log,
+      signal,
+    });
   },
 );

@@ -9,96 +9,96 @@ import { World, centralNames } from '../../support/world.js';
 /** All five nodes get the same cloud-config, so the ones that register after the cluster is full become proxies. */
 const file = join(import.meta.dirname, '../../../examples/article/central.yaml');
 const config = { file, text: readFileSync(file, 'utf8') };
-const threeSeats = { cloudConfigs: { central: config, worker: config } };
+const threeMemberDiscovery = { cloudConfigs: { central: config, worker: config } };
 
 describe('membership', () => {
   it('turns two of five nodes into proxies when the discovery size is 3', async () => {
-    await using world = await World.share(threeSeats);
-    const load = await world.load(['w1', 'w2', 'n1']);
-    await load.progress(60, 10_000);
-    await load.halt();
+    await using fixture = await World.share(threeMemberDiscovery);
+    const workload = await fixture.load(['w1', 'w2', 'n1']);
+    await workload.progress(60, 10_000);
+    await workload.halt();
 
     for (const name of ['w1', 'w2']) {
-      const status = await world.cluster.status();
+      const status = await fixture.cluster.status();
       const [url = ''] = status.nodes.find((node) => node.name === name)?.clientUrls ?? [];
-      const answer = await fetch(`${url}/v2/config/local/proxy`);
-      const { endpoints } = (await answer.json()) as { readonly endpoints: readonly string[] };
+      const response = await fetch(`${url}/v2/config/local/proxy`);
+      const { endpoints } = (await response.json()) as { readonly endpoints: readonly string[] };
       const hosts = new Set(endpoints.map((endpoint) => new URL(endpoint).hostname));
       expect(hosts.size).toBe(3);
     }
-    const client = await world.client(['n1']);
+    const client = await fixture.client(['n1']);
     expect((await client.members.list()).length).toBe(3);
-    await world.expectNothingLost(load);
+    await fixture.expectNothingLost(workload);
   });
 
   it('keeps acknowledged writes and member IDs when all nodes are killed and restarted', async () => {
-    await using world = await World.share(threeSeats);
-    const before = await world.cluster.status();
-    const load = await world.load(['n1', 'n2', 'n3', 'w1']);
-    await load.progress(60, 15_000);
+    await using fixture = await World.share(threeMemberDiscovery);
+    const before = await fixture.cluster.status();
+    const workload = await fixture.load(['n1', 'n2', 'n3', 'w1']);
+    await workload.progress(60, 15_000);
 
-    await Promise.all(before.nodes.map((node) => world.cluster.kill(node.name)));
-    await load.halt();
-    await world.cluster.heal();
-    await world.healthy();
+    await Promise.all(before.nodes.map((node) => fixture.cluster.kill(node.name)));
+    await workload.halt();
+    await fixture.cluster.heal();
+    await fixture.healthy();
 
-    const after = await world.cluster.status();
-    const ids = (status: typeof after): unknown =>
+    const after = await fixture.cluster.status();
+    const identities = (status: typeof after): unknown =>
       status.nodes.map((node) => [node.name, node.memberId]);
-    expect(ids(after)).toEqual(ids(before));
-    await world.expectNothingLost(load);
+    expect(identities(after)).toEqual(identities(before));
+    await fixture.expectNothingLost(workload);
   });
 
   it('keeps members and data when the cluster is stopped and started', async () => {
-    await using world = await World.share(threeSeats);
-    const load = await world.load(['n1', 'w1']);
-    await load.progress(30, 10_000);
-    await load.halt();
-    const before = await world.cluster.status();
+    await using fixture = await World.share(threeMemberDiscovery);
+    const workload = await fixture.load(['n1', 'w1']);
+    await workload.progress(30, 10_000);
+    await workload.halt();
+    const before = await fixture.cluster.status();
 
-    await world.cluster.stop();
-    await world.cluster.start();
-    await world.healthy();
+    await fixture.cluster.stop();
+    await fixture.cluster.start();
+    await fixture.healthy();
 
-    const after = await world.cluster.status();
-    const ids = (status: typeof after): unknown => status.nodes.map((node) => node.memberId);
-    expect(ids(after)).toEqual(ids(before));
-    await world.expectNothingLost(load);
+    const after = await fixture.cluster.status();
+    const identities = (status: typeof after): unknown => status.nodes.map((node) => node.memberId);
+    expect(identities(after)).toEqual(identities(before));
+    await fixture.expectNothingLost(workload);
   });
 
   it('grows, replaces members and shrinks without failing a client write', async () => {
-    await using world = await World.boot({ central: 1, workers: 0 });
+    await using fixture = await World.boot({ central: 1, workers: 0 });
     // Use only writes, because a write waits for a leader. A read gives each endpoint only a share
     // of its timeout, including endpoints that were removed.
-    const load = await world.load(undefined, { mix: { set: 1 } });
-    await load.progress(30, 10_000);
+    const workload = await fixture.load(undefined, { mix: { set: 1 } });
+    await workload.progress(30, 10_000);
     // The clients learn a new member's endpoint once it has joined. They keep the endpoints of
     // removed members.
     const grow = async (): Promise<void> => {
-      await world.cluster.addNode('central');
-      await load.learn();
-      await load.progress(20, 10_000);
+      await fixture.cluster.addNode('central');
+      await workload.learn();
+      await workload.progress(20, 10_000);
     };
     const shrink = async (name: string): Promise<void> => {
-      await world.cluster.removeNode(name);
-      await load.progress(20, 10_000);
+      await fixture.cluster.removeNode(name);
+      await workload.progress(20, 10_000);
     };
 
     for (let size = 1; size < 3; size += 1) await grow();
-    const three = (await world.cluster.status()).nodes.map(({ name }) => name);
+    const namesAfterGrowth = (await fixture.cluster.status()).nodes.map(({ name }) => name);
     // Replace a follower and the leader. Then remove the current leader until one member is left.
-    await shrink((await world.cluster.resolve('follower')).name);
+    await shrink((await fixture.cluster.resolve('follower')).name);
     await grow();
-    await shrink((await world.leader()).name);
+    await shrink((await fixture.leader()).name);
     await grow();
-    for (let size = 3; size > 1; size -= 1) await shrink((await world.leader()).name);
-    await load.halt();
+    for (let size = 3; size > 1; size -= 1) await shrink((await fixture.leader()).name);
+    await workload.halt();
 
-    const { nodes, state } = await world.cluster.status();
-    expect(three).toHaveLength(3);
+    const { nodes, state } = await fixture.cluster.status();
+    expect(namesAfterGrowth).toHaveLength(3);
     expect([nodes.length, state]).toEqual([1, 'healthy']);
-    const check = await world.expectNothingLost(load);
-    expect(check.unknown + check.notTaken, load.failures.join('; ')).toBe(0);
+    const counts = await fixture.expectNothingLost(workload);
+    expect(counts.unknown + counts.notTaken, workload.failures.join('; ')).toBe(0);
   });
 
   it('sends a snapshot to a follower that fell behind the compacted log', async () => {
@@ -116,39 +116,41 @@ coreos:
     snapshot-count: 200
 `,
     };
-    await using world = await World.boot({ workers: 0, cloudConfigs: { central } });
-    const [leader = '', first = '', second = ''] = centralNames(await world.cluster.status());
-    await world.cluster.kill(second);
-    const load = await world.load([leader, first]);
-    await load.progress(20, 10_000);
-    const { clientUrls } = await world.cluster.resolve(leader);
+    await using fixture = await World.boot({ workers: 0, cloudConfigs: { central } });
+    const [leader = '', liveFollower = '', laggingFollower = ''] = centralNames(
+      await fixture.cluster.status(),
+    );
+    await fixture.cluster.kill(laggingFollower);
+    const workload = await fixture.load([leader, liveFollower]);
+    await workload.progress(20, 10_000);
+    const { clientUrls } = await fixture.cluster.resolve(leader);
 
     // Write more entries than `snapshot-count` plus the 5,000 that are kept after a snapshot. This
     // is fast because concurrent writes share one disk sync.
-    const taken = await Promise.all(
-      Array.from({ length: 40 }, () => writeInARow(clientUrls[0] ?? '', 150)),
+    const acceptedCounts = await Promise.all(
+      Array.from({ length: 40 }, () => pipelineWrites(clientUrls[0] ?? '', 150)),
     );
-    await load.halt();
-    await world.cluster.heal();
-    await world.healthy(30_000);
+    await workload.halt();
+    await fixture.cluster.heal();
+    await fixture.healthy(30_000);
 
-    const client = await world.client([leader]);
+    const client = await fixture.client([leader]);
     await client.keys.set('/last', 'entry');
-    await world.everywhere('/last', 'entry');
-    const node = await world.cluster.resolve(second);
-    const log = world.cluster
+    await fixture.everywhere('/last', 'entry');
+    const node = await fixture.cluster.resolve(laggingFollower);
+    const log = fixture.cluster
       .access(node, process.env)
       .log({ unit: 'etcd2.service', follow: false });
     const lines = (await log.more()).map(({ text }) => text);
     log.close();
-    expect(taken.reduce((sum, count) => sum + count)).toBe(6_000);
+    expect(acceptedCounts.reduce((sum, count) => sum + count)).toBe(6_000);
     expect(lines.join('\n')).toContain('restored snapshot of the leader');
-    await world.expectNothingLost(load);
+    await fixture.expectNothingLost(workload);
   });
 });
 
 /** Sends `count` pipelined writes on one connection, and returns how many succeeded. */
-async function writeInARow(url: string, count: number): Promise<number> {
+async function pipelineWrites(url: string, count: number): Promise<number> {
   const { hostname, port } = new URL(url);
   const socket = connect(Number(port), hostname);
   const request = 'PUT /v2/keys/many?value=x HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n';

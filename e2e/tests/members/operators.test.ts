@@ -6,15 +6,15 @@ import { describe, expect, it } from 'vitest';
 import { corralIn, newFolder, processesIn, root } from '../../support/kubernetes/command.js';
 import { programsHere } from '../../support/kubernetes/programs-here.js';
 
-const isHere = programsHere({ hasControllers: false }) !== undefined;
-const run = ['run', '--kubernetes', '--central', '1'];
+const hasKubernetes = programsHere({ hasControllers: false }) !== undefined;
+const runArgs = ['run', '--kubernetes', '--central', '1'];
 
-describe.runIf(isHere)('corral with a Kubernetes API server', () => {
+describe.runIf(hasKubernetes)('corral with a Kubernetes API server', () => {
   it('runs envtest on the cluster through the fault proxy and preserves user identities', async () => {
-    const folder = newFolder();
+    const dir = newFolder();
     const envtest = join(root, 'e2e/corpus/kubernetes/envtest.js');
 
-    const { code, stdout, stderr } = await corralIn(folder, [...run, '--', 'node', envtest]);
+    const { code, stdout, stderr } = await corralIn(dir, [...runArgs, '--', 'node', envtest]);
 
     expect(code, stderr).toBe(0);
     expect(JSON.parse(stdout)).toMatchObject({
@@ -27,27 +27,27 @@ describe.runIf(isHere)('corral with a Kubernetes API server', () => {
       isInCluster: true,
       codes: [0, expect.anything()],
     });
-    await expect.poll(() => processesIn(folder)).toEqual([]);
+    await expect.poll(() => processesIn(dir)).toEqual([]);
   });
 
   it('finds the stale cache bug in the operator example', async () => {
-    const folder = newFolder();
-    cpSync(join(root, 'examples/operator/node'), folder, { recursive: true });
-    writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-    const failure = 'create job in default#1=stale-cache';
+    const dir = newFolder();
+    cpSync(join(root, 'examples/operator/node'), dir, { recursive: true });
+    writeFileSync(join(dir, 'package.json'), '{ "type": "module" }');
+    const faultId = 'create job in default#1=stale-cache';
 
-    const { code, stdout } = await corralIn(folder, [
+    const { code, stdout } = await corralIn(dir, [
       'try',
       '--kubernetes',
       '--only',
-      failure,
+      faultId,
       '--',
       'node',
       'backups.test.js',
     ]);
 
     expect(stdout).toContain("The operator's cache was stale");
-    expect(stdout).toContain(`corral try --only '${failure}' --kubernetes -- node backups.test.js`);
+    expect(stdout).toContain(`corral try --only '${faultId}' --kubernetes -- node backups.test.js`);
     expect(code).toBe(9);
   });
 });
@@ -57,9 +57,9 @@ it.each([
   [['try', '--kubernetes', '--tls'], 'always uses TLS'],
   [['try', '--operator', 'shop'], 'requires --kubernetes'],
   [['try', '--kubernetes', '--only', 'a#1=no-leader'], 'stale-cache'],
-])('rejects the arguments %j as a usage error', async (words, why) => {
-  const { code, stderr } = await corralIn(newFolder(), [...words, '--', 'true']);
+])('rejects the arguments %j as a usage error', async (args, expectedError) => {
+  const { code, stderr } = await corralIn(newFolder(), [...args, '--', 'true']);
 
-  expect(stderr).toContain(why);
+  expect(stderr).toContain(expectedError);
   expect(code).toBe(2);
 });

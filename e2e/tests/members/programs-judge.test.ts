@@ -8,13 +8,16 @@ import type { Report, Trial } from '../../tools/programs/trial.js';
 
 const fault = (kind: string): { id: string; kind: string } => ({ id: `Put a#1=${kind}`, kind });
 
-function played(exitCode: number, report: Partial<Report>): Trial {
-  const empty = { findings: [], survived: [], unclear: [], missed: [], untried: [] };
-  return trialOf({ verdict: 'survived', ...empty, ...report }, exitCode, '1 s');
+function makeTrial(exitCode: number, report: Partial<Report>): Trial {
+  const emptyReport = { findings: [], survived: [], unclear: [], missed: [], untried: [] };
+  return trialOf({ verdict: 'survived', ...emptyReport, ...report }, exitCode, '1 s');
 }
 
-function broken(kind: string, ...alike: string[]): Trial {
-  return played(9, { verdict: 'broken', findings: [{ ...fault(kind), alike: alike.map(fault) }] });
+function makeTrialWithFinding(kind: string, ...similarKinds: string[]): Trial {
+  return makeTrial(9, {
+    verdict: 'broken',
+    findings: [{ ...fault(kind), alike: similarKinds.map(fault) }],
+  });
 }
 
 const survived = [fault('refused')];
@@ -22,38 +25,51 @@ const program = { exposedBy: ['answer-lost'] };
 
 describe('the result for a planted bug', () => {
   it.each([
-    ['found', 'a finding of the expected fault kind', broken('answer-lost')],
+    ['found', 'a finding of the expected fault kind', makeTrialWithFinding('answer-lost')],
     [
       'found',
       'the expected kind among the similar faults of a finding',
-      broken('refused', 'answer-lost'),
+      makeTrialWithFinding('refused', 'answer-lost'),
     ],
-    ['missed', 'a finding of another fault kind', broken('late-start')],
+    ['missed', 'a finding of another fault kind', makeTrialWithFinding('late-start')],
     [
       'missed',
       'the expected kind listed only for review',
-      played(6, { toReview: [fault('answer-lost')] }),
+      makeTrial(6, { toReview: [fault('answer-lost')] }),
     ],
   ])('is "%s" with %s', (result, _, buggy) => {
-    expect(judge(program, buggy, played(0, { survived }))).toBe(result);
+    expect(judge(program, buggy, makeTrial(0, { survived }))).toBe(result);
   });
 });
 
 describe('the result for a fixed program', () => {
-  const passedUp = [fault('no-leader')];
+  const propagated = [fault('no-leader')];
 
   it.each([
-    ['alarm', 'a finding', broken('refused')],
-    ['unproven', 'no fault injected', played(6, { verdict: 'untested' })],
-    ['unproven', 'too few faults injected', played(6, { verdict: 'untested', survived })],
-    ['unproven', 'every error propagated', played(0, { verdict: 'passed-up', passedUp })],
-    ['found', 'some faults survived', played(0, { verdict: 'passed-up', passedUp, survived })],
+    ['alarm', 'a finding', makeTrialWithFinding('refused')],
+    ['unproven', 'no fault injected', makeTrial(6, { verdict: 'untested' })],
+    ['unproven', 'too few faults injected', makeTrial(6, { verdict: 'untested', survived })],
+    [
+      'unproven',
+      'every error propagated',
+      makeTrial(0, { verdict: 'passed-up', passedUp: propagated }),
+    ],
+    [
+      'found',
+      'some faults survived',
+      makeTrial(0, { verdict: 'passed-up', passedUp: propagated, survived }),
+    ],
   ])('is "%s" with %s', (result, _, fixed) => {
-    expect(judge(program, broken('answer-lost'), fixed)).toBe(result);
+    expect(judge(program, makeTrialWithFinding('answer-lost'), fixed)).toBe(result);
   });
 
   it('lists the count of each outcome category in the summary', () => {
-    const trial = played(6, { verdict: 'untested', survived, passedUp, toReview: passedUp });
+    const trial = makeTrial(6, {
+      verdict: 'untested',
+      survived,
+      passedUp: propagated,
+      toReview: propagated,
+    });
     expect(textOf(trial)).toBe(
       '1 survived; 1 to review; 1 propagated; verdict untested, exit code 6',
     );

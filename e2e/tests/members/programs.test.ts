@@ -7,27 +7,27 @@ import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, describe, expect, it } from 'vitest';
 import { missingFor, tryProgram } from '../../tools/programs/trial.js';
 
-const root = join(import.meta.dirname, '../../..');
-const scratch = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
-afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+const repoRoot = join(import.meta.dirname, '../../..');
+const scratchDir = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
+afterAll(() => rmSync(scratchDir, { recursive: true, force: true }));
 
 describe.each([['invoices', 'Txn: if invoices/1 does not exist: put invoices/1#1=answer-lost']])(
   'corral try on the program %s',
-  (name, only) => {
-    const folder = join(root, 'e2e/corpus/programs', name);
-    const missing = missingFor(folder);
-    if (missing !== undefined)
-      reportNotTested(`${name} is not tested here: apt-get install ${missing}`);
+  (name, faultId) => {
+    const programDir = join(repoRoot, 'e2e/corpus/programs', name);
+    const missingPackage = missingFor(programDir);
+    if (missingPackage !== undefined)
+      reportNotTested(`${name} is not tested here: apt-get install ${missingPackage}`);
 
-    it.runIf(missing === undefined)(
+    it.runIf(missingPackage === undefined)(
       'finds the bug, and reports nothing after the fix',
       async () => {
-        const given = { root, scratch, flags: ['--only', only] };
-        const wrong = await tryProgram(folder, { ...given, isMended: false });
-        const right = await tryProgram(folder, { ...given, isMended: true });
+        const options = { root: repoRoot, scratch: scratchDir, flags: ['--only', faultId] };
+        const buggy = await tryProgram(programDir, { ...options, isMended: false });
+        const fixed = await tryProgram(programDir, { ...options, isMended: true });
 
-        expect(wrong.found).toEqual([only]);
-        expect(right).toMatchObject({ found: [], survived: 1 });
+        expect(buggy.found).toEqual([faultId]);
+        expect(fixed).toMatchObject({ found: [], survived: 1 });
       },
       240_000,
     );

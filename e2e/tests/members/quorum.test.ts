@@ -5,115 +5,121 @@ import type { ClusterStatus } from '@corral/cluster';
 import { describe, expect, it } from 'vitest';
 import { World, centralNames } from '../../support/world.js';
 
-function commitOf(status: ClusterStatus, name: string): number {
+function commitIndexOf(status: ClusterStatus, name: string): number {
   return status.nodes.find((node) => node.name === name)?.raft?.commit ?? Infinity;
 }
 
 describe('quorum', () => {
   it('lets a partitioned follower catch up after the partition heals', async () => {
-    await using world = await World.share({ workers: 0 });
-    const [leader = '', first = '', second = ''] = centralNames(await world.cluster.status());
-    const load = await world.load([leader, first]);
+    await using fixture = await World.share({ workers: 0 });
+    const [leader = '', follower1 = '', follower2 = ''] = centralNames(
+      await fixture.cluster.status(),
+    );
+    const workload = await fixture.load([leader, follower1]);
 
-    await world.cluster.partition([second], [leader, first]);
-    await load.progress(40, 10_000);
-    const behind = commitOf(await world.cluster.status(), second);
-    const ahead = commitOf(await world.cluster.status(), leader);
-    await world.cluster.heal();
-    await load.halt();
-    const client = await world.client([leader]);
+    await fixture.cluster.partition([follower2], [leader, follower1]);
+    await workload.progress(40, 10_000);
+    const isolatedCommit = commitIndexOf(await fixture.cluster.status(), follower2);
+    const leaderCommit = commitIndexOf(await fixture.cluster.status(), leader);
+    await fixture.cluster.heal();
+    await workload.halt();
+    const client = await fixture.client([leader]);
     await client.keys.set('/healed', 'yes');
 
-    await world.everywhere('/healed', 'yes');
-    expect(ahead - behind).toBeGreaterThan(20);
-    await world.expectNothingLost(load);
+    await fixture.everywhere('/healed', 'yes');
+    expect(leaderCommit - isolatedCommit).toBeGreaterThan(20);
+    await fixture.expectNothingLost(workload);
   });
 
   it('rejects writes with a clear error but serves local reads without a quorum', async () => {
-    await using world = await World.share({ workers: 0 });
-    const [leader = '', first = '', second = ''] = centralNames(await world.cluster.status());
-    const before = await world.client();
-    await before.keys.set('/kept', 'value');
-    await world.everywhere('/kept', 'value');
-    const load = await world.load([leader, first, second]);
-    await load.progress(20, 10_000);
+    await using fixture = await World.share({ workers: 0 });
+    const [leader = '', follower1 = '', follower2 = ''] = centralNames(
+      await fixture.cluster.status(),
+    );
+    const clientBeforeFault = await fixture.client();
+    await clientBeforeFault.keys.set('/kept', 'value');
+    await fixture.everywhere('/kept', 'value');
+    const workload = await fixture.load([leader, follower1, follower2]);
+    await workload.progress(20, 10_000);
 
-    await world.cluster.kill(leader);
-    await world.cluster.kill(first);
-    const alone = await world.client([second], 9_000);
-    const refused = await alone.keys.set('/refused', 'x').catch((error: unknown) => error as Error);
-    const local = await alone.keys.get('/kept');
-    const { state } = await world.cluster.status();
-    await world.cluster.heal();
-    await world.healthy();
-    const after = await world.client();
-    await after.keys.set('/back', 'yes');
-    await load.progress(20, 15_000);
-    await load.halt();
+    await fixture.cluster.kill(leader);
+    await fixture.cluster.kill(follower1);
+    const survivorClient = await fixture.client([follower2], 9_000);
+    const writeError = await survivorClient.keys
+      .set('/refused', 'x')
+      .catch((error: unknown) => error as Error);
+    const localRead = await survivorClient.keys.get('/kept');
+    const { state } = await fixture.cluster.status();
+    await fixture.cluster.heal();
+    await fixture.healthy();
+    const clientAfterHeal = await fixture.client();
+    await clientAfterHeal.keys.set('/back', 'yes');
+    await workload.progress(20, 15_000);
+    await workload.halt();
 
-    expect(refused).toBeInstanceOf(Error);
-    expect((refused as Error).message).toMatch(/no leader|timed out/);
-    expect(local.node.value).toBe('value');
+    expect(writeError).toBeInstanceOf(Error);
+    expect((writeError as Error).message).toMatch(/no leader|timed out/);
+    expect(localRead.node.value).toBe('value');
     expect(state).toBe('no-quorum');
-    await world.expectNothingLost(load);
+    await fixture.expectNothingLost(workload);
   });
 
   it('acknowledges no write during a no-leader fault, although all members run', async () => {
-    await using world = await World.share({ workers: 0 });
-    const { cluster } = world;
-    const load = await world.load();
-    await load.progress(20, 10_000);
+    await using fixture = await World.share({ workers: 0 });
+    const { cluster } = fixture;
+    const workload = await fixture.load();
+    await workload.progress(20, 10_000);
 
     await cluster.loseLeader();
-    const { nodes } = await world.until(
+    const { nodes } = await fixture.until(
       (status) => (status.leader === null ? status : undefined),
       'the cluster to have no leader',
     );
-    const before = load.counts.acknowledged;
-    const client = await world.client(undefined, 1_000);
-    const refused = await client.keys.set('/refused', 'x').catch((error: unknown) => error);
-    const during = load.counts.acknowledged - before;
+    const acknowledgedBefore = workload.counts.acknowledged;
+    const client = await fixture.client(undefined, 1_000);
+    const writeError = await client.keys.set('/refused', 'x').catch((error: unknown) => error);
+    const acknowledgedWithoutLeader = workload.counts.acknowledged - acknowledgedBefore;
     await cluster.heal();
-    await world.healthy();
-    await load.progress(20, 15_000);
+    await fixture.healthy();
+    await workload.progress(20, 15_000);
 
     // Check all gaps, not only the longest. A busy host or a second election after the heal may
     // cause a longer one.
-    const gaps = findWriteGaps(await load.stop(20_000));
+    const gaps = findWriteGaps(await workload.stop(20_000));
     expect(nodes.map(({ state }) => state)).toEqual(nodes.map(() => 'running'));
-    expect(refused).toBeInstanceOf(Error);
-    expect(during, 'acknowledged without a leader').toBe(0);
+    expect(writeError).toBeInstanceOf(Error);
+    expect(acknowledgedWithoutLeader, 'acknowledged without a leader').toBe(0);
     expect(gaps.map(({ fault }) => fault?.text)).toContain('no leader');
-    await world.expectNothingLost(load);
+    await fixture.expectNothingLost(workload);
   });
 
   it('keeps serving clients of the followers while the leader is paused', async () => {
-    await using world = await World.share({ workers: 0 });
-    const [leader = '', ...followers] = centralNames(await world.cluster.status());
-    const load = await world.load(followers);
-    await load.progress(30, 10_000);
+    await using fixture = await World.share({ workers: 0 });
+    const [leader = '', ...followers] = centralNames(await fixture.cluster.status());
+    const workload = await fixture.load(followers);
+    await workload.progress(30, 10_000);
 
-    await world.cluster.pause('leader');
-    await load.progress(30, 8_000);
-    await world.cluster.heal({ node: leader });
-    await world.healthy();
-    await load.halt();
+    await fixture.cluster.pause('leader');
+    await workload.progress(30, 8_000);
+    await fixture.cluster.heal({ node: leader });
+    await fixture.healthy();
+    await workload.halt();
 
-    const check = await world.expectNothingLost(load);
-    expect(check.unknown).toBe(0);
+    const counts = await fixture.expectNothingLost(workload);
+    expect(counts.unknown).toBe(0);
   });
 
   it('keeps serving requests after two of five members are killed', async () => {
-    await using world = await World.share({ central: 5, workers: 0 });
-    const [leader = '', first = '', ...others] = centralNames(await world.cluster.status());
-    const load = await world.load(others);
-    await load.progress(30, 10_000);
+    await using fixture = await World.share({ central: 5, workers: 0 });
+    const [leader = '', follower = '', ...survivors] = centralNames(await fixture.cluster.status());
+    const workload = await fixture.load(survivors);
+    await workload.progress(30, 10_000);
 
-    await world.cluster.kill(leader);
-    await world.cluster.kill(first);
-    await load.progress(30, 10_000);
-    await load.halt();
+    await fixture.cluster.kill(leader);
+    await fixture.cluster.kill(follower);
+    await workload.progress(30, 10_000);
+    await workload.halt();
 
-    await world.expectNothingLost(load);
+    await fixture.expectNothingLost(workload);
   });
 });

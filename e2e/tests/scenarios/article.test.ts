@@ -11,18 +11,18 @@ describe("the article's core-01.yaml on the process runtime", () => {
   it('boots a node named core-01 and skips only the Docker units', async () => {
     const cloudConfigs = { central: articleFile('core-01.yaml') };
 
-    await using world = await World.boot({ central: 1, workers: 0, cloudConfigs });
+    await using fixture = await World.boot({ central: 1, workers: 0, cloudConfigs });
 
-    const [node] = (await world.cluster.status()).nodes;
+    const [node] = (await fixture.cluster.status()).nodes;
     expect(node?.name).toBe('core-01');
-    const written = join(node?.root ?? '', 'etc/conf.d/nfs');
-    expect(readFileSync(written, 'utf8')).toBe('OPTS_RPC_MOUNTD=""\n');
-    expect(statSync(written).mode & 0o777).toBe(0o644);
-    const skipped = (node?.units ?? []).filter((unit) => unit.state === 'skipped');
-    expect(skipped.map((unit) => unit.name).sort()).toEqual([
+    const nfsConfigPath = join(node?.root ?? '', 'etc/conf.d/nfs');
+    expect(readFileSync(nfsConfigPath, 'utf8')).toBe('OPTS_RPC_MOUNTD=""\n');
+    expect(statSync(nfsConfigPath).mode & 0o777).toBe(0o644);
+    const skippedUnits = (node?.units ?? []).filter((unit) => unit.state === 'skipped');
+    expect(skippedUnits.map((unit) => unit.name).sort()).toEqual([
       'docker-tcp.socket',
       'docker.service',
     ]);
-    for (const unit of skipped) expect(unit.reason).toMatch(/Docker/);
+    for (const unit of skippedUnits) expect(unit.reason).toMatch(/Docker/);
   });
 });

@@ -9,66 +9,69 @@ import { reportNotTested } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { World, runtimes } from '../../support/world.js';
 
-const root = join(import.meta.dirname, '../../..');
+const repoRoot = join(import.meta.dirname, '../../..');
 const hasEtcd = spawnSync('/usr/bin/etcd', ['--version']).status === 0;
 if (!hasEtcd) reportNotTested("no /usr/bin/etcd: data import is tested only with Corral's members");
-const kinds = [
+const configurations = [
   ...runtimes.map((runtime) => [runtime, 'corral'] as const),
   ...(hasEtcd ? [['process', 'etcd'] as const] : []),
 ];
 
 /** Recreates the etcd 3.6 data directory that packages/kv-raft/test/etcd-data/newer-etcd.slow.test.ts recorded. */
-function layFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-brought-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const path = join(root, 'packages/kv-raft/test/fixtures/etcd-3.6-v3.json');
+function createEtcdDataDir(): string {
+  const dir = mkdtempSync(join(tmpdir(), 'corral-brought-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const path = join(repoRoot, 'packages/kv-raft/test/fixtures/etcd-3.6-v3.json');
   const { files } = JSON.parse(readFileSync(path, 'utf8')) as {
     readonly files: Readonly<Record<string, string>>;
   };
-  for (const [name, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, name)), { recursive: true });
-    writeFileSync(join(folder, name), gunzipSync(Buffer.from(text, 'base64')));
+  for (const [name, base64] of Object.entries(files)) {
+    mkdirSync(dirname(join(dir, name)), { recursive: true });
+    writeFileSync(join(dir, name), gunzipSync(Buffer.from(base64, 'base64')));
   }
-  return folder;
+  return dir;
 }
 
 /** Logs in as root and reads a key from one member's local state, with a serializable read. */
-async function valueOn(url: string, key: string): Promise<string | undefined> {
-  const ask = async (path: string, body: object, headers = {}): Promise<unknown> => {
-    const answer = await fetch(`${url}/v3/${path}`, {
+async function readLocalValue(url: string, key: string): Promise<string | undefined> {
+  const post = async (path: string, body: object, headers = {}): Promise<unknown> => {
+    const response = await fetch(`${url}/v3/${path}`, {
       method: 'POST',
       headers,
       body: JSON.stringify(body),
     });
-    return answer.json();
+    return response.json();
   };
-  const login = await ask('auth/authenticate', { name: 'root', password: 'pw' });
+  const login = await post('auth/authenticate', { name: 'root', password: 'pw' });
   const { token } = login as { readonly token: string };
   const range = { key: btoa(key), serializable: true };
-  const found = await ask('kv/range', range, { Authorization: token });
-  const [first] = (found as { readonly kvs?: readonly { readonly value: string }[] }).kvs ?? [];
-  return first === undefined ? undefined : atob(first.value);
+  const rangeResponse = await post('kv/range', range, { Authorization: token });
+  const [keyValue] =
+    (rangeResponse as { readonly kvs?: readonly { readonly value: string }[] }).kvs ?? [];
+  return keyValue === undefined ? undefined : atob(keyValue.value);
 }
 
-it.each(kinds)(
+it.each(configurations)(
   '%s nodes running %s start with imported data and restore it on reset',
   async (runtime, store) => {
-    const from = layFolder();
-    const sums = (): string =>
-      execFileSync('sh', ['-c', 'find . -type f | sort | xargs sha1sum'], { cwd: from }).toString();
-    const before = sums();
+    const sourceDir = createEtcdDataDir();
+    const computeChecksums = (): string =>
+      execFileSync('sh', ['-c', 'find . -type f | sort | xargs sha1sum'], {
+        cwd: sourceDir,
+      }).toString();
+    const checksumsBefore = computeChecksums();
 
-    await using world = await World.boot({ runtime, store, workers: 1, from });
-    const urls = await world.cluster.endpoints();
-    const values = await Promise.all(urls.map((url) => valueOn(url, 'a')));
-    const { data } = await world.cluster.status();
-    await world.cluster.kill('leader');
-    await world.cluster.reset();
-    const again = await Promise.all(urls.map((url) => valueOn(url, 'a')));
+    await using fixture = await World.boot({ runtime, store, workers: 1, from: sourceDir });
+    const urls = await fixture.cluster.endpoints();
+    const values = await Promise.all(urls.map((url) => readLocalValue(url, 'a')));
+    const { data } = await fixture.cluster.status();
+    await fixture.cluster.kill('leader');
+    await fixture.cluster.reset();
+    const valuesAfterReset = await Promise.all(urls.map((url) => readLocalValue(url, 'a')));
 
     expect(values).toEqual(['3', '3', '3']);
-    expect(again).toEqual(values);
-    expect(data).toMatchObject({ path: from, origin: 'etcd 3.6', v3: { keys: 2, leases: 1 } });
-    expect(sums()).toBe(before);
+    expect(valuesAfterReset).toEqual(values);
+    expect(data).toMatchObject({ path: sourceDir, origin: 'etcd 3.6', v3: { keys: 2, leases: 1 } });
+    expect(computeChecksums()).toBe(checksumsBefore);
   },
 );

@@ -13,13 +13,13 @@ if (engine !== undefined && !canBuild) {
 }
 
 describe.runIf(engine !== undefined && canBuild)('the cli image', () => {
-  const image = useImages(engine!, ['cli']);
+  const imageRef = useImages(engine!, ['cli']);
 
   /** Runs the image, asserts that it exits with 0, and returns its output. */
-  async function run(options: Parameters<typeof createContainer>[1]): Promise<string> {
+  async function runImage(options: Parameters<typeof createContainer>[1]): Promise<string> {
     const container = await createContainer(engine!, {
       ...options,
-      Image: image('cli'),
+      Image: imageRef('cli'),
       Tty: true,
     });
     onTestFinished(() => container.remove({ force: true }));
@@ -31,19 +31,21 @@ describe.runIf(engine !== undefined && canBuild)('the cli image', () => {
   }
 
   it("contains a minimal Debian and Corral's dependencies, without node or test software", async () => {
-    const status = '/var/lib/dpkg/status';
-    const files = await filesOf(engine!, image('cli'), (path) => path === status);
+    const dpkgStatusPath = '/var/lib/dpkg/status';
+    const files = await filesOf(engine!, imageRef('cli'), (path) => path === dpkgStatusPath);
 
-    const namesBy = (pattern: RegExp): ReadonlySet<string> =>
+    const matchPathSegments = (pattern: RegExp): ReadonlySet<string> =>
       new Set([...files.keys()].flatMap((path) => pattern.exec(path)?.[1] ?? []));
-    const debian = [...(files.get(status) ?? '').matchAll(/^Package: (.+)$/gm)].map(
+    const debianPackages = [...(files.get(dpkgStatusPath) ?? '').matchAll(/^Package: (.+)$/gm)].map(
       ([, name]) => name,
     );
-    const packages = namesBy(/^\/opt\/corral\/packages\/([^/]+)\//);
-    const libraries = namesBy(/^\/opt\/corral\/node_modules\/([^/]+)\//);
-    expect(debian).toContain('dash');
+    const packages = matchPathSegments(/^\/opt\/corral\/packages\/([^/]+)\//);
+    const libraries = matchPathSegments(/^\/opt\/corral\/node_modules\/([^/]+)\//);
+    expect(debianPackages).toContain('dash');
     expect(
-      debian.filter((name) => /^(systemd|docker|openssh|sudo|git|vim|curl)/.test(name ?? '')),
+      debianPackages.filter((name) =>
+        /^(systemd|docker|openssh|sudo|git|vim|curl)/.test(name ?? ''),
+      ),
     ).toEqual([]);
     expect(['cli', 'kv-raft', 'sim', 'mutants'].filter((name) => packages.has(name))).toEqual([
       'cli',
@@ -59,9 +61,9 @@ describe.runIf(engine !== undefined && canBuild)('the cli image', () => {
     async () => {
       const Binds = [`${engine!.address.slice('unix://'.length)}:/var/run/docker.sock`];
 
-      const output = await run({ Cmd: ['image', 'ls'], HostConfig: { Binds } });
+      const output = await runImage({ Cmd: ['image', 'ls'], HostConfig: { Binds } });
 
-      const [, tag = ''] = image('cli').split(':');
+      const [, tag = ''] = imageRef('cli').split(':');
       expect(output).toMatch(new RegExp(`cli +${tag} .*current`));
     },
   );
@@ -74,7 +76,7 @@ describe.runIf(engine !== undefined && canBuild)('the cli image', () => {
       corral etcdctl get hello --print-value-only
       corral down`;
 
-    const output = await run({
+    const output = await runImage({
       Entrypoint: ['sh', '-c', script],
       HostConfig: { NetworkMode: 'none' },
     });

@@ -8,7 +8,7 @@ import type { CloudConfigFile } from '@corral/cluster';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { World, runtimes } from '../../support/world.js';
 
-const urls = [
+const urlSettings = [
   '    advertise-client-urls: http://$private_ipv4:2379',
   '    initial-advertise-peer-urls: http://$private_ipv4:2380',
   '    listen-client-urls: http://0.0.0.0:2379',
@@ -16,18 +16,18 @@ const urls = [
 ];
 
 /** Writes a cloud-config with the given lines under `coreos:` to a temporary file, and reads it back. */
-function saved(...lines: readonly string[]): CloudConfigFile {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-cloud-config-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  const path = join(folder, 'a.yaml');
+function writeCloudConfig(...lines: readonly string[]): CloudConfigFile {
+  const dir = mkdtempSync(join(tmpdir(), 'corral-cloud-config-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  const path = join(dir, 'a.yaml');
   writeFileSync(path, ['#cloud-config', 'coreos:', ...lines, ''].join('\n'));
   return readCloudConfig(path);
 }
 
-async function takesWrites(world: World): Promise<void> {
-  const client = await world.client();
+async function expectWritable(fixture: World): Promise<void> {
+  const client = await fixture.client();
   await client.keys.set('/a', 'b');
-  await world.everywhere('/a', 'b');
+  await fixture.everywhere('/a', 'b');
 }
 
 describe('a three-node cluster', () => {
@@ -35,26 +35,30 @@ describe('a three-node cluster', () => {
     ['is commented out', '    #discovery: https://discovery.etcd.io/<token>'],
     ['was never filled in', '    discovery: https://discovery.etcd.io/<token>'],
   ])('boots when the discovery URL %s', async (_, line) => {
-    const central = saved('  etcd2:', line, ...urls);
+    const central = writeCloudConfig('  etcd2:', line, ...urlSettings);
 
-    await using world = await World.boot({ workers: 0, cloudConfigs: { central } });
+    await using fixture = await World.boot({ workers: 0, cloudConfigs: { central } });
 
-    await takesWrites(world);
+    await expectWritable(fixture);
     expect(readFileSync(central.path ?? '', 'utf8')).toBe(central.text);
   });
 
   it('boots when the cloud-config has no etcd2 section', async () => {
-    const central = saved('  units:', '    - name: etcd2.service', '      command: start');
+    const central = writeCloudConfig(
+      '  units:',
+      '    - name: etcd2.service',
+      '      command: start',
+    );
 
-    await using world = await World.boot({ workers: 0, cloudConfigs: { central } });
+    await using fixture = await World.boot({ workers: 0, cloudConfigs: { central } });
 
-    await takesWrites(world);
+    await expectWritable(fixture);
   });
 });
 
 describe.each(runtimes)('cloud-configs on the %s runtime', (runtime) => {
   it("boots an etcd 0.4 config, and a worker config that lists another cluster's members", async () => {
-    const central = saved(
+    const central = writeCloudConfig(
       '  etcd:',
       '    discovery: https://discovery.etcd.io/0123456789abcdef0123456789abcdef',
       '    addr: $private_ipv4:4001',
@@ -73,63 +77,65 @@ describe.each(runtimes)('cloud-configs on the %s runtime', (runtime) => {
       '        RemainAfterExit=yes',
       '        ExecStart=/usr/bin/etcdctl set /announced yes',
     );
-    const worker = saved(
+    const worker = writeCloudConfig(
       '  etcd2:',
       '    proxy: on',
       '    initial-cluster: 6d8d9d92=http://127.9.9.9:2380',
       '    listen-client-urls: http://0.0.0.0:2379',
     );
-    const wanted = { runtime, central: 1, workers: 1, cloudConfigs: { central, worker } };
+    const options = { runtime, central: 1, workers: 1, cloudConfigs: { central, worker } };
 
-    await using world = await World.boot(wanted);
+    await using fixture = await World.boot(options);
 
-    const [node] = (await world.cluster.status()).nodes;
+    const [node] = (await fixture.cluster.status()).nodes;
     expect(node?.peerUrls[0]).toMatch(/:7001$/);
-    const units = new Map(node?.units.map(({ name, state }) => [name, state]));
-    expect([units.get('etcd2.service'), units.get('announce.service')]).toEqual([
+    const unitStates = new Map(node?.units.map(({ name, state }) => [name, state]));
+    expect([unitStates.get('etcd2.service'), unitStates.get('announce.service')]).toEqual([
       'active',
       'active',
     ]);
-    await world.everywhere('/announced', 'yes');
-    await (await world.client(['w1'])).keys.set('/through', 'w1');
-    await world.everywhere('/through', 'w1');
+    await fixture.everywhere('/announced', 'yes');
+    await (await fixture.client(['w1'])).keys.set('/through', 'w1');
+    await fixture.everywhere('/through', 'w1');
   });
 
   it('applies an edited config on restart, ignores an invalid one and keeps the data', async () => {
-    const central = saved('  etcd2:', ...urls);
+    const central = writeCloudConfig('  etcd2:', ...urlSettings);
     const path = central.path ?? '';
-    const wanted = { runtime, central: 1, workers: 0, cloudConfigs: { central } };
-    await using world = await World.boot(wanted);
-    await takesWrites(world);
-    const { home, cluster, spec } = world;
-    const more = 'write_files: [{path: /etc/added, content: now}]\n';
+    const options = { runtime, central: 1, workers: 0, cloudConfigs: { central } };
+    await using fixture = await World.boot(options);
+    await expectWritable(fixture);
+    const { home, cluster, spec } = fixture;
+    const addedConfig = 'write_files: [{path: /etc/added, content: now}]\n';
 
-    writeFileSync(path, `${central.text}${more}`);
+    writeFileSync(path, `${central.text}${addedConfig}`);
     await cluster.act('n1', 'restart');
-    const added = await world.run('n1', ['cat', 'etc/added']);
+    const addedFile = await fixture.run('n1', ['cat', 'etc/added']);
     writeFileSync(path, `${central.text}write_files: [\n`);
     const { nodes } = await cluster.act('n1', 'restart');
 
-    expect(added.stdout.trim()).toBe('now');
+    expect(addedFile.stdout.trim()).toBe('now');
     expect(nodes[0]?.warnings?.join()).toMatch(
       /a\.yaml:\d+:\d+ .*n1 keeps its previous cloud-config/,
     );
-    await world.everywhere('/a', 'b');
+    await fixture.everywhere('/a', 'b');
 
-    const other = saved('  etcd2:', '    heartbeat-interval: 50', ...urls);
-    const asked = { home, spec: { ...spec, cloudConfigs: { central: other } } };
-    const refused = await cluster.checkSame(asked.spec).catch((error: unknown) => error);
+    const otherConfig = writeCloudConfig('  etcd2:', '    heartbeat-interval: 50', ...urlSettings);
+    const ensureOptions = { home, spec: { ...spec, cloudConfigs: { central: otherConfig } } };
+    const mismatchError = await cluster
+      .checkSame(ensureOptions.spec)
+      .catch((error: unknown) => error);
     await cluster.stop();
-    const { was } = await Cluster.ensure(asked);
+    const { was: previousState } = await Cluster.ensure(ensureOptions);
 
-    expect(refused).toMatchObject({
+    expect(mismatchError).toMatchObject({
       code: 'E_CLUSTER_EXISTS',
       remedies: expect.arrayContaining([
         expect.stringMatching(/^corral stop .* && corral up .* --cloud-config central=/),
       ]) as unknown,
     });
-    expect(was).toBe('stopped');
-    expect(cluster.plan.nodes[0]?.cloudConfig.text).toBe(other.text);
-    await world.everywhere('/a', 'b');
+    expect(previousState).toBe('stopped');
+    expect(cluster.plan.nodes[0]?.cloudConfig.text).toBe(otherConfig.text);
+    await fixture.everywhere('/a', 'b');
   });
 });

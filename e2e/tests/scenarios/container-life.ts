@@ -7,66 +7,68 @@ import { World, usual } from '../../support/world.js';
 
 export function containerLife(): void {
   it("keeps a node's data, member ID and addresses across a reboot", async () => {
-    await using world = await World.share(usual('docker'));
-    const before = await world.leader();
-    const client = await world.client();
+    await using fixture = await World.share(usual('docker'));
+    const nodeBefore = await fixture.leader();
+    const client = await fixture.client();
     await client.keys.set('/kept', 'over a reboot');
-    const started = await world.run(before.name, ['stat', '-c', '%Y', '/proc/1']);
+    const bootTime = await fixture.run(nodeBefore.name, ['stat', '-c', '%Y', '/proc/1']);
 
-    await world.run(before.name, ['systemctl', 'reboot']).catch(() => undefined);
+    await fixture.run(nodeBefore.name, ['systemctl', 'reboot']).catch(() => undefined);
     await poll(
       async () => {
-        const now = await world
-          .run(before.name, ['stat', '-c', '%Y', '/proc/1'])
+        const currentBootTime = await fixture
+          .run(nodeBefore.name, ['stat', '-c', '%Y', '/proc/1'])
           .catch(() => undefined);
-        return now?.code === 0 && now.stdout !== started.stdout ? true : undefined;
+        return currentBootTime?.code === 0 && currentBootTime.stdout !== bootTime.stdout
+          ? true
+          : undefined;
       },
       { clock: systemClock, what: 'the node to come back', timeoutMs: 60_000 },
     );
-    await world.healthy(60_000);
-    const { nodes } = await world.cluster.status();
-    const after = nodes.find((node) => node.name === before.name);
-    await world.everywhere('/kept', 'over a reboot');
+    await fixture.healthy(60_000);
+    const { nodes } = await fixture.cluster.status();
+    const nodeAfter = nodes.find((node) => node.name === nodeBefore.name);
+    await fixture.everywhere('/kept', 'over a reboot');
 
-    expect(after).toMatchObject({
-      memberId: before.memberId,
-      address: before.address,
-      clientUrls: before.clientUrls,
-      container: before.container,
+    expect(nodeAfter).toMatchObject({
+      memberId: nodeBefore.memberId,
+      address: nodeBefore.address,
+      clientUrls: nodeBefore.clientUrls,
+      container: nodeBefore.container,
     });
   });
 
   it('refuses to restart a node whose container is gone, but lets it be replaced', async () => {
-    await using world = await World.share(usual('docker'));
-    const { nodes } = await world.cluster.status();
-    const client = await world.client(['n1', 'n2']);
+    await using fixture = await World.share(usual('docker'));
+    const { nodes } = await fixture.cluster.status();
+    const client = await fixture.client(['n1', 'n2']);
     docker('rm', '-f', nodes.find(({ name }) => name === 'n3')?.container ?? '');
 
-    const started = await world.cluster.act('n3', 'start').catch((error: unknown) => error);
+    const startError = await fixture.cluster.act('n3', 'start').catch((error: unknown) => error);
     // The next daemon adopts the running containers, and its boot fails with the same error.
-    await killKeeper(world.home);
-    const adopted = await world.cluster.start().catch((error: unknown) => error);
-    const after = await world.cluster.status();
+    await killKeeper(fixture.home);
+    const adoptionError = await fixture.cluster.start().catch((error: unknown) => error);
+    const status = await fixture.cluster.status();
     await client.keys.set('/kept', 'by two');
-    await world.everywhere('/kept', 'by two');
-    await world.cluster.removeNode('n3');
-    const added = await world.cluster.addNode('central');
+    await fixture.everywhere('/kept', 'by two');
+    await fixture.cluster.removeNode('n3');
+    const addedNode = await fixture.cluster.addNode('central');
 
-    const gone = {
+    const missingContainerError = {
       code: 'E_FAILED',
       message: expect.stringContaining(
         'the container of n3 no longer exists, so its data is lost',
       ) as unknown,
     };
-    expect(started).toMatchObject(gone);
-    expect(adopted).toMatchObject(gone);
-    expect(after.nodes.map(({ name, state }) => [name, state])).toEqual([
+    expect(startError).toMatchObject(missingContainerError);
+    expect(adoptionError).toMatchObject(missingContainerError);
+    expect(status.nodes.map(({ name, state }) => [name, state])).toEqual([
       ['n1', 'running'],
       ['n2', 'running'],
       ['n3', 'stopped'],
       ['w1', 'running'],
     ]);
-    expect(added).toBe('n3');
-    await world.everywhere('/kept', 'by two');
+    expect(addedNode).toBe('n3');
+    await fixture.everywhere('/kept', 'by two');
   });
 }

@@ -5,8 +5,8 @@ import { killKeeper } from '../../support/on-engine.js';
 import { World, centralNames, usual } from '../../support/world.js';
 
 /** With 50% packet loss, the chance of losing all of these datagrams or none is below one in a million. */
-const datagrams = 100;
-const receive = `
+const datagramCount = 100;
+const receiverScript = `
 const socket = require('dgram').createSocket('udp4');
 let count = 0;
 socket.on('message', (data) => {
@@ -16,11 +16,11 @@ socket.on('message', (data) => {
 socket.bind(7000, () => require('fs').writeFileSync('/tmp/receives', ''));`;
 // Resolves the name only once. Otherwise each datagram would wait for its own DNS lookup, and the
 // end marker could overtake the others.
-const send = `
+const senderScript = `
 const socket = require('dgram').createSocket('udp4');
 require('dns').lookup(process.argv[1], 4, (error, address) => {
   const say = (text) => socket.send(text, 7000, address);
-  for (let i = 0; i < ${datagrams}; i += 1) say('one');
+  for (let i = 0; i < ${datagramCount}; i += 1) say('one');
   let ends = 0;
   const timer = setInterval(() => {
     say('end');
@@ -29,94 +29,108 @@ require('dns').lookup(process.argv[1], 4, (error, address) => {
 });`;
 
 /** Sends `datagramCount` UDP datagrams from one node to another, and returns how many arrive. */
-async function arriving(world: World, from: string, to: string): Promise<number> {
-  const begin = `rm -f /tmp/receives /tmp/count; (node -e "$0" >/tmp/count 2>&1 </dev/null &)
+async function countDeliveredDatagrams(fixture: World, from: string, to: string): Promise<number> {
+  const startReceiver = `rm -f /tmp/receives /tmp/count; (node -e "$0" >/tmp/count 2>&1 </dev/null &)
     until [ -e /tmp/receives ]; do sleep 0.05; done`;
-  await world.run(to, ['sh', '-c', begin, receive]);
-  await world.run(from, ['node', '-e', send, to]);
-  const end = 'until [ -s /tmp/count ]; do sleep 0.05; done; cat /tmp/count';
-  return Number((await world.run(to, ['sh', '-c', end])).stdout);
+  await fixture.run(to, ['sh', '-c', startReceiver, receiverScript]);
+  await fixture.run(from, ['node', '-e', senderScript, to]);
+  const readCount = 'until [ -s /tmp/count ]; do sleep 0.05; done; cat /tmp/count';
+  return Number((await fixture.run(to, ['sh', '-c', readCount])).stdout);
 }
 
 /**
  * Requests /version from one node to another. Returns curl's exit code, which is 0 on success and
  * 28 on a timeout.
  */
-async function ask(world: World, from: string, to: string): Promise<number> {
+async function curlVersion(fixture: World, from: string, to: string): Promise<number> {
   const url = `http://${to}:2379/version`;
-  return (await world.run(from, ['curl', '-s', '-o', '/dev/null', '--max-time', '1', url])).code;
+  return (await fixture.run(from, ['curl', '-s', '-o', '/dev/null', '--max-time', '1', url])).code;
 }
 
 export function containerLinks(): void {
   it('applies packet loss and a bandwidth limit to one link, and removes both on heal', async () => {
-    await using world = await World.share(usual('docker'));
-    const [leader = '', near = '', far = ''] = centralNames(await world.cluster.status());
-    const client = await world.client([leader]);
+    await using fixture = await World.share(usual('docker'));
+    const [leader = '', clientNode = '', serverNode = ''] = centralNames(
+      await fixture.cluster.status(),
+    );
+    const client = await fixture.client([leader]);
     await client.keys.set('/large', 'x'.repeat(400_000));
-    await world.everywhere('/large', 'x'.repeat(400_000));
-    const seconds = async (): Promise<number> => {
-      const words = ['curl', '-s', '-o', '/dev/null', '-w', '%{time_total} %{size_download}'];
-      const url = `http://${far}:2379/v2/keys/large`;
-      const [time, size] = (await world.run(near, [...words, url])).stdout.split(' ').map(Number);
+    await fixture.everywhere('/large', 'x'.repeat(400_000));
+    const timeDownload = async (): Promise<number> => {
+      const curlArgs = ['curl', '-s', '-o', '/dev/null', '-w', '%{time_total} %{size_download}'];
+      const url = `http://${serverNode}:2379/v2/keys/large`;
+      const [time, size] = (await fixture.run(clientNode, [...curlArgs, url])).stdout
+        .split(' ')
+        .map(Number);
       expect(size).toBeGreaterThan(400_000);
       return time ?? NaN;
     };
 
-    const link = [{ from: near, to: far }];
-    const lossy = await world.cluster.inject({ kind: 'drop', links: link, lossRatio: 0.5 });
-    const some = await arriving(world, near, far);
-    const others = await arriving(world, near, leader);
-    await world.cluster.heal({ id: lossy?.id ?? NaN });
-    const all = await arriving(world, near, far);
+    const lossyLinks = [{ from: clientNode, to: serverNode }];
+    const dropFault = await fixture.cluster.inject({
+      kind: 'drop',
+      links: lossyLinks,
+      lossRatio: 0.5,
+    });
+    const deliveredWithLoss = await countDeliveredDatagrams(fixture, clientNode, serverNode);
+    const deliveredOnOtherLink = await countDeliveredDatagrams(fixture, clientNode, leader);
+    await fixture.cluster.heal({ id: dropFault?.id ?? NaN });
+    const deliveredAfterHeal = await countDeliveredDatagrams(fixture, clientNode, serverNode);
 
-    const slow = [{ from: far, to: near }];
-    await world.cluster.inject({
+    const slowLinks = [{ from: serverNode, to: clientNode }];
+    await fixture.cluster.inject({
       kind: 'slow',
-      links: slow,
+      links: slowLinks,
       delayMs: 0,
       jitterMs: 0,
       bytesPerSecond: 200_000,
     });
-    const held = await seconds();
-    await world.cluster.heal();
-    const left = await world.run(far, ['sh', '-c', 'tc qdisc show dev eth0; iptables -S CORRAL']);
+    const throttledSeconds = await timeDownload();
+    await fixture.cluster.heal();
+    const remainingRules = await fixture.run(serverNode, [
+      'sh',
+      '-c',
+      'tc qdisc show dev eth0; iptables -S CORRAL',
+    ]);
 
-    expect(some).toBeGreaterThan(0);
-    expect(some).toBeLessThan(datagrams);
-    expect([others, all]).toEqual([datagrams, datagrams]);
+    expect(deliveredWithLoss).toBeGreaterThan(0);
+    expect(deliveredWithLoss).toBeLessThan(datagramCount);
+    expect([deliveredOnOtherLink, deliveredAfterHeal]).toEqual([datagramCount, datagramCount]);
     // 400 kB at 200 kB/s takes two seconds, minus the initial burst that the kernel allows.
-    expect(held).toBeGreaterThan(1);
-    expect(await seconds()).toBeLessThan(held);
-    expect(left.stdout).not.toMatch(/htb|netem|-j /);
+    expect(throttledSeconds).toBeGreaterThan(1);
+    expect(await timeDownload()).toBeLessThan(throttledSeconds);
+    expect(remainingRules.stdout).not.toMatch(/htb|netem|-j /);
   });
 
   it('enforces a partition that was injected while the node was paused', async () => {
-    await using world = await World.share(usual('docker'));
-    const [leader = '', follower = '', other = ''] = centralNames(await world.cluster.status());
+    await using fixture = await World.share(usual('docker'));
+    const [leader = '', follower = '', otherFollower = ''] = centralNames(
+      await fixture.cluster.status(),
+    );
 
-    const paused = await world.cluster.pause(follower);
-    await world.cluster.partition([follower], [leader]);
-    await world.cluster.heal({ id: paused?.id ?? NaN });
-    const cut = await ask(world, follower, leader);
-    const open = await ask(world, follower, other);
-    await world.cluster.heal();
+    const pauseFault = await fixture.cluster.pause(follower);
+    await fixture.cluster.partition([follower], [leader]);
+    await fixture.cluster.heal({ id: pauseFault?.id ?? NaN });
+    const partitionedCode = await curlVersion(fixture, follower, leader);
+    const reachableCode = await curlVersion(fixture, follower, otherFollower);
+    await fixture.cluster.heal();
 
-    expect([cut, open]).toEqual([28, 0]);
-    expect(await ask(world, follower, leader)).toBe(0);
+    expect([partitionedCode, reachableCode]).toEqual([28, 0]);
+    expect(await curlVersion(fixture, follower, leader)).toBe(0);
   });
 
   it('clears the faults of a killed daemon when the next daemon starts', async () => {
-    await using world = await World.share(usual('docker'));
-    const [leader = '', follower = ''] = centralNames(await world.cluster.status());
-    await world.cluster.partition([follower], [leader]);
-    const cut = await ask(world, follower, leader);
+    await using fixture = await World.share(usual('docker'));
+    const [leader = '', follower = ''] = centralNames(await fixture.cluster.status());
+    await fixture.cluster.partition([follower], [leader]);
+    const partitionedCode = await curlVersion(fixture, follower, leader);
 
-    await killKeeper(world.home);
-    const faults = await world.cluster.faults();
+    await killKeeper(fixture.home);
+    const faults = await fixture.cluster.faults();
 
-    expect(cut).toBe(28);
+    expect(partitionedCode).toBe(28);
     expect(faults).toEqual([]);
-    expect(await ask(world, follower, leader)).toBe(0);
-    await world.healthy();
+    expect(await curlVersion(fixture, follower, leader)).toBe(0);
+    await fixture.healthy();
   });
 }

@@ -15,46 +15,46 @@ import { articleFile } from '../../support/article.js';
 import { World, runtimes } from '../../support/world.js';
 
 const runtime = 'docker';
-const corral = join(import.meta.dirname, '../../../packages/cli/bin/corral.js');
+const corralBin = join(import.meta.dirname, '../../../packages/cli/bin/corral.js');
 
 /** Sends an HTTP GET, and returns the response body or the error message. */
-function ask(url: string): Promise<string> {
+function httpGet(url: string): Promise<string> {
   return new Promise((resolve) => {
-    const asked = request(url, (response) => {
+    const httpRequest = request(url, (response) => {
       let text = '';
       response.setEncoding('utf8');
       response.on('data', (chunk: string) => (text += chunk));
       response.on('end', () => resolve(text));
     });
-    asked.on('error', (error) => resolve(errorMessage(error)));
-    asked.end();
+    httpRequest.on('error', (error) => resolve(errorMessage(error)));
+    httpRequest.end();
   });
 }
 
 describe.runIf(runtimes.includes('docker'))('nodes on the Docker runtime', () => {
   it("boots the article's core-01.yaml with Docker running inside the node", async () => {
     const cloudConfigs = { central: articleFile('core-01.yaml') };
-    await using world = await World.boot({ runtime, central: 1, workers: 0, cloudConfigs });
-    const sh = (script: string) => world.run('core-01', ['sh', '-c', script]);
+    await using fixture = await World.boot({ runtime, central: 1, workers: 0, cloudConfigs });
+    const sh = (script: string) => fixture.run('core-01', ['sh', '-c', script]);
 
-    const [node] = (await world.cluster.status()).nodes;
-    const name = await sh('hostname');
+    const [node] = (await fixture.cluster.status()).nodes;
+    const hostname = await sh('hostname');
     const file = await sh("stat -c '%a %U' /etc/conf.d/nfs; cat /etc/conf.d/nfs");
-    const listens = await sh("ss -Hltn | awk '{print $4}'");
-    const inner = await sh('curl -s http://127.0.0.1:2375/info');
+    const listeners = await sh("ss -Hltn | awk '{print $4}'");
+    const dockerInfo = await sh('curl -s http://127.0.0.1:2375/info');
     const journal = await sh('journalctl -o cat -u "user-cloudinit*" --no-pager');
-    const access = world.cluster.access(await world.cluster.resolve('core-01'), process.env);
-    const fromHere = (await access.dockerHost()).replace('tcp:', 'http:');
-    const ping = await ask(`${fromHere}/_ping`);
+    const access = fixture.cluster.access(await fixture.cluster.resolve('core-01'), process.env);
+    const dockerUrl = (await access.dockerHost()).replace('tcp:', 'http:');
+    const ping = await httpGet(`${dockerUrl}/_ping`);
 
     expect(node?.name).toBe('core-01');
     expect(node?.clientUrls).toHaveLength(2);
-    expect(name.stdout).toBe('core-01\n');
+    expect(hostname.stdout).toBe('core-01\n');
     expect(file.stdout).toBe('644 root\nOPTS_RPC_MOUNTD=""\n');
     for (const port of [2375, 2379, 2380, 4001, 7001]) {
-      expect(listens.stdout).toMatch(new RegExp(`:${port}$`, 'm'));
+      expect(listeners.stdout).toMatch(new RegExp(`:${port}$`, 'm'));
     }
-    const info = JSON.parse(inner.stdout) as {
+    const info = JSON.parse(dockerInfo.stdout) as {
       readonly RegistryConfig: { readonly InsecureRegistryCIDRs: readonly string[] };
     };
     expect(info.RegistryConfig.InsecureRegistryCIDRs).toContain('0.0.0.0/0');
@@ -137,118 +137,126 @@ coreos:
     };
     const cloudConfigs = { central };
 
-    await using world = await World.boot({ runtime, central: 1, workers: 0, cloudConfigs });
+    await using fixture = await World.boot({ runtime, central: 1, workers: 0, cloudConfigs });
 
-    const { plan } = world.cluster;
+    const { plan } = fixture.cluster;
     const port = plan.nodes[0]?.published?.['7777'] ?? 0;
-    expect(await ask(`http://127.0.0.1:${port}/`)).toBe('heard');
-    const client = await world.client();
-    const until = <T>(what: string, look: () => Promise<T | undefined>): Promise<T> =>
-      poll(look, { clock: systemClock, what, timeoutMs: 20_000 });
-    const once = await until('the oneshot', () =>
+    expect(await httpGet(`http://127.0.0.1:${port}/`)).toBe('heard');
+    const client = await fixture.client();
+    const waitFor = <T>(description: string, check: () => Promise<T | undefined>): Promise<T> =>
+      poll(check, { clock: systemClock, what: description, timeoutMs: 20_000 });
+    const oneshotValue = await waitFor('the oneshot', () =>
       client.keys.get('/once').then(
         ({ node }) => node.value,
         () => undefined,
       ),
     );
-    const ticked = await until('the timer', async () => {
-      const { code, stdout } = await world.run('n1', ['cat', '/var/lib/ticked']);
+    const timerOutput = await waitFor('the timer', async () => {
+      const { code, stdout } = await fixture.run('n1', ['cat', '/var/lib/ticked']);
       return code === 0 ? stdout : undefined;
     });
-    expect(once).toBe('n1');
-    expect(ticked).toBe('ticked\n');
+    expect(oneshotValue).toBe('n1');
+    expect(timerOutput).toBe('ticked\n');
   });
 
   it('keeps clusters with the same name separate in two CORRAL_HOME directories', async () => {
-    await using one = await World.share({ runtime, central: 1, workers: 0 });
+    await using firstFixture = await World.share({ runtime, central: 1, workers: 0 });
     const home = mkdtempSync(join(tmpdir(), 'corral-e2e-'));
     onTestFinished(() => rmSync(home, { recursive: true, force: true }));
-    const two = await Cluster.up({ home, spec: one.spec, environment: process.env });
-    onTestFinished(() => two.down());
-    const client = await one.client();
+    const secondCluster = await Cluster.up({
+      home,
+      spec: firstFixture.spec,
+      environment: process.env,
+    });
+    onTestFinished(() => secondCluster.down());
+    const client = await firstFixture.client();
     await client.keys.set('/mine', 'alone');
-    const other = await two.client();
-    const seen = await other.keys.get('/mine').catch((error: unknown) => error);
-    other.close();
+    const secondClient = await secondCluster.client();
+    const readError = await secondClient.keys.get('/mine').catch((error: unknown) => error);
+    secondClient.close();
 
-    await two.down();
+    await secondCluster.down();
 
-    expect(seen).toMatchObject({ errorCode: 100 });
+    expect(readError).toMatchObject({ errorCode: 100 });
     expect(onEngine(home)).toEqual([]);
-    await one.everywhere('/mine', 'alone');
+    await firstFixture.everywhere('/mine', 'alone');
   });
 
   it('reports a port that was taken while the cluster was stopped, and keeps the data', async () => {
-    await using world = await World.share({ runtime, central: 1, workers: 0 });
-    const client = await world.client();
+    await using fixture = await World.share({ runtime, central: 1, workers: 0 });
+    const client = await fixture.client();
     await client.keys.set('/kept', 'over a taken port');
-    const [node] = (await world.cluster.status()).nodes;
+    const [node] = (await fixture.cluster.status()).nodes;
     const port = Number(new URL(node?.clientUrls[0] ?? '').port);
-    await world.cluster.stop();
-    const holder = createServer();
-    await new Promise<void>((resolve) => holder.listen({ host: '127.0.0.1', port }, resolve));
+    await fixture.cluster.stop();
+    const portBlocker = createServer();
+    await new Promise<void>((resolve) => portBlocker.listen({ host: '127.0.0.1', port }, resolve));
 
-    const failed = await world.cluster.start().catch((error: unknown) => error);
-    await new Promise((resolve) => holder.close(resolve));
-    await world.cluster.start();
+    const startError = await fixture.cluster.start().catch((error: unknown) => error);
+    await new Promise((resolve) => portBlocker.close(resolve));
+    await fixture.cluster.start();
 
-    expect(failed).toMatchObject({
+    expect(startError).toMatchObject({
       code: 'E_PORT_TAKEN',
       message: expect.stringContaining(String(port)) as unknown,
     });
-    await world.everywhere('/kept', 'over a taken port');
+    await fixture.everywhere('/kept', 'over a taken port');
   });
 
   it('recovers a cluster whose state directory was deleted, and removes it completely', async () => {
-    await using world = await World.share({ runtime, central: 1, workers: 0 });
-    const { address } = await world.leader();
-    const client = await world.client();
+    await using fixture = await World.share({ runtime, central: 1, workers: 0 });
+    const { address } = await fixture.leader();
+    const client = await fixture.client();
     await client.keys.set('/kept', 'without a folder');
 
-    rmSync(world.cluster.folder, { recursive: true });
-    const { home, spec } = world;
-    const again = await Cluster.up({ home, spec, environment: process.env }).catch(
+    rmSync(fixture.cluster.folder, { recursive: true });
+    const { home, spec } = fixture;
+    const upError = await Cluster.up({ home, spec, environment: process.env }).catch(
       (error: unknown) => error,
     );
-    const found = await recoverClusters(home, process.env);
-    const after = await world.leader();
+    const recovered = await recoverClusters(home, process.env);
+    const leaderAfter = await fixture.leader();
 
-    expect(again).toMatchObject({
+    expect(upError).toMatchObject({
       code: 'E_CLUSTER_EXISTS',
       message: `"${spec.name}" has no state directory, but still has Docker resources`,
       remedies: ['corral ls  # recovers the cluster'],
     });
-    expect(found).toEqual([world.cluster.name]);
-    expect(after.address).toBe(address);
-    await world.everywhere('/kept', 'without a folder');
-    const root = '{{.GraphDriver.Data.MergedDir}}';
-    const mounted = docker('inspect', '-f', root, after.container ?? '');
-    await world.cluster.down();
-    expect(onEngine(world.home)).toEqual([]);
-    expect(readFileSync('/proc/self/mounts', 'utf8')).not.toContain(mounted);
+    expect(recovered).toEqual([fixture.cluster.name]);
+    expect(leaderAfter.address).toBe(address);
+    await fixture.everywhere('/kept', 'without a folder');
+    const mergedDirTemplate = '{{.GraphDriver.Data.MergedDir}}';
+    const mergedDir = docker('inspect', '-f', mergedDirTemplate, leaderAfter.container ?? '');
+    await fixture.cluster.down();
+    expect(onEngine(fixture.home)).toEqual([]);
+    expect(readFileSync('/proc/self/mounts', 'utf8')).not.toContain(mergedDir);
   });
 
   it('garbage-collects the resources of a corral up that was killed with its daemon', async () => {
     const home = mkdtempSync(join(tmpdir(), 'corral-e2e-'));
     onTestFinished(() => rmSync(home, { recursive: true, force: true }));
-    const words = ['up', 'cut-short', '--runtime', 'docker', '--central', '1', '--workers', '0'];
+    const args = ['up', 'cut-short', '--runtime', 'docker', '--central', '1', '--workers', '0'];
     const env = { ...process.env, CORRAL_HOME: home };
-    const up = spawn(process.execPath, [corral, ...words], { env, stdio: 'ignore' });
-    const until = <T>(what: string, look: () => T | undefined): Promise<T> =>
-      poll(() => Promise.resolve(look()), { clock: systemClock, what, timeoutMs: 30_000 });
+    const up = spawn(process.execPath, [corralBin, ...args], { env, stdio: 'ignore' });
+    const waitFor = <T>(description: string, check: () => T | undefined): Promise<T> =>
+      poll(() => Promise.resolve(check()), {
+        clock: systemClock,
+        what: description,
+        timeoutMs: 30_000,
+      });
 
-    await until('the daemon to start', () => keeperOf(home));
-    await until('a container', () => (onEngine(home).length > 1 ? true : undefined));
+    await waitFor('the daemon to start', () => keeperOf(home));
+    await waitFor('a container', () => (onEngine(home).length > 1 ? true : undefined));
     up.kill('SIGKILL');
     await killKeeper(home);
-    await until('corral up to exit', () => (up.signalCode === null ? undefined : true));
-    const would = await collectGarbage(home, { dryRun: true, environment: process.env });
-    const left = onEngine(home);
-    const did = await collectGarbage(home, { dryRun: false, environment: process.env });
+    await waitFor('corral up to exit', () => (up.signalCode === null ? undefined : true));
+    const dryRunReport = await collectGarbage(home, { dryRun: true, environment: process.env });
+    const remainingResources = onEngine(home);
+    const report = await collectGarbage(home, { dryRun: false, environment: process.env });
 
-    expect(would.clusters).toEqual(['cut-short']);
-    expect(left.length).toBeGreaterThan(0);
-    expect(did.onEngine).toBeGreaterThan(0);
+    expect(dryRunReport.clusters).toEqual(['cut-short']);
+    expect(remainingResources.length).toBeGreaterThan(0);
+    expect(report.onEngine).toBeGreaterThan(0);
     expect(onEngine(home)).toEqual([]);
   });
 });

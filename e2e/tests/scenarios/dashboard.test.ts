@@ -13,67 +13,71 @@ describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboar
   });
   afterAll(() => browser.close());
 
-  const verdict = (page: Page, text: string) => page.getByRole('status').filter({ hasText: text });
-  const told = (page: Page, text: string) => page.locator('.events').getByText(text);
+  const statusBanner = (page: Page, text: string) =>
+    page.getByRole('status').filter({ hasText: text });
+  const eventLogEntry = (page: Page, text: string) => page.locator('.events').getByText(text);
 
   it.each(runtimes)(
     'kills the leader of %s nodes on a click and keeps the events across a reload',
     async (runtime) => {
-      await using world = await World.share({ runtime });
-      const { cluster } = world;
+      await using fixture = await World.share({ runtime });
+      const { cluster } = fixture;
       const page = await browser.newPage();
-      const requests: string[] = [];
-      page.on('request', (request) => requests.push(new URL(request.url()).origin));
+      const requestOrigins: string[] = [];
+      page.on('request', (request) => requestOrigins.push(new URL(request.url()).origin));
       await page.goto(cluster.pageUrl!);
-      await verdict(page, 'Healthy').waitFor();
+      await statusBanner(page, 'Healthy').waitFor();
       const { leader } = await cluster.status();
-      const load = await world.load();
+      const workload = await fixture.load();
 
       await page.getByRole('button', { name: 'Kill the leader' }).click();
       // Reload while the failover is in progress.
       await page.reload();
 
-      await verdict(page, `Degraded: ${leader!} killed`).waitFor();
-      const next = await cluster.waitFor.leader({ not: leader! });
-      await told(page, `${next.name} became leader, term ${next.raft!.term}`).waitFor();
-      await told(page, `${leader!} was killed`).first().waitFor();
-      for (const label of [`${leader!} killed`, `${next.name} leader`]) {
+      await statusBanner(page, `Degraded: ${leader!} killed`).waitFor();
+      const newLeader = await cluster.waitFor.leader({ not: leader! });
+      await eventLogEntry(
+        page,
+        `${newLeader.name} became leader, term ${newLeader.raft!.term}`,
+      ).waitFor();
+      await eventLogEntry(page, `${leader!} was killed`).first().waitFor();
+      for (const label of [`${leader!} killed`, `${newLeader.name} leader`]) {
         await page.getByRole('option', { name: label }).waitFor();
       }
 
       await page.getByRole('button', { name: 'Heal all' }).click();
-      await verdict(page, 'Healthy').waitFor();
-      await world.expectNothingLost(load);
-      expect([...new Set(requests)]).toEqual([new URL(cluster.pageUrl!).origin]);
+      await statusBanner(page, 'Healthy').waitFor();
+      await fixture.expectNothingLost(workload);
+      expect([...new Set(requestOrigins)]).toEqual([new URL(cluster.pageUrl!).origin]);
       await page.close();
     },
   );
 
   it("reports a write rate that matches the members' own counters", async () => {
-    await using world = await World.share();
-    const { cluster } = world;
+    await using fixture = await World.share();
+    const { cluster } = fixture;
     const { nodes } = await cluster.status();
-    const stored = async (): Promise<number> => {
+    const fetchSetCount = async (): Promise<number> => {
       const response = await fetch(`${nodes[0]!.clientUrls[0]!}/v2/stats/store`);
       return ((await response.json()) as { readonly setsSuccess: number }).setsSuccess;
     };
-    const client = await world.client();
+    const client = await fixture.client();
 
-    let before = 0;
-    let last: number | undefined;
-    let counted = 0;
-    for await (const news of cluster.watch()) {
-      if (news.kind !== 'rates') continue;
-      const { at, writesPerSecond } = news.rates;
+    let setsBefore = 0;
+    let previousSampleAt: number | undefined;
+    let countedWrites = 0;
+    for await (const update of cluster.watch()) {
+      if (update.kind !== 'rates') continue;
+      const { at: sampledAt, writesPerSecond } = update.rates;
       // Start writing after the first sample, so that every write is counted in a later sample.
-      if (last === undefined) {
-        before = await stored();
+      if (previousSampleAt === undefined) {
+        setsBefore = await fetchSetCount();
         for (let i = 0; i < 50; i += 1) await client.keys.set('/counted', String(i));
-      } else counted += (writesPerSecond * (at - last)) / 1_000;
-      last = at;
-      if (counted > 0 && writesPerSecond === 0) break;
+      } else countedWrites += (writesPerSecond * (sampledAt - previousSampleAt)) / 1_000;
+      previousSampleAt = sampledAt;
+      if (countedWrites > 0 && writesPerSecond === 0) break;
     }
 
-    expect(Math.round(counted)).toBe((await stored()) - before);
+    expect(Math.round(countedWrites)).toBe((await fetchSetCount()) - setsBefore);
   });
 });

@@ -11,26 +11,26 @@ describe("the article's cluster", () => {
   it.each(runtimes)(
     'replicates writes on %s nodes and loses none when the leader is killed',
     async (runtime) => {
-      await using world = await World.boot({ runtime, cloudConfigs, failover: 'etcd' });
-      expect((await world.cluster.status()).state).toBe('healthy');
-      const worker = await world.client(['w2']);
-      await worker.keys.set('/before', 'first leader');
-      await world.everywhere('/before', 'first leader');
-      const load = await world.load(['w1', 'w2']);
-      await load.progress(20, 10_000);
+      await using fixture = await World.boot({ runtime, cloudConfigs, failover: 'etcd' });
+      expect((await fixture.cluster.status()).state).toBe('healthy');
+      const workerClient = await fixture.client(['w2']);
+      await workerClient.keys.set('/before', 'first leader');
+      await fixture.everywhere('/before', 'first leader');
+      const workload = await fixture.load(['w1', 'w2']);
+      await workload.progress(20, 10_000);
 
-      const { name: killed } = await world.leader();
-      await world.cluster.kill(killed);
-      await world.leader({ not: killed });
-      await load.progress(20, 30_000);
-      await worker.keys.set('/after', 'next leader');
-      await world.cluster.heal();
-      await world.healthy(60_000);
-      await load.halt();
+      const { name: oldLeader } = await fixture.leader();
+      await fixture.cluster.kill(oldLeader);
+      await fixture.leader({ not: oldLeader });
+      await workload.progress(20, 30_000);
+      await workerClient.keys.set('/after', 'next leader');
+      await fixture.cluster.heal();
+      await fixture.healthy(60_000);
+      await workload.halt();
 
-      await world.everywhere('/before', 'first leader');
-      await world.everywhere('/after', 'next leader');
-      await world.expectNothingLost(load);
+      await fixture.everywhere('/before', 'first leader');
+      await fixture.everywhere('/after', 'next leader');
+      await fixture.expectNothingLost(workload);
     },
   );
 });

@@ -8,130 +8,130 @@ import { World, runtimes } from '../../support/world.js';
 
 const file = 'examples/flannel/node.yaml';
 const text = readFileSync(join(import.meta.dirname, '../../..', file), 'utf8');
-const config = '/coreos.com/network/config';
-const dropIn = '/etc/systemd/system/flanneld.service.d/50-network-config.conf';
+const networkConfigKey = '/coreos.com/network/config';
+const dropInPath = '/etc/systemd/system/flanneld.service.d/50-network-config.conf';
 
 /** Builds an image from the node's own socat binary, and starts a container that runs a TCP echo server. */
-const serve = `set -e
+const startEchoServer = `set -e
 tar -chf - -C / usr/bin/socat $(ldd /usr/bin/socat | grep -o '/[^ ]*' | cut -c 2-) | docker import - socat
 docker run -d --name echo --restart always --stop-signal KILL socat /usr/bin/socat -d -d TCP-LISTEN:7,fork,reuseaddr PIPE`;
 
 /** Waits until flanneld.service on a node matches `expected`, which is tested against "state: reason". */
-async function flanneld(world: World, node: string, want: RegExp): Promise<void> {
-  const look = async (): Promise<true | undefined> => {
-    const { units } = await world.cluster.resolve(node);
+async function waitForFlanneld(fixture: World, node: string, expected: RegExp): Promise<void> {
+  const check = async (): Promise<true | undefined> => {
+    const { units } = await fixture.cluster.resolve(node);
     const unit = units.find(({ name }) => name === 'flanneld.service');
-    return want.test(`${unit?.state}: ${unit?.reason ?? ''}`) ? true : undefined;
+    return expected.test(`${unit?.state}: ${unit?.reason ?? ''}`) ? true : undefined;
   };
-  const what = `flanneld of ${node} to be ${want}`;
-  await poll(look, { clock: systemClock, what, timeoutMs: 30_000 });
+  const description = `flanneld of ${node} to be ${expected}`;
+  await poll(check, { clock: systemClock, what: description, timeoutMs: 30_000 });
 }
 
 describe.runIf(runtimes.includes('docker'))('containers on two nodes with flannel', () => {
-  let world: World;
+  let fixture: World;
 
   async function sh(node: string, script: string): Promise<string> {
-    const { code, stdout, stderr } = await world.run(node, ['sh', '-c', script]);
+    const { code, stdout, stderr } = await fixture.run(node, ['sh', '-c', script]);
     if (code !== 0) throw new Error(`${node}: ${script} exited with ${code}: ${stdout}${stderr}`);
     return stdout.trim();
   }
 
-  const addressOn = (node: string): Promise<string> =>
+  const fetchEchoAddress = (node: string): Promise<string> =>
     sh(node, "docker inspect -f '{{.NetworkSettings.IPAddress}}' echo");
 
   /** Returns true if a new container on n1 gets a reply from the echo container on w1. */
-  async function reaches(): Promise<boolean> {
-    const dial = `TCP:${await addressOn('w1')}:7,connect-timeout=1`;
-    const script = `echo across | docker run --rm -i socat /usr/bin/socat -t 5 - ${dial}`;
-    return (await world.run('n1', ['sh', '-c', script])).stdout === 'across\n';
+  async function canReachEcho(): Promise<boolean> {
+    const target = `TCP:${await fetchEchoAddress('w1')}:7,connect-timeout=1`;
+    const script = `echo across | docker run --rm -i socat /usr/bin/socat -t 5 - ${target}`;
+    return (await fixture.run('n1', ['sh', '-c', script])).stdout === 'across\n';
   }
 
   /** Polls, because flanneld adds a route shortly after the subnet's lease appears. */
-  const untilReached = (): Promise<true> =>
-    poll(async () => ((await reaches()) ? true : undefined), {
+  const waitUntilReachable = (): Promise<true> =>
+    poll(async () => ((await canReachEcho()) ? true : undefined), {
       clock: systemClock,
       what: 'w1 to be reachable',
       timeoutMs: 30_000,
     });
 
-  async function expectCut(): Promise<void> {
-    const cut = await world.cluster.partition(['n1'], ['w1']);
-    expect(await reaches()).toBe(false);
-    await world.cluster.heal({ id: cut?.id ?? NaN });
-    expect(await reaches()).toBe(true);
+  async function expectPartitionBlocksTraffic(): Promise<void> {
+    const partition = await fixture.cluster.partition(['n1'], ['w1']);
+    expect(await canReachEcho()).toBe(false);
+    await fixture.cluster.heal({ id: partition?.id ?? NaN });
+    expect(await canReachEcho()).toBe(true);
   }
 
   beforeAll(async () => {
     const cloudConfigs = { central: { file, text }, worker: { file, text } };
-    world = await World.boot({ runtime: 'docker', central: 1, workers: 1, cloudConfigs });
-    await Promise.all(['n1', 'w1'].map((node) => sh(node, serve)));
+    fixture = await World.boot({ runtime: 'docker', central: 1, workers: 1, cloudConfigs });
+    await Promise.all(['n1', 'w1'].map((node) => sh(node, startEchoServer)));
   }, 180_000);
 
-  afterAll(() => world.end());
+  afterAll(() => fixture.end());
 
   it("see each other's container addresses, without NAT", async () => {
-    await untilReached();
+    await waitUntilReachable();
     const subnet = await sh('n1', '. /run/flannel/subnet.env; echo ${FLANNEL_SUBNET%.*}.');
 
-    const callers = await sh(
+    const connectionLog = await sh(
       'w1',
       'docker logs echo 2>&1 | grep -o "connection from [^ ]* [0-9.]*"',
     );
 
-    expect(callers).toContain(`from AF=2 ${subnet}`);
+    expect(connectionLog).toContain(`from AF=2 ${subnet}`);
   });
 
   it('are affected by a partition and a bandwidth limit between their nodes', async () => {
-    await untilReached();
+    await waitUntilReachable();
 
-    await expectCut();
-    const link = [{ from: 'n1', to: 'w1' }];
+    await expectPartitionBlocksTraffic();
+    const links = [{ from: 'n1', to: 'w1' }];
     const rate = { delayMs: 0, jitterMs: 0, bytesPerSecond: 100_000 };
-    await world.cluster.inject({ kind: 'slow', links: link, ...rate });
-    const send = `head -c 100000 /dev/zero | socat -t 30 - TCP:${await addressOn('w1')}:7 | wc -c`;
-    const came = await sh('n1', send);
-    const slowed = await sh('n1', 'tc -s class show dev eth0 classid 1:10');
-    await world.cluster.heal();
+    await fixture.cluster.inject({ kind: 'slow', links, ...rate });
+    const sendScript = `head -c 100000 /dev/zero | socat -t 30 - TCP:${await fetchEchoAddress('w1')}:7 | wc -c`;
+    const echoedBytes = await sh('n1', sendScript);
+    const shapingStats = await sh('n1', 'tc -s class show dev eth0 classid 1:10');
+    await fixture.cluster.heal();
 
-    expect(came).toBe('100000');
-    expect(Number(/Sent (\d+) bytes/.exec(slowed)?.[1])).toBeGreaterThan(100_000);
+    expect(echoedBytes).toBe('100000');
+    expect(Number(/Sent (\d+) bytes/.exec(shapingStats)?.[1])).toBeGreaterThan(100_000);
   });
 
   it('keep their subnet after a reboot, even if Docker is started early', async () => {
-    const before = await addressOn('w1');
-    const boot = await sh('w1', 'cat /proc/sys/kernel/random/boot_id');
+    const addressBefore = await fetchEchoAddress('w1');
+    const bootId = await sh('w1', 'cat /proc/sys/kernel/random/boot_id');
     // Once enabled, docker.service starts before the cloud-config is applied.
     await sh('w1', 'systemctl enable docker.service');
 
-    await world.run('w1', ['systemctl', 'reboot']).catch(() => undefined);
+    await fixture.run('w1', ['systemctl', 'reboot']).catch(() => undefined);
     await poll(
       async () => {
         // The boot ID changes before the Docker socket accepts connections, so check both.
         const script = 'cat /proc/sys/kernel/random/boot_id && docker version >/dev/null';
-        const now = await sh('w1', script).catch(() => boot);
-        return now === boot ? undefined : true;
+        const currentBootId = await sh('w1', script).catch(() => bootId);
+        return currentBootId === bootId ? undefined : true;
       },
       { clock: systemClock, what: 'w1 and its Docker daemon to come back', timeoutMs: 60_000 },
     );
 
-    await untilReached();
-    expect((await addressOn('w1')).split('.', 3)).toEqual(before.split('.', 3));
+    await waitUntilReachable();
+    expect((await fetchEchoAddress('w1')).split('.', 3)).toEqual(addressBefore.split('.', 3));
     expect(await sh('w1', 'journalctl -b -q -o cat -u docker.service')).not.toContain('Stopping');
   });
 
   it('move to a new subnet and to vxlan when a missing network config appears', async () => {
-    const client = await world.client(['n1']);
-    const before = (await addressOn('w1')).split('.', 3).join('.');
-    await client.keys.delete(config);
+    const client = await fixture.client(['n1']);
+    const oldSubnet = (await fetchEchoAddress('w1')).split('.', 3).join('.');
+    await client.keys.delete(networkConfigKey);
     await Promise.all(
-      ['n1', 'w1'].map((node) => sh(node, `rm ${dropIn} && systemctl daemon-reload`)),
+      ['n1', 'w1'].map((node) => sh(node, `rm ${dropInPath} && systemctl daemon-reload`)),
     );
     // The restart returns even though there is no network config, just as a boot does.
     await sh('w1', 'docker stop echo && rm /run/flannel/subnet.env && systemctl restart flanneld');
-    await flanneld(world, 'w1', /^active: waiting for the network configuration/);
-    const taken = '{"PublicIP":"10.255.0.1","BackendType":"vxlan"}';
-    await client.keys.set(`/coreos.com/network/subnets/${before}.0-24`, taken);
-    await client.keys.set(config, '{"Network":"10.1.0.0/16","Backend":{"Type":"vxlan"}}');
+    await waitForFlanneld(fixture, 'w1', /^active: waiting for the network configuration/);
+    const foreignLease = '{"PublicIP":"10.255.0.1","BackendType":"vxlan"}';
+    await client.keys.set(`/coreos.com/network/subnets/${oldSubnet}.0-24`, foreignLease);
+    await client.keys.set(networkConfigKey, '{"Network":"10.1.0.0/16","Backend":{"Type":"vxlan"}}');
     await sh('n1', 'systemctl restart flanneld');
 
     const script = `. /run/flannel/subnet.env; ip -4 -o address show dev docker0 | grep -F " $FLANNEL_SUBNET "`;
@@ -141,18 +141,20 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
       timeoutMs: 60_000,
     });
     await sh('w1', 'docker start echo');
-    await untilReached();
+    await waitUntilReachable();
 
-    expect(await addressOn('w1')).not.toContain(`${before}.`);
-    expect(await sh('n1', `ip route get ${await addressOn('w1')}`)).toContain('dev flannel.1');
+    expect(await fetchEchoAddress('w1')).not.toContain(`${oldSubnet}.`);
+    expect(await sh('n1', `ip route get ${await fetchEchoAddress('w1')}`)).toContain(
+      'dev flannel.1',
+    );
     // A partition also drops vxlan packets.
-    await expectCut();
+    await expectPartitionBlocksTraffic();
   });
 
   it('lose their connections when the link between their nodes is reset', async () => {
-    const dial = `TCP:${await addressOn('w1')}:7`;
+    const target = `TCP:${await fetchEchoAddress('w1')}:7`;
     // socat logs a reset as a warning, which `-d` enables.
-    await sh('n1', `docker run -d --name held socat /usr/bin/socat -d ${dial} PIPE`);
+    await sh('n1', `docker run -d --name held socat /usr/bin/socat -d ${target} PIPE`);
     const script = 'docker inspect -f "{{.State.Pid}}" held | xargs -I% nsenter -t % -n ss -Htn';
     await poll(async () => ((await sh('n1', script)).startsWith('ESTAB') ? true : undefined), {
       clock: systemClock,
@@ -160,7 +162,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
       timeoutMs: 30_000,
     });
 
-    await world.cluster.inject({ kind: 'reset', links: [{ from: 'n1', to: 'w1' }] });
+    await fixture.cluster.inject({ kind: 'reset', links: [{ from: 'n1', to: 'w1' }] });
 
     expect(await sh('n1', 'docker wait held && docker logs held 2>&1')).toMatch(/reset|abort/i);
   });
@@ -168,15 +170,15 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
 
 it("flanneld on a process node leases a subnet but refuses to change the host's routes", async () => {
   const central = { file, text: text.replace('host-gw', 'alloc') };
-  const wanted = { runtime: 'process', central: 1, workers: 0 } as const;
-  await using world = await World.boot({ ...wanted, cloudConfigs: { central } });
-  await flanneld(world, 'n1', /^active/);
-  const { stdout: subnet } = await world.run('n1', ['cat', '/run/flannel/subnet.env']);
-  const client = await world.client();
-  await client.keys.set(config, '{"Network":"10.1.0.0/16","Backend":{"Type":"host-gw"}}');
-  const again = `rm ${dropIn} && systemctl --no-block restart flanneld.service`;
-  await world.run('n1', ['sh', '-c', again]);
+  const options = { runtime: 'process', central: 1, workers: 0 } as const;
+  await using fixture = await World.boot({ ...options, cloudConfigs: { central } });
+  await waitForFlanneld(fixture, 'n1', /^active/);
+  const { stdout: subnet } = await fixture.run('n1', ['cat', '/run/flannel/subnet.env']);
+  const client = await fixture.client();
+  await client.keys.set(networkConfigKey, '{"Network":"10.1.0.0/16","Backend":{"Type":"host-gw"}}');
+  const restartScript = `rm ${dropInPath} && systemctl --no-block restart flanneld.service`;
+  await fixture.run('n1', ['sh', '-c', restartScript]);
 
   expect(subnet).toMatch(/^FLANNEL_SUBNET=10\.1\.\d+\.1\/24$/m);
-  await flanneld(world, 'n1', /^active: .*this node shares the network of the host/);
+  await waitForFlanneld(fixture, 'n1', /^active: .*this node shares the network of the host/);
 });

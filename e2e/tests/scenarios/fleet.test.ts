@@ -5,7 +5,7 @@ import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { World, runtimes } from '../../support/world.js';
 
-const cloudConfig = (metadata: string): string => `#cloud-config
+const makeCloudConfig = (metadata: string): string => `#cloud-config
 coreos:
   etcd2:
     discovery: https://discovery.etcd.io/60887e46255f4efew37077ccf12b5f06a54a
@@ -23,11 +23,14 @@ coreos:
     - name: fleet.service
       command: start
 `;
-const worker = cloudConfig('disk=ssd').replace(/ {4}initial-adv.*\n.*\n/, '    proxy: on\n');
+const workerConfig = makeCloudConfig('disk=ssd').replace(
+  / {4}initial-adv.*\n.*\n/,
+  '    proxy: on\n',
+);
 /** The pid in the duration makes this command line unique on the host. */
-const sleep = `sleep 1000.${process.pid}`;
-const unit = `[Service]
-ExecStart=/bin/sh -c 'echo here is $(hostname); exec ${sleep}'
+const sleepCommand = `sleep 1000.${process.pid}`;
+const unitFile = `[Service]
+ExecStart=/bin/sh -c 'echo here is $(hostname); exec ${sleepCommand}'
 
 [X-Fleet]
 MachineMetadata=disk=ssd
@@ -36,28 +39,32 @@ MachineMetadata=disk=ssd
 describe.each(runtimes)('fleet on %s nodes', (runtime) => {
   it('schedules a unit by metadata and moves it when its node is killed', async () => {
     const cloudConfigs = {
-      central: { file: 'central.yaml', text: cloudConfig('disk=hdd') },
-      worker: { file: 'worker.yaml', text: worker },
+      central: { file: 'central.yaml', text: makeCloudConfig('disk=hdd') },
+      worker: { file: 'worker.yaml', text: workerConfig },
     };
     // fleet handles a leader change in the same way on both runtimes, and containers boot slowly,
     // so Docker gets only one member.
     const central = runtime === 'docker' ? 1 : 3;
-    await using world = await World.boot({ runtime, central, workers: 2, cloudConfigs });
-    const { nodes, leader } = await world.cluster.status();
-    const asker = central === 1 ? 'n1' : (['n1', 'n2'].find((name) => name !== leader) ?? '');
-    const fleetctl = async (words: string): Promise<string> => {
-      const { code, stdout, stderr } = await world.run(asker, ['sh', '-c', `fleetctl ${words}`]);
+    await using fixture = await World.boot({ runtime, central, workers: 2, cloudConfigs });
+    const { nodes, leader } = await fixture.cluster.status();
+    const clientNode = central === 1 ? 'n1' : (['n1', 'n2'].find((name) => name !== leader) ?? '');
+    const fleetctl = async (args: string): Promise<string> => {
+      const { code, stdout, stderr } = await fixture.run(clientNode, [
+        'sh',
+        '-c',
+        `fleetctl ${args}`,
+      ]);
       return `${stdout}${stderr}${code === 0 ? '' : `exit ${code}\n`}`;
     };
-    const until = (what: string, isSo: () => Promise<boolean>): Promise<true> =>
-      poll(async () => (await isSo()) || undefined, {
+    const waitFor = (description: string, condition: () => Promise<boolean>): Promise<true> =>
+      poll(async () => (await condition()) || undefined, {
         clock: systemClock,
-        what,
+        what: description,
         timeoutMs: 60_000,
       });
     const addressOf = (name: string): string =>
       nodes.find((node) => node.name === name)?.address ?? '-';
-    await until('fleet to list all machines', async () => {
+    await waitFor('fleet to list all machines', async () => {
       return (await fleetctl('list-machines --no-legend')).split('\n').length === central + 3;
     });
 
@@ -66,51 +73,57 @@ describe.each(runtimes)('fleet on %s nodes', (runtime) => {
       new Set(['disk=hdd,role=central', 'disk=ssd,role=worker']),
     );
 
-    await world.run(asker, ['sh', '-c', `cat >/tmp/a.service <<'EOF'\n${unit}EOF`]);
-    const started = await fleetctl('start /tmp/a.service');
-    expect(started).toMatch(/^Unit a.service launched on /m);
-    const first = ['w1', 'w2'].find((name) => started.includes(addressOf(name))) ?? '';
-    const other = first === 'w1' ? 'w2' : 'w1';
+    await fixture.run(clientNode, ['sh', '-c', `cat >/tmp/a.service <<'EOF'\n${unitFile}EOF`]);
+    const startOutput = await fleetctl('start /tmp/a.service');
+    expect(startOutput).toMatch(/^Unit a.service launched on /m);
+    const firstWorker = ['w1', 'w2'].find((name) => startOutput.includes(addressOf(name))) ?? '';
+    const secondWorker = firstWorker === 'w1' ? 'w2' : 'w1';
     const status = await fleetctl('status a');
     expect(status).toContain('Active: active (running)');
     // The journal shows each line exactly once.
-    expect((await fleetctl('journal a')).match(/here is \w+/g)).toEqual([`here is ${first}`]);
+    expect((await fleetctl('journal a')).match(/here is \w+/g)).toEqual([`here is ${firstWorker}`]);
 
     if (central > 1) {
-      await world.cluster.kill(leader ?? '');
-      await world.leader({ not: leader ?? '' });
-      await until('fleet to respond under the new leader', async () => {
+      await fixture.cluster.kill(leader ?? '');
+      await fixture.leader({ not: leader ?? '' });
+      await waitFor('fleet to respond under the new leader', async () => {
         return (await fleetctl('status a')).includes('Active: active');
       });
-      expect(pidIn(await fleetctl('status a'))).toBe(pidIn(status));
+      expect(parseMainPid(await fleetctl('status a'))).toBe(parseMainPid(status));
     }
 
-    await world.cluster.kill(first);
-    await until(`a.service on ${other}`, async () => {
+    await fixture.cluster.kill(firstWorker);
+    await waitFor(`a.service on ${secondWorker}`, async () => {
       const units = await fleetctl('list-units --no-legend --fields unit,machine,active');
-      return units.includes(`${addressOf(other)}\tactive`);
+      return units.includes(`${addressOf(secondWorker)}\tactive`);
     });
-    if (runtime === 'process') expect(countProcesses(sleep)).toBe(1);
+    if (runtime === 'process') expect(countProcesses(sleepCommand)).toBe(1);
 
-    await world.cluster.heal();
-    const there = await world.run(first, ['systemctl', 'status', 'a.service']);
-    expect(there.stderr).toContain('Unit a.service could not be found');
+    await fixture.cluster.heal();
+    const statusOnFirstWorker = await fixture.run(firstWorker, [
+      'systemctl',
+      'status',
+      'a.service',
+    ]);
+    expect(statusOnFirstWorker.stderr).toContain('Unit a.service could not be found');
     // On a host that runs other containers too, this test can exceed the default timeout.
   }, 300_000);
 });
 
-function pidIn(status: string): string | undefined {
+function parseMainPid(status: string): string | undefined {
   return /Main PID: (\d+)/.exec(status)?.[1];
 }
 
 /** Counts the host's processes that have exactly this command line. */
-function countProcesses(words: string): number {
-  const found = readdirSync('/proc').filter((name) => {
+function countProcesses(commandLine: string): number {
+  const pids = readdirSync('/proc').filter((name) => {
     try {
-      return readFileSync(`/proc/${name}/cmdline`, 'utf8').replaceAll('\0', ' ').trim() === words;
+      return (
+        readFileSync(`/proc/${name}/cmdline`, 'utf8').replaceAll('\0', ' ').trim() === commandLine
+      );
     } catch {
       return false;
     }
   });
-  return found.length;
+  return pids.length;
 }

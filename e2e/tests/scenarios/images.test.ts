@@ -15,18 +15,18 @@ const engine = await engineForImages();
  * Files that every image may contain. Docker adds some to each container, and the rest are Node and
  * the system files that it needs.
  */
-const ofAnyImage = [
+const baseFilePatterns = [
   /^\/(\.dockerenv|dev\/console|etc\/(hostname|hosts|mtab|resolv\.conf))$/,
   /^\/(usr\/bin\/node|etc\/(passwd|group|nsswitch\.conf))$/,
   /^(\/usr)?\/lib(64|\/[\w-]+)?\/(ld-linux|lib(c|m|dl|pthread|gcc_s|stdc\+\+)\.so)[\w.-]*$/,
 ];
-const health = '/usr/lib/corral/health.mjs';
+const healthCheckPath = '/usr/lib/corral/health.mjs';
 /** Lists the files of a bundle that ships with a V8 code cache. */
-const compiled = (name: string): readonly string[] =>
+const compiledBundleFiles = (name: string): readonly string[] =>
   ['.mjs', '/inputs.json', '/main.cjs', '/main.compiled', '/start.cjs'].map(
-    (end) => `/usr/lib/corral/${name}${end}`,
+    (suffix) => `/usr/lib/corral/${name}${suffix}`,
   );
-const store = [
+const storePackages = [
   'etcd-client',
   'etcd3',
   'grpc',
@@ -39,55 +39,64 @@ const store = [
   'store',
 ];
 
-const contents = [
+const expectedImages = [
   {
     target: 'proxy',
     entry: '/etcd-proxy',
-    files: [health, '/usr/lib/corral/etcd-proxy.mjs'],
+    files: [healthCheckPath, '/usr/lib/corral/etcd-proxy.mjs'],
     packages: ['etcd-client', 'etcd3', 'kit', 'proxy', 'server-kit'],
   },
-  { target: 'kv-raft', entry: '/etcd', files: [health, ...compiled('etcd2')], packages: store },
+  {
+    target: 'kv-raft',
+    entry: '/etcd',
+    files: [healthCheckPath, ...compiledBundleFiles('etcd2')],
+    packages: storePackages,
+  },
   {
     target: 'discovery-service',
     entry: '/discovery-service',
-    files: [health, ...compiled('discovery-service')],
+    files: [healthCheckPath, ...compiledBundleFiles('discovery-service')],
     // The discovery service keeps its tokens in an embedded store.
-    packages: ['discovery-service', ...store],
+    packages: ['discovery-service', ...storePackages],
   },
   {
     target: 'cloudinit',
     entry: '/coreos-cloudinit',
-    files: compiled('coreos-cloudinit'),
+    files: compiledBundleFiles('coreos-cloudinit'),
     packages: ['cloudinit', 'kit', 'units'],
   },
 ] as const;
 
 describe.runIf(engine !== undefined)('the component images', () => {
-  const image = useImages(
+  const imageRef = useImages(
     engine!,
-    contents.map(({ target }) => target),
+    expectedImages.map(({ target }) => target),
   );
 
-  it.each(contents)(
+  it.each(expectedImages)(
     'the $target image contains only its own program and entry point',
-    async (wanted) => {
-      const { Config: config } = await engine!.docker.getImage(image(wanted.target)).inspect();
-      const files = await filesOf(engine!, image(wanted.target), (path) => /\.[cm]js$/.test(path));
+    async (expected) => {
+      const { Config: config } = await engine!.docker.getImage(imageRef(expected.target)).inspect();
+      const files = await filesOf(engine!, imageRef(expected.target), (path) =>
+        /\.[cm]js$/.test(path),
+      );
 
-      const own = [...files.keys()].filter((path) => !ofAnyImage.some((usual) => usual.test(path)));
+      const componentFiles = [...files.keys()].filter(
+        (path) => !baseFilePatterns.some((pattern) => pattern.test(path)),
+      );
       // The bundler writes each module's path in a comment above its code.
       const modules = [...files.values()]
         .join('\n')
         .matchAll(/^\/\/ \S*packages\/([\w-]+)\/dist\//gm);
-      expect(config.Entrypoint).toEqual([wanted.entry]);
-      expect(own.sort()).toEqual([wanted.entry, ...wanted.files].sort());
-      expect(new Set([...modules].map(([, name]) => name))).toEqual(new Set(wanted.packages));
+      expect(config.Entrypoint).toEqual([expected.entry]);
+      expect(componentFiles.sort()).toEqual([expected.entry, ...expected.files].sort());
+      expect(new Set([...modules].map(([, name]) => name))).toEqual(new Set(expected.packages));
     },
   );
 
   it('the cloudinit image rejects a file that is not a cloud-config', async () => {
     const container = await createContainer(engine!, {
-      Image: image('cloudinit'),
+      Image: imageRef('cloudinit'),
       Cmd: ['-validate', '-from-file=/etc/passwd'],
       HostConfig: { NetworkMode: 'none' },
     });
@@ -100,15 +109,15 @@ describe.runIf(engine !== undefined)('the component images', () => {
   });
 
   it('form a cluster through discovery that keeps a write when its leader is killed', async () => {
-    const run = await onOwnNetwork();
-    const discovery = await run('discovery', image('discovery-service'), 8087, {});
+    const startService = await createServiceNetwork();
+    const discovery = await startService('discovery', imageRef('discovery-service'), 8087, {});
     await expect.poll(() => discovery.text('/health')).toContain('OK');
     const token = new URL(await discovery.text('/new?size=3')).pathname;
     const Env = [`ETCD_DISCOVERY=http://discovery:8087${token}`];
     const [proxy, ...members] = await Promise.all([
-      run('proxy', image('proxy'), 2379, { Env }),
+      startService('proxy', imageRef('proxy'), 2379, { Env }),
       ...['n1', 'n2', 'n3'].map((name) =>
-        run(name, image('kv-raft'), 2379, {
+        startService(name, imageRef('kv-raft'), 2379, {
           Env,
           Cmd: [
             `-name=${name}`,
@@ -127,20 +136,20 @@ describe.runIf(engine !== undefined)('the component images', () => {
     await expect.poll(() => proxy.text('/health')).toContain('true');
 
     expect(await proxy.put('before', 'one')).toBe('one');
-    const leader = await leaderAmong(members);
+    const leader = await waitForLeader(members);
     await leader.container.kill();
     await leader.container.wait();
     const survivors = members.filter((member) => member !== leader);
-    await leaderAmong(survivors);
+    await waitForLeader(survivors);
 
     for (const member of survivors) await expect.poll(() => member.get('before')).toBe('one');
     // Retry this idempotent write, because the proxy returns 502 if it first uses its connection to
     // the killed member.
     await expect.poll(() => proxy.put('after', 'two')).toBe('two');
     await leader.start();
-    for (const one of [...members, proxy]) {
-      await expect.poll(() => one.get('after'), { message: one.name }).toBe('two');
-      expect(await one.get('before'), one.name).toBe('one');
+    for (const service of [...members, proxy]) {
+      await expect.poll(() => service.get('after'), { message: service.name }).toBe('two');
+      expect(await service.get('before'), service.name).toBe('one');
     }
 
     expect(await proxy.healthCheck()).toBe(0);
@@ -158,14 +167,14 @@ type Container = Awaited<ReturnType<typeof createContainer>>;
  * Creates a Docker network, and returns a function that starts a container on it. The network and
  * the containers are removed when the test finishes.
  */
-async function onOwnNetwork() {
+async function createServiceNetwork() {
   const Name = `corral-test-images-${randomUUID()}`;
   const network = await createNetwork(engine!, { Name });
-  const created: Promise<Container>[] = [];
+  const containers: Promise<Container>[] = [];
   onTestFinished(async () => {
     await Promise.allSettled(
-      created.map(async (one) => {
-        await (await one).remove({ force: true, v: true });
+      containers.map(async (container) => {
+        await (await container).remove({ force: true, v: true });
       }),
     );
     await network.remove();
@@ -174,10 +183,10 @@ async function onOwnNetwork() {
     name: string,
     Image: string,
     port: number,
-    how: { readonly Env?: string[]; readonly Cmd?: string[] },
+    options: { readonly Env?: string[]; readonly Cmd?: string[] },
   ): Promise<Service> => {
-    const creating = createContainer(engine!, {
-      ...how,
+    const pendingContainer = createContainer(engine!, {
+      ...options,
       Image,
       HostConfig: {
         NetworkMode: Name,
@@ -190,8 +199,8 @@ async function onOwnNetwork() {
       },
       NetworkingConfig: { EndpointsConfig: { [Name]: { Aliases: [name] } } },
     });
-    created.push(creating);
-    const service = new Service(name, await creating, port);
+    containers.push(pendingContainer);
+    const service = new Service(name, await pendingContainer, port);
     await service.start();
     return service;
   };
@@ -222,27 +231,27 @@ class Service {
    * request hangs if Docker accepts and closes the connection before the server listens.
    */
   async text(path: string, form?: string): Promise<string> {
-    const sent = request(this.#url + path, {
+    const httpRequest = request(this.#url + path, {
       method: form === undefined ? 'GET' : 'PUT',
       headers: { 'Content-Type': 'application/x-www-form-urlencoded' },
       agent: false,
       signal: AbortSignal.timeout(20_000),
     });
-    const [response] = (await once(sent.end(form), 'response')) as [IncomingMessage];
+    const [response] = (await once(httpRequest.end(form), 'response')) as [IncomingMessage];
     return readText(response);
   }
 
   put(key: string, value: string): Promise<string> {
-    return this.#value(key, `value=${value}`);
+    return this.#requestValue(key, `value=${value}`);
   }
 
   /** Reads without quorum, so a member responds from its local copy. */
   get(key: string): Promise<string> {
-    return this.#value(key);
+    return this.#requestValue(key);
   }
 
   /** Returns the key's value, or the complete response body if it contains no value. */
-  async #value(key: string, form?: string): Promise<string> {
+  async #requestValue(key: string, form?: string): Promise<string> {
     const text = await this.text(`/v2/keys/${key}`, form);
     return /"value":"(\w+)"/.exec(text)?.[1] ?? text;
   }
@@ -257,7 +266,7 @@ class Service {
   }
 }
 
-async function leaderAmong(members: readonly Service[]): Promise<Service> {
+async function waitForLeader(members: readonly Service[]): Promise<Service> {
   let leaders: readonly Service[] = [];
   await expect
     .poll(async () => {

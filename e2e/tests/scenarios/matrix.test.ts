@@ -15,33 +15,37 @@ import { isWithin, onBusyMachine } from '../../tools/matrix/stage/figure.js';
 const seed = 1;
 
 describe('the fault matrix', () => {
-  for (const row of rows.filter(({ short }) => short === true)) {
-    const missing = row.missing?.('process');
-    if (missing !== undefined)
-      console.log(`${row.id}, ${row.fault}, is not tested here: ${missing}`);
-    it.runIf(missing === undefined)(`${row.id}: ${row.fault}: ${row.promise}`, async () => {
-      const { verdict, reasons, injected } = await runRow(row, { runtime: 'process', seed });
+  for (const scenario of rows.filter(({ short }) => short === true)) {
+    const skipReason = scenario.missing?.('process');
+    if (skipReason !== undefined)
+      console.log(`${scenario.id}, ${scenario.fault}, is not tested here: ${skipReason}`);
+    it.runIf(skipReason === undefined)(
+      `${scenario.id}: ${scenario.fault}: ${scenario.promise}`,
+      async () => {
+        const { verdict, reasons, injected } = await runRow(scenario, { runtime: 'process', seed });
 
-      if (verdict === 'not judged') console.log(`${row.id} not judged: ${reasons.join('; ')}`);
-      else expect(reasons).toEqual([]);
-      expect(injected).not.toEqual([]);
-    });
+        if (verdict === 'not judged')
+          console.log(`${scenario.id} not judged: ${reasons.join('; ')}`);
+        else expect(reasons).toEqual([]);
+        expect(injected).not.toEqual([]);
+      },
+    );
   }
 
   it('detects a lost write and a metric that exceeds its limit', async () => {
-    const row: Row = {
-      ...liar,
-      run: async (stage) => {
+    const scenario: Row = {
+      ...stubScenario,
+      run: async (context) => {
         // Use a new key for every write, so that no later write hides the loss of an earlier one.
-        const load = await stage.load({ keys: 'fresh' });
-        const client = await stage.world.client();
-        await client.keys.delete(load.directory, { recursive: true });
-        await load.progress(20);
-        stage.saw('requests failed', 7, '', { most: 5 });
+        const workload = await context.load({ keys: 'fresh' });
+        const client = await context.world.client();
+        await client.keys.delete(workload.directory, { recursive: true });
+        await workload.progress(20);
+        context.saw('requests failed', 7, '', { most: 5 });
       },
     };
 
-    const { verdict, reasons } = await runRow(row, { runtime: 'process', seed });
+    const { verdict, reasons } = await runRow(scenario, { runtime: 'process', seed });
 
     expect(verdict).toBe('broken');
     expect(reasons).toContain('requests failed: 7, expected at most 5');
@@ -49,18 +53,20 @@ describe('the fault matrix', () => {
   });
 
   it('detects a v3 lock that is deleted while a client holds it', async () => {
-    const subject = { api: 'v3', store: 'corral' } as const;
-    const row: Row = {
-      ...liar,
-      run: async (stage) => {
-        await stage.load();
-        const [, locks] = stage.loads;
-        await using client = await stage.cluster.etcd3();
-        const isTaken = async (): Promise<true | undefined> => {
-          const { deleted } = await client.delete({ prefix: `${locks?.directory ?? ''}/locks/` });
+    const target = { api: 'v3', store: 'corral' } as const;
+    const scenario: Row = {
+      ...stubScenario,
+      run: async (context) => {
+        await context.load();
+        const [, lockWorkload] = context.loads;
+        await using client = await context.cluster.etcd3();
+        const deleteHeldLock = async (): Promise<true | undefined> => {
+          const { deleted } = await client.delete({
+            prefix: `${lockWorkload?.directory ?? ''}/locks/`,
+          });
           return deleted > 0 || undefined;
         };
-        await poll(isTaken, {
+        await poll(deleteHeldLock, {
           clock: systemClock,
           what: 'a client to hold a lock',
           timeoutMs: 60_000,
@@ -68,7 +74,7 @@ describe('the fault matrix', () => {
       },
     };
 
-    const { reasons } = await runRow(row, { runtime: 'process', subject, seed });
+    const { reasons } = await runRow(scenario, { runtime: 'process', subject: target, seed });
 
     expect(reasons).toHaveLength(1);
     expect(reasons[0]).toMatch(/locks\/\d: client \d+ lost its lease \d+ ms after a renewal/);
@@ -85,36 +91,36 @@ describe('measurements and cleanup of a matrix scenario', () => {
   });
 
   it('relaxes time limits on a busy host, but not count limits', () => {
-    const time = { what: 'no write for', value: 5_000, unit: 'ms', most: 3_000 };
-    const count = { what: 'requests failed', value: 2, unit: '', most: 1 };
+    const durationMetric = { what: 'no write for', value: 5_000, unit: 'ms', most: 3_000 };
+    const countMetric = { what: 'requests failed', value: 2, unit: '', most: 1 };
 
-    expect([1, 2].map((slowdown) => isWithin(onBusyMachine(time, slowdown)))).toEqual([
+    expect([1, 2].map((slowdown) => isWithin(onBusyMachine(durationMetric, slowdown)))).toEqual([
       false,
       true,
     ]);
-    expect(isWithin(onBusyMachine(count, 10))).toBe(false);
+    expect(isWithin(onBusyMachine(countMetric, 10))).toBe(false);
   });
 
   it('runs every cleanup step and fails the scenario if one throws', async () => {
-    const undone: string[] = [];
-    const row: Row = {
-      ...liar,
+    const cleanedUp: string[] = [];
+    const scenario: Row = {
+      ...stubScenario,
       cluster: { central: 1 },
-      run: (stage) => {
-        stage.undo(() => Promise.resolve(undone.push('first')));
-        stage.undo(() => Promise.reject(new Error('the disk is busy')));
+      run: (context) => {
+        context.undo(() => Promise.resolve(cleanedUp.push('first')));
+        context.undo(() => Promise.reject(new Error('the disk is busy')));
         return Promise.resolve();
       },
     };
 
-    const { reasons } = await runRow(row, { runtime: 'process', seed });
+    const { reasons } = await runRow(scenario, { runtime: 'process', seed });
 
-    expect(undone).toEqual(['first']);
+    expect(cleanedUp).toEqual(['first']);
     expect(reasons).toEqual(['cleanup failed: the disk is busy']);
   });
 });
 
-const liar: Row = {
+const stubScenario: Row = {
   id: 'E99',
   fault: 'none | at all',
   promise: 'all is well',
@@ -122,15 +128,16 @@ const liar: Row = {
 };
 
 describe('the fault matrix command', () => {
-  const ids = (...words: string[]): string[] | undefined => chooseRows(words)?.map((row) => row.id);
+  const selectIds = (...args: string[]): string[] | undefined =>
+    chooseRows(args)?.map((scenario) => scenario.id);
 
   it('selects scenarios by ID or range, and long ones only by exact ID', () => {
-    expect(ids('E12')).toEqual(['E12', 'E12b']);
-    expect(ids('12b', '7')).toEqual(['E7', 'E12b']);
-    expect(ids('E29-E30')).toEqual(['E29']);
-    expect(ids('E30', 'million')).toEqual(['E30', 'million']);
-    expect(ids('E31')).toBeUndefined();
-    expect(new Set(ids()?.map((id) => Number.parseInt(id.slice(1), 10))).size).toBe(29);
+    expect(selectIds('E12')).toEqual(['E12', 'E12b']);
+    expect(selectIds('12b', '7')).toEqual(['E7', 'E12b']);
+    expect(selectIds('E29-E30')).toEqual(['E29']);
+    expect(selectIds('E30', 'million')).toEqual(['E30', 'million']);
+    expect(selectIds('E31')).toBeUndefined();
+    expect(new Set(selectIds()?.map((id) => Number.parseInt(id.slice(1), 10))).size).toBe(29);
   });
 
   it.each([
@@ -141,32 +148,32 @@ describe('the fault matrix command', () => {
     [['--store', 'etcd', '--api', 'v2'], '--store etcd supports only the v3 API'],
     [['--repeat', '0'], '--repeat 0: must be a number above 0'],
     [['-o', 'xml'], '-o xml: must be table or json'],
-  ])('rejects the arguments %j with a clear error', (words, text) => {
-    const refusal = (): string => {
+  ])('rejects the arguments %j with a clear error', (args, expectedError) => {
+    const parseOrFormatError = (): string => {
       try {
-        return JSON.stringify(readOptions(words, 1));
+        return JSON.stringify(readOptions(args, 1));
       } catch (error) {
         return usageError(error);
       }
     };
 
-    expect(refusal()).toContain(text);
+    expect(parseOrFormatError()).toContain(expectedError);
   });
 
   it('merges the runs of a scenario into one table row and lists the failing seeds', () => {
-    const run = (one: number, reasons: readonly string[]): RunResult => ({
-      row: liar,
+    const makeRun = (runSeed: number, reasons: readonly string[]): RunResult => ({
+      row: stubScenario,
       runtime: 'process',
-      seed: one,
+      seed: runSeed,
       verdict: reasons.length === 0 ? 'held' : 'broken',
       injected: ['kill'],
-      figures: [{ what: 'no write for', value: one * 10, unit: 'ms' }],
+      figures: [{ what: 'no write for', value: runSeed * 10, unit: 'ms' }],
       notes: [],
       reasons,
       ms: 1,
     });
 
-    const table = renderMarkdown([summarise([run(1, []), run(2, ['it lied'])])], {
+    const table = renderMarkdown([summarise([makeRun(1, []), makeRun(2, ['it lied'])])], {
       runtime: 'process',
       seed: 1,
       host: 'here',

@@ -11,33 +11,33 @@ import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { runtimes } from '../../support/world.js';
 
-const tree = join(import.meta.dirname, '../../..');
+const repoRoot = join(import.meta.dirname, '../../..');
 /** The exit code of tools/other-engine.sh when the host lacks a prerequisite. */
-const lacking = 77;
+const missingPrerequisiteCode = 77;
 
-type Ran = { readonly code: number; readonly stdout: string; readonly stderr: string };
+type RunResult = { readonly code: number; readonly stdout: string; readonly stderr: string };
 
 /**
  * Runs a shell script against a Docker daemon of the given kind, with this repository's `corral`
  * and a temporary CORRAL_HOME.
  */
-function beside(kind: string, script: string, image = ''): Promise<Ran> {
+function runWithEngine(kind: string, script: string, image = ''): Promise<RunResult> {
   const home = mkdtempSync(join(tmpdir(), 'corral-other-engine-'));
   onTestFinished(() => rmSync(home, { recursive: true, force: true }));
-  const PATH = `${join(tree, 'node_modules/.bin')}:${process.env['PATH'] ?? ''}`;
+  const PATH = `${join(repoRoot, 'node_modules/.bin')}:${process.env['PATH'] ?? ''}`;
   const env = { ...process.env, PATH, CORRAL_HOME: home, CORRAL_ENGINE_IMAGE: image };
   return new Promise((resolve) => {
-    const words = [kind, 'sh', '-c', script];
-    const file = join(tree, 'tools/other-engine.sh');
-    const child = execFile(file, words, { env }, (_error, stdout, stderr) => {
+    const args = [kind, 'sh', '-c', script];
+    const file = join(repoRoot, 'tools/other-engine.sh');
+    const child = execFile(file, args, { env }, (_error, stdout, stderr) => {
       resolve({ code: child.exitCode ?? -1, stdout, stderr });
     });
   });
 }
 
-function isLacking({ code, stderr }: Ran): boolean {
-  if (code === lacking) reportNotTested(stderr.trim().split('\n').at(-1) ?? '');
-  return code === lacking;
+function reportIfUnsupported({ code, stderr }: RunResult): boolean {
+  if (code === missingPrerequisiteCode) reportNotTested(stderr.trim().split('\n').at(-1) ?? '');
+  return code === missingPrerequisiteCode;
 }
 
 describe.runIf(runtimes.includes('docker'))(
@@ -58,11 +58,11 @@ describe.runIf(runtimes.includes('docker'))(
       corral etcdctl -n v2 get /kept
       corral down v2 >&2`;
 
-      const ran = await beside('cgroup2', script, image);
-      if (isLacking(ran)) return skip();
+      const result = await runWithEngine('cgroup2', script, image);
+      if (reportIfUnsupported(result)) return skip();
 
-      expect(ran.code, ran.stderr).toBe(0);
-      expect(ran.stdout.split('\n')).toEqual([
+      expect(result.code, result.stderr).toBe(0);
+      expect(result.stdout.split('\n')).toEqual([
         'cgroup v2',
         '/system.slice/etcd2.service',
         'stopped v2; to restart it: corral start v2',
@@ -70,16 +70,21 @@ describe.runIf(runtimes.includes('docker'))(
         'yes',
         '',
       ]);
-      expect(ran.stderr).not.toContain('killed before');
+      expect(result.stderr).not.toContain('killed before');
     });
 
     it('rejects a rootless daemon without cgroups before booting', async ({ skip }) => {
-      const ran = await beside('rootless', 'corral up r --runtime docker --central 1 --workers 0');
-      if (isLacking(ran)) return skip();
+      const result = await runWithEngine(
+        'rootless',
+        'corral up r --runtime docker --central 1 --workers 0',
+      );
+      if (reportIfUnsupported(result)) return skip();
 
-      expect(ran.code).toBe(5);
-      expect(ran.stderr).toContain('does not provide cgroups to containers (Cgroup Driver: none)');
-      expect(ran.stderr).toContain('corral up --runtime process');
+      expect(result.code).toBe(5);
+      expect(result.stderr).toContain(
+        'does not provide cgroups to containers (Cgroup Driver: none)',
+      );
+      expect(result.stderr).toContain('corral up --runtime process');
     });
   },
 );

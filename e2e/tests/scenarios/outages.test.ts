@@ -8,38 +8,38 @@ import { expect, it, onTestFinished } from 'vitest';
 import { compare, tableOf } from '../../tools/outages/alike.js';
 import type { Outcome, Sightings } from '../../tools/outages/outage.js';
 
-const lost: Outcome = { what: '14 etcdserver: request timed out', ms: 7_000 };
+const timedOut: Outcome = { what: '14 etcdserver: request timed out', ms: 7_000 };
 const ok: Outcome = { what: 'ok', ms: 1_200 };
 
-function sightings(...outcomes: readonly Outcome[]): Sightings {
+function makeObservations(...outcomes: readonly Outcome[]): Sightings {
   return new Map([['kill: v3 put at a follower', outcomes]]);
 }
 
 it.each([
-  ['matches identical outcomes', [lost, ok], [lost, ok], true],
+  ['matches identical outcomes', [timedOut, ok], [timedOut, ok], true],
   [
     'matches the same outcomes in different proportions',
-    [lost, lost, lost, ok],
-    [lost, ok, ok, ok],
+    [timedOut, timedOut, timedOut, ok],
+    [timedOut, ok, ok, ok],
     true,
   ],
   [
     'ignores an outcome that few clients observed',
     [ok, ok, ok, ok, ok, ok],
-    [ok, ok, ok, ok, ok, lost],
+    [ok, ok, ok, ok, ok, timedOut],
     true,
   ],
-  ['does not match an error with a success', [lost, lost], [ok, ok], false],
+  ['does not match an error with a success', [timedOut, timedOut], [ok, ok], false],
   ['does not match an outcome that arrives much sooner', [ok, ok], [{ ...ok, ms: 100 }], false],
   ['matches an outcome that arrives slightly sooner', [ok, ok], [{ ...ok, ms: 700 }], true],
-])('%s', (_what, one, other, isAlike) => {
-  const [row] = compare(sightings(...one), sightings(...other));
+])('%s', (_title, firstOutcomes, secondOutcomes, expectedMatch) => {
+  const [row] = compare(makeObservations(...firstOutcomes), makeObservations(...secondOutcomes));
 
-  expect(row?.isAlike).toBe(isAlike);
+  expect(row?.isAlike).toBe(expectedMatch);
 });
 
 it('formats a table with the common outcomes and their durations', () => {
-  const rows = compare(sightings(lost, ok), sightings(ok));
+  const rows = compare(makeObservations(timedOut, ok), makeObservations(ok));
 
   expect(tableOf(rows, ['etcd', 'corral'])).toBe(`| outage: client | etcd | corral | alike |
 | --- | --- | --- | --- |
@@ -48,21 +48,26 @@ it('formats a table with the common outcomes and their durations', () => {
 });
 
 it("picks the newest real etcd on PATH and skips Corral's own", () => {
-  const root = mkdtempSync(join(tmpdir(), 'corral-newest-'));
-  onTestFinished(() => rmSync(root, { recursive: true }));
-  const folderOf = (version: string, go: string): string => {
-    const folder = join(root, version);
-    mkdirSync(folder);
-    const said = `etcd Version: ${version}\nGo Version: ${go}`;
-    writeFileSync(join(folder, 'etcd'), `#!/bin/sh\necho '${said}'\n`, { mode: 0o755 });
-    return folder;
+  const tempDir = mkdtempSync(join(tmpdir(), 'corral-newest-'));
+  onTestFinished(() => rmSync(tempDir, { recursive: true }));
+  const installFakeEtcd = (version: string, goVersion: string): string => {
+    const dir = join(tempDir, version);
+    mkdirSync(dir);
+    const versionOutput = `etcd Version: ${version}\nGo Version: ${goVersion}`;
+    writeFileSync(join(dir, 'etcd'), `#!/bin/sh\necho '${versionOutput}'\n`, { mode: 0o755 });
+    return dir;
   };
-  const old = folderOf('3.5.9', 'go1.19');
-  const path = [root, old, folderOf('3.5.30', 'go1.24'), folderOf('3.6.0', 'none')].join(':');
+  const oldEtcdDir = installFakeEtcd('3.5.9', 'go1.19');
+  const path = [
+    tempDir,
+    oldEtcdDir,
+    installFakeEtcd('3.5.30', 'go1.24'),
+    installFakeEtcd('3.6.0', 'none'),
+  ].join(':');
 
   const newest = findNewestEtcd(path);
 
-  expect(newest).toEqual({ version: '3.5.30', hasV2: true, path: `${root}/3.5.30:${path}` });
-  expect(findNewestEtcd(folderOf('3.6.14', 'go1.24')).hasV2).toBe(false);
-  expect(() => findNewestEtcd(root)).toThrow('there is no real etcd on PATH');
+  expect(newest).toEqual({ version: '3.5.30', hasV2: true, path: `${tempDir}/3.5.30:${path}` });
+  expect(findNewestEtcd(installFakeEtcd('3.6.14', 'go1.24')).hasV2).toBe(false);
+  expect(() => findNewestEtcd(tempDir)).toThrow('there is no real etcd on PATH');
 });

@@ -12,74 +12,85 @@ import { freePorts } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { member, serve } from '../../support/serve.js';
 
-const top = join(import.meta.dirname, '../../..');
+const repoRoot = join(import.meta.dirname, '../../..');
 const releases = ['697853d', '1d3751a6', 'd0acffe8', '745b3ee7', 'f94488f1'] as const;
 type Release = (typeof releases)[number];
 
 /** Extracts one directory from a release's archive to a temporary location, and returns its path. */
-function stored(release: Release, name: string): string {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-stored-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+function extractReleasedData(release: Release, name: string): string {
+  const dir = mkdtempSync(join(tmpdir(), 'corral-stored-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
   execFileSync('tar', [
     '-xzf',
-    join(top, `e2e/corpus/released/${release}.tar.gz`),
+    join(repoRoot, `e2e/corpus/released/${release}.tar.gz`),
     '-C',
-    folder,
+    dir,
     name,
   ]);
-  return join(folder, name);
+  return join(dir, name);
 }
 
-function answered(release: Release, what: string): unknown {
-  return withoutTtl(readFileSync(join(top, `e2e/corpus/released/${release}-${what}.json`), 'utf8'));
+function readRecordedResponse(release: Release, name: string): unknown {
+  return parseWithoutTtl(
+    readFileSync(join(repoRoot, `e2e/corpus/released/${release}-${name}.json`), 'utf8'),
+  );
 }
 
 /**
  * Parses JSON without the `ttl` fields. The remaining TTL shrinks over time, whereas the expiration
  * time stays the same.
  */
-function withoutTtl(text: string): unknown {
+function parseWithoutTtl(text: string): unknown {
   return JSON.parse(text, (key, value: unknown) => (key === 'ttl' ? undefined : value));
 }
 
-async function textAt(url: string, user?: string): Promise<string> {
-  const headers = user === undefined ? {} : { authorization: `Basic ${btoa(user)}` };
+async function fetchText(url: string, credentials?: string): Promise<string> {
+  const headers = credentials === undefined ? {} : { authorization: `Basic ${btoa(credentials)}` };
   return (await fetch(url, { headers })).text();
 }
 
 describe.each(releases)('data stored by release %s', (release) => {
   it('starts a member with its keys, expiration times and users', async () => {
-    const url = await member(stored(release, 'solo'));
+    const url = await member(extractReleasedData(release, 'solo'));
 
-    const keys = await textAt(`${url}/v2/keys/?recursive=true&sorted=true`);
-    expect(withoutTtl(keys)).toEqual(answered(release, 'keys'));
+    const keys = await fetchText(`${url}/v2/keys/?recursive=true&sorted=true`);
+    expect(parseWithoutTtl(keys)).toEqual(readRecordedResponse(release, 'keys'));
 
     const auth = { method: 'PUT', headers: { authorization: `Basic ${btoa('root:pw-root')}` } };
     const enabled = await fetch(`${url}/v2/auth/enable`, auth);
-    const users = await textAt(`${url}/v2/auth/users`, 'root:pw-root');
-    const ann = await textAt(`${url}/v2/auth/users/ann`, 'ann:pw-ann');
+    const users = await fetchText(`${url}/v2/auth/users`, 'root:pw-root');
+    const annAsAnn = await fetchText(`${url}/v2/auth/users/ann`, 'ann:pw-ann');
     expect([200, 409]).toContain(enabled.status);
     expect(users).toMatch(/"ann".*"root"/s);
-    expect(ann).not.toContain('"user":"ann"');
-    expect(await textAt(`${url}/v2/auth/users/ann`, 'root:pw-root')).toContain('"user":"ann"');
-    expect(await textAt(`${url}/v2/auth/users/ann`, 'root:wrong')).not.toContain('"user":"ann"');
+    expect(annAsAnn).not.toContain('"user":"ann"');
+    expect(await fetchText(`${url}/v2/auth/users/ann`, 'root:pw-root')).toContain('"user":"ann"');
+    expect(await fetchText(`${url}/v2/auth/users/ann`, 'root:wrong')).not.toContain('"user":"ann"');
   });
 
   it('starts a new cluster from a backup with the same keys', async () => {
-    const url = await member(stored(release, 'backup'), '--force-new-cluster');
+    const url = await member(extractReleasedData(release, 'backup'), '--force-new-cluster');
 
-    const keys = await textAt(`${url}/v2/keys/?recursive=true&sorted=true`);
-    expect(withoutTtl(keys)).toEqual(answered(release, 'keys'));
+    const keys = await fetchText(`${url}/v2/keys/?recursive=true&sorted=true`);
+    expect(parseWithoutTtl(keys)).toEqual(readRecordedResponse(release, 'keys'));
   });
 
   it('starts a discovery service that still knows its token', async () => {
     const [port] = await freePorts(1);
     const url = `http://127.0.0.1:${port}`;
-    const words = ['--data-dir', stored(release, 'disc'), '--addr', `127.0.0.1:${port}`];
-    await serve('discovery-service/bin/discovery-service.js', words, `${url}/health`);
+    const args = [
+      '--data-dir',
+      extractReleasedData(release, 'disc'),
+      '--addr',
+      `127.0.0.1:${port}`,
+    ];
+    await serve('discovery-service/bin/discovery-service.js', args, `${url}/health`);
 
-    const token = /registry\/(\w+)/.exec(JSON.stringify(answered(release, 'token')))?.[1];
-    expect(withoutTtl(await textAt(`${url}/${token}`))).toEqual(answered(release, 'token'));
+    const token = /registry\/(\w+)/.exec(
+      JSON.stringify(readRecordedResponse(release, 'token')),
+    )?.[1];
+    expect(parseWithoutTtl(await fetchText(`${url}/${token}`))).toEqual(
+      readRecordedResponse(release, 'token'),
+    );
   });
 });
 
@@ -87,8 +98,8 @@ describe.each(['697853d', '1d3751a6'] as const)(
   'a v2-only cluster stored by release %s',
   (release) => {
     it('starts with its keys and without the v3 API', async () => {
-      const home = stored(release, 'home');
-      const corral = await commandsFor(home, 'kept');
+      const home = extractReleasedData(release, 'home');
+      const corral = await createCorralRunner(home, 'kept');
 
       await corral('start', 'kept');
 
@@ -100,18 +111,18 @@ describe.each(['697853d', '1d3751a6'] as const)(
       expect(await Promise.all(values)).toEqual(['v1\n', 'v2\n', 'v3\n']);
       // The members now advertise client proxy addresses, so faults also affect clients that get
       // their endpoints from the member list.
-      const urls = async (): Promise<number> =>
+      const countProxiedUrls = async (): Promise<number> =>
         (await corral('etcdctl', '-n', 'kept', 'member', 'list')).match(/127\.\d+\.250\.\d/g)
           ?.length ?? 0;
-      await expect.poll(urls, { timeout: 10_000 }).toBe(3);
+      await expect.poll(countProxiedUrls, { timeout: 10_000 }).toBe(3);
     });
   },
 );
 
-const etcdctl = async (url: string, ...words: string[]): Promise<string> => {
-  const bin = join(top, 'packages/etcd-client/bin/etcdctl.js');
+const etcdctl = async (url: string, ...args: string[]): Promise<string> => {
+  const bin = join(repoRoot, 'packages/etcd-client/bin/etcdctl.js');
   const env = { ...process.env, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: url };
-  return (await promisify(execFile)(process.execPath, [bin, ...words], { env })).stdout;
+  return (await promisify(execFile)(process.execPath, [bin, ...args], { env })).stdout;
 };
 
 describe.each([
@@ -120,20 +131,22 @@ describe.each([
   ['745b3ee7', '614e338d30af33ad'],
   ['f94488f1', '3a1fa5a19c41fe10'],
 ] as const)('v3 data stored by release %s', (release, lease) => {
-  const keysOf = (text: string): unknown => (JSON.parse(text) as { readonly kvs: unknown }).kvs;
-  const told = (what: string): unknown =>
-    keysOf(readFileSync(join(top, `e2e/corpus/released/${release}-${what}.json`), 'utf8'));
+  const parseKvs = (text: string): unknown => (JSON.parse(text) as { readonly kvs: unknown }).kvs;
+  const readRecordedKvs = (name: string): unknown =>
+    parseKvs(readFileSync(join(repoRoot, `e2e/corpus/released/${release}-${name}.json`), 'utf8'));
 
   it('starts a member with its keys, their history, a lease and its users', async () => {
-    const url = await member(stored(release, 'v3'), '--enable-v3');
+    const url = await member(extractReleasedData(release, 'v3'), '--enable-v3');
 
-    const asRoot = (...words: string[]): Promise<string> =>
-      etcdctl(url, '--user', 'root:pw-root', ...words);
-    const all = ['get', '--prefix', '', '-w', 'json'];
+    const asRoot = (...args: string[]): Promise<string> =>
+      etcdctl(url, '--user', 'root:pw-root', ...args);
+    const getAllArgs = ['get', '--prefix', '', '-w', 'json'];
 
-    expect(keysOf(await asRoot(...all))).toEqual(told('v3'));
-    expect(keysOf(await asRoot(...all, '--rev', '604'))).toEqual(told('v3-past'));
-    await expect(asRoot(...all, '--rev', '304')).rejects.toThrow('has been compacted');
+    expect(parseKvs(await asRoot(...getAllArgs))).toEqual(readRecordedKvs('v3'));
+    expect(parseKvs(await asRoot(...getAllArgs, '--rev', '604'))).toEqual(
+      readRecordedKvs('v3-past'),
+    );
+    await expect(asRoot(...getAllArgs, '--rev', '304')).rejects.toThrow('has been compacted');
     expect(await asRoot('lease', 'list')).toContain(lease);
     expect((await asRoot('user', 'list')).trim().split('\n')).toEqual(['ann', 'root']);
   });
@@ -145,14 +158,14 @@ describe.each([
   ['f94488f1', /^500 .*(not enough started members|unhealthy cluster)/m],
 ] as const)('v2 and v3 data stored by release %s', (release, memberAddResponses) => {
   it('starts a member that still has its v2 keys', async () => {
-    const url = await member(stored(release, 'v3'), '--enable-v3');
+    const url = await member(extractReleasedData(release, 'v3'), '--enable-v3');
 
-    const keys = await textAt(`${url}/v2/keys/?recursive=true&sorted=true`);
-    expect(withoutTtl(keys)).toEqual(answered(release, 'v3-v2'));
+    const keys = await fetchText(`${url}/v2/keys/?recursive=true&sorted=true`);
+    expect(parseWithoutTtl(keys)).toEqual(readRecordedResponse(release, 'v3-v2'));
   });
 
   it('starts a stopped cluster with its keys and settings', async () => {
-    const corral = await commandsFor(stored(release, 'home'), 'kept');
+    const corral = await createCorralRunner(extractReleasedData(release, 'home'), 'kept');
 
     await corral('start', 'kept');
 
@@ -166,8 +179,8 @@ describe.each([
     const { kvs } = JSON.parse(await etcdctl(url, 'get', '--prefix', '', '-w', 'json')) as {
       readonly kvs: readonly { readonly key: string; readonly value: string }[];
     };
-    const bytes = (text: string): string => Buffer.from(text, 'base64').toString('latin1');
-    expect(kvs.map(({ key, value }) => [bytes(key), bytes(value)])).toEqual([
+    const decodeBase64 = (text: string): string => Buffer.from(text, 'base64').toString('latin1');
+    expect(kvs.map(({ key, value }) => [decodeBase64(key), decodeBase64(value)])).toEqual([
       ['kept/k1', 'v1'],
       ['kept/k2', 'v2'],
       ['kept/k3', 'v3'],
@@ -178,12 +191,12 @@ describe.each([
     // the latest.
     const responses: string[] = [];
     for (const port of await freePorts(3)) {
-      const added = await fetch(`${url}/v2/members`, {
+      const response = await fetch(`${url}/v2/members`, {
         method: 'POST',
         headers: { 'Content-Type': 'application/json' },
         body: JSON.stringify({ peerURLs: [`http://127.0.0.1:${port}`] }),
       });
-      responses.push(`${added.status} ${(await added.text()).trim()}`);
+      responses.push(`${response.status} ${(await response.text()).trim()}`);
     }
     expect(responses.join('\n')).toMatch(memberAddResponses);
   });
@@ -193,7 +206,7 @@ describe('a cluster with fleet stored by release 1d3751a6', () => {
   const release = '1d3751a6';
 
   it('starts with its keys and runs its fleet units', async () => {
-    const corral = await commandsFor(stored(release, 'home3'), 'kept3');
+    const corral = await createCorralRunner(extractReleasedData(release, 'home3'), 'kept3');
 
     await corral('start', 'kept3');
 
@@ -201,10 +214,14 @@ describe('a cluster with fleet stored by release 1d3751a6', () => {
       (await corral('env', '-n', 'kept3', '--api', 'v3')).match(/http:[^,'"\s]+/) ?? [];
     expect(await etcdctl(url, 'get', 'kept', '--print-value-only')).not.toBe('');
     expect(await corral('etcdctl', '-n', 'kept3', 'get', '/kept')).not.toBe('');
-    const units = async (): Promise<true | undefined> =>
+    const isUnitRunning = async (): Promise<true | undefined> =>
       /kept\.service.*running/.test(await corral('fleetctl', '-n', 'kept3', 'list-units')) ||
       undefined;
-    await poll(units, { clock: systemClock, what: 'the fleet unit to run', timeoutMs: 60_000 });
+    await poll(isUnitRunning, {
+      clock: systemClock,
+      what: 'the fleet unit to run',
+      timeoutMs: 60_000,
+    });
   });
 });
 
@@ -216,17 +233,17 @@ describe.each([
   it('still marks its finding as accepted', async () => {
     const project = mkdtempSync(join(tmpdir(), 'corral-stored-'));
     onTestFinished(() => rmSync(project, { recursive: true, force: true }));
-    cpSync(join(top, 'examples/jobs/node'), project, { recursive: true });
+    cpSync(join(repoRoot, 'examples/jobs/node'), project, { recursive: true });
     cpSync(
-      join(top, `e2e/corpus/released/${release}-corral-try.json`),
+      join(repoRoot, `e2e/corpus/released/${release}-corral-try.json`),
       join(project, 'corral-try.json'),
     );
     writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
-    symlinkSync(join(top, 'node_modules'), join(project, 'node_modules'));
+    symlinkSync(join(repoRoot, 'node_modules'), join(project, 'node_modules'));
     const id = 'Txn: if jobs/0 exists: delete jobs/0#1=answer-lost';
 
     const { stdout } = await promisify(execFile)(
-      join(top, 'packages/cli/bin/corral'),
+      join(repoRoot, 'packages/cli/bin/corral'),
       ['try', ...testFlags, '--only', id, '-o', 'json', '--', 'node', '--test', 'jobs.test.js'],
       { cwd: project, env: { ...process.env, CORRAL_HOME: project, CORRAL_RUNTIME: 'process' } },
     );
@@ -239,16 +256,16 @@ describe.each([
  * Returns a function that runs `corral` in a released cluster's CORRAL_HOME. The cluster is removed
  * when the test finishes.
  */
-async function commandsFor(
+async function createCorralRunner(
   home: string,
   name: string,
-): Promise<(...words: string[]) => Promise<string>> {
+): Promise<(...args: string[]) => Promise<string>> {
   const plan = readFileSync(join(home, 'clusters', name, 'plan.json'), 'utf8');
-  await turnAtAddresses((JSON.parse(plan) as { readonly number: number }).number);
+  await lockAddresses((JSON.parse(plan) as { readonly number: number }).number);
   const env = { ...process.env, CORRAL_HOME: home };
-  const corral = async (...words: string[]): Promise<string> => {
-    const bin = join(top, 'packages/cli/bin/corral');
-    return (await promisify(execFile)(bin, words, { env })).stdout;
+  const corral = async (...args: string[]): Promise<string> => {
+    const bin = join(repoRoot, 'packages/cli/bin/corral');
+    return (await promisify(execFile)(bin, args, { env })).stdout;
   };
   onTestFinished(async () => {
     await corral('down', name);
@@ -260,11 +277,11 @@ async function commandsFor(
  * Takes a host-wide lock on a released cluster's addresses by listening on one of them. The
  * addresses are fixed, so only one test run at a time can use the cluster.
  */
-async function turnAtAddresses(cluster: number): Promise<void> {
-  const turn = await poll(
+async function lockAddresses(clusterNumber: number): Promise<void> {
+  const lockServer = await poll(
     async () => {
       const server = createServer();
-      server.listen({ host: `127.${cluster}.0.200`, port: 2379 });
+      server.listen({ host: `127.${clusterNumber}.0.200`, port: 2379 });
       return once(server, 'listening').then(
         () => server,
         () => undefined,
@@ -273,6 +290,6 @@ async function turnAtAddresses(cluster: number): Promise<void> {
     { clock: systemClock, what: "the released cluster's addresses to be free", timeoutMs: 100_000 },
   );
   onTestFinished(() => {
-    turn.close();
+    lockServer.close();
   });
 }

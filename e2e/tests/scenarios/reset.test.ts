@@ -5,42 +5,43 @@ import { World, centralNames, runtimes } from '../../support/world.js';
 
 describe.each(runtimes)('reset on %s nodes', (runtime) => {
   it('heals all faults, deletes all data and keeps the addresses', async () => {
-    await using world = await World.boot({ runtime, workers: 1, enableV3: true });
-    const { cluster } = world;
-    const before = await cluster.status({ units: false });
-    const [leader = '', ...followers] = centralNames(before);
-    const v2 = await world.client();
+    await using fixture = await World.boot({ runtime, workers: 1, enableV3: true });
+    const { cluster } = fixture;
+    const statusBefore = await cluster.status({ units: false });
+    const [leader = '', ...followers] = centralNames(statusBefore);
+    const v2 = await fixture.client();
     await v2.keys.set('/folder/key', 'x');
     await v2.keys.set('/with space', 'x');
     await using v3 = await cluster.etcd3();
     const { id } = await v3.call('leaseGrant', { ttl: 60 });
     await v3.put('leased', 'x', { lease: id });
     await v3.put('plain', 'x');
-    const used = await cluster.contents();
+    const contentsBeforeReset = await cluster.contents();
     await cluster.act(followers[0] ?? '', 'stop');
     await cluster.kill('w1');
     await cluster.partition(leader, followers[1] ?? '');
 
-    const after = await cluster.reset();
+    const statusAfter = await cluster.reset();
 
-    expect(used).toEqual({ v3Keys: 2, v2Keys: ['/folder', '/with space'] });
+    expect(contentsBeforeReset).toEqual({ v3Keys: 2, v2Keys: ['/folder', '/with space'] });
     expect(await cluster.contents()).toEqual({ v3Keys: 0, v2Keys: [] });
     expect((await v3.call('leaseLeases', {})).leases).toEqual([]);
-    expect(after.state).toBe('healthy');
+    expect(statusAfter.state).toBe('healthy');
     expect(await cluster.faults()).toEqual([]);
-    const addresses = ({ nodes }: typeof before) => nodes.map(({ clientUrls }) => clientUrls);
-    expect(addresses(after)).toEqual(addresses(before));
+    const clientUrlsOf = ({ nodes }: typeof statusBefore) =>
+      nodes.map(({ clientUrls }) => clientUrls);
+    expect(clientUrlsOf(statusAfter)).toEqual(clientUrlsOf(statusBefore));
   });
 
   it('clears the quota alarm of a full store, even if it was already compacted', async () => {
-    const set = { 'quota-backend-bytes': 2_000_000 };
-    await using world = await World.boot({ runtime, workers: 0, set });
-    const { cluster } = world;
+    const settings = { 'quota-backend-bytes': 2_000_000 };
+    await using fixture = await World.boot({ runtime, workers: 0, set: settings });
+    const { cluster } = fixture;
     await using v3 = await cluster.etcd3();
-    const fill = async (): Promise<void> => {
+    const fillStore = async (): Promise<void> => {
       for (;;) await v3.put('big', 'x'.repeat(200_000));
     };
-    await expect(fill()).rejects.toThrow('database space exceeded');
+    await expect(fillStore()).rejects.toThrow('database space exceeded');
     const { header } = await v3.call('deleteRange', { key: 'big' });
     await v3.call('compact', { revision: header?.revision ?? 0 });
 
@@ -51,8 +52,8 @@ describe.each(runtimes)('reset on %s nodes', (runtime) => {
   });
 
   it('fails and reports the error if authentication is enabled', async () => {
-    await using world = await World.boot({ runtime, workers: 0, central: 1 });
-    const { cluster } = world;
+    await using fixture = await World.boot({ runtime, workers: 0, central: 1 });
+    const { cluster } = fixture;
     await using v3 = await cluster.etcd3();
     await v3.put('key', 'x');
     await v3.call('userAdd', { name: 'root', password: 'secret' });
@@ -65,9 +66,9 @@ describe.each(runtimes)('reset on %s nodes', (runtime) => {
   });
 
   it('starts a cluster that is stopped', async () => {
-    await using world = await World.boot({ runtime, workers: 0, central: 1 });
-    await world.cluster.stop();
+    await using fixture = await World.boot({ runtime, workers: 0, central: 1 });
+    await fixture.cluster.stop();
 
-    expect((await world.cluster.reset()).state).toBe('healthy');
+    expect((await fixture.cluster.reset()).state).toBe('healthy');
   });
 });

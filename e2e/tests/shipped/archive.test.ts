@@ -9,43 +9,51 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { temporaryFolder } from './support/shipped.js';
 
 const run = promisify(execFile);
-const tool = join(import.meta.dirname, '../../../tools/release.js');
-const untested = 'the archive for machines without Node is not tested';
+const releaseScript = join(import.meta.dirname, '../../../tools/release.js');
+const skipPrefix = 'the archive for machines without Node is not tested';
 
-let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-let made: { readonly archive: string; readonly said: string } | undefined;
+let tempDir: Awaited<ReturnType<typeof temporaryFolder>>;
+let build: { readonly archive: string; readonly said: string } | undefined;
 
 beforeAll(async () => {
-  folder = await temporaryFolder();
-  made = await makeArchive(folder.path);
+  tempDir = await temporaryFolder();
+  build = await buildArchive(tempDir.path);
 }, 300_000);
-afterAll(() => folder[Symbol.asyncDispose]());
+afterAll(() => tempDir[Symbol.asyncDispose]());
 
 it('prints each build step and produces an archive below 45 MB', async ({ skip }) => {
-  if (made === undefined) return skip();
+  if (build === undefined) return skip();
 
-  expect(made.said.split('\n')).toEqual([
+  expect(build.said.split('\n')).toEqual([
     'Packing Corral',
     expect.stringMatching(/^Fetching Node [\d.]+ for \w+ from npm$/),
     expect.stringMatching(/^Compressing corral-\S+\.tar\.xz$/),
     expect.stringMatching(/^\/\S+\.tar\.xz {2}[\d.]+ MB$/),
     '',
   ]);
-  expect((await stat(made.archive)).size).toBeLessThan(45e6);
+  expect((await stat(build.archive)).size).toBeLessThan(45e6);
 });
 
 it('runs a cluster and corral try on a machine that has only the archive', async ({ skip }) => {
-  const image = await bareDebian();
-  if (image === undefined || made === undefined) return skip();
-  const place = join(folder.path, 'unpacked');
-  await mkdir(place);
-  await run('tar', ['-xf', made.archive, '-C', place, '--strip-components=1']);
-  const machine = ['--rm', '--network=none', '--user=1000', '--env=HOME=/tmp/home'];
-  const words = ['run', ...machine, `--volume=${place}:/corral:ro`, image, 'sh', '-c', script];
+  const image = await findDebianImage();
+  if (image === undefined || build === undefined) return skip();
+  const unpackDir = join(tempDir.path, 'unpacked');
+  await mkdir(unpackDir);
+  await run('tar', ['-xf', build.archive, '-C', unpackDir, '--strip-components=1']);
+  const containerFlags = ['--rm', '--network=none', '--user=1000', '--env=HOME=/tmp/home'];
+  const args = [
+    'run',
+    ...containerFlags,
+    `--volume=${unpackDir}:/corral:ro`,
+    image,
+    'sh',
+    '-c',
+    script,
+  ];
 
-  const { stdout, stderr } = await run('docker', words);
+  const { stdout, stderr } = await run('docker', args);
 
-  expect(await readdir(join(place, 'bin'))).toEqual(['corral']);
+  expect(await readdir(join(unpackDir, 'bin'))).toEqual(['corral']);
   expect(stdout.split('\n'), stderr).toEqual([
     'no node',
     expect.stringMatching(/^killed n\d \(leader$/),
@@ -71,27 +79,27 @@ const script = `set -e
   corral ls -o json`;
 
 /** Returns undefined if npm cannot download a Node binary. */
-async function makeArchive(folder: string): Promise<typeof made> {
+async function buildArchive(outDir: string): Promise<typeof build> {
   // Disable retries. Without a network, npm would retry for minutes before it falls back to its cache.
   const env = { ...process.env, npm_config_fetch_retries: '0', XZ_OPT: '-0' };
   try {
-    const { stdout } = await run(process.execPath, [tool, folder, process.arch], { env });
-    const [name = ''] = await readdir(folder);
-    return { archive: join(folder, name), said: stdout };
+    const { stdout } = await run(process.execPath, [releaseScript, outDir, process.arch], { env });
+    const [name = ''] = await readdir(outDir);
+    return { archive: join(outDir, name), said: stdout };
   } catch (error) {
     const { code, stderr } = error as { readonly code: number; readonly stderr: string };
     if (code !== 5) throw error;
-    reportNotTested(`${untested}: ${stderr.trim()}`);
+    reportNotTested(`${skipPrefix}: ${stderr.trim()}`);
     return undefined;
   }
 }
 
 /** Finds the base Debian image that `corral image build` builds nodes from and leaves in Docker. */
-async function bareDebian(): Promise<string | undefined> {
-  const words = ['images', '--quiet', '--filter', 'label=io.corral.image=root'];
-  const { stdout } = await run('docker', words).catch(() => ({ stdout: '' }));
+async function findDebianImage(): Promise<string | undefined> {
+  const args = ['images', '--quiet', '--filter', 'label=io.corral.image=root'];
+  const { stdout } = await run('docker', args).catch(() => ({ stdout: '' }));
   const [image = ''] = stdout.split('\n');
   if (image !== '') return image;
-  reportNotTested(`${untested}: Docker does not have the Debian base image for nodes`);
+  reportNotTested(`${skipPrefix}: Docker does not have the Debian base image for nodes`);
   return undefined;
 }

@@ -6,35 +6,44 @@ import { allInstalled, allShipped, temporaryFolder } from './support/shipped.js'
 
 it.each(allShipped('coreos-cloudinit'))(
   '%s: coreos-cloudinit validates and applies a cloud-config',
-  async (_name, shipped) => {
-    await using folder = await temporaryFolder();
-    const file = join(folder.path, 'cloud-config.yaml');
-    const root = join(folder.path, 'root');
+  async (_name, distribution) => {
+    await using tempDir = await temporaryFolder();
+    const file = join(tempDir.path, 'cloud-config.yaml');
+    const root = join(tempDir.path, 'root');
     await mkdir(root);
     await writeFile(file, '#cloud-config\nwrite_files: [{path: /etc/a, content: here}]\n');
 
-    const checked = await shipped.run('coreos-cloudinit', ['--validate', '--from-file', file]);
-    const applied = await shipped.run('coreos-cloudinit', ['--from-file', file, '--root', root]);
+    const validated = await distribution.run('coreos-cloudinit', [
+      '--validate',
+      '--from-file',
+      file,
+    ]);
+    const applied = await distribution.run('coreos-cloudinit', [
+      '--from-file',
+      file,
+      '--root',
+      root,
+    ]);
 
-    expect([checked, applied]).toMatchObject([{ code: 0 }, { code: 0 }]);
+    expect([validated, applied]).toMatchObject([{ code: 0 }, { code: 0 }]);
     expect(await readFile(join(root, 'etc/a'), 'utf8')).toContain('here');
   },
 );
 
-describe.each(allInstalled())('%s', { concurrent: true }, (_name, shipped) => {
+describe.each(allInstalled())('%s', { concurrent: true }, (_name, distribution) => {
   it('corral boots a cluster, reports its status and removes it', async () => {
-    await using folder = await temporaryFolder();
-    const home = { CORRAL_HOME: folder.path };
-    const run = (...words: string[]) => shipped.run('corral', words, home);
-    const size = ['--runtime', 'process', '--central', '1', '--workers', '1'];
+    await using tempDir = await temporaryFolder();
+    const env = { CORRAL_HOME: tempDir.path };
+    const run = (...args: string[]) => distribution.run('corral', args, env);
+    const clusterFlags = ['--runtime', 'process', '--central', '1', '--workers', '1'];
 
-    const up = await run('up', 'shipped', ...size);
-    const read = await run('etcdctl', '-n', 'shipped', 'ls', '/');
+    const up = await run('up', 'shipped', ...clusterFlags);
+    const list = await run('etcdctl', '-n', 'shipped', 'ls', '/');
     const status = await run('status', 'shipped', '-o', 'json');
     const down = await run('down', 'shipped');
 
     expect(
-      [up, read, status, down].map(({ code }) => code),
+      [up, list, status, down].map(({ code }) => code),
       up.stderr,
     ).toEqual([0, 0, 0, 0]);
     expect(JSON.parse(status.stdout)).toMatchObject({ state: 'healthy' });

@@ -8,17 +8,17 @@ import { describe, expect, it } from 'vitest';
 import { cluster, planMembers } from './support/plan.js';
 import { allShipped, temporaryFolder } from './support/shipped.js';
 
-const serves = 'ready to serve client requests';
+const readyMessage = 'ready to serve client requests';
 
-const programs = allShipped('etcd2', 'etcdctl', 'discovery-service');
-describe.each(programs)('%s', { concurrent: true }, (_name, shipped) => {
+const distributions = allShipped('etcd2', 'etcdctl', 'discovery-service');
+describe.each(distributions)('%s', { concurrent: true }, (_name, distribution) => {
   it.runIf(hasOpenssl)(
     'forms a TLS cluster through HTTPS discovery, where the extra node becomes a proxy',
     async () => {
-      await using folder = await temporaryFolder();
-      const ca = createTestAuthority(folder.path);
+      await using tempDir = await temporaryFolder();
+      const ca = createTestAuthority(tempDir.path);
       const { cert, key } = ca.issue('node');
-      const side = (prefix: string): string[] => [
+      const tlsFlags = (prefix: string): string[] => [
         `--${prefix}cert-file`,
         cert,
         `--${prefix}key-file`,
@@ -28,15 +28,15 @@ describe.each(programs)('%s', { concurrent: true }, (_name, shipped) => {
         `--${prefix}client-cert-auth`,
       ];
       const address = `127.0.0.1:${await freePort()}`;
-      const plans = await planMembers(folder.path, ['a', 'b', 'late'], 'https');
-      const words = ['--discovery', `https://${address}/t`, ...side(''), ...side('peer-')];
-      const trusts = { SSL_CERT_FILE: ca.cert };
+      const plans = await planMembers(tempDir.path, ['a', 'b', 'late'], 'https');
+      const args = ['--discovery', `https://${address}/t`, ...tlsFlags(''), ...tlsFlags('peer-')];
+      const trustEnv = { SSL_CERT_FILE: ca.cert };
 
-      await using service = shipped.start('discovery-service', [
+      await using service = distribution.start('discovery-service', [
         '--addr',
         address,
         '--data-dir',
-        join(folder.path, 'tokens'),
+        join(tempDir.path, 'tokens'),
         '--token',
         't=2',
         '--cert-file',
@@ -45,102 +45,116 @@ describe.each(programs)('%s', { concurrent: true }, (_name, shipped) => {
         key,
       ]);
       await service.says('discovery service is ready');
-      await using a = shipped.start('etcd2', [...plans[0]!.words, ...words], trusts);
-      await using b = shipped.start('etcd2', [...plans[1]!.words, ...words], trusts);
-      await Promise.all([a.says(serves), b.says(serves)]);
-      await using late = shipped.start('etcd2', [...plans[2]!.words, ...words], trusts);
-      await late.says('proxy: listening');
-      const files = ['--cert-file', cert, '--key-file', key, '--ca-file', ca.cert];
-      const through = [...files, '--no-sync', '--endpoints', plans[2]!.url];
+      await using memberA = distribution.start('etcd2', [...plans[0]!.words, ...args], trustEnv);
+      await using memberB = distribution.start('etcd2', [...plans[1]!.words, ...args], trustEnv);
+      await Promise.all([memberA.says(readyMessage), memberB.says(readyMessage)]);
+      await using proxy = distribution.start('etcd2', [...plans[2]!.words, ...args], trustEnv);
+      await proxy.says('proxy: listening');
+      const clientTlsFlags = ['--cert-file', cert, '--key-file', key, '--ca-file', ca.cert];
+      const proxyFlags = [...clientTlsFlags, '--no-sync', '--endpoints', plans[2]!.url];
 
-      expect(await shipped.etcdctl([...through, 'set', '/a', '1'])).toBe('1');
-      expect(await shipped.etcdctl([...files, '--endpoints', plans[0]!.url, 'get', '/a'])).toBe(
-        '1',
-      );
+      expect(await distribution.etcdctl([...proxyFlags, 'set', '/a', '1'])).toBe('1');
+      expect(
+        await distribution.etcdctl([...clientTlsFlags, '--endpoints', plans[0]!.url, 'get', '/a']),
+      ).toBe('1');
     },
   );
 });
 
 // These tests use no Node features beyond those of the test above, so one distribution is enough.
-describe.each(programs.slice(-1))('%s', { concurrent: true }, (_name, shipped) => {
+describe.each(distributions.slice(-1))('%s', { concurrent: true }, (_name, distribution) => {
   it('keeps data and users across a restart, and grows a cluster restored from a backup', async () => {
-    await using folder = await temporaryFolder();
-    const [one, copy, joiner] = await planMembers(folder.path, ['one', 'copy', 'joiner']);
-    const root = ['--username', 'root:secret'];
-    const first = shipped.start('etcd2', [...one!.words, ...cluster(one!), '--enable-pprof']);
-    await first.says('set the initial cluster version');
-    const at = ['--endpoints', one!.url];
-    await shipped.etcdctl([...at, 'user', 'add', 'root:secret']);
-    await shipped.etcdctl([...at, 'auth', 'enable']);
-    await shipped.etcdctl([...at, ...root, 'set', '/kept', 'safe']);
-    await first.stop();
+    await using tempDir = await temporaryFolder();
+    const [original, restored, joiner] = await planMembers(tempDir.path, ['one', 'copy', 'joiner']);
+    const rootFlags = ['--username', 'root:secret'];
+    const firstRun = distribution.start('etcd2', [
+      ...original!.words,
+      ...cluster(original!),
+      '--enable-pprof',
+    ]);
+    await firstRun.says('set the initial cluster version');
+    const endpointFlags = ['--endpoints', original!.url];
+    await distribution.etcdctl([...endpointFlags, 'user', 'add', 'root:secret']);
+    await distribution.etcdctl([...endpointFlags, 'auth', 'enable']);
+    await distribution.etcdctl([...endpointFlags, ...rootFlags, 'set', '/kept', 'safe']);
+    await firstRun.stop();
 
-    await using again = shipped.start('etcd2', one!.words);
-    await again.says(serves);
-    const refused = await shipped.run('etcdctl', [
-      ...at,
+    await using secondRun = distribution.start('etcd2', original!.words);
+    await secondRun.says(readyMessage);
+    const wrongPasswordResult = await distribution.run('etcdctl', [
+      ...endpointFlags,
       '--username',
       'root:wrong',
       'rm',
       '/kept',
     ]);
-    const dirs = [
+    const backupFlags = [
       '--data-dir',
-      join(folder.path, 'one'),
+      join(tempDir.path, 'one'),
       '--backup-dir',
-      join(folder.path, 'copy'),
+      join(tempDir.path, 'copy'),
     ];
-    await shipped.run('etcd2', ['backup', ...dirs]);
-    await using forced = shipped.start('etcd2', [...copy!.words, '--force-new-cluster']);
-    await forced.says(serves);
-    await shipped.etcdctl([
+    await distribution.run('etcd2', ['backup', ...backupFlags]);
+    await using restoredMember = distribution.start('etcd2', [
+      ...restored!.words,
+      '--force-new-cluster',
+    ]);
+    await restoredMember.says(readyMessage);
+    await distribution.etcdctl([
       '--endpoints',
-      copy!.url,
-      ...root,
+      restored!.url,
+      ...rootFlags,
       'member',
       'add',
       'joiner',
       joiner!.peerUrl,
     ]);
-    await using joined = shipped.start('etcd2', [
+    await using joinedMember = distribution.start('etcd2', [
       ...joiner!.words,
       '--initial-cluster-state',
       'existing',
-      ...cluster(copy!, joiner!),
+      ...cluster(restored!, joiner!),
     ]);
-    await joined.says(serves);
+    await joinedMember.says(readyMessage);
 
-    expect(refused.code).not.toBe(0);
+    expect(wrongPasswordResult.code).not.toBe(0);
     expect(
-      await shipped.etcdctl(['--endpoints', joiner!.url, ...root, 'get', '--quorum', '/kept']),
+      await distribution.etcdctl([
+        '--endpoints',
+        joiner!.url,
+        ...rootFlags,
+        'get',
+        '--quorum',
+        '/kept',
+      ]),
     ).toBe('safe');
   });
 
   it('bootstraps from DNS SRV records and serves a proxy and a discovery service', async () => {
-    await using folder = await temporaryFolder();
-    const [one, proxy] = await planMembers(folder.path, ['one', 'proxy']);
-    const here = { name: '127.0.0.1', port: Number(new URL(one!.peerUrl).port) };
-    await using dns = await startDns({ srv: { '_etcd-server._tcp.corral.test': [here] } });
-    const service = `127.0.0.1:${await freePort()}`;
+    await using tempDir = await temporaryFolder();
+    const [memberPlan, proxyPlan] = await planMembers(tempDir.path, ['one', 'proxy']);
+    const srvRecord = { name: '127.0.0.1', port: Number(new URL(memberPlan!.peerUrl).port) };
+    await using dns = await startDns({ srv: { '_etcd-server._tcp.corral.test': [srvRecord] } });
+    const discoveryAddress = `127.0.0.1:${await freePort()}`;
 
-    await using member = shipped.start(
+    await using member = distribution.start(
       'etcd2',
-      [...one!.words, '--discovery-srv', 'corral.test'],
-      await askingOnly(dns.server, folder.path),
+      [...memberPlan!.words, '--discovery-srv', 'corral.test'],
+      await useDnsServer(dns.server, tempDir.path),
     );
-    await member.says(serves);
-    await using forwards = shipped.start('etcd2', [
-      ...proxy!.words,
-      ...cluster(one!),
+    await member.says(readyMessage);
+    await using proxyProcess = distribution.start('etcd2', [
+      ...proxyPlan!.words,
+      ...cluster(memberPlan!),
       '--proxy=on',
     ]);
-    await forwards.says('proxy: listening');
-    const words = ['--addr', service, '--etcd', proxy!.url, '--token', 't=1'];
-    await using tokens = shipped.start('discovery-service', words);
-    await tokens.says('discovery service is ready');
-    const answer = await fetch(`http://${service}/t/_config/size`);
+    await proxyProcess.says('proxy: listening');
+    const args = ['--addr', discoveryAddress, '--etcd', proxyPlan!.url, '--token', 't=1'];
+    await using discoveryService = distribution.start('discovery-service', args);
+    await discoveryService.says('discovery service is ready');
+    const response = await fetch(`http://${discoveryAddress}/t/_config/size`);
 
-    expect(await answer.json()).toMatchObject({ node: { value: '1' } });
+    expect(await response.json()).toMatchObject({ node: { value: '1' } });
   });
 });
 
@@ -148,8 +162,8 @@ describe.each(programs.slice(-1))('%s', { concurrent: true }, (_name, shipped) =
  * Returns environment variables that make a Node program query `server` for SRV records, instead of
  * the host's DNS servers.
  */
-async function askingOnly(server: string, folder: string): Promise<Record<string, string>> {
-  const file = join(folder, 'dns.cjs');
+async function useDnsServer(server: string, dir: string): Promise<Record<string, string>> {
+  const file = join(dir, 'dns.cjs');
   const text = `const { Resolver } = require('node:dns/promises');
     const { resolveSrv } = Resolver.prototype;
     Resolver.prototype.resolveSrv = function (name) {

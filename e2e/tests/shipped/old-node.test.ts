@@ -7,18 +7,18 @@ import { expect, it } from 'vitest';
 import { runOnOldNodes } from './support/old-nodes.js';
 import { temporaryFolder } from './support/shipped.js';
 
-const folder = join(import.meta.dirname, '../../../node_modules/.bin');
+const binDir = join(import.meta.dirname, '../../../node_modules/.bin');
 
 // These commands are harmless even if the version check wrongly accepts an old Node.
 it.each([
-  ...['up --dry-run', 'status', 'down', '--help'].map((words) => `corral ${words}`),
+  ...['up --dry-run', 'status', 'down', '--help'].map((args) => `corral ${args}`),
   ...programNamesIn('everywhere', 'installation').map((name) => `${name} --version`),
-])('%s reports the required Node version on an old Node', async (line) => {
-  const [name = '', ...words] = line.split(' ');
+])('%s reports the required Node version on an old Node', async (commandLine) => {
+  const [name = '', ...args] = commandLine.split(' ');
 
-  const all = await runOnOldNodes(join(folder, name), words);
+  const results = await runOnOldNodes(join(binDir, name), args);
 
-  for (const { code, stdout, stderr, right } of all) {
+  for (const { code, stdout, stderr, right } of results) {
     expect({ code, stdout, stderr }).toEqual({
       code: name === 'corral' ? 5 : 1,
       stdout: '',
@@ -28,10 +28,10 @@ it.each([
 });
 
 it('corral reports that Node is not on PATH', async () => {
-  await using empty = await temporaryFolder();
+  await using emptyDir = await temporaryFolder();
 
-  const { status, stderr } = spawnSync('/bin/sh', [join(folder, 'corral'), 'status'], {
-    env: { PATH: empty.path },
+  const { status, stderr } = spawnSync('/bin/sh', [join(binDir, 'corral'), 'status'], {
+    env: { PATH: emptyDir.path },
     encoding: 'utf8',
   });
 

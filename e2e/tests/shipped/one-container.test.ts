@@ -13,34 +13,34 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { temporaryFolder } from './support/shipped.js';
 
 const run = promisify(execFile);
-const clone = join(import.meta.dirname, '../../..');
-const examples = join(import.meta.dirname, '../../../examples/container');
+const repoRoot = join(import.meta.dirname, '../../..');
+const examplesDir = join(import.meta.dirname, '../../../examples/container');
 /** The GOPATH of Debian's etcd source, which has the Go client under its older import path. */
-const goSources = '/usr/share/gocode';
+const goPath = '/usr/share/gocode';
 
 type Language = {
   readonly command: readonly [string, ...string[]];
   /** A path that must exist for the example to run, and the command that installs it. */
   readonly needs: { readonly path: string; readonly by: string };
   readonly environment?: Readonly<Record<string, string>>;
-  readonly prepare?: (folder: string) => void;
+  readonly prepare?: (dir: string) => void;
 };
 
 const languages: Readonly<Record<string, Language>> = {
   go: {
     command: ['go', 'test', '.'],
     needs: {
-      path: `${goSources}/src/go.etcd.io/etcd/clientv3`,
+      path: `${goPath}/src/go.etcd.io/etcd/clientv3`,
       by: 'apt-get install golang-go golang-etcd-server-dev',
     },
     environment: {
       GO111MODULE: 'off',
-      GOPATH: goSources,
+      GOPATH: goPath,
       // Share the build cache with findings.test.ts, which compiles the same client.
-      GOCACHE: join(clone, '.cache/go'),
+      GOCACHE: join(repoRoot, '.cache/go'),
     },
-    prepare(folder) {
-      const file = join(folder, 'failover_test.go');
+    prepare(dir) {
+      const file = join(dir, 'failover_test.go');
       const text = readFileSync(file, 'utf8');
       writeFileSync(file, text.replace('etcd/client/v3', 'etcd/clientv3'));
     },
@@ -54,13 +54,13 @@ const languages: Readonly<Record<string, Language>> = {
   },
   node: {
     command: [process.execPath, '--test', 'failover.test.js'],
-    needs: { path: join(clone, 'node_modules/testcontainers'), by: 'npm ci' },
+    needs: { path: join(repoRoot, 'node_modules/testcontainers'), by: 'npm ci' },
     // Disable Ryuk, the testcontainers helper that cleans up after a killed test, because its image
     // must be pulled from a registry.
     environment: { TESTCONTAINERS_RYUK_DISABLED: 'true' },
-    prepare(folder) {
-      writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-      symlinkSync(join(clone, 'node_modules'), join(folder, 'node_modules'));
+    prepare(dir) {
+      writeFileSync(join(dir, 'package.json'), '{ "type": "module" }');
+      symlinkSync(join(repoRoot, 'node_modules'), join(dir, 'node_modules'));
     },
   },
 };
@@ -68,9 +68,9 @@ const languages: Readonly<Record<string, Language>> = {
 const ports = [2379, 22379, 32379, 8080];
 
 /** Returns the reason why the container cannot run on this host, or undefined if it can. */
-async function obstacle(): Promise<string | undefined> {
-  const engine = await run('docker', ['version']).catch(() => undefined);
-  if (engine === undefined) return 'no Docker daemon responds';
+async function findSkipReason(): Promise<string | undefined> {
+  const dockerVersion = await run('docker', ['version']).catch(() => undefined);
+  if (dockerVersion === undefined) return 'no Docker daemon responds';
   for (const port of ports) {
     const server = createServer().listen(port, '127.0.0.1');
     const listening = await once(server, 'listening').catch(() => undefined);
@@ -81,11 +81,12 @@ async function obstacle(): Promise<string | undefined> {
   return undefined;
 }
 
-const why = await obstacle();
-if (why !== undefined) reportNotTested(`a cluster in one container is not tested here: ${why}`);
+const skipReason = await findSkipReason();
+if (skipReason !== undefined)
+  reportNotTested(`a cluster in one container is not tested here: ${skipReason}`);
 
 // These tests run sequentially, because they use the same ports.
-describe.runIf(why === undefined)(
+describe.runIf(skipReason === undefined)(
   'the single-container cluster image',
   { timeout: 300_000 },
   () => {
@@ -94,54 +95,56 @@ describe.runIf(why === undefined)(
     }, 300_000);
 
     it.each(Object.keys(languages))('passes the %s failover example', async (language) => {
-      const { command, needs, environment, prepare } = languages[language]!;
-      if (!existsSync(needs.path)) {
-        reportNotTested(`the cluster in one container is not tested with ${language}: ${needs.by}`);
+      const { command, needs: prerequisite, environment, prepare } = languages[language]!;
+      if (!existsSync(prerequisite.path)) {
+        reportNotTested(
+          `the cluster in one container is not tested with ${language}: ${prerequisite.by}`,
+        );
         return;
       }
-      await using folder = await temporaryFolder();
-      cpSync(join(examples, language), folder.path, { recursive: true });
-      prepare?.(folder.path);
+      await using tempDir = await temporaryFolder();
+      cpSync(join(examplesDir, language), tempDir.path, { recursive: true });
+      prepare?.(tempDir.path);
       const env = { ...process.env, ...environment };
-      const [program, ...words] = command;
+      const [program, ...args] = command;
 
-      await run(program, words, { cwd: folder.path, env });
+      await run(program, args, { cwd: tempDir.path, env });
     });
 
     it('advertises client URLs that work from the host, and exits cleanly on docker stop', async () => {
-      const docker = async (...words: string[]): Promise<string> =>
-        (await run('docker', words)).stdout.trim();
-      const published = ports.map((port) => `-p=127.0.0.1:${port}:${port}`);
-      const words = ['--detach', '--env=CORRAL_TOKEN=a', ...published];
-      const id = await docker('run', ...words, 'corral/cluster');
+      const docker = async (...args: string[]): Promise<string> =>
+        (await run('docker', args)).stdout.trim();
+      const portFlags = ports.map((port) => `-p=127.0.0.1:${port}:${port}`);
+      const args = ['--detach', '--env=CORRAL_TOKEN=a', ...portFlags];
+      const containerId = await docker('run', ...args, 'corral/cluster');
       try {
-        const health = ['inspect', '--format={{.State.Health.Status}}', id];
-        await poll(async () => (await docker(...health)) === 'healthy' || undefined, {
+        const healthArgs = ['inspect', '--format={{.State.Health.Status}}', containerId];
+        await poll(async () => (await docker(...healthArgs)) === 'healthy' || undefined, {
           clock: systemClock,
           what: 'the container to be healthy',
           timeoutMs: 240_000,
           intervalMs: 200,
         });
-        const members = await fetch('http://localhost:22379/v3/cluster/member/list', {
+        const response = await fetch('http://localhost:22379/v3/cluster/member/list', {
           method: 'POST',
           body: '{}',
         });
-        const told = (await members.json()) as {
+        const memberList = (await response.json()) as {
           readonly members: readonly { readonly clientURLs: readonly string[] }[];
         };
-        const stranger = await fetch('http://localhost:8080/b/api/v1/status');
-        await docker('stop', id);
+        const wrongTokenResponse = await fetch('http://localhost:8080/b/api/v1/status');
+        await docker('stop', containerId);
 
-        expect(told.members.flatMap(({ clientURLs }) => clientURLs).sort()).toEqual([
+        expect(memberList.members.flatMap(({ clientURLs }) => clientURLs).sort()).toEqual([
           'http://localhost:22379',
           'http://localhost:2379',
           'http://localhost:32379',
         ]);
-        expect(stranger.status).toBe(404);
+        expect(wrongTokenResponse.status).toBe(404);
         // The exit code would be 137 if Docker had to kill the container.
-        expect(await docker('inspect', '--format={{.State.ExitCode}}', id)).toBe('0');
+        expect(await docker('inspect', '--format={{.State.ExitCode}}', containerId)).toBe('0');
       } finally {
-        await docker('rm', '--force', id);
+        await docker('rm', '--force', containerId);
       }
     });
   },

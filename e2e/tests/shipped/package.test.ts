@@ -11,89 +11,90 @@ import { ownPrograms } from './support/own-programs.js';
 import { runOnOldNodes } from './support/old-nodes.js';
 import { temporaryFolder } from './support/shipped.js';
 
-const clone = join(import.meta.dirname, '../../..');
+const repoRoot = join(import.meta.dirname, '../../..');
 const run = promisify(execFile);
-const { runtime, why } = await chooseRuntime(process.env);
-if (runtime !== 'docker') reportNotTested(`containers of the package are not tested here: ${why}`);
+const { runtime, why: reason } = await chooseRuntime(process.env);
+if (runtime !== 'docker')
+  reportNotTested(`containers of the package are not tested here: ${reason}`);
 
 it('the installed package supports vitest tests, strict type checking and its commands', async () => {
-  await using folder = await temporaryFolder();
-  const { npm, project } = await installInto(folder.path);
-  const inProject = {
+  await using tempDir = await temporaryFolder();
+  const { npm: npmInstall, project } = await installPackage(tempDir.path);
+  const execOptions = {
     cwd: project,
     env: {
       PATH: `${dirname(process.execPath)}:/usr/bin:/bin`,
-      HOME: folder.path,
-      CORRAL_HOME: join(folder.path, 'home'),
-      TMPDIR: folder.path,
+      HOME: tempDir.path,
+      CORRAL_HOME: join(tempDir.path, 'home'),
+      TMPDIR: tempDir.path,
       NO_COLOR: '1',
     },
   };
-  const node = (...words: string[]) => run(process.execPath, words, inProject);
-  const corral = (...words: string[]) => run('node_modules/.bin/corral', words, inProject);
-  const shipped = join(project, 'node_modules/corral');
-  const text = (name: string) => readFile(join(shipped, name), 'utf8');
-  const documented = await text('docs/test-library.md');
-  const service = await text('examples/service/notes.js');
-  const serviceTest = await text('examples/service/notes.test.ts');
-  const { services, load } = ownPrograms(documented, service, serviceTest);
+  const node = (...args: string[]) => run(process.execPath, args, execOptions);
+  const corral = (...args: string[]) => run('node_modules/.bin/corral', args, execOptions);
+  const packageDir = join(project, 'node_modules/corral');
+  const readPackageFile = (name: string) => readFile(join(packageDir, name), 'utf8');
+  const libraryDocs = await readPackageFile('docs/test-library.md');
+  const service = await readPackageFile('examples/service/notes.js');
+  const serviceTest = await readPackageFile('examples/service/notes.test.ts');
+  const { services, load: workloadTest } = ownPrograms(libraryDocs, service, serviceTest);
   const files = {
     ...services,
-    'load.test.ts': load,
-    'uses.ts': uses,
-    'tsconfig.json': JSON.stringify(strict),
+    'load.test.ts': workloadTest,
+    'uses.ts': consumerSource,
+    'tsconfig.json': JSON.stringify(strictTsconfig),
   };
   for (const [name, text] of Object.entries(files)) await writeFile(join(project, name), text);
   const cloudConfig = 'examples/article/central.yaml';
-  const missing = await corral('cloud-config', 'plan', cloudConfig).catch(
+  const missingExamplesError = await corral('cloud-config', 'plan', cloudConfig).catch(
     (error: unknown) => error,
   );
-  await run('cp', ['-r', 'node_modules/corral/examples', '.'], inProject);
+  await run('cp', ['-r', 'node_modules/corral/examples', '.'], execOptions);
   await corral('cloud-config', 'plan', cloudConfig);
   await rm(join(project, cloudConfig));
-  const removedOne = await corral('cloud-config', 'plan', cloudConfig).catch(
+  const missingFileError = await corral('cloud-config', 'plan', cloudConfig).catch(
     (error: unknown) => error,
   );
 
   const commands = await readdir(join(project, 'node_modules/corral/dist/bin'));
-  const refusals = await Promise.all(
+  const oldNodeResults = await Promise.all(
     commands
       .filter((name) => !name.endsWith('.js'))
       .map((name) => runOnOldNodes(join(project, 'node_modules/.bin', name), ['--version'])),
   );
-  const checked = await node('node_modules/typescript/bin/tsc').catch((error: unknown) => error);
+  const typeCheck = await node('node_modules/typescript/bin/tsc').catch((error: unknown) => error);
   // Use four workers, because these tests spend most of their time waiting.
-  const words = ['run', '--exclude', 'examples/**', '--maxWorkers', '4'];
-  const tests = node('node_modules/vitest/vitest.mjs', ...words, '--reporter', 'json').catch(
+  const args = ['run', '--exclude', 'examples/**', '--maxWorkers', '4'];
+  const vitestRun = node('node_modules/vitest/vitest.mjs', ...args, '--reporter', 'json').catch(
     (error: unknown) => error as { readonly stdout: string },
   );
   await corral('up', 'mine', '--runtime', 'process', '--central', '1', '--workers', '0');
   const { stdout: keys } = await corral('exec', 'n1', '-n', 'mine', '--', 'etcdctl', 'ls', '/');
-  const { stdout: removed } = await corral('down', 'mine');
+  const { stdout: downOutput } = await corral('down', 'mine');
   // etcdctl delegates `snapshot restore` to the etcd2 program, so it must be able to find that program.
-  const restored = await run('node_modules/.bin/etcdctl', ['snapshot', 'restore', 'none.db'], {
-    ...inProject,
-    env: { ...inProject.env, ETCDCTL_API: '3' },
+  const restoreError = await run('node_modules/.bin/etcdctl', ['snapshot', 'restore', 'none.db'], {
+    ...execOptions,
+    env: { ...execOptions.env, ETCDCTL_API: '3' },
   }).catch((error: unknown) => error);
   if (runtime === 'docker') {
     // The node image must be buildable from the package's files alone.
     await corral('up', 'boxes', '--runtime', 'docker', '--central', '1', '--workers', '0');
     await corral('down', 'boxes');
   }
-  const tested = verdicts((await tests).stdout);
+  const testOutcomes = parseTestOutcomes((await vitestRun).stdout);
 
-  expect(npm.stderr, 'npm warnings').toBe('');
-  expect(checked).toMatchObject({ stdout: '' });
-  expect(missing).toMatchObject({
-    stderr: expect.stringContaining(`fix     cp -r ${shipped}/examples .\n`) as string,
+  expect(npmInstall.stderr, 'npm warnings').toBe('');
+  expect(typeCheck).toMatchObject({ stdout: '' });
+  expect(missingExamplesError).toMatchObject({
+    stderr: expect.stringContaining(`fix     cp -r ${packageDir}/examples .\n`) as string,
   });
   // The suggested command uses `cp -n`, because the user may have edited the other copied examples.
-  expect(removedOne).toMatchObject({
-    stderr: expect.stringContaining(`fix     cp -rn ${shipped}/examples .\n`) as string,
+  expect(missingFileError).toMatchObject({
+    stderr: expect.stringContaining(`fix     cp -rn ${packageDir}/examples .\n`) as string,
   });
-  expect(refusals.length).toBeGreaterThan(10);
-  for (const { stderr, right } of refusals.flat()) expect(stderr).toBe(right);
-  expect(tested).toEqual({
+  expect(oldNodeResults.length).toBeGreaterThan(10);
+  for (const { stderr, right } of oldNodeResults.flat()) expect(stderr).toBe(right);
+  expect(testOutcomes).toEqual({
     'load.test.ts': 'passed',
     'good.test.ts': 'passed',
     'good-in-an-outage.test.ts': 'passed',
@@ -105,32 +106,34 @@ it('the installed package supports vitest tests, strict type checking and its co
     ) as string,
   });
   expect(keys).toContain('/corral');
-  expect(removed).toContain('nothing left behind');
-  expect(restored).toMatchObject({ stderr: 'Error: open none.db: no such file or directory\n' });
+  expect(downOutput).toContain('nothing left behind');
+  expect(restoreError).toMatchObject({
+    stderr: 'Error: open none.db: no such file or directory\n',
+  });
 }, 400_000);
 
 /**
  * Packs the package and installs it into a new project. npm's lifecycle scripts are skipped,
  * because they would rebuild files that other tests are using.
  */
-async function installInto(folder: string) {
-  await run('npm', ['pack', '--ignore-scripts', '--pack-destination', folder], { cwd: clone });
-  const file = (await readdir(folder)).find((name) => name.endsWith('.tgz')) ?? '';
-  const project = join(folder, 'project');
+async function installPackage(dir: string) {
+  await run('npm', ['pack', '--ignore-scripts', '--pack-destination', dir], { cwd: repoRoot });
+  const file = (await readdir(dir)).find((name) => name.endsWith('.tgz')) ?? '';
+  const project = join(dir, 'project');
   await mkdir(project);
   await writeFile(join(project, 'package.json'), '{"type":"module"}');
-  const words = ['install', '--offline', '--no-audit', '--no-fund', `../${file}`];
-  const npm = await run('npm', words, { cwd: project });
+  const args = ['install', '--offline', '--no-audit', '--no-fund', `../${file}`];
+  const npmInstall = await run('npm', args, { cwd: project });
   for (const name of ['vitest', 'typescript', '@types/node', '@types/chai']) {
-    const place = join(project, 'node_modules', name);
-    await mkdir(dirname(place), { recursive: true });
-    await symlink(join(clone, 'node_modules', name), place);
+    const linkPath = join(project, 'node_modules', name);
+    await mkdir(dirname(linkPath), { recursive: true });
+    await symlink(join(repoRoot, 'node_modules', name), linkPath);
   }
-  return { npm, project };
+  return { npm: npmInstall, project };
 }
 
 /** Maps each test file in vitest's JSON report to `passed` or to its failure messages. */
-function verdicts(json: string): Readonly<Record<string, string>> {
+function parseTestOutcomes(json: string): Readonly<Record<string, string>> {
   const { testResults } = JSON.parse(json) as {
     readonly testResults: readonly {
       readonly name: string;
@@ -150,7 +153,7 @@ function verdicts(json: string): Readonly<Record<string, string>> {
   );
 }
 
-const uses = `import { Cluster, ClusterError } from 'corral';
+const consumerSource = `import { Cluster, ClusterError } from 'corral';
 import type { ClusterStatus } from 'corral';
 import { judge, runCheck } from 'corral/check';
 
@@ -161,7 +164,7 @@ export async function leaderOf(cluster: Cluster): Promise<string | undefined> {
 export const all = [Cluster.up, ClusterError, judge, runCheck];
 `;
 
-const strict = {
+const strictTsconfig = {
   compilerOptions: {
     strict: true,
     noEmit: true,

@@ -23,10 +23,10 @@ export type Played = Line & {
    */
   readonly expected: string;
   /** The known.txt entry that allows the responses to differ. */
-  readonly known: Known | undefined;
+  readonly known: KnownDifference | undefined;
 };
 
-export type Known = {
+export type KnownDifference = {
   readonly pattern: string;
   readonly reason: string;
   /**
@@ -42,7 +42,7 @@ export type Known = {
  */
 const corsHeader = '\naccess-control-allow-origin: *';
 
-export type Programs = {
+export type CompareOptions = {
   /** The real etcd to compare with. Defaults to the recorded responses. */
   readonly real?: Server | undefined;
   readonly ours: Server;
@@ -58,107 +58,134 @@ export type Programs = {
 export const isComparable = (version: string): boolean => /^3\.([5-9]|\d\d)\./.test(version);
 
 /** Sends every request to both servers and pairs their responses. `toolDir` is this file's source directory. */
-export async function playAll(folder: string, programs: Programs): Promise<readonly Played[]> {
-  const known = readKnown(folder, programs);
-  const files = readdirSync(join(folder, 'requests')).sort();
-  const wanted = programs.only === undefined ? files : [programs.only];
-  const played: Played[] = [];
-  for (const file of wanted) {
-    const lines = readScript(join(folder, 'requests'), file);
-    const [real, ours] = await Promise.all([
-      programs.real === undefined
-        ? recordedAnswers(folder, file, lines)
-        : answersOf(programs.real, lines),
-      answersOf(programs.ours, lines),
+export async function playAll(
+  toolDir: string,
+  options: CompareOptions,
+): Promise<readonly Played[]> {
+  const knownDifferences = readKnownDifferences(toolDir, options);
+  const files = readdirSync(join(toolDir, 'requests')).sort();
+  const selectedFiles = options.only === undefined ? files : [options.only];
+  const comparisons: Played[] = [];
+  for (const file of selectedFiles) {
+    const lines = readScript(join(toolDir, 'requests'), file);
+    const [reference, corral] = await Promise.all([
+      options.real === undefined
+        ? readRecordedResponses(toolDir, file, lines)
+        : collectResponses(options.real, lines),
+      collectResponses(options.ours, lines),
     ]);
     lines.forEach((line, index) => {
-      const answers = { real: real[index] ?? '', ours: ours[index] ?? '' };
-      const why = known.find(({ pattern }) => isMeant(line, pattern));
-      const isCluster = programs.ours === ourServers.cluster;
-      const expected = isCluster ? answers.real.replace(corsHeader, '') : answers.real;
-      played.push({ ...line, ...answers, expected, known: why });
+      const responses = { real: reference[index] ?? '', ours: corral[index] ?? '' };
+      const knownDifference = knownDifferences.find(({ pattern }) => matchesPattern(line, pattern));
+      const isCluster = options.ours === ourServers.cluster;
+      const expected = isCluster ? responses.real.replace(corsHeader, '') : responses.real;
+      comparisons.push({ ...line, ...responses, expected, known: knownDifference });
     });
   }
-  return played;
+  return comparisons;
 }
 
 /**
  * Returns true if Corral gave the expected response. Two missing responses prove nothing, so they
  * do not count as a match.
  */
-export const isAlike = ({ expected, ours }: Played): boolean =>
-  expected === ours && ours !== noAnswer;
+export const isAlike = ({ expected, ours: corral }: Played): boolean =>
+  expected === corral && corral !== noAnswer;
 
 /**
  * Describes the differences that known.txt does not explain, and the known.txt entries that no
  * difference needs anymore.
  */
-export function faultsOf(played: readonly Played[]): readonly string[] {
-  const differing = played.filter((one) => !isAlike(one));
-  const needed = new Set(differing.map(({ known }) => known));
-  const stale = new Set(
-    played.flatMap(({ known }) => known ?? []).filter((one) => !needed.has(one) && !one.isOptional),
+export function faultsOf(comparisons: readonly Played[]): readonly string[] {
+  const differing = comparisons.filter((comparison) => !isAlike(comparison));
+  const usedEntries = new Set(differing.map(({ known: knownDifference }) => knownDifference));
+  const staleEntries = new Set(
+    comparisons
+      .flatMap(({ known: knownDifference }) => knownDifference ?? [])
+      .filter((entry) => !usedEntries.has(entry) && !entry.isOptional),
   );
   return [
-    ...differing.filter(({ known }) => known === undefined).map(describe),
-    ...[...stale].map(({ pattern }) => `known.txt: ${pattern}\n  no longer differs`),
+    ...differing
+      .filter(({ known: knownDifference }) => knownDifference === undefined)
+      .map(describe),
+    ...[...staleEntries].map(({ pattern }) => `known.txt: ${pattern}\n  no longer differs`),
   ];
 }
 
-export function describe({ place, text, real, ours, known }: Played): string {
-  const indented = (answer: string): string => answer.replaceAll('\n', '\n         ');
-  const why = known === undefined ? '' : `\n  known: ${known.reason}`;
-  return `${place}  ${text}\n  etcd   ${indented(real)}\n  Corral ${indented(ours)}${why}`;
+export function describe({
+  place: location,
+  text,
+  real: reference,
+  ours: corral,
+  known: knownDifference,
+}: Played): string {
+  const indent = (response: string): string => response.replaceAll('\n', '\n         ');
+  const reasonLine = knownDifference === undefined ? '' : `\n  known: ${knownDifference.reason}`;
+  return `${location}  ${text}\n  etcd   ${indent(reference)}\n  Corral ${indent(corral)}${reasonLine}`;
 }
 
 /** A recording has each request on a line that starts with `> `, followed by etcd's response. */
-const recordOf = (folder: string, file: string): string => join(folder, 'recorded', file);
+const recordingPath = (toolDir: string, file: string): string => join(toolDir, 'recorded', file);
 
 /** Saves the real etcd's responses as the new recording. */
-export function record(folder: string, played: readonly Played[]): void {
-  for (const file of new Set(played.map(fileOf))) {
-    const answers = played.filter((one) => fileOf(one) === file);
-    const text = answers.map((one) => `> ${one.text}\n${one.real}\n`).join('');
-    writeFileSync(recordOf(folder, file), text);
+export function record(toolDir: string, comparisons: readonly Played[]): void {
+  for (const file of new Set(comparisons.map(fileNameOf))) {
+    const responses = comparisons.filter((comparison) => fileNameOf(comparison) === file);
+    const text = responses
+      .map((comparison) => `> ${comparison.text}\n${comparison.real}\n`)
+      .join('');
+    writeFileSync(recordingPath(toolDir, file), text);
   }
 }
 
-function recordedAnswers(folder: string, file: string, lines: readonly Line[]): readonly string[] {
-  const answers = readFileSync(recordOf(folder, file), 'utf8').split(/^> /m).slice(1);
-  return lines.map(({ place, text }, index) => {
-    const [request, ...answer] = (answers[index] ?? '').trimEnd().split('\n');
+function readRecordedResponses(
+  toolDir: string,
+  file: string,
+  lines: readonly Line[],
+): readonly string[] {
+  const responses = readFileSync(recordingPath(toolDir, file), 'utf8').split(/^> /m).slice(1);
+  return lines.map(({ place: location, text }, index) => {
+    const [request, ...responseLines] = (responses[index] ?? '').trimEnd().split('\n');
     if (request !== text)
       throw new Error(
-        `${place} differs from the recorded request: run npm run answers -- --record`,
+        `${location} differs from the recorded request: run npm run answers -- --record`,
       );
-    return answer.join('\n');
+    return responseLines.join('\n');
   });
 }
 
-async function answersOf(server: Server, lines: readonly Line[]): Promise<readonly string[]> {
-  await using running = await server.start(lines);
-  using player = new Player(running.url);
-  const answers: string[] = [];
-  for (const { place, text } of lines) {
+async function collectResponses(
+  server: Server,
+  lines: readonly Line[],
+): Promise<readonly string[]> {
+  await using instance = await server.start(lines);
+  using client = new Player(instance.url);
+  const responses: string[] = [];
+  for (const { place: location, text } of lines) {
     try {
-      answers.push(await player.play(text));
+      responses.push(await client.play(text));
     } catch (error) {
-      throw new Error(`${server.name}, ${place} ${text}: ${errorMessage(error)}`, { cause: error });
+      throw new Error(`${server.name}, ${location} ${text}: ${errorMessage(error)}`, {
+        cause: error,
+      });
     }
   }
-  return answers;
+  return responses;
 }
 
-function readKnown(folder: string, { realVersion, ours }: Programs): readonly Known[] {
-  const text = readFileSync(join(folder, 'known.txt'), 'utf8').replace(/^#.*\n/gm, '');
+function readKnownDifferences(
+  toolDir: string,
+  { realVersion, ours: corral }: CompareOptions,
+): readonly KnownDifference[] {
+  const text = readFileSync(join(toolDir, 'known.txt'), 'utf8').replace(/^#.*\n/gm, '');
   const entries = [...text.matchAll(/((?:^\S.*\n)+)((?:^ .*\n?)+)/gm)];
-  return entries.flatMap(([, patterns = '', told = '']) => {
-    const reason = told.trim().replace(/\s+/g, ' ');
+  return entries.flatMap(([, patterns = '', reasonLines = '']) => {
+    const reason = reasonLines.trim().replace(/\s+/g, ' ');
     const version = /^etcd ([\d.]+):/.exec(reason)?.[1];
     if (version !== undefined && !realVersion.startsWith(`${version}.`)) return [];
-    const isOfCluster = reason.startsWith('default cluster:');
-    if (isOfCluster && ours !== ourServers.cluster) return [];
-    const isOptional = !isOfCluster && ours === ourServers.cluster;
+    const isClusterOnly = reason.startsWith('default cluster:');
+    if (isClusterOnly && corral !== ourServers.cluster) return [];
+    const isOptional = !isClusterOnly && corral === ourServers.cluster;
     return patterns
       .trimEnd()
       .split('\n')
@@ -166,9 +193,9 @@ function readKnown(folder: string, { realVersion, ours }: Programs): readonly Kn
   });
 }
 
-const fileOf = ({ place }: Line): string => place.replace(/:.*/, '');
+const fileNameOf = ({ place: location }: Line): string => location.replace(/:.*/, '');
 
-function isMeant(line: Line, pattern: string): boolean {
+function matchesPattern(line: Line, pattern: string): boolean {
   const parts = pattern.split('*').map((part) => part.replace(/[.+?^${}()|[\]\\]/g, '\\$&'));
-  return new RegExp(`^${parts.join('.*')}$`).test(`${fileOf(line)} ${line.text}`);
+  return new RegExp(`^${parts.join('.*')}$`).test(`${fileNameOf(line)} ${line.text}`);
 }

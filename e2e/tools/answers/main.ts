@@ -37,41 +37,55 @@ async function main(): Promise<number> {
     process.stdout.write(usage);
     return 0;
   }
-  const both = ['etcd', 'cluster'] as const;
-  const names = values.server === undefined ? both : [oneOf('--server', values.server, both)];
+  const serverNames = ['etcd', 'cluster'] as const;
+  const selectedNames =
+    values.server === undefined ? serverNames : [oneOf('--server', values.server, serverNames)];
   const { version, path } = findNewestEtcd(process.env['PATH']);
   if (!isComparable(version)) {
     const remedy = 'tools/newer-etcd.sh DIRECTORY unpacks a newer one below DIRECTORY/usr/bin';
     throw new Error(`etcd ${version} is too old to compare with: ${remedy}`);
   }
-  const folder = resolve('e2e/tools/answers');
-  const real = realEtcd(join(path.split(':')[0] ?? '', 'etcd'));
-  let faults = 0;
-  for (const name of names) {
-    const ours = ourServers[name];
-    const played = await playAll(folder, { real, ours, realVersion: version, only: values.only });
-    if (values.record) record(folder, played);
-    faults += report(played, `${ours.name} and etcd ${version}`, values.all);
+  const toolDir = resolve('e2e/tools/answers');
+  const reference = realEtcd(join(path.split(':')[0] ?? '', 'etcd'));
+  let problemCount = 0;
+  for (const name of selectedNames) {
+    const corral = ourServers[name];
+    const comparisons = await playAll(toolDir, {
+      real: reference,
+      ours: corral,
+      realVersion: version,
+      only: values.only,
+    });
+    if (values.record) record(toolDir, comparisons);
+    problemCount += printReport(comparisons, `${corral.name} and etcd ${version}`, values.all);
   }
-  return faults > 0 ? 1 : 0;
+  return problemCount > 0 ? 1 : 0;
 }
 
 /** Prints the comparison with one server, and returns the number of problems. */
-function report(played: readonly Played[], compared: string, listsKnown: boolean): number {
-  const faults = faultsOf(played);
-  const known = played.filter((one) => !isAlike(one) && one.known !== undefined);
-  for (const text of [...(listsKnown ? known.map(describe) : []), ...faults]) {
+function printReport(
+  comparisons: readonly Played[],
+  heading: string,
+  shouldListKnown: boolean,
+): number {
+  const problems = faultsOf(comparisons);
+  const knownDifferences = comparisons.filter(
+    (comparison) => !isAlike(comparison) && comparison.known !== undefined,
+  );
+  for (const text of [...(shouldListKnown ? knownDifferences.map(describe) : []), ...problems]) {
     process.stdout.write(`${text}\n\n`);
   }
-  const alike = played.filter(isAlike);
-  const withoutCors = alike.filter(({ real, ours }) => real !== ours).length;
+  const matches = comparisons.filter(isAlike);
+  const corsOnlyCount = matches.filter(
+    ({ real: reference, ours: corral }) => reference !== corral,
+  ).length;
   const counts = [
-    `${alike.length - withoutCors} of ${played.length} responses are the same`,
-    ...(withoutCors === 0 ? [] : [`${withoutCors} only lack the CORS header`]),
-    `${known.length} differ for known reasons`,
+    `${matches.length - corsOnlyCount} of ${comparisons.length} responses are the same`,
+    ...(corsOnlyCount === 0 ? [] : [`${corsOnlyCount} only lack the CORS header`]),
+    `${knownDifferences.length} differ for known reasons`,
   ];
-  process.stdout.write(`${compared}: ${counts.join(', ')}.\n`);
-  return faults.length;
+  process.stdout.write(`${heading}: ${counts.join(', ')}.\n`);
+  return problems.length;
 }
 
 try {

@@ -6,28 +6,28 @@ import { parse } from 'yaml';
 
 /** Throws if the text contains a field that the message type does not have. */
 export function readMessage(table: MessageTable, text: string): object {
-  return messageOf(table, parse(text, { intAsBigInt: true }));
+  return toMessage(table, parse(text, { intAsBigInt: true }));
 }
 
-function messageOf(table: MessageTable, value: unknown): object {
+function toMessage(table: MessageTable, value: unknown): object {
   const message: Record<string, unknown> = {};
-  for (const [written, inner] of Object.entries(value ?? {})) {
-    const found = Object.entries(table.fields).find(
-      ([name, field]) => protoNameOf(name, field) === written,
+  for (const [protoName, fieldValue] of Object.entries(value ?? {})) {
+    const entry = Object.entries(table.fields).find(
+      ([name, field]) => protoNameOf(name, field) === protoName,
     );
-    if (found === undefined) throw new Error(`${table.name} has no ${written}`);
-    const [name, field] = found;
+    if (entry === undefined) throw new Error(`${table.name} has no ${protoName}`);
+    const [name, field] = entry;
     message[name] = field.repeated
-      ? (inner as unknown[]).map((one) => valueOf(field, one))
-      : valueOf(field, inner);
+      ? (fieldValue as unknown[]).map((element) => toFieldValue(field, element))
+      : toFieldValue(field, fieldValue);
   }
   return message;
 }
 
-function valueOf(field: Field, value: unknown): unknown {
+function toFieldValue(field: Field, value: unknown): unknown {
   switch (field.kind) {
     case 'message':
-      return messageOf((field.message as () => MessageTable)(), value);
+      return toMessage((field.message as () => MessageTable)(), value);
     case 'enum':
       return typeof value === 'string' ? field.names?.indexOf(value) : Number(value);
     case 'int':
@@ -47,20 +47,20 @@ function valueOf(field: Field, value: unknown): unknown {
 /** Omits fields that have their zero value. */
 export function writeMessage(table: MessageTable, message: object): string {
   const values = message as Readonly<Record<string, unknown>>;
-  const written = Object.entries(table.fields).flatMap(([name, field]) => {
+  const formattedFields = Object.entries(table.fields).flatMap(([name, field]) => {
     const value = values[name] ?? field.zero;
     const list = field.repeated ? (value as unknown[]) : undefined;
     if (list === undefined ? value === field.zero : list.length === 0) return [];
     const text =
       list === undefined
-        ? textOf(field, value)
-        : `[${list.map((one) => textOf(field, one)).join(', ')}]`;
+        ? formatFieldValue(field, value)
+        : `[${list.map((element) => formatFieldValue(field, element)).join(', ')}]`;
     return [`${protoNameOf(name, field)}: ${text}`];
   });
-  return `{${written.join(', ')}}`;
+  return `{${formattedFields.join(', ')}}`;
 }
 
-function textOf(field: Field, value: unknown): string {
+function formatFieldValue(field: Field, value: unknown): string {
   switch (field.kind) {
     case 'message':
       return writeMessage((field.message as () => MessageTable)(), value as object);

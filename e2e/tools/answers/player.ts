@@ -9,9 +9,9 @@ import { CallFailure, V3Client, sendRawRequest, openRawRequest } from '@corral/e
 import type { V3Stream } from '@corral/etcd-client/testing';
 import { readMessage, writeMessage } from './message-text.js';
 
-type Stream = { readonly name: RpcName; readonly stream: V3Stream<object, object> };
+type OpenStream = { readonly name: RpcName; readonly stream: V3Stream<object, object> };
 
-const headerNames = [
+const comparedHeaders = [
   'content-type',
   'content-length',
   'grpc-metadata-content-type',
@@ -22,14 +22,14 @@ const headerNames = [
   'access-control-allow-origin',
 ];
 /** Responses normally arrive immediately. The timeout is long only because the host may be busy. */
-const answerMs = 5_000;
-export const noAnswer = `nothing within ${answerMs} ms`;
+const responseTimeoutMs = 5_000;
+export const noAnswer = `nothing within ${responseTimeoutMs} ms`;
 
 export class Player implements Disposable {
   readonly #url: string;
   readonly #session: ClientHttp2Session;
   readonly #client: V3Client;
-  readonly #streams = new Map<string, Stream>();
+  readonly #streams = new Map<string, OpenStream>();
   readonly #tokens = new Map<string, string>();
   #memberId = '';
   #clusterId = '';
@@ -51,131 +51,131 @@ export class Player implements Disposable {
 
   /** Executes one line of a script, and returns the masked response. */
   async play(line: string): Promise<string> {
-    if (this.#memberId === '') await this.#meet();
-    const [, user, asked = ''] = /^(?:([\w.-]+)> )?(.*)$/.exec(line) ?? [];
-    const text = asked
+    if (this.#memberId === '') await this.#loadIdentity();
+    const [, user, requestText = ''] = /^(?:([\w.-]+)> )?(.*)$/.exec(line) ?? [];
+    const text = requestText
       .replaceAll('$MEMBER', this.#memberId)
       .replaceAll('$ADDED', this.#addedId)
       .replaceAll('$PEER', this.#self.peerUrl)
       .replace(/\$LONG\((\d+)\)/g, (_, length: string) => 'x'.repeat(Number(length)))
-      .replace(/\$REPEAT\((\d+)\)(\{.*?\}(?=\]))/g, (_, count: string, one: string) =>
-        Array(Number(count)).fill(one).join(', '),
+      .replace(/\$REPEAT\((\d+)\)(\{.*?\}(?=\]))/g, (_, count: string, element: string) =>
+        Array(Number(count)).fill(element).join(', '),
       );
     const token = user === undefined ? undefined : (this.#tokens.get(user) ?? user);
-    return this.#masked(await inTime(this.#answer(text, token)));
+    return this.#mask(await withTimeout(this.#dispatch(text, token)));
   }
 
-  async #meet(): Promise<void> {
+  async #loadIdentity(): Promise<void> {
     const { header, members } = await this.#client.call('memberList', {});
     const self = members.find(({ id }) => id === header?.memberId);
     const { name = '', peerUrls = [], clientUrls = [] } = self ?? {};
     this.#self = { name, peerUrl: peerUrls[0] ?? '', clientUrl: clientUrls[0] ?? '' };
-    this.#otherIds = members.filter((one) => one !== self).map(({ id }) => id);
+    this.#otherIds = members.filter((member) => member !== self).map(({ id }) => id);
     this.#memberId = String(header?.memberId);
     this.#clusterId = String(header?.clusterId);
   }
 
-  async #answer(text: string, token: string | undefined): Promise<string> {
-    const [, first = '', rest = ''] = /^(\S+) ?(.*)$/.exec(text) ?? [];
-    if (first === 'metrics') return this.#metrics(rest);
-    if (first === 'raw') return this.#raw(rest);
-    if (first === 'until') return this.#until(rest);
-    if (first === 'lines') return this.#lines(rest);
-    if (/^[A-Z]+$/.test(first)) return this.#http(first, rest, token);
-    const [name = '', id] = first.split('#');
+  async #dispatch(text: string, token: string | undefined): Promise<string> {
+    const [, verb = '', args = ''] = /^(\S+) ?(.*)$/.exec(text) ?? [];
+    if (verb === 'metrics') return this.#findMetrics(args);
+    if (verb === 'raw') return this.#sendRawGrpc(args);
+    if (verb === 'until') return this.#pollRange(args);
+    if (verb === 'lines') return this.#readJsonLines(args);
+    if (/^[A-Z]+$/.test(verb)) return this.#sendHttp(verb, args, token);
+    const [name = '', id] = verb.split('#');
     if (!(name in rpcs)) throw new Error(`no such request: ${text}`);
     const metadata = token === undefined ? {} : { token };
-    if (id !== undefined) return this.#onStream(name as RpcName, id, rest, metadata);
-    return this.#call(name as RpcName, rest, metadata);
+    if (id !== undefined) return this.#stepStream(name as RpcName, id, args, metadata);
+    return this.#call(name as RpcName, args, metadata);
   }
 
   async #call(name: RpcName, text: string, metadata: Record<string, string>): Promise<string> {
-    const opened = this.#open(name, metadata);
+    const openStream = this.#open(name, metadata);
     const request = readMessage(rpcs[name].request, text);
-    opened.stream.send(request);
-    opened.stream.end();
-    const answer = (await this.#toEnd(opened)).replace(/\nend$/, '');
+    openStream.stream.send(request);
+    openStream.stream.end();
+    const response = (await this.#readToEnd(openStream)).replace(/\nend$/, '');
     if (name === 'memberAdd')
-      this.#addedId = /member: \{ID: (\d+)/.exec(answer)?.[1] ?? this.#addedId;
+      this.#addedId = /member: \{ID: (\d+)/.exec(response)?.[1] ?? this.#addedId;
     // etcd 3.5 responds before Raft marks a membership change as applied, and drops a second change
     // that arrives in between. A linearizable read closes that gap.
     if (/^member(Add|Remove|Update|Promote)$/.test(name)) {
       await this.#call('memberList', '{linearizable: true}', metadata);
     }
-    const token = /token: (\S+)\}$/.exec(answer)?.[1];
+    const token = /token: (\S+)\}$/.exec(response)?.[1];
     if (token !== undefined) this.#tokens.set((request as { name: string }).name, token);
-    return answer;
+    return response;
   }
 
   /** Repeats a range request until it finds a key. Scripts use this to wait for the effect of a concurrent call. */
-  async #until(text: string): Promise<string> {
+  async #pollRange(text: string): Promise<string> {
     for (;;) {
-      const answer = await this.#call('range', text, {});
-      if (answer.includes('count: ')) return answer;
+      const response = await this.#call('range', text, {});
+      if (response.includes('count: ')) return response;
     }
   }
 
-  #open(name: RpcName, metadata: Record<string, string>): Stream {
+  #open(name: RpcName, metadata: Record<string, string>): OpenStream {
     return { name, stream: this.#client.open(name, metadata) as V3Stream<object, object> };
   }
 
-  async #onStream(
+  async #stepStream(
     name: RpcName,
     id: string,
-    rest: string,
+    args: string,
     metadata: Record<string, string>,
   ): Promise<string> {
-    const opened = this.#streams.get(id) ?? this.#open(name, metadata);
-    this.#streams.set(id, opened);
-    if (rest === 'end') {
-      opened.stream.end();
-      return this.#toEnd(opened);
+    const openStream = this.#streams.get(id) ?? this.#open(name, metadata);
+    this.#streams.set(id, openStream);
+    if (args === 'end') {
+      openStream.stream.end();
+      return this.#readToEnd(openStream);
     }
-    const [, message = '', count = '1'] = /^(\{.*\})? ?(\d+)?$/.exec(rest) ?? [];
+    const [, message = '', count = '1'] = /^(\{.*\})? ?(\d+)?$/.exec(args) ?? [];
     const request = rpcs[name].request;
-    if (message !== '') opened.stream.send(readMessage(request, message));
-    if (rpcs[name].streams !== 'both') opened.stream.end();
-    const answers: string[] = [];
-    while (answers.length < Number(count)) answers.push(await this.#next(opened));
-    return answers.join('\n');
+    if (message !== '') openStream.stream.send(readMessage(request, message));
+    if (rpcs[name].streams !== 'both') openStream.stream.end();
+    const responses: string[] = [];
+    while (responses.length < Number(count)) responses.push(await this.#readNext(openStream));
+    return responses.join('\n');
   }
 
-  async #toEnd(stream: Stream): Promise<string> {
-    const answers: string[] = [];
+  async #readToEnd(stream: OpenStream): Promise<string> {
+    const responses: string[] = [];
     for (;;) {
-      const answer = await this.#next(stream);
-      answers.push(answer);
-      if (!answer.startsWith('{')) return answers.join('\n');
+      const response = await this.#readNext(stream);
+      responses.push(response);
+      if (!response.startsWith('{')) return responses.join('\n');
     }
   }
 
   /** Returns the stream's next message, `end` if the stream has finished, or the gRPC error. */
-  async #next({ name, stream }: Stream): Promise<string> {
+  async #readNext({ name, stream }: OpenStream): Promise<string> {
     try {
-      const answer = await stream.next();
-      return answer === undefined ? 'end' : writeMessage(rpcs[name].response, answer);
+      const response = await stream.next();
+      return response === undefined ? 'end' : writeMessage(rpcs[name].response, response);
     } catch (error) {
       if (error instanceof CallFailure) return `${error.code} ${error.message}`;
       throw error;
     }
   }
 
-  async #http(method: string, rest: string, token: string | undefined): Promise<string> {
-    const [, path = '', body = ''] = /^(\S+) ?(.*)$/.exec(rest) ?? [];
+  async #sendHttp(method: string, args: string, token: string | undefined): Promise<string> {
+    const [, path = '', body = ''] = /^(\S+) ?(.*)$/.exec(args) ?? [];
     const headers = token === undefined ? {} : { authorization: token };
-    const asked = { method, path, headers, ...(method === 'GET' ? {} : { body }) };
-    const answer = await sendRawRequest(this.#url, asked);
-    const told = headerNames.flatMap((name) => {
-      const value = answer.headers[name];
+    const request = { method, path, headers, ...(method === 'GET' ? {} : { body }) };
+    const response = await sendRawRequest(this.#url, request);
+    const outputLines = comparedHeaders.flatMap((name) => {
+      const value = response.headers[name];
       // Mask the content length, because it depends on the number of digits in the IDs.
       return value === undefined ? [] : [`${name}: ${name === 'content-length' ? '*' : value}`];
     });
-    return [answer.status, ...told, answer.body.trimEnd()].join('\n').trimEnd();
+    return [response.status, ...outputLines, response.body.trimEnd()].join('\n').trimEnd();
   }
 
   /** Reads the first lines of a streaming JSON response, then closes the stream. */
-  async #lines(rest: string): Promise<string> {
-    const [, count = '', path = '', body = ''] = /^(\d+) (\S+) ?(.*)$/.exec(rest) ?? [];
+  async #readJsonLines(args: string): Promise<string> {
+    const [, count = '', path = '', body = ''] = /^(\d+) (\S+) ?(.*)$/.exec(args) ?? [];
     const response = await openRawRequest(this.#url, { method: 'POST', path, body });
     let text = '';
     for await (const chunk of response) {
@@ -187,18 +187,18 @@ export class Player implements Disposable {
   }
 
   /** Returns those of the space-separated metric names that the member exports. */
-  async #metrics(names: string): Promise<string> {
+  async #findMetrics(names: string): Promise<string> {
     const { body } = await sendRawRequest(this.#url, { method: 'GET', path: '/metrics' });
-    const found = [...body.matchAll(/^# TYPE (\S+)/gm)].map(([, name = '']) => name);
+    const exportedNames = [...body.matchAll(/^# TYPE (\S+)/gm)].map(([, name = '']) => name);
     return names
       .split(' ')
-      .filter((name) => found.includes(name))
+      .filter((name) => exportedNames.includes(name))
       .join(' ');
   }
 
-  async #raw(rest: string): Promise<string> {
+  async #sendRawGrpc(args: string): Promise<string> {
     const [, path = '', hex = '', name = 'te', value = 'trailers'] =
-      /^(\S+)(?: ([\da-f]+))?(?: (\S+): (.*))?$/.exec(rest) ?? [];
+      /^(\S+)(?: ([\da-f]+))?(?: (\S+): (.*))?$/.exec(args) ?? [];
     const stream = this.#session.request({
       ':method': 'POST',
       ':path': path,
@@ -206,46 +206,46 @@ export class Player implements Disposable {
       [name]: value,
     });
     stream.end(Buffer.from(hex, 'hex'));
-    const told: string[] = [];
-    const note = (headers: IncomingHttpHeaders): void => {
-      for (const one of [':status', 'content-type', 'grpc-status', 'grpc-message']) {
-        const value = String(headers[one] ?? '');
-        if (value !== '') told.push(`${one}: ${value}`);
+    const outputLines: string[] = [];
+    const recordHeaders = (headers: IncomingHttpHeaders): void => {
+      for (const headerName of [':status', 'content-type', 'grpc-status', 'grpc-message']) {
+        const value = String(headers[headerName] ?? '');
+        if (value !== '') outputLines.push(`${headerName}: ${value}`);
       }
     };
-    stream.on('response', note);
-    stream.on('trailers', note);
-    stream.on('error', (error: Error) => told.push(error.message));
+    stream.on('response', recordHeaders);
+    stream.on('trailers', recordHeaders);
+    stream.on('error', (error: Error) => outputLines.push(error.message));
     // Record only that data arrived, because its length depends on the IDs.
-    stream.on('data', () => told.push('an answer'));
+    stream.on('data', () => outputLines.push('an answer'));
     await new Promise((resolve) => stream.once('close', resolve));
-    return told.join('\n');
+    return outputLines.join('\n');
   }
 
   /** Rewrites member lists to look like those of a single-member cluster whose member is named "one". */
-  #asOnlyMember(answer: string): string {
+  #hideOtherMembers(response: string): string {
     const withoutOthers = this.#otherIds.reduce((text, id) => {
       const member = `\\{"?ID"?: ?"?${id}[^}]*\\}`;
       return text.replace(new RegExp(`${member}, ?|, ?${member}`, 'g'), '');
-    }, answer);
+    }, response);
     return withoutOthers.replace(new RegExp(`(?<=name"?: ?"?)${this.#self.name}\\b`, 'g'), 'one');
   }
 
-  #masked(answer: string): string {
-    const own = {
+  #mask(response: string): string {
+    const placeholders = {
       MEMBER: this.#memberId,
       CLUSTER: this.#clusterId,
       ADDED: this.#addedId,
       PEER: this.#self.peerUrl,
       CLIENT: this.#self.clientUrl,
     };
-    const named = Object.entries(own).reduce(
+    const withPlaceholders = Object.entries(placeholders).reduce(
       (text, [name, value]) => text.replaceAll(value, name),
-      this.#asOnlyMember(answer),
+      this.#hideOtherMembers(response),
     );
     return (
       masks
-        .reduce((text, [pattern, mask]) => text.replace(pattern, mask), named)
+        .reduce((text, [pattern, mask]) => text.replace(pattern, mask), withPlaceholders)
         // Sort the health check lines, because etcd prints them in Go's random map order.
         .replace(/^\[[+-]\][^]*/m, (checks) => checks.split('\n').sort().join('\n'))
     );
@@ -273,13 +273,13 @@ const masks: readonly (readonly [pattern: RegExp, mask: string])[] = [
   [/(TTL"?: ?"?)\d{3}(?="?, ?"?grantedTTL)/g, '$1*'],
 ];
 
-async function inTime(answer: Promise<string>): Promise<string> {
+async function withTimeout(response: Promise<string>): Promise<string> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<string>((resolve) => {
-    timer = setTimeout(() => resolve(noAnswer), answerMs);
+  const timeout = new Promise<string>((resolve) => {
+    timer = setTimeout(() => resolve(noAnswer), responseTimeoutMs);
   });
   try {
-    return await Promise.race([answer, late]);
+    return await Promise.race([response, timeout]);
   } finally {
     clearTimeout(timer);
   }

@@ -23,19 +23,21 @@ export type Line = {
   readonly text: string;
 };
 
-export function readScript(folder: string, file: string): readonly Line[] {
-  return readFileSync(`${folder}/${file}`, 'utf8')
+export function readScript(dir: string, file: string): readonly Line[] {
+  return readFileSync(`${dir}/${file}`, 'utf8')
     .split('\n')
     .flatMap((line, index) => {
       if (/^\s*(#|$)/.test(line)) return [];
-      return choicesOf(line).map((text) => ({ place: `${file}:${index + 1}`, text }));
+      return expandAlternatives(line).map((text) => ({ place: `${file}:${index + 1}`, text }));
     });
 }
 
 /** Expands `a <b|c>` to `a b` and `a c`. With several groups, the last one varies fastest. */
-function choicesOf(line: string): readonly string[] {
-  const choice = /<([^<>|]*(?:\|[^<>|]*)+)>/.exec(line);
-  if (choice === null) return [line];
-  const [whole, all = ''] = choice;
-  return all.split('|').flatMap((one) => choicesOf(line.replace(whole, () => one)));
+function expandAlternatives(line: string): readonly string[] {
+  const match = /<([^<>|]*(?:\|[^<>|]*)+)>/.exec(line);
+  if (match === null) return [line];
+  const [group, alternatives = ''] = match;
+  return alternatives
+    .split('|')
+    .flatMap((alternative) => expandAlternatives(line.replace(group, () => alternative)));
 }

@@ -12,15 +12,18 @@ import { freePorts } from '@corral/kit/testing';
 import { DefaultCluster, bins } from '../../support/default-cluster.js';
 import type { Line } from './script.js';
 
-type Running = AsyncDisposable & { readonly url: string };
+type RunningServer = AsyncDisposable & { readonly url: string };
 
 export type Server = {
   readonly name: string;
   /** Starts an empty server that is ready to handle the given script. */
-  readonly start: (lines: readonly Line[]) => Promise<Running>;
+  readonly start: (lines: readonly Line[]) => Promise<RunningServer>;
 };
 
-export const realEtcd = (file: string): Server => ({ name: file, start: () => startMember(file) });
+export const realEtcd = (binary: string): Server => ({
+  name: binary,
+  start: () => startMember(binary),
+});
 
 export const ourServers = {
   etcd: { name: "Corral's etcd", start: () => startMember(join(bins, 'etcd')) },
@@ -31,16 +34,16 @@ export const ourServers = {
  * Starts the default cluster and returns the leader's client URL, because the single member that it
  * is compared with is a leader too.
  */
-async function startCluster(lines: readonly Line[]): Promise<Running> {
+async function startCluster(lines: readonly Line[]): Promise<RunningServer> {
   const cluster = await DefaultCluster.up();
   try {
     const { nodes, leader } = await cluster.status();
     const node = nodes.find(({ name }) => name === leader);
-    const url = cluster.urls.find((one) => node?.doorUrls?.includes(one));
+    const url = cluster.urls.find((endpoint) => node?.doorUrls?.includes(endpoint));
     if (url === undefined) throw new Error('corral up printed no address of the leader');
     if (lines.some(({ text }) => text.startsWith('memberAdd') && text.includes('isLearner'))) {
-      const what = 'the cluster to accept new members';
-      const options = { what, timeoutMs: 60_000, clock: systemClock };
+      const description = 'the cluster to accept new members';
+      const options = { what: description, timeoutMs: 60_000, clock: systemClock };
       await poll(() => acceptsMembers(url, node?.peerUrls ?? []), options);
     }
     return { url, [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose]() };
@@ -60,14 +63,14 @@ async function acceptsMembers(url: string, peerURLs: readonly string[]): Promise
   return body.includes('unhealthy cluster') ? undefined : true;
 }
 
-async function startMember(file: string): Promise<Running> {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-answers-'));
+async function startMember(binary: string): Promise<RunningServer> {
+  const tempDir = mkdtempSync(join(tmpdir(), 'corral-answers-'));
   const [clientPort = 0, peerPort = 0] = await freePorts(2);
   const url = `http://127.0.0.1:${clientPort}`;
   const peerUrl = `http://127.0.0.1:${peerPort}`;
   const flags = {
     name: 'one',
-    'data-dir': join(folder, 'data'),
+    'data-dir': join(tempDir, 'data'),
     'listen-client-urls': url,
     'advertise-client-urls': url,
     'listen-peer-urls': peerUrl,
@@ -78,22 +81,26 @@ async function startMember(file: string): Promise<Running> {
     'election-timeout': '50',
     'bcrypt-cost': '4',
   };
-  const all = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+  const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
   const env = { PATH: process.env['PATH'] };
-  const child = spawn(file, [...all, '--unsafe-no-fsync'], { env, stdio: 'ignore' });
-  const end = async (): Promise<void> => {
-    const gone = once(child, 'exit');
-    if (child.exitCode === null && child.kill('SIGKILL')) await gone;
-    rmSync(folder, { recursive: true, force: true });
+  const child = spawn(binary, [...args, '--unsafe-no-fsync'], { env, stdio: 'ignore' });
+  const stop = async (): Promise<void> => {
+    const exited = once(child, 'exit');
+    if (child.exitCode === null && child.kill('SIGKILL')) await exited;
+    rmSync(tempDir, { recursive: true, force: true });
   };
   try {
-    const what = `${file} to be ready`;
-    await poll(() => isReady(url, child), { what, timeoutMs: 60_000, clock: systemClock });
+    const description = `${binary} to be ready`;
+    await poll(() => isReady(url, child), {
+      what: description,
+      timeoutMs: 60_000,
+      clock: systemClock,
+    });
   } catch (error) {
-    await end();
+    await stop();
     throw error;
   }
-  return { url, [Symbol.asyncDispose]: end };
+  return { url, [Symbol.asyncDispose]: stop };
 }
 
 async function isReady(url: string, child: ChildProcess): Promise<true | undefined> {

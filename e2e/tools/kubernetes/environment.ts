@@ -12,8 +12,10 @@ import { text } from 'node:stream/consumers';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts, createTestAuthority } from '@corral/kit/testing';
 
-export type Response = { readonly status: number; readonly body: string };
-export type Login = { readonly cert: Buffer; readonly key: Buffer } | { readonly token: string };
+export type ApiResponse = { readonly status: number; readonly body: string };
+export type Credentials =
+  | { readonly cert: Buffer; readonly key: Buffer }
+  | { readonly token: string };
 export type Flags = Readonly<Record<string, string>>;
 type Options = {
   readonly variables: Readonly<Record<string, string | undefined>>;
@@ -27,24 +29,24 @@ export class Environment implements AsyncDisposable {
   readonly etcdUrl: string;
   readonly #options: Options;
   readonly #port: number;
-  readonly #folder: string;
-  readonly #serving: ReturnType<typeof createTestAuthority>;
-  readonly #users: ReturnType<typeof createTestAuthority>;
-  readonly #admin: Login;
+  readonly #dir: string;
+  readonly #servingCa: ReturnType<typeof createTestAuthority>;
+  readonly #clientCa: ReturnType<typeof createTestAuthority>;
+  readonly #adminCredentials: Credentials;
   /** The running child processes, with the API server before etcd. */
-  readonly #programs: ChildProcess[] = [];
+  readonly #processes: ChildProcess[] = [];
 
   private constructor(options: Options, etcdPort: number, port: number) {
     this.#options = options;
     this.etcdUrl = `http://127.0.0.1:${etcdPort}`;
     this.#port = port;
-    this.#folder = mkdtempSync(join(options.cwd, 'envtest-'));
-    this.#serving = createTestAuthority(this.#folder, 'serving');
-    this.#serving.issue('apiserver');
-    this.#users = createTestAuthority(this.#folder, 'client-cert-auth-ca');
-    this.#admin = this.addUser('admin', ['system:masters']);
+    this.#dir = mkdtempSync(join(options.cwd, 'envtest-'));
+    this.#servingCa = createTestAuthority(this.#dir, 'serving');
+    this.#servingCa.issue('apiserver');
+    this.#clientCa = createTestAuthority(this.#dir, 'client-cert-auth-ca');
+    this.#adminCredentials = this.addUser('admin', ['system:masters']);
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-    writeFileSync(join(this.#folder, 'sa.key'), privateKey.export({ type: 'sec1', format: 'pem' }));
+    writeFileSync(join(this.#dir, 'sa.key'), privateKey.export({ type: 'sec1', format: 'pem' }));
   }
 
   static async start(options: Options): Promise<Environment> {
@@ -53,7 +55,7 @@ export class Environment implements AsyncDisposable {
     const { etcdUrl } = environment;
     environment.#spawn('TEST_ASSET_ETCD', {
       'advertise-client-urls': etcdUrl,
-      'data-dir': join(environment.#folder, 'data'),
+      'data-dir': join(environment.#dir, 'data'),
       'listen-client-urls': etcdUrl,
       'listen-peer-urls': `http://127.0.0.1:${peerPort}`,
     });
@@ -62,18 +64,18 @@ export class Environment implements AsyncDisposable {
     return environment;
   }
 
-  addUser(name: string, groups: readonly string[]): Login {
-    const { cert, key } = this.#users.issue(name, { groups });
+  addUser(name: string, groups: readonly string[]): Credentials {
+    const { cert, key } = this.#clientCa.issue(name, { groups });
     return { cert: readFileSync(cert), key: readFileSync(key) };
   }
 
   /** Creates or updates a CRD and waits until it is served, as envtest does on startup. */
   async install(crd: { readonly metadata: { readonly name: string } }): Promise<void> {
     const path = `${crds}/${crd.metadata.name}`;
-    const found = await this.ask('GET', path);
-    if (found.status === 404) await this.ask('POST', crds, crd);
+    const existing = await this.ask('GET', path);
+    if (existing.status === 404) await this.ask('POST', crds, crd);
     else {
-      const { resourceVersion } = (JSON.parse(found.body) as { metadata: Flags }).metadata;
+      const { resourceVersion } = (JSON.parse(existing.body) as { metadata: Flags }).metadata;
       await this.ask('PUT', path, { ...crd, metadata: { ...crd.metadata, resourceVersion } });
     }
     await this.discover(crd.metadata.name);
@@ -87,32 +89,37 @@ export class Environment implements AsyncDisposable {
     );
   }
 
-  async ask(method: string, path: string, object?: object, login = this.#admin): Promise<Response> {
-    const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
-    const sent = request(`https://127.0.0.1:${this.#port}${path}`, {
+  async ask(
+    method: string,
+    path: string,
+    object?: object,
+    credentials = this.#adminCredentials,
+  ): Promise<ApiResponse> {
+    const contentType = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
+    const httpRequest = request(`https://127.0.0.1:${this.#port}${path}`, {
       method,
       agent: false,
-      ca: readFileSync(this.#serving.cert),
-      ...('cert' in login && login),
+      ca: readFileSync(this.#servingCa.cert),
+      ...('cert' in credentials && credentials),
       headers: {
-        'content-type': type,
+        'content-type': contentType,
         'user-agent': 'suite.test',
-        ...('token' in login && { authorization: `Bearer ${login.token}` }),
+        ...('token' in credentials && { authorization: `Bearer ${credentials.token}` }),
       },
     }).end(object && JSON.stringify(object));
-    const [response] = (await once(sent, 'response')) as [IncomingMessage];
+    const [response] = (await once(httpRequest, 'response')) as [IncomingMessage];
     return { status: response.statusCode ?? 0, body: await text(response) };
   }
 
   /** Restarts the API server and leaves etcd running. */
   async restartServer(): Promise<void> {
-    await end(this.#programs.splice(0, 1), 'SIGTERM');
+    await stopProcesses(this.#processes.splice(0, 1), 'SIGTERM');
     await this.#startServer();
   }
 
   async stop(signal: NodeJS.Signals): Promise<void> {
-    await end(this.#programs.splice(0), signal);
-    rmSync(this.#folder, { recursive: true, force: true });
+    await stopProcesses(this.#processes.splice(0), signal);
+    rmSync(this.#dir, { recursive: true, force: true });
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -123,14 +130,14 @@ export class Environment implements AsyncDisposable {
     this.#spawn('TEST_ASSET_KUBE_APISERVER', {
       'authorization-mode': 'RBAC',
       'bind-address': '127.0.0.1',
-      'cert-dir': this.#folder,
-      'client-ca-file': this.#users.cert,
+      'cert-dir': this.#dir,
+      'client-ca-file': this.#clientCa.cert,
       'disable-admission-plugins': 'ServiceAccount',
       'etcd-servers': this.etcdUrl,
       'secure-port': String(this.#port),
       'service-account-issuer': `https://127.0.0.1:${this.#port}/`,
-      'service-account-key-file': join(this.#folder, 'sa.key'),
-      'service-account-signing-key-file': join(this.#folder, 'sa.key'),
+      'service-account-key-file': join(this.#dir, 'sa.key'),
+      'service-account-signing-key-file': join(this.#dir, 'sa.key'),
       'service-cluster-ip-range': '10.0.0.0/24',
       ...this.#options.flags,
     });
@@ -140,17 +147,20 @@ export class Environment implements AsyncDisposable {
 
   #spawn(variable: string, flags: Flags): void {
     const { variables, cwd } = this.#options;
-    const words = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
-    this.#programs.unshift(spawn(variables[variable] ?? '', words, { cwd, stdio: 'ignore' }));
+    const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+    this.#processes.unshift(spawn(variables[variable] ?? '', args, { cwd, stdio: 'ignore' }));
   }
 }
 
-async function end(programs: readonly ChildProcess[], signal: NodeJS.Signals): Promise<void> {
-  for (const program of programs) if (program.kill(signal)) await once(program, 'exit');
+async function stopProcesses(
+  processes: readonly ChildProcess[],
+  signal: NodeJS.Signals,
+): Promise<void> {
+  for (const child of processes) if (child.kill(signal)) await once(child, 'exit');
 }
 
-export async function until(isSo: () => Promise<boolean>): Promise<void> {
-  const attempt = async (): Promise<true | undefined> =>
-    (await isSo().catch(() => false)) || undefined;
-  await poll(attempt, { clock: systemClock, what: 'the API server', timeoutMs: 60_000 });
+export async function until(condition: () => Promise<boolean>): Promise<void> {
+  const check = async (): Promise<true | undefined> =>
+    (await condition().catch(() => false)) || undefined;
+  await poll(check, { clock: systemClock, what: 'the API server', timeoutMs: 60_000 });
 }

@@ -6,18 +6,18 @@ import { json } from 'node:stream/consumers';
 import { issueCertificates } from '@corral/kit';
 
 type Crd = { readonly metadata: { readonly name: string }; readonly spec: object };
-type Review = { uid: string; desiredAPIVersion: string; objects: object[] };
+type WebhookRequest = { uid: string; desiredAPIVersion: string; objects: object[] };
 
 const schema = {
   openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
 };
-const v1 = { name: 'v1', served: true, storage: true, schema };
+const v1Version = { name: 'v1', served: true, storage: true, schema };
 
 export function crdOf(kind: string, group = 'shop.test'): Crd {
   const plural = `${kind.toLowerCase()}s`;
   return {
     metadata: { name: `${plural}.${group}` },
-    spec: { group, scope: 'Cluster', names: { kind, plural }, versions: [v1] },
+    spec: { group, scope: 'Cluster', names: { kind, plural }, versions: [v1Version] },
   };
 }
 
@@ -29,12 +29,14 @@ export async function convertedCrd(
   kind: string,
   note: string,
 ): Promise<AsyncDisposable & { crd: Crd }> {
-  const { clientConfig, ...server } = await serve(({ objects, desiredAPIVersion: apiVersion }) => ({
-    result: { status: 'Success' },
-    convertedObjects: objects.map((object) => ({ ...object, apiVersion, note })),
-  }));
+  const { clientConfig, ...server } = await startWebhookServer(
+    ({ objects, desiredAPIVersion: apiVersion }) => ({
+      result: { status: 'Success' },
+      convertedObjects: objects.map((object) => ({ ...object, apiVersion, note })),
+    }),
+  );
   const { metadata, spec } = crdOf(kind);
-  const versions = [v1, { ...v1, name: 'v2', storage: false }];
+  const versions = [v1Version, { ...v1Version, name: 'v2', storage: false }];
   const conversion = {
     strategy: 'Webhook',
     webhook: { clientConfig, conversionReviewVersions: ['v1'] },
@@ -44,7 +46,7 @@ export async function convertedCrd(
 
 /** Starts an admission webhook that denies the creation of ConfigMaps, and returns its configuration. */
 export async function denyingWebhook(): Promise<AsyncDisposable & { configuration: object }> {
-  const { clientConfig, ...server } = await serve(() => ({ allowed: false }));
+  const { clientConfig, ...server } = await startWebhookServer(() => ({ allowed: false }));
   const webhook = {
     name: 'deny.shop.test',
     clientConfig,
@@ -57,18 +59,18 @@ export async function denyingWebhook(): Promise<AsyncDisposable & { configuratio
   return { ...server, configuration: { metadata: { name: 'deny' }, webhooks: [webhook] } };
 }
 
-async function serve(
-  respond: (review: Review) => object,
+async function startWebhookServer(
+  respond: (review: WebhookRequest) => object,
 ): Promise<AsyncDisposable & { clientConfig: object }> {
   const { authority, server } = issueCertificates({
     authorityName: 'webhook',
     hosts: ['127.0.0.1'],
     now: Date.now(),
   });
-  const listener = createServer(server, (asked, response) => {
-    void json(asked).then(
+  const listener = createServer(server, (httpRequest, response) => {
+    void json(httpRequest).then(
       (body) => {
-        const { request, ...rest } = body as { request: Review };
+        const { request, ...rest } = body as { request: WebhookRequest };
         response.setHeader('content-type', 'application/json');
         response.end(
           JSON.stringify({ ...rest, response: { uid: request.uid, ...respond(request) } }),

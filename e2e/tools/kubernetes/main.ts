@@ -31,20 +31,20 @@ async function main(): Promise<void> {
   const objects = positive('--objects', values.objects);
   const programs = findPrograms(process.env, { hasControllers: true });
   if (store === 'etcd') process.env['PATH'] = findNewestEtcd(process.env['PATH']).path;
-  const interrupted = new AbortController();
+  const interruption = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     // The handler runs only once, so a second signal of the same kind kills the process without
     // cleanup.
-    process.once(signal, () => interrupted.abort(new Error('interrupted')));
+    process.once(signal, () => interruption.abort(new Error('interrupted')));
   }
-  const say = (line: string): void => console.log(line);
-  const { signal } = interrupted;
-  const failed = await runTrial({
+  const log = (line: string): void => console.log(line);
+  const { signal } = interruption;
+  const hasFailed = await runTrial({
     programs,
     store,
     outages: outageKinds,
     objects,
-    say,
+    say: log,
     signal,
   }).then(
     () => false,
@@ -54,7 +54,7 @@ async function main(): Promise<void> {
     },
   );
   // Exit explicitly, because pending requests to a stopped server could keep the process alive.
-  process.exit(signal.aborted ? 130 : failed ? 1 : 0);
+  process.exit(signal.aborted ? 130 : hasFailed ? 1 : 0);
 }
 
 try {

@@ -19,14 +19,14 @@ export type Sighting = {
   readonly refusedYetWritten: number;
 };
 
-type Tally = { longestMs: number; refused: number; refusedYetWritten: number };
+type WriteStats = { longestMs: number; refused: number; refusedYetWritten: number };
 
-const writers = 16;
+const writerCount = 16;
 /** How long the fault on the leader lasts. */
 const outageMs = 10_000;
 /** The delay before a failed write is retried. Retries stop after `retryTimeoutMs`. */
-const restMs = 100;
-const patienceMs = 60_000;
+const retryDelayMs = 100;
+const retryTimeoutMs = 60_000;
 export const configMaps = '/api/v1/namespaces/default/configmaps';
 
 /**
@@ -36,77 +36,78 @@ export const configMaps = '/api/v1/namespaces/default/configmaps';
  */
 export async function writeInOutage(
   cluster: Cluster,
-  plane: ControlPlane,
-  { kind, objects }: { readonly kind: OutageKind; readonly objects: number },
+  controlPlane: ControlPlane,
+  { kind, objects: objectCount }: { readonly kind: OutageKind; readonly objects: number },
 ): Promise<Sighting> {
-  const names = Array.from({ length: objects }, (_, i) => `${kind}-${i + 1}`);
-  const third = Math.ceil(objects / 3);
-  const tally: Tally = { longestMs: 0, refused: 0, refusedYetWritten: 0 };
-  const over = new AbortController();
+  const names = Array.from({ length: objectCount }, (_, i) => `${kind}-${i + 1}`);
+  const third = Math.ceil(objectCount / 3);
+  const stats: WriteStats = { longestMs: 0, refused: 0, refusedYetWritten: 0 };
+  const finished = new AbortController();
   const write = (from: number, to: number): Promise<unknown> => {
-    const next = names.slice(from, to).values();
-    const work = async (): Promise<void> => {
-      for (const name of next) await create(plane, name, tally, over.signal);
+    const pendingNames = names.slice(from, to).values();
+    const runWriter = async (): Promise<void> => {
+      for (const name of pendingNames)
+        await createWithRetry(controlPlane, name, stats, finished.signal);
     };
-    return Promise.all(Array.from({ length: writers }, work));
+    return Promise.all(Array.from({ length: writerCount }, runWriter));
   };
-  const begun = systemClock.now();
+  const startMs = systemClock.now();
   try {
     await write(0, third);
-    const broken = breakLeader(cluster, kind);
-    const writeOn = async (): Promise<number> => {
-      await Promise.all([broken, write(third, 2 * third)]);
-      await write(2 * third, objects);
-      return systemClock.now() - begun;
+    const faultInjected = injectLeaderFault(cluster, kind);
+    const writeRemaining = async (): Promise<number> => {
+      await Promise.all([faultInjected, write(third, 2 * third)]);
+      await write(2 * third, objectCount);
+      return systemClock.now() - startMs;
     };
-    const whole = broken.then((leader) => heal(cluster, leader));
-    const [ms] = await Promise.all([writeOn(), whole]);
-    return { kind, names, ms, ...tally };
+    const healed = faultInjected.then((leader) => healAfterOutage(cluster, leader));
+    const [durationMs] = await Promise.all([writeRemaining(), healed]);
+    return { kind, names, ms: durationMs, ...stats };
   } finally {
-    over.abort(new Error('the trial is over'));
+    finished.abort(new Error('the trial is over'));
   }
 }
 
-async function create(
-  plane: ControlPlane,
+async function createWithRetry(
+  controlPlane: ControlPlane,
   name: string,
-  tally: Tally,
+  stats: WriteStats,
   signal: AbortSignal,
 ): Promise<void> {
-  const from = systemClock.now();
-  for (let tries = 0; ; tries += 1) {
+  const startMs = systemClock.now();
+  for (let attempt = 0; ; attempt += 1) {
     signal.throwIfAborted();
     try {
-      await plane.api.ask('POST', configMaps, { metadata: { name }, data: { name } });
+      await controlPlane.api.ask('POST', configMaps, { metadata: { name }, data: { name } });
       break;
     } catch (error) {
       // No other writer uses this name, so a conflict means that an earlier attempt succeeded.
-      if (tries > 0 && error instanceof Refusal && error.status === 409) {
-        tally.refusedYetWritten += 1;
+      if (attempt > 0 && error instanceof Refusal && error.status === 409) {
+        stats.refusedYetWritten += 1;
         break;
       }
       if (error instanceof Refusal && error.status < 429) throw error;
-      plane.check();
-      if (systemClock.now() - from > patienceMs) {
+      controlPlane.check();
+      if (systemClock.now() - startMs > retryTimeoutMs) {
         const message = `${name} could not be written for a minute: ${errorMessage(error)}`;
         throw new Error(message, { cause: error });
       }
-      tally.refused += 1;
-      await systemClock.sleep(restMs);
+      stats.refused += 1;
+      await systemClock.sleep(retryDelayMs);
     }
   }
-  tally.longestMs = Math.max(tally.longestMs, systemClock.now() - from);
+  stats.longestMs = Math.max(stats.longestMs, systemClock.now() - startMs);
 }
 
 /** Injects a fault into the leader, and returns the leader's name once the fault is verified. */
-async function breakLeader(cluster: Cluster, kind: OutageKind): Promise<string> {
+async function injectLeaderFault(cluster: Cluster, kind: OutageKind): Promise<string> {
   const { name } = await cluster.waitFor.leader();
   if (kind === 'cut') await cluster.isolate(name);
   else await cluster[kind](name);
   return name;
 }
 
-async function heal(cluster: Cluster, leader: string): Promise<void> {
+async function healAfterOutage(cluster: Cluster, leader: string): Promise<void> {
   await systemClock.sleep(outageMs);
   await cluster.heal();
   await cluster.act(leader, 'start');

@@ -25,43 +25,47 @@ export type TrialOptions = {
   readonly signal: AbortSignal;
 };
 
-type List = { readonly items: readonly KubernetesObject[] };
-const deployments = '/apis/apps/v1/namespaces/default/deployments';
-const replicasEach = 10;
+type ObjectList = { readonly items: readonly KubernetesObject[] };
+const deploymentsPath = '/apis/apps/v1/namespaces/default/deployments';
+const replicasPerStep = 10;
 /** Kubernetes creates this ConfigMap in every namespace. */
-const rootCertificate = 'kube-root-ca.crt';
-const ofCertificates = [rootCertificate, 'extension-apiserver-authentication'];
+const rootCaConfigMap = 'kube-root-ca.crt';
+const certificateConfigMaps = [rootCaConfigMap, 'extension-apiserver-authentication'];
 /** This timeout is long because the controllers have their own timeouts before they retry. */
-const patienceMs = 90_000;
+const controllerTimeoutMs = 90_000;
 
 /** Throws an error that describes what Kubernetes lost or failed to do. */
 export async function runTrial(options: TrialOptions): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-kubernetes-'));
-  const snapshot = join(folder, 'snapshot.db');
-  const { store, say } = options;
+  const dir = mkdtempSync(join(tmpdir(), 'corral-kubernetes-'));
+  const snapshot = join(dir, 'snapshot.db');
+  const { store, say: log } = options;
   try {
-    const objects = await within(
+    const objects = await withKubernetes(
       options,
       { store, failover: 'etcd' },
-      join(folder, 'first'),
-      (on) => breakLeaders(options, on, snapshot),
+      join(dir, 'first'),
+      (environment) => runOutages(options, environment, snapshot),
     );
-    await within(
+    await withKubernetes(
       options,
       { store, from: snapshot },
-      join(folder, 'restored'),
-      async ({ plane }) => {
-        assert.deepEqual(await everything(plane.api), objects, 'the snapshot lacks objects');
-        await plane.api.ask('DELETE', `${configMaps}/${options.outages[0]}-1`);
-        say(`a new cluster has all ${objects.length} objects of its snapshot`);
+      join(dir, 'restored'),
+      async ({ plane: controlPlane }) => {
+        assert.deepEqual(
+          await listStableObjects(controlPlane.api),
+          objects,
+          'the snapshot lacks objects',
+        );
+        await controlPlane.api.ask('DELETE', `${configMaps}/${options.outages[0]}-1`);
+        log(`a new cluster has all ${objects.length} objects of its snapshot`);
       },
     );
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   }
 }
 
-type Running = {
+type TrialEnvironment = {
   readonly world: World;
   readonly plane: ControlPlane;
   readonly signal: AbortSignal;
@@ -71,27 +75,30 @@ type Running = {
  * Boots a cluster with a Kubernetes control plane, and keeps both running until `work` finishes or
  * the trial is interrupted.
  */
-async function within<T>(
-  { programs, say, signal: interrupted }: TrialOptions,
-  wanted: Parameters<typeof World.boot>[0],
-  folder: string,
-  work: (running: Running) => Promise<T>,
+async function withKubernetes<T>(
+  { programs, say: log, signal: interruptSignal }: TrialOptions,
+  clusterOptions: Parameters<typeof World.boot>[0],
+  dir: string,
+  work: (environment: TrialEnvironment) => Promise<T>,
 ): Promise<T> {
-  await using world = await World.boot({ workers: 0, ...wanted }, interrupted);
-  const begun = systemClock.now();
-  const etcdServers = await world.cluster.endpoints();
-  await using plane = await ControlPlane.start({ programs, etcdServers, folder });
-  say(`the API server is ready after ${seconds(systemClock.now() - begun)}`);
-  const end = new AbortController();
+  await using fixture = await World.boot({ workers: 0, ...clusterOptions }, interruptSignal);
+  const startMs = systemClock.now();
+  const etcdServers = await fixture.cluster.endpoints();
+  await using controlPlane = await ControlPlane.start({ programs, etcdServers, folder: dir });
+  log(`the API server is ready after ${formatSeconds(systemClock.now() - startMs)}`);
+  const finished = new AbortController();
   const interruption = new Promise<never>((_, reject) => {
-    const stop = (): void => reject(interrupted.reason as Error);
-    interrupted.addEventListener('abort', stop, { once: true, signal: end.signal });
-    if (interrupted.aborted) stop();
+    const onAbort = (): void => reject(interruptSignal.reason as Error);
+    interruptSignal.addEventListener('abort', onAbort, { once: true, signal: finished.signal });
+    if (interruptSignal.aborted) onAbort();
   });
   try {
-    return await Promise.race([work({ world, plane, signal: end.signal }), interruption]);
+    return await Promise.race([
+      work({ world: fixture, plane: controlPlane, signal: finished.signal }),
+      interruption,
+    ]);
   } finally {
-    end.abort();
+    finished.abort();
   }
 }
 
@@ -99,54 +106,54 @@ async function within<T>(
  * Writes objects during each outage, checks them, and saves a snapshot. Returns the objects that
  * the snapshot should contain.
  */
-async function breakLeaders(
-  { outages, objects, say }: TrialOptions,
-  { world: { cluster }, plane, signal }: Running,
+async function runOutages(
+  { outages, objects, say: log }: TrialOptions,
+  { world: { cluster }, plane: controlPlane, signal }: TrialEnvironment,
   snapshot: string,
 ): Promise<readonly string[]> {
-  const { api } = plane;
-  await api.ask('POST', deployments, deployment(replicasEach));
-  await untilRunning(api, replicasEach);
-  const watched: string[] = [];
+  const { api } = controlPlane;
+  await api.ask('POST', deploymentsPath, makeDeployment(replicasPerStep));
+  await waitForReadyPods(api, replicasPerStep);
+  const watchEvents: string[] = [];
   const onChange = ({ type, object }: { type: string; object: KubernetesObject }): number =>
-    watched.push(`${type} ${object.metadata.name}`);
+    watchEvents.push(`${type} ${object.metadata.name}`);
   void api.follow(configMaps, onChange, { signal });
 
   const written: string[] = [];
   for (const [i, kind] of outages.entries()) {
-    const replicas = (i + 2) * replicasEach;
-    await api.ask('PATCH', `${deployments}/web`, { spec: { replicas } });
-    const each = Math.ceil(objects / outages.length);
-    const sighting = await writeInOutage(cluster, plane, { kind, objects: each });
-    written.push(...sighting.names);
-    say(describe(sighting));
-    await untilRunning(api, replicas);
+    const replicas = (i + 2) * replicasPerStep;
+    await api.ask('PATCH', `${deploymentsPath}/web`, { spec: { replicas } });
+    const objectsPerOutage = Math.ceil(objects / outages.length);
+    const result = await writeInOutage(cluster, controlPlane, { kind, objects: objectsPerOutage });
+    written.push(...result.names);
+    log(formatOutageResult(result));
+    await waitForReadyPods(api, replicas);
   }
-  const all = [...written, rootCertificate].sort();
-  await checkStored(cluster, all);
-  await checkWatched(watched, all);
-  say(
+  const expectedNames = [...written, rootCaConfigMap].sort();
+  await checkStored(cluster, expectedNames);
+  await checkWatched(watchEvents, expectedNames);
+  log(
     'each member has all objects, the watch saw each of them once, and the deployment has its pods',
   );
 
   const [endpoint = ''] = await cluster.endpoints();
-  const save = ['etcdctl', '--endpoints', endpoint, 'snapshot', 'save', snapshot];
-  const ends = { stdin: undefined, stdout: process.stderr, stderr: process.stderr };
-  assert.equal(await cluster.runHere(save, ends, process.env), 0, 'no snapshot was saved');
-  return everything(api);
+  const saveCommand = ['etcdctl', '--endpoints', endpoint, 'snapshot', 'save', snapshot];
+  const stdio = { stdin: undefined, stdout: process.stderr, stderr: process.stderr };
+  assert.equal(await cluster.runHere(saveCommand, stdio, process.env), 0, 'no snapshot was saved');
+  return listStableObjects(api);
 }
 
 /**
  * Waits until the deployment has `replicas` ready pods, which requires the controllers, the
  * scheduler and the nodes to work.
  */
-async function untilRunning(api: KubernetesApi, replicas: number): Promise<void> {
+async function waitForReadyPods(api: KubernetesApi, replicas: number): Promise<void> {
   await poll(
     async () => {
-      const web = await api.ask('GET', `${deployments}/web`).catch(() => undefined);
+      const web = await api.ask('GET', `${deploymentsPath}/web`).catch(() => undefined);
       return web?.status?.['readyReplicas'] === replicas ? true : undefined;
     },
-    { clock: systemClock, what: `${replicas} ready pods`, timeoutMs: patienceMs },
+    { clock: systemClock, what: `${replicas} ready pods`, timeoutMs: controllerTimeoutMs },
   );
 }
 
@@ -156,47 +163,53 @@ async function untilRunning(api: KubernetesApi, replicas: number): Promise<void>
  */
 async function checkStored(cluster: Cluster, names: readonly string[]): Promise<void> {
   const prefix = '/registry/configmaps/default/';
-  const code = (text: string): string => Buffer.from(text).toString('base64');
-  const range = { key: code(prefix), range_end: code(`${prefix.slice(0, -1)}0`) };
+  const toBase64 = (text: string): string => Buffer.from(text).toString('base64');
+  const range = { key: toBase64(prefix), range_end: toBase64(`${prefix.slice(0, -1)}0`) };
   const body = JSON.stringify({ ...range, keys_only: true });
   const { nodes } = await cluster.status({ units: false });
   for (const { name: member, clientUrls } of nodes) {
-    const answer = await fetch(`${clientUrls[0]}/v3/kv/range`, { method: 'POST', body });
-    const { kvs = [] } = (await answer.json()) as { kvs?: readonly { readonly key: string }[] };
-    const found = kvs.map(({ key }) => Buffer.from(key, 'base64').toString().slice(prefix.length));
-    assert.deepEqual(found.sort(), names, `${member} does not store the expected objects`);
+    const response = await fetch(`${clientUrls[0]}/v3/kv/range`, { method: 'POST', body });
+    const { kvs = [] } = (await response.json()) as { kvs?: readonly { readonly key: string }[] };
+    const storedNames = kvs.map(({ key }) =>
+      Buffer.from(key, 'base64').toString().slice(prefix.length),
+    );
+    assert.deepEqual(storedNames.sort(), names, `${member} does not store the expected objects`);
   }
 }
 
-async function checkWatched(watched: readonly string[], names: readonly string[]): Promise<void> {
-  const sawAll = (): true | undefined => (watched.length >= names.length ? true : undefined);
-  const wait = {
+async function checkWatched(
+  watchEvents: readonly string[],
+  names: readonly string[],
+): Promise<void> {
+  const hasAllEvents = (): true | undefined =>
+    watchEvents.length >= names.length ? true : undefined;
+  const pollOptions = {
     clock: systemClock,
     what: 'the watch to report every object',
-    timeoutMs: patienceMs,
+    timeoutMs: controllerTimeoutMs,
   };
-  await poll(sawAll, wait);
+  await poll(hasAllEvents, pollOptions);
   const expected = names.map((name) => `ADDED ${name}`);
-  assert.deepEqual(watched.toSorted(), expected, 'the watch reported unexpected events');
+  assert.deepEqual(watchEvents.toSorted(), expected, 'the watch reported unexpected events');
 }
 
 /**
  * Lists the name and resource version of the objects that must survive a restore. Certificates are
  * excluded, because each control plane writes its own.
  */
-async function everything(api: KubernetesApi): Promise<readonly string[]> {
+async function listStableObjects(api: KubernetesApi): Promise<readonly string[]> {
   const paths = ['/api/v1/configmaps', '/api/v1/namespaces', '/api/v1/services'];
-  const lists = await Promise.all(paths.map((path) => api.ask<List>('GET', path)));
+  const lists = await Promise.all(paths.map((path) => api.ask<ObjectList>('GET', path)));
   return lists.flatMap(({ items }, i) =>
     items
-      .filter(({ metadata }) => !ofCertificates.includes(metadata.name))
+      .filter(({ metadata }) => !certificateConfigMaps.includes(metadata.name))
       .map(({ metadata: { namespace = '', name, resourceVersion = '' } }) =>
         [paths[i], namespace, name, resourceVersion].join(' '),
       ),
   );
 }
 
-function deployment(replicas: number): object {
+function makeDeployment(replicas: number): object {
   const labels = { app: 'web' };
   const container = { name: 'web', image: 'none' };
   const template = { metadata: { labels }, spec: { containers: [container] } };
@@ -206,21 +219,21 @@ function deployment(replicas: number): object {
   };
 }
 
-function describe(sighting: Sighting): string {
+function formatOutageResult(result: Sighting): string {
   const {
     kind,
     names: { length },
-    ms,
+    ms: durationMs,
     longestMs,
-    refused,
-    refusedYetWritten,
-  } = sighting;
-  const seen = `${length} objects in ${seconds(ms)}, the slowest in ${seconds(longestMs)}`;
-  return `leader ${words[kind]}: ${seen}; failed requests: ${refused}, of which applied anyway: ${refusedYetWritten}`;
+    refused: failedAttempts,
+    refusedYetWritten: failedButWritten,
+  } = result;
+  const summary = `${length} objects in ${formatSeconds(durationMs)}, the slowest in ${formatSeconds(longestMs)}`;
+  return `leader ${outageVerbs[kind]}: ${summary}; failed requests: ${failedAttempts}, of which applied anyway: ${failedButWritten}`;
 }
 
-const words = { kill: 'killed', pause: 'paused', cut: 'cut off' } as const;
+const outageVerbs = { kill: 'killed', pause: 'paused', cut: 'cut off' } as const;
 
-function seconds(ms: number): string {
+function formatSeconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }

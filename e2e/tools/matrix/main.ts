@@ -13,62 +13,72 @@ import { renderMarkdown, renderTable, runLine } from './runs/table.js';
 
 const { stdout, stderr } = process;
 
-async function play(options: MatrixOptions, signal: AbortSignal): Promise<readonly Summary[]> {
-  const { rows, runtime, subject, repeat, seed, minutes } = options;
+async function runScenarios(
+  options: MatrixOptions,
+  signal: AbortSignal,
+): Promise<readonly Summary[]> {
+  const { rows: scenarios, runtime, subject: target, repeat, seed, minutes } = options;
   const summaries: Summary[] = [];
-  for (const row of rows) {
+  for (const scenario of scenarios) {
     const runs: RunResult[] = [];
     for (let i = 0; i < repeat; i += 1) {
-      const say = (text: string): boolean => stderr.write(`${row.id.padEnd(4)} ${text}\n`);
-      const run = await runRow(row, { runtime, subject, seed: seed + i, minutes, say, signal });
+      const log = (text: string): boolean => stderr.write(`${scenario.id.padEnd(4)} ${text}\n`);
+      const run = await runRow(scenario, {
+        runtime,
+        subject: target,
+        seed: seed + i,
+        minutes,
+        say: log,
+        signal,
+      });
       if (signal.aborted) return summaries;
       stderr.write(`${runLine(run)}\n`);
       runs.push(run);
       if (run.verdict === 'not here') break;
     }
-    const [first, ...others] = runs;
-    if (first !== undefined) summaries.push(summarise([first, ...others]));
+    const [firstRun, ...laterRuns] = runs;
+    if (firstRun !== undefined) summaries.push(summarise([firstRun, ...laterRuns]));
   }
   return summaries;
 }
 
-function write(folder: string, options: MatrixOptions, summaries: readonly Summary[]): void {
-  const { runtime, subject, seed } = options;
+function writeMarkdown(dir: string, options: MatrixOptions, summaries: readonly Summary[]): void {
+  const { runtime, subject: target, seed } = options;
   const host = `Node ${process.version}, Linux ${release()}, ${cpus().length} cores`;
-  mkdirSync(folder, { recursive: true });
-  const { api, store } = subject;
-  const kind = api === 'v2' ? '' : `-${store}-${api}`;
-  const path = join(folder, `matrix-${runtime}${kind}.md`);
-  writeFileSync(path, renderMarkdown(summaries, { runtime, subject, seed, host }));
+  mkdirSync(dir, { recursive: true });
+  const { api, store } = target;
+  const fileSuffix = api === 'v2' ? '' : `-${store}-${api}`;
+  const path = join(dir, `matrix-${runtime}${fileSuffix}.md`);
+  writeFileSync(path, renderMarkdown(summaries, { runtime, subject: target, seed, host }));
   stderr.write(`written to ${path}\n`);
 }
 
 async function main(options: MatrixOptions): Promise<number> {
-  const { json, runtime, subject, seed } = options;
-  const interrupted = new AbortController();
+  const { json, runtime, subject: target, seed } = options;
+  const interruption = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     // The handler runs only once, so a second signal of the same kind kills the process without
     // cleanup.
     process.once(signal, () => {
       stderr.write('interrupted; cleaning up\n');
-      interrupted.abort(new Error('interrupted'));
+      interruption.abort(new Error('interrupted'));
     });
   }
-  const summaries = await play(options, interrupted.signal);
+  const summaries = await runScenarios(options, interruption.signal);
   if (json) {
-    const found = summaries.map(({ row: { id, fault, promise }, ...rest }) => ({
+    const jsonRows = summaries.map(({ row: { id, fault, promise }, ...rest }) => ({
       id,
       fault,
       promise,
       ...rest,
     }));
     stdout.write(
-      `${JSON.stringify({ schema: 1, runtime, ...subject, seed, rows: found }, undefined, 2)}\n`,
+      `${JSON.stringify({ schema: 1, runtime, ...target, seed, rows: jsonRows }, undefined, 2)}\n`,
     );
   } else stdout.write(`\n${renderTable(summaries, stdout.columns || 120)}`);
-  if (options.write !== undefined) write(options.write, options, summaries);
+  if (options.write !== undefined) writeMarkdown(options.write, options, summaries);
   // Exit explicitly, because an interrupted scenario may still have pending waits.
-  if (interrupted.signal.aborted) process.exit(130);
+  if (interruption.signal.aborted) process.exit(130);
   return summaries.some(({ verdict }) => verdict === 'broken') ? 9 : 0;
 }
 

@@ -25,8 +25,8 @@ export const usage = `npm run matrix -- [ROW...] [options]
 Runs the scenarios of the fault matrix, and prints the expected and the observed behavior of each.
 ROW is a number (E5), one variant (E5b) or a range (E7-E12); the default is all rows except these long ones:
 ${rows
-  .filter((row) => row.onlyNamed === true)
-  .map((row) => `  ${row.id.padEnd(8)} ${row.fault}`)
+  .filter((scenario) => scenario.onlyNamed === true)
+  .map((scenario) => `  ${scenario.id.padEnd(8)} ${scenario.fault}`)
   .join('\n')}
 
   --runtime process|docker   node runtime (process)
@@ -42,16 +42,16 @@ Exit codes: 0 every row that could run passed, 2 usage error, 9 a guarantee was 
 `;
 
 /** Throws a user-facing error if the arguments are invalid. */
-export function readOptions(words: readonly string[], seed: number): MatrixOptions | 'help' {
+export function readOptions(args: readonly string[], defaultSeed: number): MatrixOptions | 'help' {
   const { values, positionals } = parseArgs({
-    args: [...words],
+    args: [...args],
     allowPositionals: true,
     options: {
       runtime: { type: 'string', default: 'process' },
       api: { type: 'string' },
       store: { type: 'string', default: 'corral' },
       repeat: { type: 'string', default: '1' },
-      seed: { type: 'string', default: String(seed) },
+      seed: { type: 'string', default: String(defaultSeed) },
       minutes: { type: 'string' },
       output: { type: 'string', short: 'o', default: 'table' },
       write: { type: 'string' },
@@ -61,15 +61,15 @@ export function readOptions(words: readonly string[], seed: number): MatrixOptio
   if (values.help) return 'help';
   const runtime = oneOf('--runtime', values.runtime, ['process', 'docker']);
   const output = oneOf('-o', values.output, ['table', 'json']);
-  const chosen = chooseRows(positionals);
-  if (chosen === undefined) {
-    const known = rows.map((row) => row.id).join(' ');
-    throw new Error(`no such row: ${positionals.join(' ')}. There are: ${known}`);
+  const selected = chooseRows(positionals);
+  if (selected === undefined) {
+    const allIds = rows.map((scenario) => scenario.id).join(' ');
+    throw new Error(`no such row: ${positionals.join(' ')}. There are: ${allIds}`);
   }
   return {
-    rows: chosen,
+    rows: selected,
     runtime,
-    subject: readSubject(values.store, values.api),
+    subject: parseTarget(values.store, values.api),
     repeat: positive('--repeat', values.repeat),
     seed: positive('--seed', values.seed),
     minutes: values.minutes === undefined ? undefined : positive('--minutes', values.minutes),
@@ -78,9 +78,9 @@ export function readOptions(words: readonly string[], seed: number): MatrixOptio
   };
 }
 
-function readSubject(storeName: string, asked: string | undefined): Subject {
+function parseTarget(storeName: string, apiName: string | undefined): Subject {
   const store = oneOf('--store', storeName, ['corral', 'etcd']);
-  const api = oneOf('--api', asked ?? (store === 'etcd' ? 'v3' : 'v2'), apiNames);
+  const api = oneOf('--api', apiName ?? (store === 'etcd' ? 'v3' : 'v2'), apiNames);
   if (store === 'etcd' && api === 'v2') throw new Error('--store etcd supports only the v3 API');
   return { api, store };
 }

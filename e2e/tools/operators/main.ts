@@ -12,12 +12,12 @@ NAME is one of ${operators.map(({ name }) => name).join(', ')}; the default is a
 Exit codes: 0 every bug was found; 1 a bug was missed, a fixed controller did not pass, a search aborted, or
 kube-apiserver is missing; 2 usage error.
 `;
-const missing =
+const missingApiServerMessage =
   'kube-apiserver is neither in KUBEBUILDER_ASSETS nor on PATH. `setup-envtest use -p env` gets it, ' +
   "and conda-forge's kubernetes-server has it.";
 
-const { KUBEBUILDER_ASSETS: assets, TEST_ASSET_KUBE_APISERVER: named } = process.env;
-const apiServer = named ?? findTool('kube-apiserver', process.env, [assets ?? '']);
+const { KUBEBUILDER_ASSETS: assetsDir, TEST_ASSET_KUBE_APISERVER: apiServerOverride } = process.env;
+const apiServer = apiServerOverride ?? findTool('kube-apiserver', process.env, [assetsDir ?? '']);
 
 process.exitCode = await runSeries({
   name: 'operators',
@@ -25,7 +25,7 @@ process.exitCode = await runSeries({
   placeholder: 'NAME',
   programs: operators,
   flags: ['--kubernetes'],
-  obstacle: apiServer === undefined ? missing : undefined,
+  obstacle: apiServer === undefined ? missingApiServerMessage : undefined,
   missedMax: { ofAll: 0, ofNamed: 0 },
   failureCode: 1,
 });

@@ -4,61 +4,73 @@
 import type { Outcome, Sightings } from './outage.js';
 
 /** One kind of outcome, with the share of clients that observed it and their median time. */
-export type Share = { readonly what: string; readonly share: number; readonly ms: number };
+export type OutcomeShare = { readonly what: string; readonly share: number; readonly ms: number };
 
-export type Compared = {
+export type ComparisonRow = {
   readonly row: string;
-  readonly sides: readonly [readonly Share[], readonly Share[]];
+  readonly sides: readonly [readonly OutcomeShare[], readonly OutcomeShare[]];
   readonly isAlike: boolean;
 };
 
-const shareBand = 0.5;
+const shareTolerance = 0.5;
 /** An outcome is ignored as noise if its share is below this for both stores. */
 const shareMin = 0.2;
-const factorMax = 2;
+const timeFactorMax = 2;
 /** A busy host alone causes time differences of this size. */
-const noticedMs = 150;
+const timeToleranceMs = 150;
 
-export function compare(one: Sightings, other: Sightings): readonly Compared[] {
-  return [...one.keys()].map((row) => {
-    const sides = [sharesOf(one.get(row) ?? []), sharesOf(other.get(row) ?? [])] as const;
-    return { row, sides, isAlike: isAlike(...sides) };
+export function compare(first: Sightings, second: Sightings): readonly ComparisonRow[] {
+  return [...first.keys()].map((label) => {
+    const sides = [
+      computeShares(first.get(label) ?? []),
+      computeShares(second.get(label) ?? []),
+    ] as const;
+    return { row: label, sides, isAlike: areSharesSimilar(...sides) };
   });
 }
 
 /** Groups outcomes by their result, with the most frequent first. */
-export function sharesOf(outcomes: readonly Outcome[]): readonly Share[] {
-  const kinds = [...new Set(outcomes.map(({ what }) => what))];
+export function computeShares(outcomes: readonly Outcome[]): readonly OutcomeShare[] {
+  const kinds = [...new Set(outcomes.map(({ what: result }) => result))];
   return kinds
-    .map((what) => {
-      const times = outcomes.filter((one) => one.what === what).map(({ ms }) => ms);
+    .map((result) => {
+      const times = outcomes.filter((outcome) => outcome.what === result).map(({ ms }) => ms);
       times.sort((a, b) => a - b);
       const ms = times[Math.floor(times.length / 2)] ?? 0;
-      return { what, share: times.length / outcomes.length, ms };
+      return { what: result, share: times.length / outcomes.length, ms };
     })
     .sort((a, b) => b.share - a.share);
 }
 
-function isAlike(one: readonly Share[], other: readonly Share[]): boolean {
-  const kinds = new Set([...one, ...other].map(({ what }) => what));
-  return [...kinds].every((what) => {
-    const [a, b] = [one, other].map((side) => side.find((share) => share.what === what));
-    const [mine, theirs] = [a?.share ?? 0, b?.share ?? 0];
-    if (Math.max(mine, theirs) < shareMin) return true;
-    if (Math.abs(mine - theirs) > shareBand) return false;
-    return a === undefined || b === undefined || areClose(a.ms, b.ms);
+function areSharesSimilar(
+  first: readonly OutcomeShare[],
+  second: readonly OutcomeShare[],
+): boolean {
+  const kinds = new Set([...first, ...second].map(({ what: result }) => result));
+  return [...kinds].every((result) => {
+    const [firstEntry, secondEntry] = [first, second].map((side) =>
+      side.find((share) => share.what === result),
+    );
+    const [firstShare, secondShare] = [firstEntry?.share ?? 0, secondEntry?.share ?? 0];
+    if (Math.max(firstShare, secondShare) < shareMin) return true;
+    if (Math.abs(firstShare - secondShare) > shareTolerance) return false;
+    return (
+      firstEntry === undefined ||
+      secondEntry === undefined ||
+      areTimesClose(firstEntry.ms, secondEntry.ms)
+    );
   });
 }
 
-function areClose(a: number, b: number): boolean {
-  const [less, more] = a < b ? [a, b] : [b, a];
-  return more - less <= noticedMs || more <= factorMax * less;
+function areTimesClose(aMs: number, bMs: number): boolean {
+  const [shorterMs, longerMs] = aMs < bMs ? [aMs, bMs] : [bMs, aMs];
+  return longerMs - shorterMs <= timeToleranceMs || longerMs <= timeFactorMax * shorterMs;
 }
 
 /** Formats the comparison as a Markdown table. */
-export function tableOf(rows: readonly Compared[], stores: readonly [string, string]): string {
-  const lines = rows.map(({ row, sides, isAlike }) => {
-    const cells = [row, ...sides.map(textOf), isAlike ? 'yes' : '**no**'];
+export function tableOf(rows: readonly ComparisonRow[], stores: readonly [string, string]): string {
+  const lines = rows.map(({ row: label, sides, isAlike: isSimilar }) => {
+    const cells = [label, ...sides.map(formatShares), isSimilar ? 'yes' : '**no**'];
     return `| ${cells.join(' | ')} |`;
   });
   return [
@@ -74,13 +86,13 @@ export function tableOf(rows: readonly Compared[], stores: readonly [string, str
  * Formats one cell, such as "60 % ok after 0.1 s; 40 % no answer after 15.0 s". Rare outcomes and
  * status codes are omitted.
  */
-function textOf(shares: readonly Share[]): string {
+function formatShares(shares: readonly OutcomeShare[]): string {
   return shares
     .filter(({ share }) => share >= shareMin)
-    .map(({ what, share, ms }) => {
-      const part = share > 0.99 ? '' : `${Math.round(share * 100)} % `;
-      const words = what.replace(/^\d+ (etcdserver: )?/, '');
-      return `${part}${words}${ms < 1 ? '' : ` after ${(ms / 1000).toFixed(1)} s`}`;
+    .map(({ what: result, share, ms }) => {
+      const percentage = share > 0.99 ? '' : `${Math.round(share * 100)} % `;
+      const message = result.replace(/^\d+ (etcdserver: )?/, '');
+      return `${percentage}${message}${ms < 1 ? '' : ` after ${(ms / 1000).toFixed(1)} s`}`;
     })
     .join('; ');
 }

@@ -25,22 +25,22 @@ export interface Asker {
 }
 
 /** Longer than any server-side timeout, even one that starts only after a ten-second outage. */
-const patienceMs = 20_000;
-const asIs = (bytes: Buffer): Buffer => bytes;
+const requestTimeoutMs = 20_000;
+const passThrough = (bytes: Buffer): Buffer => bytes;
 
-export function openV3(url: string, operation: Operation, usualKey: string): Asker {
+export function openV3(url: string, operation: Operation, defaultKey: string): Asker {
   const client = connect(url);
   const send = (key: string): Promise<ServiceError | undefined> =>
     operation === 'put'
       ? call(client, rpcs.put.path, rpcs.put.request.encode({ key, value: 'v' }))
       : call(client, rpcs.range.path, rpcs.range.request.encode({ key }));
   return {
-    ask: async (key = usualKey) => {
-      const answer = await timed(async () => {
+    ask: async (key = defaultKey) => {
+      const response = await timed(async () => {
         const error = await send(key);
-        return error === undefined ? 'ok' : wordsOf(error);
+        return error === undefined ? 'ok' : formatGrpcStatus(error);
       });
-      return operation === 'put' ? { ...answer, key } : answer;
+      return operation === 'put' ? { ...response, key } : response;
     },
     close: () => client.close(),
   };
@@ -53,25 +53,25 @@ export function openV2(url: string, operation: Operation, key: string): Asker {
   const target = `${url}/v2/keys/${key}${isPut ? '' : '?quorum=true'}`;
   const send = (): Promise<string> =>
     new Promise((resolve) => {
-      const asked = request(target, {
+      const httpRequest = request(target, {
         method: isPut ? 'PUT' : 'GET',
         headers: { 'content-type': 'application/x-www-form-urlencoded' },
         agent,
-        timeout: patienceMs,
+        timeout: requestTimeoutMs,
       });
-      asked.on('timeout', () => {
+      httpRequest.on('timeout', () => {
         resolve('no answer');
-        asked.destroy();
+        httpRequest.destroy();
       });
-      asked.on('error', () => resolve('connection lost'));
-      asked.on('response', (answer) => {
+      httpRequest.on('error', () => resolve('connection lost'));
+      httpRequest.on('response', (response) => {
         let text = '';
-        answer.setEncoding('utf8');
-        answer.on('data', (part: string) => (text += part));
-        answer.on('error', () => resolve('connection lost'));
-        answer.on('end', () => resolve(answerOf(answer.statusCode ?? 0, text)));
+        response.setEncoding('utf8');
+        response.on('data', (chunk: string) => (text += chunk));
+        response.on('error', () => resolve('connection lost'));
+        response.on('end', () => resolve(formatHttpResponse(response.statusCode ?? 0, text)));
       });
-      asked.end(isPut ? 'value=v' : undefined);
+      httpRequest.end(isPut ? 'value=v' : undefined);
     });
   return { ask: () => timed(send), close: () => agent.destroy() };
 }
@@ -79,26 +79,29 @@ export function openV2(url: string, operation: Operation, key: string): Asker {
 /** Watches a key that never changes, until the stream ends or `signal` aborts. */
 export function watchSilently(
   url: string,
-  { asksForLeader, signal }: { readonly asksForLeader: boolean; readonly signal: AbortSignal },
+  {
+    asksForLeader: requiresLeader,
+    signal,
+  }: { readonly asksForLeader: boolean; readonly signal: AbortSignal },
 ): Promise<Answer> {
   const metadata = new Metadata();
-  if (asksForLeader) metadata.set('hasleader', 'true');
-  const first = rpcs.watch.request.encode({ createRequest: { key: 'silent' } });
+  if (requiresLeader) metadata.set('hasleader', 'true');
+  const firstMessage = rpcs.watch.request.encode({ createRequest: { key: 'silent' } });
   return timed(() =>
-    inStream(url, { path: rpcs.watch.path, first, metadata, signal }, () => false),
+    inStream(url, { path: rpcs.watch.path, first: firstMessage, metadata, signal }, () => false),
   );
 }
 
 /** Grants a lease, attaches `key` to it, and returns the lease's ID. */
-export async function grantLease(url: string, seconds: number, key: string): Promise<bigint> {
+export async function grantLease(url: string, ttlSeconds: number, key: string): Promise<bigint> {
   const client = connect(url);
   const id = BigInt(Math.ceil(systemClock.wallTime()));
   const { leaseGrant, put } = rpcs;
-  const failed =
-    (await call(client, leaseGrant.path, leaseGrant.request.encode({ ttl: seconds, id }))) ??
+  const error =
+    (await call(client, leaseGrant.path, leaseGrant.request.encode({ ttl: ttlSeconds, id }))) ??
     (await call(client, put.path, put.request.encode({ key, value: 'v', lease: id })));
   client.close();
-  if (failed !== undefined) throw failed;
+  if (error !== undefined) throw error;
   return id;
 }
 
@@ -106,15 +109,15 @@ export async function grantLease(url: string, seconds: number, key: string): Pro
  * Returns false if the key does not exist or the request fails. Unless `isLinearizable` is set, the
  * member reads its local state, which works without a leader.
  */
-export async function holdsKey(url: string, key: string, isFresh = false): Promise<boolean> {
+export async function holdsKey(url: string, key: string, isLinearizable = false): Promise<boolean> {
   const { path, request, response } = rpcs.range;
   const client = connect(url);
-  const message = request.encode({ key, serializable: !isFresh });
-  const answer = await new Promise<Buffer | undefined>((resolve) => {
-    client.makeUnaryRequest(path, asIs, asIs, message, (_, bytes) => resolve(bytes));
+  const message = request.encode({ key, serializable: !isLinearizable });
+  const responseBytes = await new Promise<Buffer | undefined>((resolve) => {
+    client.makeUnaryRequest(path, passThrough, passThrough, message, (_, bytes) => resolve(bytes));
   });
   client.close();
-  return answer !== undefined && response.decode(answer).kvs.length > 0;
+  return responseBytes !== undefined && response.decode(responseBytes).kvs.length > 0;
 }
 
 /** Sends one keep-alive over a stream, as etcd's clients do. */
@@ -123,11 +126,11 @@ export function renewLease(url: string, id: bigint, signal: AbortSignal): Promis
   const options = { path, first: request.encode({ id }), metadata: new Metadata(), signal };
   return timed(async () => {
     let ttl = 0;
-    const ended = await inStream(url, options, (message) => {
+    const streamResult = await inStream(url, options, (message) => {
       ttl = response.decode(message).ttl;
       return true;
     });
-    return ended === 'ok' && ttl === 0 ? 'lease not found' : ended;
+    return streamResult === 'ok' && ttl === 0 ? 'lease not found' : streamResult;
   });
 }
 
@@ -144,25 +147,25 @@ type StreamOptions = {
  */
 export function inStream(
   url: string,
-  { path, first, metadata, signal }: StreamOptions,
-  enough: (message: Buffer) => boolean,
+  { path, first: firstMessage, metadata, signal }: StreamOptions,
+  isDone: (message: Buffer) => boolean,
 ): Promise<string> {
   const client = connect(url);
   const stream: ClientDuplexStream<Buffer, Buffer> = client.makeBidiStreamRequest(
     path,
-    asIs,
-    asIs,
+    passThrough,
+    passThrough,
     metadata,
   );
   return new Promise<string>((resolve) => {
     // Ignore the error event, because the status event also reports why the stream ended.
     stream.on('error', () => undefined);
-    stream.on('status', (state: StatusObject) => resolve(wordsOf(state)));
+    stream.on('status', (streamStatus: StatusObject) => resolve(formatGrpcStatus(streamStatus)));
     stream.on('data', (message: Buffer) => {
-      if (enough(message)) resolve('ok');
+      if (isDone(message)) resolve('ok');
     });
     signal.addEventListener('abort', () => resolve('silent'), { once: true });
-    stream.write(first);
+    stream.write(firstMessage);
   }).finally(() => {
     stream.cancel();
     client.close();
@@ -170,9 +173,9 @@ export function inStream(
 }
 
 function call(client: Client, path: string, message: Buffer): Promise<ServiceError | undefined> {
-  const deadline = new Date(systemClock.wallTime() + patienceMs);
+  const deadline = new Date(systemClock.wallTime() + requestTimeoutMs);
   return new Promise((resolve) => {
-    client.makeUnaryRequest(path, asIs, asIs, message, { deadline }, (error) => {
+    client.makeUnaryRequest(path, passThrough, passThrough, message, { deadline }, (error) => {
       resolve(error ?? undefined);
     });
   });
@@ -190,13 +193,13 @@ async function timed(run: () => Promise<string>): Promise<Answer> {
   return { what: await run(), from, to: systemClock.now() };
 }
 
-function wordsOf({ code, details }: Pick<StatusObject, 'code' | 'details'>): string {
+function formatGrpcStatus({ code, details }: Pick<StatusObject, 'code' | 'details'>): string {
   if (code === status.DEADLINE_EXCEEDED) return 'no answer';
-  const isOfMember = details.startsWith('etcdserver: ');
-  return code === status.UNAVAILABLE && !isOfMember ? 'connection lost' : `${code} ${details}`;
+  const isServerError = details.startsWith('etcdserver: ');
+  return code === status.UNAVAILABLE && !isServerError ? 'connection lost' : `${code} ${details}`;
 }
 
-function answerOf(code: number, text: string): string {
+function formatHttpResponse(code: number, text: string): string {
   // A 404 counts as success, because the key may not have been written yet.
   if ([200, 201, 404].includes(code)) return 'ok';
   const [, cause = text.trim()] = /"cause":"([^"]*)"/.exec(text) ?? [];

@@ -33,7 +33,7 @@ the clients of two stores observed.
 "--stores etcd,etcd" shows how much a store's results vary between runs.
 `;
 
-function readOptions(): Options | 'help' {
+function parseOptions(): Options | 'help' {
   const { values } = parseArgs({
     options: {
       stores: { type: 'string', default: 'etcd,corral' },
@@ -44,53 +44,53 @@ function readOptions(): Options | 'help' {
     },
   });
   if (values.help) return 'help';
-  const [one = '', other = ''] = values.stores.split(',');
+  const [firstStore = '', secondStore = ''] = values.stores.split(',');
   return {
-    stores: [oneOf('--stores', one, storeKinds), oneOf('--stores', other, storeKinds)],
+    stores: [oneOf('--stores', firstStore, storeKinds), oneOf('--stores', secondStore, storeKinds)],
     outages: values.only.split(',').map((kind) => oneOf('--only', kind, outageKinds)),
     rounds: positive('--rounds', values.rounds),
     write: values.write,
   };
 }
 
-async function sightingsOf(
+async function collectObservations(
   store: StoreKind,
   { outages, rounds }: Options,
   hasV2: boolean,
 ): Promise<Sightings> {
-  await using world = await World.boot({ workers: 0, store, enableV3: true, failover: 'etcd' });
-  const seen = new Map<string, Outcome[]>();
+  await using fixture = await World.boot({ workers: 0, store, enableV3: true, failover: 'etcd' });
+  const observations = new Map<string, Outcome[]>();
   for (const kind of outages) {
     for (let round = 1; round <= rounds; round += 1) {
       process.stderr.write(`${store}: ${kind} ${round}\n`);
-      for (const [what, outcomes] of await playOutage(world.cluster, kind, { hasV2 })) {
-        const row = `${kind}: ${what}`;
-        seen.set(row, [...(seen.get(row) ?? []), ...outcomes]);
+      for (const [clientKind, outcomes] of await playOutage(fixture.cluster, kind, { hasV2 })) {
+        const label = `${kind}: ${clientKind}`;
+        observations.set(label, [...(observations.get(label) ?? []), ...outcomes]);
       }
     }
   }
-  return seen;
+  return observations;
 }
 
 async function main(options: Options): Promise<void> {
-  const [one, other] = options.stores;
+  const [firstStore, secondStore] = options.stores;
   const etcd = options.stores.includes('etcd') ? findNewestEtcd(process.env['PATH']) : undefined;
   if (etcd !== undefined) process.env['PATH'] = etcd.path;
   const hasV2 = etcd?.hasV2 ?? true;
   const rows = compare(
-    await sightingsOf(one, options, hasV2),
-    await sightingsOf(other, options, hasV2),
+    await collectObservations(firstStore, options, hasV2),
+    await collectObservations(secondStore, options, hasV2),
   );
-  const nameOf = (store: StoreKind): string =>
+  const formatStoreName = (store: StoreKind): string =>
     store === 'etcd' ? `etcd ${etcd?.version ?? ''}` : store;
-  const alike = rows.filter(({ isAlike }) => isAlike).length;
-  const text = `${tableOf(rows, [nameOf(one), nameOf(other)])}\n${alike} of ${rows.length} rows are alike.\n`;
+  const similarCount = rows.filter(({ isAlike: isSimilar }) => isSimilar).length;
+  const text = `${tableOf(rows, [formatStoreName(firstStore), formatStoreName(secondStore)])}\n${similarCount} of ${rows.length} rows are alike.\n`;
   process.stdout.write(text);
   if (options.write !== undefined) writeFileSync(options.write, text);
 }
 
 try {
-  const options = readOptions();
+  const options = parseOptions();
   if (options === 'help') process.stdout.write(usage);
   else await main(options);
 } catch (error) {

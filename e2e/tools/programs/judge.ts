@@ -20,21 +20,29 @@ export function judge(
 }
 
 export function isSuccess(results: readonly Result[], missedMax: number): boolean {
-  const tried = results.filter((one) => one !== 'not tried');
-  const missed = tried.filter((one) => one === 'missed');
-  const isJudged = tried.every((one) => one === 'found' || one === 'missed');
-  return tried.length > 0 && isJudged && missed.length <= missedMax;
+  const evaluated = results.filter((result) => result !== 'not tried');
+  const missed = evaluated.filter((result) => result === 'missed');
+  const isConclusive = evaluated.every((result) => result === 'found' || result === 'missed');
+  return evaluated.length > 0 && isConclusive && missed.length <= missedMax;
 }
 
 /** Formats a trial as one table cell. */
 export function textOf(trial: Trial): string {
-  const { found, survived, toReview, passedUp, open, verdict, exitCode } = trial;
+  const {
+    found: findingIds,
+    survived,
+    toReview,
+    passedUp: propagated,
+    open: inconclusive,
+    verdict,
+    exitCode,
+  } = trial;
   return [
-    ...found,
+    ...findingIds,
     `${survived} survived`,
     ...(toReview === 0 ? [] : [`${toReview} to review`]),
-    ...(passedUp === 0 ? [] : [`${passedUp} propagated`]),
-    ...(open.length === 0 ? [] : [`inconclusive: ${open.join(', ')}`]),
+    ...(propagated === 0 ? [] : [`${propagated} propagated`]),
+    ...(inconclusive.length === 0 ? [] : [`inconclusive: ${inconclusive.join(', ')}`]),
     `verdict ${verdict}, exit code ${exitCode}`,
   ].join('; ');
 }

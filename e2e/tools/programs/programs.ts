@@ -18,10 +18,10 @@ export type Program = {
 const github = 'https://github.com';
 
 /** Faults that last long enough for a short lease to expire, or for another client to act between two requests. */
-const outages = ['leader-killed', 'no-leader', 'unavailable'];
-const brokenWatches = ['watch-ended', 'watch-compacted', 'leader-killed'];
-const delayedWrites = ['overtaken', ...outages];
-const kills = ['killed-before', 'killed-after'];
+const outageFaults = ['leader-killed', 'no-leader', 'unavailable'];
+const watchFaults = ['watch-ended', 'watch-compacted', 'leader-killed'];
+const delayFaults = ['overtaken', ...outageFaults];
+const killFaults = ['killed-before', 'killed-after'];
 
 export const programs: readonly (Program & { readonly thread: string })[] = [
   {
@@ -39,43 +39,43 @@ export const programs: readonly (Program & { readonly thread: string })[] = [
   {
     name: 'leader',
     mistake: 'keeps leading after its session has expired',
-    exposedBy: ['lease-expired', 'renewal-lost', ...outages],
+    exposedBy: ['lease-expired', 'renewal-lost', ...outageFaults],
     thread: `${github}/IBM/etcd-java/issues/49`,
   },
   {
     name: 'registration',
     mistake: 'never registers again after its lease is gone',
-    exposedBy: ['lease-expired', 'renewal-lost', ...outages],
+    exposedBy: ['lease-expired', 'renewal-lost', ...outageFaults],
     thread: `${github}/moleculerjs/moleculer/pull/918`,
   },
   {
     name: 'presence',
     mistake: 'stops renewing its lease after one error',
-    exposedBy: ['renewal-lost', ...outages],
+    exposedBy: ['renewal-lost', ...outageFaults],
     thread: `${github}/pytorch/pytorch/issues/194870`,
   },
   {
     name: 'chat',
     mistake: 'resumes its watch from the current revision instead of the last event',
-    exposedBy: brokenWatches,
+    exposedBy: watchFaults,
     thread: `${github}/lytics/metafora/issues/26`,
   },
   {
     name: 'hosts',
     mistake: 'misses what happens between its list and its watch',
-    exposedBy: outages,
+    exposedBy: outageFaults,
     thread: `${github}/abronan/libkv/issues/15`,
   },
   {
     name: 'prices',
     mistake: 'keeps keys that were deleted while its watch was down',
-    exposedBy: brokenWatches,
+    exposedBy: watchFaults,
     thread: `${github}/cilium/cilium/issues/24740`,
   },
   {
     name: 'settings',
     mistake: 'treats the error that ends its watch as a change',
-    exposedBy: brokenWatches,
+    exposedBy: watchFaults,
     thread: `${github}/marieai/marie-ai/issues/152`,
   },
   {
@@ -87,65 +87,65 @@ export const programs: readonly (Program & { readonly thread: string })[] = [
   {
     name: 'results',
     mistake: "overwrites other clients' additions with a stale value",
-    exposedBy: delayedWrites,
+    exposedBy: delayFaults,
     thread: `${github}/etcd-io/etcd/issues/8058`,
   },
   {
     name: 'tickets',
     mistake: 'increments a counter without a compare-and-swap',
-    exposedBy: delayedWrites,
+    exposedBy: delayFaults,
     thread: `${github}/jplana/python-etcd/issues/85`,
   },
   {
     name: 'rooms',
     mistake: 'checks and books a room in two separate requests',
-    exposedBy: delayedWrites,
+    exposedBy: delayFaults,
     thread: `${github}/ai-dynamo/dynamo/pull/2044`,
   },
   {
     name: 'screen',
     mistake: 'releases a lock that another client now holds',
-    exposedBy: delayedWrites,
+    exposedBy: delayFaults,
     thread: `${github}/lytics/metafora/issues/25`,
   },
   {
     name: 'kitchen',
     mistake: 'waits for an event that happened before its watch started',
-    exposedBy: outages,
+    exposedBy: outageFaults,
     thread: `${github}/etcd-io/etcd/pull/2154`,
   },
   {
     name: 'digest',
     mistake: 'locks without a lease',
-    exposedBy: kills,
+    exposedBy: killFaults,
     thread: `${github}/hashicorp/vault/pull/2526`,
     kill: 'digest.js',
   },
   {
     name: 'pictures',
     mistake: 'never finishes work that it started before a crash',
-    exposedBy: kills,
+    exposedBy: killFaults,
     thread: `${github}/GeorgeMac/adagio/issues/28`,
     kill: 'pictures.py',
   },
   {
     name: 'songs',
     mistake: 'writes a record without its entry in an index',
-    exposedBy: kills,
+    exposedBy: killFaults,
     thread: `${github}/criticalstack/e2d/issues/5`,
     kill: 'songs.js',
   },
   {
     name: 'pages',
     mistake: 'deletes the old name of a page before it writes the new one',
-    exposedBy: kills,
+    exposedBy: killFaults,
     thread: `${github}/sensu/sensu-go/issues/540`,
     kill: 'rename',
   },
   {
     name: 'lockers',
     mistake: 'leaks a reservation when it crashes',
-    exposedBy: kills,
+    exposedBy: killFaults,
     thread: `${github}/dotmesh-io/dotmesh/issues/62`,
     kill: 'lockers.js',
   },

@@ -32,13 +32,13 @@ export type Series = {
   readonly failureCode: number;
 };
 
-const root = join(import.meta.dirname, '../../../..');
+const repoRoot = join(import.meta.dirname, '../../../..');
 
 /** Runs the programs that the command line selects, and returns the exit code. */
 export async function runSeries(series: Series): Promise<number> {
   try {
-    const names = readNames(series);
-    if (names !== 'help') return await playAll(series, names);
+    const names = parseProgramNames(series);
+    if (names !== 'help') return await runPrograms(series, names);
     process.stdout.write(series.usage);
     return 0;
   } catch (error) {
@@ -48,37 +48,38 @@ export async function runSeries(series: Series): Promise<number> {
   }
 }
 
-function readNames({ placeholder, programs }: Series): readonly string[] | 'help' {
+function parseProgramNames({ placeholder, programs }: Series): readonly string[] | 'help' {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
     options: { help: { type: 'boolean', short: 'h', default: false } },
   });
   if (values.help) return 'help';
   const names = programs.map(({ name }) => name);
-  return positionals.map((word) => oneOf(placeholder, word, names));
+  return positionals.map((arg) => oneOf(placeholder, arg, names));
 }
 
 /** Runs the named programs, or all of them if `names` is empty, and returns the exit code. */
-async function playAll(series: Series, names: readonly string[]): Promise<number> {
+async function runPrograms(series: Series, names: readonly string[]): Promise<number> {
   if (series.obstacle !== undefined) {
     process.stderr.write(`${series.obstacle}\n`);
     return series.failureCode;
   }
   const isAll = names.length === 0;
-  const chosen = series.programs.filter(({ name }) => isAll || names.includes(name));
-  const scratch = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
+  const selected = series.programs.filter(({ name }) => isAll || names.includes(name));
+  const scratchDir = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
   const results: Result[] = [];
   try {
     process.stdout.write('| program | bug | faults that expose it | time |\n');
     process.stdout.write('| --- | --- | --- | --- |\n');
-    for (const program of chosen) results.push(await play(program, series, scratch));
+    for (const program of selected) results.push(await runProgram(program, series, scratchDir));
   } finally {
-    rmSync(scratch, { recursive: true, force: true });
+    rmSync(scratchDir, { recursive: true, force: true });
   }
-  const count = (wanted: Result): number => results.filter((one) => one === wanted).length;
-  const tried = results.length - count('not tried');
+  const count = (expected: Result): number =>
+    results.filter((result) => result === expected).length;
+  const triedCount = results.length - count('not tried');
   process.stdout.write(
-    `\n${count('found')} of ${tried} bugs found, ${count('alarm')} false alarms, ` +
+    `\n${count('found')} of ${triedCount} bugs found, ${count('alarm')} false alarms, ` +
       `${count('unproven')} fixed programs not shown to survive\n`,
   );
   const missedMax = isAll ? series.missedMax.ofAll : series.missedMax.ofNamed;
@@ -86,34 +87,41 @@ async function playAll(series: Series, names: readonly string[]): Promise<number
 }
 
 /** Tests the buggy and the fixed version of a program, and prints a table row for each. */
-async function play(
-  { name, mistake, exposedBy, kill }: Program,
+async function runProgram(
+  { name, mistake: bug, exposedBy, kill }: Program,
   series: Series,
-  scratch: string,
+  scratchDir: string,
 ): Promise<Result> {
-  const folder = join(root, 'e2e/corpus', series.name, name);
-  const say = (...cells: readonly string[]): void => {
+  const programDir = join(repoRoot, 'e2e/corpus', series.name, name);
+  const printRow = (...cells: readonly string[]): void => {
     process.stdout.write(`| ${[name, ...cells].join(' | ')} |\n`);
   };
-  const missing = missingFor(folder);
-  if (missing !== undefined) {
-    say(mistake, `not tried: apt-get install ${missing}`, '');
+  const missingPackages = missingFor(programDir);
+  if (missingPackages !== undefined) {
+    printRow(bug, `not tried: apt-get install ${missingPackages}`, '');
     return 'not tried';
   }
-  const tried = (isMended: boolean): Promise<Trial | string> =>
-    tryProgram(folder, { isMended, root, scratch, kill, flags: series.flags }).catch(errorMessage);
+  const runVersion = (isFixed: boolean): Promise<Trial | string> =>
+    tryProgram(programDir, {
+      isMended: isFixed,
+      root: repoRoot,
+      scratch: scratchDir,
+      kill,
+      flags: series.flags,
+    }).catch(errorMessage);
   // Run both concurrently, because they spend most of their time waiting.
-  const [wrong, right] = await Promise.all([tried(false), tried(true)]);
-  if (typeof wrong === 'string' || typeof right === 'string') {
-    const problems = [wrong, right].filter((one) => typeof one === 'string');
+  const [buggy, fixed] = await Promise.all([runVersion(false), runVersion(true)]);
+  if (typeof buggy === 'string' || typeof fixed === 'string') {
+    const problems = [buggy, fixed].filter((outcome) => typeof outcome === 'string');
     process.stderr.write(`${name}: ${problems.join('\n')}\n`);
-    say(mistake, 'no result', '');
+    printRow(bug, 'no result', '');
     return 'broke off';
   }
-  const result = judge({ exposedBy }, wrong, right);
-  const miss = result === 'missed' ? `**missed**: no finding with ${exposedBy.join(', ')}; ` : '';
-  const doubt = result === 'alarm' || result === 'unproven' ? `**${result}**: ` : '';
-  say(mistake, `${miss}${textOf(wrong)}`, wrong.time);
-  say('none', `${doubt}${textOf(right)}`, right.time);
+  const result = judge({ exposedBy }, buggy, fixed);
+  const missedNote =
+    result === 'missed' ? `**missed**: no finding with ${exposedBy.join(', ')}; ` : '';
+  const fixedNote = result === 'alarm' || result === 'unproven' ? `**${result}**: ` : '';
+  printRow(bug, `${missedNote}${textOf(buggy)}`, buggy.time);
+  printRow('none', `${fixedNote}${textOf(fixed)}`, fixed.time);
   return result;
 }

@@ -7,14 +7,14 @@ import { text } from 'node:stream/consumers';
 import { systemClock } from '@corral/kit';
 
 /** The GOPATH in which Debian installs etcd's source, including its Go client. */
-const goSources = '/usr/share/gocode';
+const goPath = '/usr/share/gocode';
 
 type Language = {
   /** Matches the file name of the program's test. */
   readonly test: RegExp;
   /** A build command that runs once, before the search runs `command` many times. */
   readonly build?: readonly string[];
-  readonly command: (test: string) => readonly string[];
+  readonly command: (testFile: string) => readonly string[];
   /** Returns the Debian packages to install, or undefined if nothing is missing. */
   readonly missing: () => string | undefined;
 };
@@ -22,12 +22,12 @@ type Language = {
 const languages: readonly Language[] = [
   {
     test: /\.test\.js$/,
-    command: (test) => ['node', '--test-force-exit', test],
+    command: (testFile) => ['node', '--test-force-exit', testFile],
     missing: () => undefined,
   },
   {
     test: /^test_.*\.py$/,
-    command: (test) => ['/usr/bin/python3', '-m', 'unittest', basename(test, '.py')],
+    command: (testFile) => ['/usr/bin/python3', '-m', 'unittest', basename(testFile, '.py')],
     missing: () =>
       existsSync('/usr/lib/python3/dist-packages/etcd3') ? undefined : 'python3-etcd3',
   },
@@ -36,23 +36,26 @@ const languages: readonly Language[] = [
     build: ['go', 'test', '-c', '-o', 'program.test', '.'],
     command: () => ['./program.test'],
     missing: () =>
-      existsSync(`${goSources}/src/go.etcd.io/etcd/clientv3`)
+      existsSync(`${goPath}/src/go.etcd.io/etcd/clientv3`)
         ? undefined
         : 'golang-go golang-etcd-server-dev',
   },
 ];
 
-function languageOf(folder: string): { readonly language: Language; readonly test: string } {
+function detectLanguage(programDir: string): {
+  readonly language: Language;
+  readonly test: string;
+} {
   for (const language of languages) {
-    const test = readdirSync(folder).find((name) => language.test.test(name));
-    if (test !== undefined) return { language, test };
+    const testFile = readdirSync(programDir).find((name) => language.test.test(name));
+    if (testFile !== undefined) return { language, test: testFile };
   }
-  throw new Error(`${folder} has no test`);
+  throw new Error(`${programDir} has no test`);
 }
 
 /** Returns the Debian packages that a program needs, or undefined if they are installed. */
-export function missingFor(folder: string): string | undefined {
-  return languageOf(folder).language.missing();
+export function missingFor(programDir: string): string | undefined {
+  return detectLanguage(programDir).language.missing();
 }
 
 export type Trial = {
@@ -88,7 +91,7 @@ export type Report = {
 
 /** Runs the search. Throws an error with the command's output if it produced no report. */
 export async function tryProgram(
-  folder: string,
+  programDir: string,
   options: {
     readonly isMended: boolean;
     readonly root: string;
@@ -100,39 +103,39 @@ export async function tryProgram(
     readonly flags?: readonly string[];
   },
 ): Promise<Trial> {
-  const { isMended, root, scratch, kill, flags = [] } = options;
-  const { language, test } = languageOf(folder);
-  const own = join(scratch, `${basename(folder)}${isMended ? '-fixed' : ''}`);
-  cpSync(folder, own, { recursive: true });
-  if (isMended) execFileSync('patch', ['-p0', '-i', 'mended.diff'], { cwd: own });
-  writeFileSync(join(own, 'package.json'), '{ "type": "module" }');
-  symlinkSync(join(root, 'node_modules'), join(own, 'node_modules'));
+  const { isMended: isFixed, root: repoRoot, scratch: scratchDir, kill, flags = [] } = options;
+  const { language, test: testFile } = detectLanguage(programDir);
+  const workDir = join(scratchDir, `${basename(programDir)}${isFixed ? '-fixed' : ''}`);
+  cpSync(programDir, workDir, { recursive: true });
+  if (isFixed) execFileSync('patch', ['-p0', '-i', 'mended.diff'], { cwd: workDir });
+  writeFileSync(join(workDir, 'package.json'), '{ "type": "module" }');
+  symlinkSync(join(repoRoot, 'node_modules'), join(workDir, 'node_modules'));
   const env = {
     ...process.env,
-    CORRAL_HOME: join(scratch, 'home'),
+    CORRAL_HOME: join(scratchDir, 'home'),
     GO111MODULE: 'off',
-    GOPATH: goSources,
+    GOPATH: goPath,
   };
-  const [builder, ...steps] = language.build ?? [];
-  if (builder !== undefined) execFileSync(builder, steps, { cwd: own, env });
-  const killing = kill === undefined ? [] : ['--kill', kill];
-  const words = ['try', '-q', '-o', 'json', '--time', '10m', ...killing, ...flags];
-  const begun = systemClock.now();
+  const [buildProgram, ...buildArgs] = language.build ?? [];
+  if (buildProgram !== undefined) execFileSync(buildProgram, buildArgs, { cwd: workDir, env });
+  const killFlags = kill === undefined ? [] : ['--kill', kill];
+  const args = ['try', '-q', '-o', 'json', '--time', '10m', ...killFlags, ...flags];
+  const startMs = systemClock.now();
   const child = spawn(
-    join(root, 'packages/cli/bin/corral'),
-    [...words, '--', ...language.command(test)],
-    { cwd: own, env, stdio: ['ignore', 'pipe', 'pipe'] },
+    join(repoRoot, 'packages/cli/bin/corral'),
+    [...args, '--', ...language.command(testFile)],
+    { cwd: workDir, env, stdio: ['ignore', 'pipe', 'pipe'] },
   );
-  const [said, complaint] = await Promise.all([
+  const [stdout, stderr] = await Promise.all([
     text(child.stdout),
     text(child.stderr),
     once(child, 'exit'),
   ]);
   // The command may print a JSON error instead of a report.
-  type Printed = Report | { readonly findings?: undefined };
-  const report = said === '' ? undefined : (JSON.parse(said) as Printed);
-  if (report?.findings === undefined) throw new Error(`${basename(own)}: ${complaint}${said}`);
-  return trialOf(report, child.exitCode, `${((systemClock.now() - begun) / 1000).toFixed(0)} s`);
+  type JsonOutput = Report | { readonly findings?: undefined };
+  const report = stdout === '' ? undefined : (JSON.parse(stdout) as JsonOutput);
+  if (report?.findings === undefined) throw new Error(`${basename(workDir)}: ${stderr}${stdout}`);
+  return trialOf(report, child.exitCode, `${((systemClock.now() - startMs) / 1000).toFixed(0)} s`);
 }
 
 export function trialOf(report: Report, exitCode: number | null, time: string): Trial {

@@ -20,11 +20,11 @@ PROGRAM is one of ${names.join(', ')}; the default is all of them.
 Exit codes: 0 every known finding was reproduced, and the other programs survived; 9 a result differed, or a search
 aborted; 2 usage error.
 `;
-const root = join(import.meta.dirname, '../../../..');
+const repoRoot = join(import.meta.dirname, '../../../..');
 
-type Choice = { readonly programs: readonly Published[]; readonly flags: readonly string[] };
+type Options = { readonly programs: readonly Published[]; readonly flags: readonly string[] };
 
-function readChoice(): Choice | 'help' {
+function parseOptions(): Options | 'help' {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
     options: {
@@ -33,18 +33,20 @@ function readChoice(): Choice | 'help' {
     },
   });
   if (values.help) return 'help';
-  const store =
+  const storeFlags =
     values.store === undefined
       ? []
       : ['--store', oneOf('--store', values.store, ['etcd', 'corral'])];
-  const wanted = positionals.map((word) => oneOf('PROGRAM', word, names));
+  const selectedNames = positionals.map((arg) => oneOf('PROGRAM', arg, names));
   return {
-    programs: published.filter(({ name }) => wanted.length === 0 || wanted.includes(name)),
-    flags: ['--strict', '--time', '30m', ...store],
+    programs: published.filter(
+      ({ name }) => selectedNames.length === 0 || selectedNames.includes(name),
+    ),
+    flags: ['--strict', '--time', '30m', ...storeFlags],
   };
 }
 
-function say(...cells: readonly string[]): void {
+function printRow(...cells: readonly string[]): void {
   process.stdout.write(`| ${cells.join(' | ')} |\n`);
 }
 
@@ -52,50 +54,56 @@ function say(...cells: readonly string[]): void {
  * Tests a program and prints its table row. Returns false if the result differs from the known one,
  * or if the search produced no report.
  */
-async function play(
+async function runProgram(
   program: Published,
   flags: readonly string[],
-  scratch: string,
+  scratchDir: string,
 ): Promise<boolean> {
   const { name } = program;
-  const found = installed(program);
-  if ('missing' in found) {
-    say(name, '', `not tried: apt-get install ${found.missing}`, '', '');
+  const installation = installed(program);
+  if ('missing' in installation) {
+    printRow(name, '', `not tried: apt-get install ${installation.missing}`, '', '');
     return true;
   }
-  const given = { isMended: false, root, scratch, flags };
-  const trial = await tryProgram(join(root, 'e2e/corpus/published', name), given).catch(
+  const options = { isMended: false, root: repoRoot, scratch: scratchDir, flags };
+  const trial = await tryProgram(join(repoRoot, 'e2e/corpus/published', name), options).catch(
     errorMessage,
   );
   if (typeof trial === 'string') {
     process.stderr.write(`${name}: ${trial}\n`);
-    say(name, found.version, 'no result', '', '');
+    printRow(name, installation.version, 'no result', '', '');
     return false;
   }
-  const surprises = surprisesIn(program, trial);
-  const all = [...trial.found, ...surprises.map((one) => `**${one}**`)];
-  say(name, found.version, all.join('<br>') || 'none', String(trial.survived), trial.time);
-  return surprises.length === 0;
+  const deviations = surprisesIn(program, trial);
+  const entries = [...trial.found, ...deviations.map((deviation) => `**${deviation}**`)];
+  printRow(
+    name,
+    installation.version,
+    entries.join('<br>') || 'none',
+    String(trial.survived),
+    trial.time,
+  );
+  return deviations.length === 0;
 }
 
 /** Returns the exit code. */
-async function main({ programs, flags }: Choice): Promise<number> {
-  const scratch = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
+async function main({ programs, flags }: Options): Promise<number> {
+  const scratchDir = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
   const results: boolean[] = [];
   try {
-    say('program', 'version', 'faults that break it', 'survived', 'time');
-    say('---', '---', '---', '---', '---');
-    for (const program of programs) results.push(await play(program, flags, scratch));
+    printRow('program', 'version', 'faults that break it', 'survived', 'time');
+    printRow('---', '---', '---', '---', '---');
+    for (const program of programs) results.push(await runProgram(program, flags, scratchDir));
   } finally {
-    rmSync(scratch, { recursive: true, force: true });
+    rmSync(scratchDir, { recursive: true, force: true });
   }
   return results.every(Boolean) ? 0 : 9;
 }
 
 try {
-  const choice = readChoice();
-  if (choice === 'help') process.stdout.write(usage);
-  else process.exitCode = await main(choice);
+  const options = parseOptions();
+  if (options === 'help') process.stdout.write(usage);
+  else process.exitCode = await main(options);
 } catch (error) {
   process.stderr.write(`${parseArgsErrorMessage(error)}\nSee npm run trial:published -- --help\n`);
   process.exitCode = 2;

@@ -19,7 +19,7 @@ export type Published = {
   readonly breaks: readonly string[];
 };
 
-const go = ['golang-etcd-server-dev', 'golang-go'];
+const goPackages = ['golang-etcd-server-dev', 'golang-go'];
 
 export const published: readonly Published[] = [
   {
@@ -31,17 +31,17 @@ export const published: readonly Published[] = [
   },
   {
     name: 'go-mutex',
-    debian: go,
+    debian: goPackages,
     breaks: ['Get all below report/#1=lease-expired'],
   },
   {
     name: 'go-election',
-    debian: go,
+    debian: goPackages,
     breaks: ['Get all below printer/#1=lease-expired'],
   },
   {
     name: 'go-queue',
-    debian: go,
+    debian: goPackages,
     breaks: [
       'Txn: if orders/* does not exist: put orders/*#1=answer-lost',
       'Txn: if orders/* is unchanged: delete orders/*#1=answer-lost',
@@ -80,30 +80,30 @@ export const published: readonly Published[] = [
  * breaks the program, or a failure of a program that should survive.
  */
 export function surprisesIn(
-  { breaks }: Pick<Published, 'breaks'>,
-  { found, survived }: Pick<Trial, 'found' | 'survived'>,
+  { breaks: breakingFaults }: Pick<Published, 'breaks'>,
+  { found: findingIds, survived }: Pick<Trial, 'found' | 'survived'>,
 ): readonly string[] {
-  const gone = breaks.filter((one) => !found.includes(one));
-  if (breaks.length > 0) return gone.map((one) => `no longer ${one}`);
-  return survived === 0 ? ['it survived nothing'] : found.map((one) => `now ${one}`);
+  const notReproduced = breakingFaults.filter((id) => !findingIds.includes(id));
+  if (breakingFaults.length > 0) return notReproduced.map((id) => `no longer ${id}`);
+  return survived === 0 ? ['it survived nothing'] : findingIds.map((id) => `now ${id}`);
 }
 
 /** Returns the program's package and version, or the packages that are missing. */
 export function installed({
-  debian,
+  debian: debianPackages,
 }: Published): { readonly version: string } | { readonly missing: string } {
-  if (debian.length === 0) {
+  if (debianPackages.length === 0) {
     const file = new URL('../../../../node_modules/etcd3/package.json', import.meta.url);
     const { version } = JSON.parse(readFileSync(file, 'utf8')) as { readonly version: string };
     return { version: `etcd3 ${version}` };
   }
-  const versions = debian.map((name) => {
-    const words = ['-W', '-f', '${db:Status-Status} ${Version}', name];
-    const { error, stdout } = spawnSync('dpkg-query', words, { encoding: 'utf8' });
+  const versions = debianPackages.map((name) => {
+    const args = ['-W', '-f', '${db:Status-Status} ${Version}', name];
+    const { error, stdout } = spawnSync('dpkg-query', args, { encoding: 'utf8' });
     return error === undefined ? /^installed (.+)$/.exec(stdout)?.[1] : undefined;
   });
-  const missing = debian.filter((_, index) => versions[index] === undefined);
+  const missing = debianPackages.filter((_, index) => versions[index] === undefined);
   return missing.length > 0
     ? { missing: missing.join(' ') }
-    : { version: `${debian[0] ?? ''} ${versions[0] ?? ''}` };
+    : { version: `${debianPackages[0] ?? ''} ${versions[0] ?? ''}` };
 }

@@ -8,11 +8,11 @@ import { errorMessage, poll, systemClock } from '@corral/kit';
 import { Steps } from './steps.js';
 
 /** The exit code of `corral check` when it finds a lost write or an incorrect response. */
-const foundWrong = 9;
+const violationExitCode = 9;
 const machines = ['w1', 'w2', 'w3'] as const;
 
 /** Without this variable, Docker contacts a registry for the image every time it starts a service container. */
-const engine = `  units:
+const dockerUnit = `  units:
     - name: docker.service
       command: start
       drop-ins:
@@ -22,71 +22,73 @@ const engine = `  units:
             Environment=DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1
 `;
 /** The cloud-config of the swarm manager. It runs the only etcd that is not part of the stack. */
-const manager = `#cloud-config
+const managerConfig = `#cloud-config
 coreos:
   etcd2:
     advertise-client-urls: http://$private_ipv4:2379
     listen-client-urls: http://0.0.0.0:2379
     listen-peer-urls: http://$private_ipv4:2380
     initial-advertise-peer-urls: http://$private_ipv4:2380
-${engine}`;
+${dockerUnit}`;
 
 /** Exports a cluster as stack.yaml and returns the file's content. */
-async function exportStack(steps: Steps, folder: string): Promise<string> {
-  await steps.run('corral up default --runtime process --central 3 --workers 0 --enable-v3');
-  await steps.run('corral export swarm default --out .');
-  await steps.run('corral down default');
-  return readFileSync(join(folder, 'stack.yaml'), 'utf8');
+async function exportStack(shell: Steps, dir: string): Promise<string> {
+  await shell.run('corral up default --runtime process --central 3 --workers 0 --enable-v3');
+  await shell.run('corral export swarm default --out .');
+  await shell.run('corral down default');
+  return readFileSync(join(dir, 'stack.yaml'), 'utf8');
 }
 
 /**
  * Forms a swarm from the Docker daemons inside the nodes, and returns the etcd endpoint that each
  * machine will have.
  */
-async function makeSwarm(steps: Steps, folder: string): Promise<ReadonlyMap<string, string>> {
-  writeFileSync(join(folder, 'manager.yaml'), manager);
-  writeFileSync(join(folder, 'machine.yaml'), `#cloud-config\ncoreos:\n${engine}`);
-  await steps.run(
+async function createSwarm(shell: Steps, dir: string): Promise<ReadonlyMap<string, string>> {
+  writeFileSync(join(dir, 'manager.yaml'), managerConfig);
+  writeFileSync(join(dir, 'machine.yaml'), `#cloud-config\ncoreos:\n${dockerUnit}`);
+  await shell.run(
     'corral up machines --runtime docker --central 1 --workers 3 --cloud-config central=manager.yaml --cloud-config worker=machine.yaml',
   );
-  const address = "docker info -f '{{.Swarm.NodeAddr}}'";
-  await steps.run('corral exec n1 -- docker swarm init --advertise-addr eth0');
-  const token = await steps.run('corral exec n1 -- docker swarm join-token -q worker');
-  const first = await steps.run(`corral exec n1 -- ${address}`);
+  const printNodeAddress = "docker info -f '{{.Swarm.NodeAddr}}'";
+  await shell.run('corral exec n1 -- docker swarm init --advertise-addr eth0');
+  const token = await shell.run('corral exec n1 -- docker swarm join-token -q worker');
+  const managerAddress = await shell.run(`corral exec n1 -- ${printNodeAddress}`);
   const endpoints = new Map<string, string>();
   for (const machine of machines) {
-    await steps.run(`corral exec ${machine} -- docker swarm join --token ${token} ${first}:2377`);
+    await shell.run(
+      `corral exec ${machine} -- docker swarm join --token ${token} ${managerAddress}:2377`,
+    );
     endpoints.set(
       machine,
-      `http://${await steps.run(`corral exec ${machine} -- ${address}`)}:2379`,
+      `http://${await shell.run(`corral exec ${machine} -- ${printNodeAddress}`)}:2379`,
     );
   }
   return endpoints;
 }
 
 /** Deploys the stack by following the instructions in its comments. */
-async function deploy(steps: Steps, stack: string): Promise<void> {
+async function deploy(shell: Steps, stack: string): Promise<void> {
   const [, image = ''] = /^ {2}image: (\S+)$/m.exec(stack) ?? [];
   for (const machine of machines) {
-    await steps.run(`docker save ${image} | corral exec ${machine} -- docker load`);
+    await shell.run(`docker save ${image} | corral exec ${machine} -- docker load`);
   }
-  for (const [label] of stack.matchAll(/docker node update --label-add \S+ MACHINE-\d/g)) {
-    await steps.run(`corral exec n1 -- ${label.replace('MACHINE-', 'w')}`);
+  for (const [labelCommand] of stack.matchAll(/docker node update --label-add \S+ MACHINE-\d/g)) {
+    await shell.run(`corral exec n1 -- ${labelCommand.replace('MACHINE-', 'w')}`);
   }
-  await steps.run('corral cp stack.yaml n1:/root/stack.yaml');
+  await shell.run('corral cp stack.yaml n1:/root/stack.yaml');
   // Do not resolve the image, because it is not in any registry.
-  await steps.run(
+  await shell.run(
     'corral exec n1 -- docker stack deploy --resolve-image never -c /root/stack.yaml default',
   );
 }
 
-async function untilHealthy(endpoints: Iterable<string>): Promise<void> {
+async function waitUntilHealthy(endpoints: Iterable<string>): Promise<void> {
   for (const endpoint of endpoints) {
-    const look = async (): Promise<true | undefined> => {
-      const answer = await fetch(`${endpoint}/health`, { signal: AbortSignal.timeout(2000) });
-      return answer.ok ? true : undefined;
+    const check = async (): Promise<true | undefined> => {
+      const response = await fetch(`${endpoint}/health`, { signal: AbortSignal.timeout(2000) });
+      return response.ok ? true : undefined;
     };
-    await poll(() => look().catch(() => undefined), {
+    await poll(() => check().catch(() => undefined), {
       clock: systemClock,
       what: `${endpoint} to be healthy`,
       timeoutMs: 120_000,
@@ -111,23 +113,23 @@ esac
   chmodSync(path, 0o755);
 }
 
-async function play(steps: Steps, folder: string): Promise<void> {
-  await steps.run('corral image build node etcd2');
-  const stack = await exportStack(steps, folder);
-  const endpoints = await makeSwarm(steps, folder);
-  await deploy(steps, stack);
-  await untilHealthy(endpoints.values());
-  writeNemesis(join(folder, 'break'), endpoints);
-  const all = [...endpoints.values()].join(',');
-  await steps.run(`corral check run --endpoints ${all} --time 60s --nemesis ./break`);
-  await steps.run('corral exec n1 -- docker stack ps default');
+async function runTrial(shell: Steps, dir: string): Promise<void> {
+  await shell.run('corral image build node etcd2');
+  const stack = await exportStack(shell, dir);
+  const endpoints = await createSwarm(shell, dir);
+  await deploy(shell, stack);
+  await waitUntilHealthy(endpoints.values());
+  writeNemesis(join(dir, 'break'), endpoints);
+  const endpointList = [...endpoints.values()].join(',');
+  await shell.run(`corral check run --endpoints ${endpointList} --time 60s --nemesis ./break`);
+  await shell.run('corral exec n1 -- docker stack ps default');
 }
 
 /** Copies the report of a failed check to the current directory, so that it survives the cleanup. */
-function keepReport(folder: string): void {
-  const name = readdirSync(folder).find((one) => one.startsWith('corral-check-'));
+function saveReport(dir: string): void {
+  const name = readdirSync(dir).find((entry) => entry.startsWith('corral-check-'));
   if (name === undefined) return;
-  cpSync(join(folder, name), name, { recursive: true });
+  cpSync(join(dir, name), name, { recursive: true });
   process.stderr.write(`the report of the check is in ${name}\n`);
 }
 
@@ -139,26 +141,26 @@ if (process.argv.length > 2) {
 }
 
 // If this run is killed, the e2e tests later clean up any directory with this name pattern.
-const folder = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
-const programs = join(import.meta.dirname, '../../../../packages/cli/bin');
-const steps = new Steps(folder, {
+const dir = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
+const binDir = join(import.meta.dirname, '../../../../packages/cli/bin');
+const shell = new Steps(dir, {
   ...process.env,
-  PATH: `${programs}${delimiter}${process.env['PATH'] ?? ''}`,
-  CORRAL_HOME: join(folder, 'home'),
+  PATH: `${binDir}${delimiter}${process.env['PATH'] ?? ''}`,
+  CORRAL_HOME: join(dir, 'home'),
 });
 for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   // The handler runs only once, so a second signal of the same kind kills the process without cleanup.
   process.once(signal, () => {
-    steps.interrupt();
+    shell.interrupt();
   });
 }
 try {
-  await play(steps, folder);
+  await runTrial(shell, dir);
 } catch (error) {
   process.stderr.write(`${errorMessage(error)}\n`);
-  if (steps.exitCode === foundWrong) keepReport(folder);
+  if (shell.exitCode === violationExitCode) saveReport(dir);
 } finally {
-  await steps.last('corral down --all');
-  await removeTempDir(folder);
-  process.exitCode = steps.exitCode;
+  await shell.last('corral down --all');
+  await removeTempDir(dir);
+  process.exitCode = shell.exitCode;
 }

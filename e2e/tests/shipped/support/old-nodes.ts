@@ -12,11 +12,11 @@ import type { Ran } from './shipped.js';
  * Kills a program that keeps running on an old Node. The timeout is long because dozens of programs
  * may start at once.
  */
-const limitMs = 100_000;
-const pretended = '18.20.8';
-const pretence = `const versions = { ...process.versions, node: '${pretended}' };
+const timeoutMs = 100_000;
+const fakeVersion = '18.20.8';
+const fakeVersionScript = `const versions = { ...process.versions, node: '${fakeVersion}' };
 Object.defineProperty(process, 'versions', { value: versions });
-Object.defineProperty(process, 'version', { value: 'v${pretended}' });
+Object.defineProperty(process, 'version', { value: 'v${fakeVersion}' });
 `;
 
 /**
@@ -25,31 +25,33 @@ Object.defineProperty(process, 'version', { value: 'v${pretended}' });
  */
 export async function runOnOldNodes(
   file: string,
-  words: readonly string[] = [],
+  args: readonly string[] = [],
 ): Promise<readonly (Ran & { readonly right: string })[]> {
-  await using folder = await temporaryFolder();
-  const preload = join(folder.path, 'pretend.cjs');
-  await writeFile(preload, pretence);
-  const old = namedNodes().filter(([version]) => checkNodeVersion(version.slice(1)) !== undefined);
+  await using tempDir = await temporaryFolder();
+  const preload = join(tempDir.path, 'pretend.cjs');
+  await writeFile(preload, fakeVersionScript);
+  const oldNodes = namedNodes().filter(
+    ([version]) => checkNodeVersion(version.slice(1)) !== undefined,
+  );
   const nodes = [
-    ...old.map(([version, node]) => ({ version: version.slice(1), node, options: '' })),
-    { version: pretended, node: process.execPath, options: `--require ${preload}` },
+    ...oldNodes.map(([version, node]) => ({ version: version.slice(1), node, options: '' })),
+    { version: fakeVersion, node: process.execPath, options: `--require ${preload}` },
   ];
   return await Promise.all(
     nodes.map(async ({ version, node, options }) => {
       const env = {
         PATH: `${dirname(node)}:/usr/bin:/bin`,
-        CORRAL_HOME: folder.path,
-        DOCKER_HOST: `unix://${folder.path}/none`,
+        CORRAL_HOME: tempDir.path,
+        DOCKER_HOST: `unix://${tempDir.path}/none`,
         NODE_OPTIONS: options,
       };
-      const ran = await promisify(execFile)(file, words, { env, timeout: limitMs }).then(
+      const result = await promisify(execFile)(file, args, { env, timeout: timeoutMs }).then(
         ({ stdout, stderr }) => ({ code: 0, stdout, stderr }),
         (error: unknown) => error as Ran,
       );
-      const { code, stdout, stderr } = ran;
-      const right = `Corral needs Node 20.19 or later, and this is ${version} (${node}): install a newer version, or put its directory first on PATH\n`;
-      return { code, stdout, stderr, right };
+      const { code, stdout, stderr } = result;
+      const expectedStderr = `Corral needs Node 20.19 or later, and this is ${version} (${node}): install a newer version, or put its directory first on PATH\n`;
+      return { code, stdout, stderr, right: expectedStderr };
     }),
   );
 }

@@ -3,18 +3,23 @@
 
 const firstPort = 8_123;
 /** The statement with which the service handles an etcd error by moving to the next endpoint. */
-const goesOn = 'endpoints.push(endpoints.shift());';
+const rotateEndpoints = 'endpoints.push(endpoints.shift());';
 
 /**
  * Each variant replaces `from` with `to` in the correct service. With `follower`, the service
  * contacts a follower first.
  */
-const kinds = [
+const variants = [
   { name: 'good' },
   { name: 'good-in-an-outage', isOutage: true },
-  { name: 'ends-at-an-error', from: goesOn, to: 'process.exit(1);' },
-  { name: 'ends-at-an-error-of-a-follower', from: goesOn, to: 'process.exit(1);', follower: true },
-  { name: 'knows-one-address', from: goesOn, to: '' },
+  { name: 'ends-at-an-error', from: rotateEndpoints, to: 'process.exit(1);' },
+  {
+    name: 'ends-at-an-error-of-a-follower',
+    from: rotateEndpoints,
+    to: 'process.exit(1);',
+    follower: true,
+  },
+  { name: 'knows-one-address', from: rotateEndpoints, to: '' },
   { name: 'calls-lost-notes-saved', from: 'writeHead(503)', to: 'writeHead(200)', follower: true },
 ] as const;
 
@@ -23,25 +28,27 @@ const kinds = [
  * docs/test-library.md (`workloadTest`). Each variant has its own port. The test of the `isOutage`
  * variant includes that page's outage snippet.
  */
-export function ownPrograms(page: string, service: string, test: string) {
-  const blocks = blocksOf(page);
-  const outage = blocks.find((text) => text.startsWith('await cluster.loseLeader(')) ?? '';
-  const files = kinds.flatMap((kind, i) => {
-    const port = (text: string): string => text.replace(String(firstPort), String(firstPort + i));
-    const program = 'from' in kind ? service.replace(kind.from, kind.to) : service;
-    const own = test
-      .replace('notes.js', `${kind.name}.js`)
-      .replace(').join', 'follower' in kind ? ').toReversed().join' : ').join')
-      .replace(/^ +await cluster\.kill/m, 'isOutage' in kind ? `${outage}$&` : '$&');
+export function ownPrograms(markdown: string, originalService: string, originalTest: string) {
+  const blocks = extractCodeBlocks(markdown);
+  const outageSnippet = blocks.find((text) => text.startsWith('await cluster.loseLeader(')) ?? '';
+  const files = variants.flatMap((variant, i) => {
+    const withUniquePort = (text: string): string =>
+      text.replace(String(firstPort), String(firstPort + i));
+    const serviceSource =
+      'from' in variant ? originalService.replace(variant.from, variant.to) : originalService;
+    const testSource = originalTest
+      .replace('notes.js', `${variant.name}.js`)
+      .replace(').join', 'follower' in variant ? ').toReversed().join' : ').join')
+      .replace(/^ +await cluster\.kill/m, 'isOutage' in variant ? `${outageSnippet}$&` : '$&');
     return [
-      [`${kind.name}.js`, port(program)],
-      [`${kind.name}.test.ts`, port(own)],
+      [`${variant.name}.js`, withUniquePort(serviceSource)],
+      [`${variant.name}.test.ts`, withUniquePort(testSource)],
     ] as const;
   });
-  const load = blocks.find((text) => text.includes('cluster.workload(')) ?? '';
-  return { services: Object.fromEntries(files), load };
+  const workloadTest = blocks.find((text) => text.includes('cluster.workload(')) ?? '';
+  return { services: Object.fromEntries(files), load: workloadTest };
 }
 
-function blocksOf(page: string): readonly string[] {
-  return [...page.matchAll(/```ts\n(.+?)```/gs)].map(([, text = '']) => text);
+function extractCodeBlocks(markdown: string): readonly string[] {
+  return [...markdown.matchAll(/```ts\n(.+?)```/gs)].map(([, text = '']) => text);
 }

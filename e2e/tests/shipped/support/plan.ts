@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { freePorts } from '@corral/kit/testing';
 
-export type Plan = {
+export type MemberPlan = {
   readonly name: string;
   readonly url: string;
   readonly peerUrl: string;
@@ -11,19 +11,19 @@ export type Plan = {
 };
 
 export async function planMembers(
-  folder: string,
+  dir: string,
   names: readonly string[],
   scheme: 'http' | 'https' = 'http',
-): Promise<readonly Plan[]> {
+): Promise<readonly MemberPlan[]> {
   const ports = await freePorts(2 * names.length);
   return names.map((name, i) => {
     const url = `${scheme}://127.0.0.1:${ports[2 * i] ?? 0}`;
     const peerUrl = `${scheme}://127.0.0.1:${ports[2 * i + 1] ?? 0}`;
-    const words = [
+    const args = [
       '--name',
       name,
       '--data-dir',
-      join(folder, name),
+      join(dir, name),
       '--listen-client-urls',
       url,
       '--advertise-client-urls',
@@ -33,10 +33,10 @@ export async function planMembers(
       '--initial-advertise-peer-urls',
       peerUrl,
     ];
-    return { name, url, peerUrl, words };
+    return { name, url, peerUrl, words: args };
   });
 }
 
-export function cluster(...plans: readonly Plan[]): readonly string[] {
+export function cluster(...plans: readonly MemberPlan[]): readonly string[] {
   return ['--initial-cluster', plans.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join()];
 }

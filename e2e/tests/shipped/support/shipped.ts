@@ -12,56 +12,58 @@ import { checkNodeVersion } from '@corral/kit/needed-node';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll } from 'vitest';
 
-const installation = join(import.meta.dirname, '../../../..');
-const waitMs = 60_000;
-const patient = ['--timeout', '60s', '--total-timeout', '60s'];
+const repoRoot = join(import.meta.dirname, '../../../..');
+const outputTimeoutMs = 60_000;
+const longTimeoutFlags = ['--timeout', '60s', '--total-timeout', '60s'];
 
-type OneFile = 'etcd2' | 'etcdctl' | 'discovery-service' | 'coreos-cloudinit';
-export type Program = OneFile | 'corral';
+type BundledProgram = 'etcd2' | 'etcdctl' | 'discovery-service' | 'coreos-cloudinit';
+export type Program = BundledProgram | 'corral';
 export type Ran = { readonly code: number; readonly stdout: string; readonly stderr: string };
 
-export class Shipped {
+export class Distribution {
   readonly #node: string;
   /** The directory of the single-file bundles, or undefined to run the installed commands. */
-  readonly #folder: string | undefined;
+  readonly #bundleDir: string | undefined;
 
-  constructor(node: string, folder?: string) {
+  constructor(node: string, bundleDir?: string) {
     this.#node = node;
-    this.#folder = folder;
+    this.#bundleDir = bundleDir;
   }
 
-  start(program: Program, words: readonly string[], environment: Environment = {}): Running {
-    const [file = '', ...rest] =
-      this.#folder === undefined
-        ? [join(installation, 'node_modules/.bin', program)]
-        : [this.#node, join(this.#folder, `${program}.mjs`)];
-    const kept = Object.entries(process.env).filter(([name]) => !/^(ETCD|CORRAL_)/.test(name));
+  start(program: Program, args: readonly string[], environment: Environment = {}): RunningProgram {
+    const [file = '', ...leadingArgs] =
+      this.#bundleDir === undefined
+        ? [join(repoRoot, 'node_modules/.bin', program)]
+        : [this.#node, join(this.#bundleDir, `${program}.mjs`)];
+    const inheritedEnv = Object.entries(process.env).filter(
+      ([name]) => !/^(ETCD|CORRAL_)/.test(name),
+    );
     // The commands start with `#!/usr/bin/env node`, so PATH selects the Node version.
     const PATH = `${dirname(this.#node)}:${process.env['PATH'] ?? ''}`;
-    const env = { ...Object.fromEntries(kept), PATH, ...environment };
-    return new Running(
-      spawn(file, [...rest, ...words], { env, stdio: ['ignore', 'pipe', 'pipe'] }),
+    const env = { ...Object.fromEntries(inheritedEnv), PATH, ...environment };
+    return new RunningProgram(
+      spawn(file, [...leadingArgs, ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] }),
     );
   }
 
   /** Runs a program and waits for it to exit. */
-  async run(program: Program, words: readonly string[], environment?: Environment): Promise<Ran> {
-    await using running = this.start(program, words, environment);
+  async run(program: Program, args: readonly string[], environment?: Environment): Promise<Ran> {
+    await using running = this.start(program, args, environment);
     const code = await running.ended();
     return { code, stdout: running.stdout, stderr: running.stderr };
   }
 
   /** Runs etcdctl and returns its trimmed stdout. Throws with its stderr if it fails. */
-  async etcdctl(words: readonly string[]): Promise<string> {
-    const { code, stdout, stderr } = await this.run('etcdctl', [...patient, ...words]);
-    if (code !== 0) throw new Error(`etcdctl ${words.join(' ')} exited with ${code}: ${stderr}`);
+  async etcdctl(args: readonly string[]): Promise<string> {
+    const { code, stdout, stderr } = await this.run('etcdctl', [...longTimeoutFlags, ...args]);
+    if (code !== 0) throw new Error(`etcdctl ${args.join(' ')} exited with ${code}: ${stderr}`);
     return stdout.trim();
   }
 }
 
 type Environment = Readonly<Record<string, string>>;
 
-export class Running {
+export class RunningProgram {
   stdout = '';
   stderr = '';
   readonly #child: ChildProcess;
@@ -76,13 +78,13 @@ export class Running {
 
   /** Waits until stderr contains `text`. Throws if the program exits first. */
   async says(text: string): Promise<void> {
-    const look = (): true | undefined => {
+    const check = (): true | undefined => {
       const { exitCode, signalCode } = this.#child;
       if (this.stderr.includes(text)) return true;
       if (exitCode === null && signalCode === null) return undefined;
       throw new Error(`exited with ${exitCode ?? signalCode ?? ''}: ${this.stderr}`);
     };
-    await poll(look, { what: `"${text}"`, timeoutMs: waitMs, clock: systemClock });
+    await poll(check, { what: `"${text}"`, timeoutMs: outputTimeoutMs, clock: systemClock });
   }
 
   /** Returns the exit code, or -1 if a signal terminated the program. */
@@ -107,39 +109,39 @@ export class Running {
  * Node, which the packages' own tests cover.
  */
 export function allShipped(
-  ...programs: readonly OneFile[]
-): readonly (readonly [string, Shipped])[] {
-  const bundles = mkdtempSync(join(tmpdir(), 'corral-shipped-'));
+  ...programs: readonly BundledProgram[]
+): readonly (readonly [string, Distribution])[] {
+  const bundleDir = mkdtempSync(join(tmpdir(), 'corral-shipped-'));
   beforeAll(() => {
-    const tool = join(installation, 'tools/bundle.js');
-    execFileSync(process.execPath, [tool, '--out', bundles, ...programs]);
+    const tool = join(repoRoot, 'tools/bundle.js');
+    execFileSync(process.execPath, [tool, '--out', bundleDir, ...programs]);
   });
-  afterAll(() => rmSync(bundles, { recursive: true, force: true }));
+  afterAll(() => rmSync(bundleDir, { recursive: true, force: true }));
   // Images contain the Node version that built them, so the bundles are tested only on the current
   // Node.
-  const inImages = new Shipped(process.execPath, bundles);
-  return [...allInstalled().slice(1), [`single-file bundles, Node ${process.version}`, inImages]];
+  const bundled = new Distribution(process.execPath, bundleDir);
+  return [...allInstalled().slice(1), [`single-file bundles, Node ${process.version}`, bundled]];
 }
 
 /** Returns the installed commands once for each supported Node that is available. */
-export function allInstalled(): readonly (readonly [string, Shipped])[] {
-  return nodes().map(([version, node]) => [
+export function allInstalled(): readonly (readonly [string, Distribution])[] {
+  return listSupportedNodes().map(([version, node]) => [
     `installed commands, Node ${version}`,
-    new Shipped(node),
+    new Distribution(node),
   ]);
 }
 
 /** Returns the version and path of the current Node, and of each supported Node in CORRAL_TEST_NODES. */
-function nodes(): readonly (readonly [string, string])[] {
-  const named = namedNodes().filter(
+function listSupportedNodes(): readonly (readonly [string, string])[] {
+  const extraNodes = namedNodes().filter(
     ([version]) => checkNodeVersion(version.slice(1)) === undefined,
   );
-  if (named.length === 0) {
+  if (extraNodes.length === 0) {
     reportNotTested(
       `the programs are tested with Node ${process.version} only: CORRAL_TEST_NODES lists no other version`,
     );
   }
-  return [[process.version, process.execPath], ...named];
+  return [[process.version, process.execPath], ...extraNodes];
 }
 
 /** Returns the version and path of each Node binary in CORRAL_TEST_NODES, a colon-separated list of paths. */

@@ -4,29 +4,29 @@ import { join } from 'node:path';
 import { docker } from '../../../support/on-engine.js';
 import type { Stage } from '../stage/stage.js';
 
-const place = 'var/lib/etcd2';
+const dataDirPath = 'var/lib/etcd2';
 
 /**
  * Returns the host path of a node's etcd data directory. For a container this is inside Docker's
  * writable layer, which may be changed only while the container is down.
  */
-export async function dataFolder(stage: Pick<Stage, 'cluster'>, node: string): Promise<string> {
-  const { root, container } = await stage.cluster.resolve(node);
-  if (root !== null) return join(root, place);
+export async function dataFolder(context: Pick<Stage, 'cluster'>, node: string): Promise<string> {
+  const { root, container } = await context.cluster.resolve(node);
+  if (root !== null) return join(root, dataDirPath);
   const layer = docker('inspect', '-f', '{{.GraphDriver.Data.UpperDir}}', container ?? '');
-  const folder = join(layer, place);
-  if (existsSync(folder)) return folder;
-  throw new Error(`Docker's files for ${node} are not on this host: ${folder}`);
+  const dir = join(layer, dataDirPath);
+  if (existsSync(dir)) return dir;
+  throw new Error(`Docker's files for ${node} are not on this host: ${dir}`);
 }
 
 /** Returns the paths of the WAL segments, oldest first. */
-export function segmentsOf(folder: string): readonly string[] {
-  return filesOf(join(folder, 'member/wal'), '.wal');
+export function segmentsOf(dir: string): readonly string[] {
+  return listFiles(join(dir, 'member/wal'), '.wal');
 }
 
 /** Returns the paths of the snapshots, oldest first. */
-export function snapshotsOf(folder: string): readonly string[] {
-  return filesOf(join(folder, 'member/snap'), '.snap');
+export function snapshotsOf(dir: string): readonly string[] {
+  return listFiles(join(dir, 'member/snap'), '.snap');
 }
 
 /** Returns the offset at which a WAL segment's preallocated zeros begin. */
@@ -51,15 +51,15 @@ export function scribble(path: string, from: number, to: number): void {
   writeFileSync(path, bytes);
 }
 
-export function flipBit(path: string, at: number): void {
+export function flipBit(path: string, offset: number): void {
   const bytes = readFileSync(path);
-  bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
+  bytes.writeUInt8(bytes.readUInt8(offset) ^ 1, offset);
   writeFileSync(path, bytes);
 }
 
-function filesOf(folder: string, end: string): readonly string[] {
-  return readdirSync(folder)
-    .filter((name) => name.endsWith(end))
+function listFiles(dir: string, extension: string): readonly string[] {
+  return readdirSync(dir)
+    .filter((name) => name.endsWith(extension))
     .sort()
-    .map((name) => join(folder, name));
+    .map((name) => join(dir, name));
 }

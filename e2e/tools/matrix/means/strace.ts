@@ -10,10 +10,11 @@ import { until } from '../stage/until.js';
 /** Returns the reason why strace cannot be used on this host, or undefined if it can. */
 export function straceMissing(): string | undefined {
   if (spawnSync('strace', ['-V']).error !== undefined) return 'strace is not installed';
-  const scope = '/proc/sys/kernel/yama/ptrace_scope';
-  const isFree = !existsSync(scope) || readFileSync(scope, 'utf8').trim() === '0';
-  if (isFree || process.getuid?.() === 0) return undefined;
-  return `this kernel lets only root attach to a running process (${scope})`;
+  const ptraceScopePath = '/proc/sys/kernel/yama/ptrace_scope';
+  const isUnrestricted =
+    !existsSync(ptraceScopePath) || readFileSync(ptraceScopePath, 'utf8').trim() === '0';
+  if (isUnrestricted || process.getuid?.() === 0) return undefined;
+  return `this kernel lets only root attach to a running process (${ptraceScopePath})`;
 }
 
 /**
@@ -22,35 +23,35 @@ export function straceMissing(): string | undefined {
  * microseconds). See strace(1), "Tampering".
  */
 export async function disturb(
-  stage: Stage,
+  context: Stage,
   node: string,
-  what: string,
+  injection: string,
 ): Promise<{ release(): Promise<void> }> {
-  const pid = await storePid(stage, node);
-  const [call = ''] = what.split(':');
-  const folder = mkdtempSync(join(stage.world.home, 'strace-'));
-  const calls = join(folder, 'calls');
-  const words = ['-f', '-o', calls, '-e', `trace=${call}`, '-e', `inject=${what}`];
-  const tracer = spawn('strace', [...words, '-p', String(pid)], {
+  const pid = await storePid(context, node);
+  const [syscall = ''] = injection.split(':');
+  const dir = mkdtempSync(join(context.world.home, 'strace-'));
+  const tracePath = join(dir, 'calls');
+  const args = ['-f', '-o', tracePath, '-e', `trace=${syscall}`, '-e', `inject=${injection}`];
+  const tracer = spawn('strace', [...args, '-p', String(pid)], {
     stdio: ['ignore', 'ignore', 'pipe'],
   });
-  let said = '';
-  tracer.stderr.on('data', (chunk: Buffer) => (said += chunk.toString()));
-  const gone = once(tracer, 'exit');
-  let isOver = false;
+  let stderr = '';
+  tracer.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()));
+  const exited = once(tracer, 'exit');
+  let isReleased = false;
   const release = async (): Promise<void> => {
-    if (isOver) return;
-    isOver = true;
+    if (isReleased) return;
+    isReleased = true;
     tracer.kill('SIGINT');
-    await gone;
-    const disturbed = readFileSync(calls, 'utf8').includes(`${call}(`);
-    rmSync(folder, { recursive: true });
-    if (!disturbed) throw new Error(`etcd on ${node} did not call ${call} during the fault`);
-    stage.broke(what);
+    await exited;
+    const wasCalled = readFileSync(tracePath, 'utf8').includes(`${syscall}(`);
+    rmSync(dir, { recursive: true });
+    if (!wasCalled) throw new Error(`etcd on ${node} did not call ${syscall} during the fault`);
+    context.broke(injection);
   };
-  stage.undo(release);
-  await until(`strace to attach to etcd on ${node} (${said.trim()})`, () =>
-    said.includes('attached'),
+  context.undo(release);
+  await until(`strace to attach to etcd on ${node} (${stderr.trim()})`, () =>
+    stderr.includes('attached'),
   );
   return { release };
 }

@@ -4,45 +4,45 @@ import type { EtcdClient } from '@corral/etcd-client';
 import { systemClock } from '@corral/kit';
 import type { Stage } from '../stage/stage.js';
 
-const key = '/coreos.com/updateengine/rebootlock/semaphore';
-const lookMs = 50;
+const rebootLockKey = '/coreos.com/updateengine/rebootlock/semaphore';
+const pollIntervalMs = 50;
 
 export class Turns {
   /** The largest number of nodes that were observed down at the same time. */
   awayMost = 0;
   /** The machines that acquired the lock, in order. Simultaneous holders are joined into one entry. */
   readonly holders: string[] = [];
-  readonly #over = new AbortController();
-  #work: Promise<unknown> = Promise.resolve();
+  readonly #stopController = new AbortController();
+  #loops: Promise<unknown> = Promise.resolve();
 
-  static async watch(stage: Stage): Promise<Turns> {
-    const turns = new Turns();
-    const client = await stage.world.client();
-    turns.#work = Promise.all([turns.#look(stage), turns.#follow(client)]);
-    return turns;
+  static async watch(context: Stage): Promise<Turns> {
+    const monitor = new Turns();
+    const client = await context.world.client();
+    monitor.#loops = Promise.all([monitor.#pollStatus(context), monitor.#watchLock(client)]);
+    return monitor;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#over.abort();
-    await this.#work;
+    this.#stopController.abort();
+    await this.#loops;
   }
 
-  async #look({ cluster }: Stage): Promise<void> {
-    while (!this.#over.signal.aborted) {
+  async #pollStatus({ cluster }: Stage): Promise<void> {
+    while (!this.#stopController.signal.aborted) {
       const { nodes } = await cluster.status({ units: false });
-      const away = nodes.filter(
+      const downNodes = nodes.filter(
         ({ state, raft, slowToAnswer }) =>
           state !== 'running' || (raft === null && slowToAnswer !== true),
       );
-      this.awayMost = Math.max(this.awayMost, away.length);
-      await systemClock.sleep(lookMs);
+      this.awayMost = Math.max(this.awayMost, downNodes.length);
+      await systemClock.sleep(pollIntervalMs);
     }
   }
 
-  async #follow(client: EtcdClient): Promise<void> {
-    const { signal } = this.#over;
+  async #watchLock(client: EtcdClient): Promise<void> {
+    const { signal } = this.#stopController;
     try {
-      for await (const { node } of client.watch(key, { signal })) {
+      for await (const { node } of client.watch(rebootLockKey, { signal })) {
         const { holders } = JSON.parse(node.value ?? '{}') as {
           readonly holders?: string[] | null;
         };

@@ -18,7 +18,7 @@ import type { Stage } from '../stage/stage.js';
 import { until } from '../stage/until.js';
 import { dataFolder } from './data-folder.js';
 
-const ballast = 'ballast';
+const ballastFile = 'ballast';
 
 /** Returns the reason why a volume cannot be mounted here, or undefined if it can. */
 export function volumeMissing(runtime: RuntimeKind): string | undefined {
@@ -28,76 +28,78 @@ export function volumeMissing(runtime: RuntimeKind): string | undefined {
 
 /** Returns the reason why a power failure cannot be simulated here, or undefined if it can. */
 export function powerCutMissing(runtime: RuntimeKind): string | undefined {
-  const missing = volumeMissing(runtime);
-  if (missing !== undefined) return missing;
+  const reason = volumeMissing(runtime);
+  if (reason !== undefined) return reason;
   const tools = ['mkfs.ext4', 'losetup', 'perl'];
-  const absent = tools.filter((tool) => spawnSync('which', [tool]).status !== 0);
-  if (absent.length > 0) return `${absent.join(' and ')} is not installed`;
+  const missingTools = tools.filter((tool) => spawnSync('which', [tool]).status !== 0);
+  if (missingTools.length > 0) return `${missingTools.join(' and ')} is not installed`;
   return spawnSync('losetup', ['-f']).status === 0 ? undefined : 'there is no free loop device';
 }
 
 export class Volume {
   /** The mount point, which is the node's data directory. */
   readonly folder: string;
-  readonly #stage: Stage;
-  readonly #image: string | undefined;
-  #isOff = false;
+  readonly #context: Stage;
+  readonly #imageFile: string | undefined;
+  #isPoweredOff = false;
 
-  private constructor(stage: Stage, folder: string, image: string | undefined) {
-    this.#stage = stage;
-    this.folder = folder;
-    this.#image = image;
+  private constructor(context: Stage, dir: string, imageFile: string | undefined) {
+    this.#context = context;
+    this.folder = dir;
+    this.#imageFile = imageFile;
   }
 
   /** Mounts a tmpfs of the given size. */
-  static small(stage: Stage, node: string, mebibytes: number): Promise<Volume> {
-    return Volume.#give(stage, node, undefined, (folder) =>
-      run('mount', '-t', 'tmpfs', '-o', `size=${mebibytes}m,mode=700`, 'tmpfs', folder),
+  static small(context: Stage, node: string, mebibytes: number): Promise<Volume> {
+    return Volume.#attach(context, node, undefined, (dir) =>
+      run('mount', '-t', 'tmpfs', '-o', `size=${mebibytes}m,mode=700`, 'tmpfs', dir),
     );
   }
 
   /** Mounts an ext4 file system on a loop device. This kind of volume supports `cutPower`. */
-  static real(stage: Stage, node: string, mebibytes: number): Promise<Volume> {
-    const image = join(stage.world.home, `${node}.disk`);
-    run('truncate', '-s', `${mebibytes}M`, image);
-    run('mkfs.ext4', '-q', '-F', '-m', '0', image);
-    return Volume.#give(stage, node, image, (folder) => run('mount', '-o', 'loop', image, folder));
+  static real(context: Stage, node: string, mebibytes: number): Promise<Volume> {
+    const imageFile = join(context.world.home, `${node}.disk`);
+    run('truncate', '-s', `${mebibytes}M`, imageFile);
+    run('mkfs.ext4', '-q', '-F', '-m', '0', imageFile);
+    return Volume.#attach(context, node, imageFile, (dir) =>
+      run('mount', '-o', 'loop', imageFile, dir),
+    );
   }
 
-  static async #give(
-    stage: Stage,
+  static async #attach(
+    context: Stage,
     node: string,
-    image: string | undefined,
-    mount: (folder: string) => unknown,
+    imageFile: string | undefined,
+    mount: (dir: string) => unknown,
   ): Promise<Volume> {
-    const { cluster } = stage;
-    const folder = await dataFolder(stage, node);
-    const aside = `${folder}.aside`;
-    const volume = new Volume(stage, folder, image);
+    const { cluster } = context;
+    const dir = await dataFolder(context, node);
+    const backupDir = `${dir}.aside`;
+    const volume = new Volume(context, dir, imageFile);
     await cluster.act(node, 'stop');
-    copy(folder, aside);
-    mount(folder);
-    stage.undo(async () => {
+    copyDir(dir, backupDir);
+    mount(dir);
+    context.undo(async () => {
       await cluster.act(node, 'stop');
-      if (volume.#isOff) await volume.restorePower();
+      if (volume.#isPoweredOff) await volume.restorePower();
       volume.free();
-      copy(folder, aside);
+      copyDir(dir, backupDir);
       volume.#unmount();
-      rmSync(folder, { recursive: true });
-      copy(aside, folder);
-      if (image !== undefined) rmSync(image);
+      rmSync(dir, { recursive: true });
+      copyDir(backupDir, dir);
+      if (imageFile !== undefined) rmSync(imageFile);
       await cluster.act(node, 'start');
     });
-    copy(aside, folder);
-    rmSync(aside, { recursive: true });
-    run('chmod', '700', folder);
+    copyDir(backupDir, dir);
+    rmSync(backupDir, { recursive: true });
+    run('chmod', '700', dir);
     await cluster.act(node, 'start');
     return volume;
   }
 
   /** Fills the volume with a ballast file until no space is left. */
   fill(): void {
-    const file = openSync(join(this.folder, ballast), 'w');
+    const file = openSync(join(this.folder, ballastFile), 'w');
     for (let bytes = 1024 * 1024; bytes >= 512;) {
       try {
         writeSync(file, Buffer.alloc(bytes, 1));
@@ -106,11 +108,11 @@ export class Volume {
       }
     }
     closeSync(file);
-    this.#stage.broke('disk full');
+    this.#context.broke('disk full');
   }
 
   free(): void {
-    rmSync(join(this.folder, ballast), { force: true });
+    rmSync(join(this.folder, ballastFile), { force: true });
   }
 
   /**
@@ -118,12 +120,12 @@ export class Volume {
    * EXT4_IOC_SHUTDOWN without a journal flush, as the kernel's own tests do.
    */
   cutPower(): void {
-    const shutdown =
+    const shutdownScript =
       'open(F,"<",$ARGV[0]) or die $!; $n=pack("L",2); ioctl(F,0x8004587d,$n) or die $!';
-    run('perl', '-e', shutdown, this.folder);
-    this.#isOff = true;
-    if (this.#takesFiles()) throw new Error(`${this.folder} is still writable after the power cut`);
-    this.#stage.broke('power cut');
+    run('perl', '-e', shutdownScript, this.folder);
+    this.#isPoweredOff = true;
+    if (this.#isWritable()) throw new Error(`${this.folder} is still writable after the power cut`);
+    this.#context.broke('power cut');
   }
 
   /** Remounts the volume with the data that had reached the disk, as after a reboot. */
@@ -131,13 +133,13 @@ export class Volume {
     this.#unmount();
     // Wait for the loop device to be released. A container that is starting briefly holds a copy of
     // every mount, including this dead one.
-    const image = this.#image ?? '';
-    await until(`${image} to be free`, () => run('losetup', '-j', image) === '');
-    run('mount', '-o', 'loop', this.#image ?? '', this.folder);
-    this.#isOff = false;
+    const imageFile = this.#imageFile ?? '';
+    await until(`${imageFile} to be free`, () => run('losetup', '-j', imageFile) === '');
+    run('mount', '-o', 'loop', this.#imageFile ?? '', this.folder);
+    this.#isPoweredOff = false;
   }
 
-  #takesFiles(): boolean {
+  #isWritable(): boolean {
     try {
       writeFileSync(join(this.folder, 'probe'), 'x');
       return true;
@@ -152,11 +154,11 @@ export class Volume {
   }
 }
 
-function run(file: string, ...words: readonly string[]): string {
-  return execFileSync(file, words, { stdio: ['ignore', 'pipe', 'pipe'] }).toString();
+function run(file: string, ...args: readonly string[]): string {
+  return execFileSync(file, args, { stdio: ['ignore', 'pipe', 'pipe'] }).toString();
 }
 
 /** Skips sockets, because a killed member leaves one behind and `cpSync` cannot copy it. */
-function copy(from: string, to: string): void {
+function copyDir(from: string, to: string): void {
   cpSync(from, to, { recursive: true, filter: (path) => !lstatSync(path).isSocket() });
 }

@@ -5,20 +5,20 @@ import type { RuntimeKind } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
 import type { Stage } from '../stage/stage.js';
 
-const library = findLibrary();
+const faketimeLibrary = findFaketimeLibrary();
 const hourMs = 3_600_000;
 const clockFile = '/var/lib/wall-clock';
 
 /** Returns the reason why clocks cannot be shifted here, or undefined if they can. */
 export function clocksMissing(runtime: RuntimeKind): string | undefined {
   if (runtime === 'docker') return 'the node image has no libfaketime';
-  return library === undefined
+  return faketimeLibrary === undefined
     ? "libfaketime is not installed (Debian's package faketime)"
     : undefined;
 }
 
-const variables = [
-  `LD_PRELOAD=${library ?? ''}`,
+const faketimeEnv = [
+  `LD_PRELOAD=${faketimeLibrary ?? ''}`,
   `FAKETIME_TIMESTAMP_FILE=${clockFile}`,
   'FAKETIME_NO_CACHE=1 FAKETIME_DONT_FAKE_MONOTONIC=1',
 ];
@@ -29,12 +29,12 @@ const variables = [
  */
 export const clockService: readonly string[] = [
   'ExecStart=',
-  `ExecStart=/usr/bin/env ${variables.join(' ')} /usr/bin/etcd2`,
+  `ExecStart=/usr/bin/env ${faketimeEnv.join(' ')} /usr/bin/etcd2`,
 ];
 
 /** Shifts a member's wall clock, and waits until the Date header of its responses shows the offset. */
-export async function setClock(stage: Stage, node: string, offsetHours: number): Promise<void> {
-  const { root, clientUrls } = await stage.cluster.resolve(node);
+export async function setClock(context: Stage, node: string, offsetHours: number): Promise<void> {
+  const { root, clientUrls } = await context.cluster.resolve(node);
   writeFileSync(join(root ?? '', clockFile), `${offsetHours < 0 ? '' : '+'}${offsetHours}h\n`);
   await poll(
     async () => {
@@ -48,13 +48,13 @@ export async function setClock(stage: Stage, node: string, offsetHours: number):
       timeoutMs: 5_000,
     },
   );
-  if (offsetHours !== 0) stage.broke(`wall clock ${offsetHours} h off`);
+  if (offsetHours !== 0) context.broke(`wall clock ${offsetHours} h off`);
 }
 
-function findLibrary(): string | undefined {
-  const base = '/usr/lib';
-  const folders = existsSync(base) ? readdirSync(base) : [];
-  return folders
-    .map((folder) => join(base, folder, 'faketime/libfaketimeMT.so.1'))
+function findFaketimeLibrary(): string | undefined {
+  const libRoot = '/usr/lib';
+  const libDirs = existsSync(libRoot) ? readdirSync(libRoot) : [];
+  return libDirs
+    .map((dir) => join(libRoot, dir, 'faketime/libfaketimeMT.so.1'))
     .find((path) => existsSync(path));
 }

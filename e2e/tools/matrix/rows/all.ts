@@ -29,32 +29,34 @@ export const rows: readonly Row[] = [
   ...crowds,
   ...power,
   ...endurance,
-].sort((a, b) => numberOf(a) - numberOf(b));
+].sort((a, b) => parseIdNumber(a) - parseIdNumber(b));
 
 /**
  * Returns the scenarios that the selectors match, or undefined if a selector matches none. `E5`
  * matches E5 and its variants such as E5b, `E5b` matches only that variant, and `E7-E12` is a
  * range. Without selectors, returns all scenarios that are not opt-in.
  */
-export function chooseRows(words: readonly string[]): readonly Row[] | undefined {
-  if (words.length === 0) return rows.filter((row) => row.onlyNamed !== true);
-  const chosen = words.map((word) => rows.filter((row) => isNamed(row, word)));
-  if (chosen.some((some) => some.length === 0)) return undefined;
-  return rows.filter((row) => chosen.some((some) => some.includes(row)));
+export function chooseRows(selectors: readonly string[]): readonly Row[] | undefined {
+  if (selectors.length === 0) return rows.filter((scenario) => scenario.onlyNamed !== true);
+  const matchesBySelector = selectors.map((selector) =>
+    rows.filter((scenario) => matchesSelector(scenario, selector)),
+  );
+  if (matchesBySelector.some((matches) => matches.length === 0)) return undefined;
+  return rows.filter((scenario) => matchesBySelector.some((matches) => matches.includes(scenario)));
 }
 
-function isNamed(row: Row, word: string): boolean {
-  const number = numberOf(row);
-  const [, first, last] = /^E?(\d+)-E?(\d+)$/i.exec(word) ?? [];
+function matchesSelector(scenario: Row, selector: string): boolean {
+  const number = parseIdNumber(scenario);
+  const [, first, last] = /^E?(\d+)-E?(\d+)$/i.exec(selector) ?? [];
   if (first !== undefined) {
-    return number >= Number(first) && number <= Number(last) && row.onlyNamed !== true;
+    return number >= Number(first) && number <= Number(last) && scenario.onlyNamed !== true;
   }
-  const name = word.replace(/^E?(?=\d)/i, 'E');
-  return row.id === name || `E${number}` === name;
+  const id = selector.replace(/^E?(?=\d)/i, 'E');
+  return scenario.id === id || `E${number}` === id;
 }
 
 /** Returns Infinity for an ID without a number, so that it sorts last. */
-function numberOf({ id }: Row): number {
+function parseIdNumber({ id }: Row): number {
   const number = Number.parseInt(id.slice(1), 10);
   return Number.isNaN(number) ? Infinity : number;
 }

@@ -5,7 +5,7 @@ import { clockService, clocksMissing, setClock } from '../means/wall-clock.js';
 import { longestGapMs } from './latency.js';
 import type { Row } from './row.js';
 
-const tenYears = 87_600;
+const tenYearsInHours = 87_600;
 
 export const clocks: readonly Row[] = [
   {
@@ -15,37 +15,37 @@ export const clocks: readonly Row[] = [
     promise: 'nobody else leads, writes go on, members never differ in what has expired',
     missing: clocksMissing,
     cluster: { cloudConfigs: { central: centralConfig({ service: clockService }) } },
-    async run(stage) {
-      const names = await stage.names();
+    async run(context) {
+      const names = await context.names();
       const [leader = '', follower = ''] = names;
-      const load = await stage.load({ clients: 6, through: names });
-      const client = await stage.world.client();
+      const workload = await context.load({ clients: 6, through: names });
+      const client = await context.world.client();
       await client.keys.set('/lease', 'an hour', { ttl: 3_600 });
-      const { highestTerm } = stage.leaders;
+      const { highestTerm } = context.leaders;
       const from = systemClock.now();
-      for (const [who, hours] of [
+      for (const [targets, hours] of [
         [[follower], 1],
         [[follower], -1],
-        [[follower], tenYears],
+        [[follower], tenYearsInHours],
         [names, 0],
         [[leader], -1],
         [[leader], 2],
-        [[leader], -tenYears],
-        [names, tenYears],
+        [[leader], -tenYearsInHours],
+        [names, tenYearsInHours],
         [names, 0],
       ] as const) {
-        for (const name of who) await setClock(stage, name, hours);
-        await stage.sleep(1_000);
-        await stage.progress(load, 20);
+        for (const name of targets) await setClock(context, name, hours);
+        await context.sleep(1_000);
+        await context.progress(workload, 20);
       }
       const lease = await client.keys.get('/lease', { quorum: true }).catch(() => undefined);
       // As in etcd, the leader's clock decides when a key expires, so a forward jump expires keys
       // early.
-      stage.notes.push(
+      context.notes.push(
         `a lease of an hour ${lease === undefined ? 'ended early' : 'is still there'}`,
       );
-      stage.saw('no write for', longestGapMs(load.history, { from }), 'ms', { most: 1_000 });
-      stage.lasts('new terms', stage.leaders.highestTerm - highestTerm);
+      context.saw('no write for', longestGapMs(workload.history, { from }), 'ms', { most: 1_000 });
+      context.lasts('new terms', context.leaders.highestTerm - highestTerm);
     },
   },
 ];

@@ -13,168 +13,169 @@ import { until } from '../stage/until.js';
 import { failures, longestGapMs, writeTimesMs } from './latency.js';
 import type { Row } from './row.js';
 
-const watchersWanted = 10_000;
-const idleWanted = 100_000;
-const slowWanted = 1_000;
-const bell = '/bell';
-const rings = 3;
+const watcherCount = 10_000;
+const idleSocketCount = 100_000;
+const slowSocketCount = 1_000;
+const watchedKey = '/bell';
+const eventCount = 3;
 
 /** File descriptors to leave for the rest of this process, whose limits the nodes share. */
-const reserved = 2_000;
+const reservedSockets = 2_000;
 /**
  * Every published container port goes through docker-proxy. With 3,600 connections, the
  * docker-proxy of Docker 20.10 died and the node became unreachable.
  */
-const dockerProxyMax = 2_000;
+const dockerProxyConnectionsMax = 2_000;
 
 /**
  * Limits the size of request bodies. Without this, a member accepts 10 MB bodies as etcd does, and
  * they slow it down just as much.
  */
-const limited = centralConfig({ service: ['Environment=ETCD_LIMIT_FORM_BYTES=1500000'] });
+const bodyLimitConfig = centralConfig({ service: ['Environment=ETCD_LIMIT_FORM_BYTES=1500000'] });
 
 export const crowds: readonly Row[] = [
   {
     id: 'E26',
     needsCorral: true,
-    fault: `${watchersWanted} watchers, and the leader is killed`,
+    fault: `${watcherCount} watchers, and the leader is killed`,
     promise: 'all go on at the others, none misses an event; memory does not go on growing',
-    run: killUnderWatchers,
+    run: killLeaderWithWatchers,
   },
   {
     id: 'E27',
     needsCorral: true,
-    fault: `${slowWanted} slow connections, bodies of 10 MB, ${idleWanted} idle sockets`,
+    fault: `${slowSocketCount} slow connections, bodies of 10 MB, ${idleSocketCount} idle sockets`,
     promise: 'with a limit for bodies they are refused, others are served, nobody else leads',
-    cluster: { cloudConfigs: { central: limited } },
-    run: abuse,
+    cluster: { cloudConfigs: { central: bodyLimitConfig } },
+    run: floodLeader,
   },
 ];
 
-async function killUnderWatchers(stage: Stage): Promise<void> {
-  const names = await stage.names();
-  const [leader = '', other = ''] = names;
-  const load = await stage.load({ rate: 20 });
-  const before = await memoryMiB(stage, other);
-  const { nodes } = await stage.cluster.status({ units: false });
+async function killLeaderWithWatchers(context: Stage): Promise<void> {
+  const names = await context.names();
+  const [leader = '', follower = ''] = names;
+  const workload = await context.load({ rate: 20 });
+  const memoryBefore = await memoryMiB(context, follower);
+  const { nodes } = await context.cluster.status({ units: false });
   const urls = nodes.flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
-  const count = socketsFor(stage, watchersWanted);
+  const count = capSocketCount(context, watcherCount);
   // Use one controller per watcher. With a shared signal, adding or removing each of its thousands
   // of listeners would take linear time.
-  const ends = Array.from({ length: count }, () => new AbortController());
-  const endAll = (): Promise<void> => {
-    for (const end of ends) end.abort();
+  const watchControllers = Array.from({ length: count }, () => new AbortController());
+  const abortWatches = (): Promise<void> => {
+    for (const controller of watchControllers) controller.abort();
     return Promise.resolve();
   };
-  stage.undo(endAll);
+  context.undo(abortWatches);
   const clients = urls.map(
     (_, i) => new EtcdClient({ endpoints: [...urls.slice(i), ...urls.slice(0, i)] }),
   );
-  const [bellman] = clients;
-  if (bellman === undefined) throw new Error('no node has a client URL');
-  const { etcdIndex } = await bellman.keys.get('', { quorum: true });
-  const heard = new Array<number>(count).fill(0);
-  const listen = async (i: number, signal: AbortSignal): Promise<void> => {
-    const client = clients[i % clients.length] ?? bellman;
+  const [firstClient] = clients;
+  if (firstClient === undefined) throw new Error('no node has a client URL');
+  const { etcdIndex } = await firstClient.keys.get('', { quorum: true });
+  const lastEventByWatcher = new Array<number>(count).fill(0);
+  const runWatcher = async (i: number, signal: AbortSignal): Promise<void> => {
+    const client = clients[i % clients.length] ?? firstClient;
     const options = { waitIndex: etcdIndex + 1, signal };
-    for await (const { node } of client.watch(bell, options)) {
+    for await (const { node } of client.watch(watchedKey, options)) {
       // Accept only the next number in the sequence, so that a watcher that misses an event never
       // catches up.
-      if (node.value === String((heard[i] ?? 0) + 1)) heard[i] = Number(node.value);
+      if (node.value === String((lastEventByWatcher[i] ?? 0) + 1))
+        lastEventByWatcher[i] = Number(node.value);
     }
   };
-  const listening = ends.map(({ signal }, i) => listen(i, signal));
-  const ring = async (number: number): Promise<number> => {
-    await stage.world.client().then((client) => client.keys.set(bell, String(number)));
-    return stage.time(() =>
+  const watchers = watchControllers.map(({ signal }, i) => runWatcher(i, signal));
+  const publishEvent = async (eventNumber: number): Promise<number> => {
+    await context.world.client().then((client) => client.keys.set(watchedKey, String(eventNumber)));
+    return context.time(() =>
       until(
-        `${count} watchers to receive event ${number}`,
-        () => heard.every((one) => one >= number),
+        `${count} watchers to receive event ${eventNumber}`,
+        () => lastEventByWatcher.every((lastEvent) => lastEvent >= eventNumber),
         180_000,
       ),
     );
   };
-  stage.saw('watchers', count);
-  stage.saw('all heard the first event after', await ring(1), 'ms');
-  await stage.kill(leader);
-  let slowest = 0;
-  for (let number = 2; number <= rings; number += 1)
-    slowest = Math.max(slowest, await ring(number));
-  stage.saw('after the kill', slowest, 'ms', { most: 30_000 });
-  const during = await memoryMiB(stage, other);
-  await endAll();
-  await Promise.all(listening);
+  context.saw('watchers', count);
+  context.saw('all heard the first event after', await publishEvent(1), 'ms');
+  await context.kill(leader);
+  let slowestMs = 0;
+  for (let eventNumber = 2; eventNumber <= eventCount; eventNumber += 1)
+    slowestMs = Math.max(slowestMs, await publishEvent(eventNumber));
+  context.saw('after the kill', slowestMs, 'ms', { most: 30_000 });
+  const memoryDuring = await memoryMiB(context, follower);
+  await abortWatches();
+  await Promise.all(watchers);
   for (const client of clients) client.close();
-  await stage.progress(load, 100);
-  const after = await memoryMiB(stage, other);
-  stage.saw('memory of a member before', before, 'MiB');
-  stage.saw('during', during, 'MiB');
+  await context.progress(workload, 100);
+  const memoryAfter = await memoryMiB(context, follower);
+  context.saw('memory of a member before', memoryBefore, 'MiB');
+  context.saw('during', memoryDuring, 'MiB');
   // Compare with the peak, because V8 does not return heap memory immediately.
-  stage.saw('after', after, 'MiB', { most: 1.25 * during });
+  context.saw('after', memoryAfter, 'MiB', { most: 1.25 * memoryDuring });
 }
 
-async function abuse(stage: Stage): Promise<void> {
-  const names = await stage.names();
+async function floodLeader(context: Stage): Promise<void> {
+  const names = await context.names();
   const [leader = ''] = names;
-  const load = await stage.load({ clients: 6 });
-  const calm = systemClock.now();
-  await stage.progress(load, 300);
+  const workload = await context.load({ clients: 6 });
+  const baselineFrom = systemClock.now();
+  await context.progress(workload, 300);
   const from = systemClock.now();
-  const { clientUrls } = await stage.cluster.resolve(leader);
+  const { clientUrls } = await context.cluster.resolve(leader);
   const target = new URL(clientUrls[0] ?? '');
-  const idle = socketsFor(stage, idleWanted + slowWanted) - slowWanted;
+  const idleCount = capSocketCount(context, idleSocketCount + slowSocketCount) - slowSocketCount;
   const sockets: Socket[] = [];
-  const open = async (count: number, first: string): Promise<void> => {
+  const openSockets = async (count: number, initialData: string): Promise<void> => {
     for (let i = 0; i < count; i += 1) {
       const socket = connect({ host: target.hostname, port: Number(target.port) });
       socket.on('error', () => undefined);
-      socket.write(first);
+      socket.write(initialData);
       sockets.push(socket);
       // Wait for the member to accept each batch. The scenario tests connections that stay open,
       // not a high connection rate.
       if (i % 500 === 499) await (await fetch(new URL('/version', target))).text();
     }
   };
-  stage.undo(() => {
+  context.undo(() => {
     for (const socket of sockets) socket.destroy();
     return Promise.resolve();
   });
-  await open(slowWanted, 'GET /v2/keys/ HTTP/1.1\r\n');
-  await open(idle, '');
-  stage.broke(`${sockets.filter(({ readyState }) => readyState === 'open').length} sockets held`);
-  const drip = systemClock.every(1_000, () => {
-    for (const socket of sockets.slice(0, slowWanted)) if (socket.writable) socket.write('X');
+  await openSockets(slowSocketCount, 'GET /v2/keys/ HTTP/1.1\r\n');
+  await openSockets(idleCount, '');
+  context.broke(`${sockets.filter(({ readyState }) => readyState === 'open').length} sockets held`);
+  const trickleTimer = systemClock.every(1_000, () => {
+    for (const socket of sockets.slice(0, slowSocketCount)) if (socket.writable) socket.write('X');
   });
-  const bodies = Array.from({ length: 20 }, () => putLarge(target));
-  const refused = (await Promise.all(bodies)).filter((status) => status === 413);
-  await stage.sleep(5_000);
-  drip.cancel();
-  const history = load.history;
-  stage.saw('idle sockets', idle);
-  stage.saw('bodies refused', refused.length, '', { least: bodies.length });
-  stage.saw('p50 before', writeTimesMs(history, { from: calm, to: from }).p50, 'ms');
-  stage.saw('p50 meanwhile', writeTimesMs(history, { from }).p50, 'ms');
-  stage.saw('no write for', longestGapMs(history, { from }), 'ms', { most: 2_000 });
-  stage.saw('requests failed', failures(history, { from }).length, '', { most: 0 });
-  stage.lasts('changes of leader', stage.leaders.changesSince(from));
+  const largeWrites = Array.from({ length: 20 }, () => putLargeValue(target));
+  const rejected = (await Promise.all(largeWrites)).filter((status) => status === 413);
+  await context.sleep(5_000);
+  trickleTimer.cancel();
+  const history = workload.history;
+  context.saw('idle sockets', idleCount);
+  context.saw('bodies refused', rejected.length, '', { least: largeWrites.length });
+  context.saw('p50 before', writeTimesMs(history, { from: baselineFrom, to: from }).p50, 'ms');
+  context.saw('p50 meanwhile', writeTimesMs(history, { from }).p50, 'ms');
+  context.saw('no write for', longestGapMs(history, { from }), 'ms', { most: 2_000 });
+  context.saw('requests failed', failures(history, { from }).length, '', { most: 0 });
+  context.lasts('changes of leader', context.leaders.changesSince(from));
 }
 
 /** All requests share this body. Otherwise building the strings would make the clients slower than the member. */
 const largeBody = Buffer.from(`value=${'x'.repeat(9_900_000)}`);
 
 /** Returns the response's status code, or 0 if the request failed. */
-function putLarge(target: URL): Promise<number> {
+function putLargeValue(target: URL): Promise<number> {
   return new Promise((resolve) => {
-    const asked = request(new URL('/v2/keys/huge', target), {
+    const httpRequest = request(new URL('/v2/keys/huge', target), {
       method: 'PUT',
       headers: { 'Content-Type': 'application/x-www-form-urlencoded' },
     });
-    asked.on('error', () => resolve(0));
-    asked.on('response', (answer) => {
-      answer.resume();
-      answer.on('close', () => resolve(answer.statusCode ?? 0));
+    httpRequest.on('error', () => resolve(0));
+    httpRequest.on('response', (response) => {
+      response.resume();
+      response.on('close', () => resolve(response.statusCode ?? 0));
     });
-    asked.end(largeBody);
+    httpRequest.end(largeBody);
   });
 }
 
@@ -182,15 +183,17 @@ function putLarge(target: URL): Promise<number> {
  * Caps a number of sockets to what `ulimit -n` or docker-proxy allows, and adds a note to the
  * result if it was reduced.
  */
-function socketsFor(stage: Stage, wanted: number): number {
+function capSocketCount(context: Stage, requested: number): number {
   const limits = readFileSync('/proc/self/limits', 'utf8');
-  const [, soft = '1024'] = /^Max open files\s+(\d+)/m.exec(limits) ?? [];
-  const isDocker = stage.runtime === 'docker';
-  const most = isDocker ? dockerProxyMax : Number(soft) - reserved;
-  const count = Math.max(100, Math.min(wanted, most));
-  if (count < wanted) {
-    const why = isDocker ? 'docker-proxy crashes at a few thousand' : `ulimit -n is ${soft}`;
-    stage.notes.push(`scaled from ${wanted} sockets to ${count}: ${why}`);
+  const [, softLimit = '1024'] = /^Max open files\s+(\d+)/m.exec(limits) ?? [];
+  const isDocker = context.runtime === 'docker';
+  const socketsMax = isDocker ? dockerProxyConnectionsMax : Number(softLimit) - reservedSockets;
+  const count = Math.max(100, Math.min(requested, socketsMax));
+  if (count < requested) {
+    const reason = isDocker
+      ? 'docker-proxy crashes at a few thousand'
+      : `ulimit -n is ${softLimit}`;
+    context.notes.push(`scaled from ${requested} sockets to ${count}: ${reason}`);
   }
   return count;
 }

@@ -15,10 +15,10 @@ import {
 import type { Stage } from '../stage/stage.js';
 import type { Row } from './row.js';
 
-const acknowledgedIsGone = /entries that (it|this member) had acknowledged are gone/;
+const lostEntriesPattern = /entries that (it|this member) had acknowledged are gone/;
 
 /** Takes snapshots often, which keeps the log after the latest snapshot short. */
-const manySnapshots = centralConfig({ etcd2: { 'snapshot-count': 500 } });
+const frequentSnapshotsConfig = centralConfig({ etcd2: { 'snapshot-count': 500 } });
 
 export const damage: readonly Row[] = [
   {
@@ -26,22 +26,22 @@ export const damage: readonly Row[] = [
     needsCorral: true,
     fault: 'a member was killed in the middle of a write: half a record at the end of its log',
     promise: 'it starts, keeps a copy of what it clears, and catches up',
-    async run(stage) {
-      const [, follower = ''] = await stage.names();
-      const load = await stage.load();
-      let copies = 0;
-      for (const bytes of [1, 40 + stage.prng.below(100), 600]) {
-        await stage.progress(load, 50);
-        await stage.kill(follower);
-        const path = segmentsOf(await dataFolder(stage, follower)).at(-1) ?? '';
+    async run(context) {
+      const [, follower = ''] = await context.names();
+      const workload = await context.load();
+      let backupCount = 0;
+      for (const bytes of [1, 40 + context.prng.below(100), 600]) {
+        await context.progress(workload, 50);
+        await context.kill(follower);
+        const path = segmentsOf(await dataFolder(context, follower)).at(-1) ?? '';
         const end = writtenEnd(path);
         scribble(path, end, end + bytes);
-        stage.broke('half a record');
-        await stage.cluster.heal();
-        await stage.world.healthy();
-        if (isKept(path, end)) copies += 1;
+        context.broke('half a record');
+        await context.cluster.heal();
+        await context.world.healthy();
+        if (hasBackupOfTornTail(path, end)) backupCount += 1;
       }
-      stage.saw('copies kept', copies, '', { least: 3 });
+      context.saw('copies kept', backupCount, '', { least: 3 });
     },
   },
   {
@@ -49,9 +49,9 @@ export const damage: readonly Row[] = [
     needsCorral: true,
     fault: 'the last 600 bytes of a log are gone, though they had been acknowledged',
     promise: 'the member is told by the leader, and stops in clear words; replacing it heals',
-    run: (stage) =>
-      damaged(stage, acknowledgedIsGone, (folder) => {
-        const path = segmentsOf(folder).at(-1) ?? '';
+    run: (context) =>
+      damageFollower(context, lostEntriesPattern, (dataDir) => {
+        const path = segmentsOf(dataDir).at(-1) ?? '';
         const end = writtenEnd(path);
         clear(path, end - 600, end);
       }),
@@ -61,9 +61,9 @@ export const damage: readonly Row[] = [
     needsCorral: true,
     fault: 'a bit flips in the middle of a member’s log',
     promise: 'it does not start and says why; the others go on; replacing it heals',
-    run: (stage) =>
-      damaged(stage, /is damaged at offset/, (folder) => {
-        const path = segmentsOf(folder)[0] ?? '';
+    run: (context) =>
+      damageFollower(context, /is damaged at offset/, (dataDir) => {
+        const path = segmentsOf(dataDir)[0] ?? '';
         flipBit(path, Math.floor(writtenEnd(path) / 2));
       }),
   },
@@ -72,11 +72,11 @@ export const damage: readonly Row[] = [
     needsCorral: true,
     fault: 'a segment of a member’s log is gone',
     promise: 'it does not start and says why; the others go on; replacing it heals',
-    run: (stage) =>
-      damaged(
-        stage,
+    run: (context) =>
+      damageFollower(
+        context,
         /no valid snapshot .* covers the earlier entries|are missing/,
-        (folder) => rmSync(segmentsOf(folder)[0] ?? ''),
+        (dataDir) => rmSync(segmentsOf(dataDir)[0] ?? ''),
         { mebibytes: 10 },
       ),
   },
@@ -85,22 +85,22 @@ export const damage: readonly Row[] = [
     needsCorral: true,
     fault: 'the newest snapshot of a member is flipped, then gone',
     promise: 'it falls back to the one before and catches up',
-    cluster: { cloudConfigs: { central: manySnapshots } },
-    async run(stage) {
-      const [, follower = ''] = await stage.names();
-      const load = await stage.load({ clients: 12 });
-      for (const how of ['flipped', 'gone']) {
+    cluster: { cloudConfigs: { central: frequentSnapshotsConfig } },
+    async run(context) {
+      const [, follower = ''] = await context.names();
+      const workload = await context.load({ clients: 12 });
+      for (const damageKind of ['flipped', 'gone']) {
         // Write enough for a second snapshot, after which the member keeps two.
-        await stage.progress(load, 1_500);
-        await stage.kill(follower);
-        const snapshots = snapshotsOf(await dataFolder(stage, follower));
+        await context.progress(workload, 1_500);
+        await context.kill(follower);
+        const snapshots = snapshotsOf(await dataFolder(context, follower));
         const path = snapshots.at(-1) ?? '';
-        stage.saw(`${how}: snapshots there`, snapshots.length, '', { least: 2 });
-        if (how === 'gone') rmSync(path);
+        context.saw(`${damageKind}: snapshots there`, snapshots.length, '', { least: 2 });
+        if (damageKind === 'gone') rmSync(path);
         else flipBit(path, Math.floor(writtenEnd(path) / 2));
-        stage.broke(`snapshot ${how}`);
-        await stage.cluster.heal();
-        await stage.world.healthy();
+        context.broke(`snapshot ${damageKind}`);
+        await context.cluster.heal();
+        await context.world.healthy();
       }
     },
   },
@@ -109,9 +109,11 @@ export const damage: readonly Row[] = [
     needsCorral: true,
     fault: 'the data of a member are gone, its flags are the same',
     promise: 'it does not vote under its old id: refused, with the way out; replacing it heals',
-    run: (stage) =>
-      damaged(stage, /has previously registered|has already been bootstrapped/, (folder) =>
-        rmSync(folder, { recursive: true }),
+    run: (context) =>
+      damageFollower(
+        context,
+        /has previously registered|has already been bootstrapped/,
+        (dataDir) => rmSync(dataDir, { recursive: true }),
       ),
   },
   {
@@ -119,7 +121,7 @@ export const damage: readonly Row[] = [
     needsCorral: true,
     fault: 'a member comes back with an older copy of its data',
     promise: 'the member is told by the leader, and stops in clear words; replacing it heals',
-    run: rollBack,
+    run: rollBackFollower,
   },
 ];
 
@@ -128,40 +130,48 @@ export const damage: readonly Row[] = [
  * matches `expectedError`, while the other members keep serving. It is then replaced with a new
  * member.
  */
-async function damaged(
-  stage: Stage,
-  says: RegExp,
-  harm: (folder: string) => void,
+async function damageFollower(
+  context: Stage,
+  expectedError: RegExp,
+  corrupt: (dataDir: string) => void,
   options: { readonly mebibytes?: number } = {},
 ): Promise<void> {
-  const [leader = '', follower = '', other = ''] = await stage.names();
-  const load = await stage.load({ through: [leader, other] });
-  await stage.progress(load, 200);
-  const client = await stage.world.client([leader]);
+  const [leader = '', follower = '', otherFollower = ''] = await context.names();
+  const workload = await context.load({ through: [leader, otherFollower] });
+  await context.progress(workload, 200);
+  const client = await context.world.client([leader]);
   for (let i = 0; i < (options.mebibytes ?? 0) * 4; i += 1) {
     await client.keys.set('/large', 'x'.repeat(256 * 1024));
   }
-  await stage.kill(follower);
-  harm(await dataFolder(stage, follower));
-  stage.broke('files damaged');
-  await refusesAndIsReplaced(stage, follower, says);
+  await context.kill(follower);
+  corrupt(await dataFolder(context, follower));
+  context.broke('files damaged');
+  await expectExitAndReplace(context, follower, expectedError);
 }
 
 /** Starts a node whose member must exit on its own, checks its error, and replaces it. */
-async function refusesAndIsReplaced(stage: Stage, node: string, says: RegExp): Promise<void> {
-  const [load] = stage.loads;
+async function expectExitAndReplace(
+  context: Stage,
+  node: string,
+  expectedError: RegExp,
+): Promise<void> {
+  const [workload] = context.loads;
   // Starting may fail. Some damage is detected at startup, and some only when the leader contacts
   // the member.
-  await stage.cluster.act(node, 'start').catch(() => undefined);
-  const seen = await stage.world
+  await context.cluster.act(node, 'start').catch(() => undefined);
+  const outcome = await context.world
     .until((status) => (isDown(status, node) ? true : undefined), `${node} to refuse`)
     .then(() => 'it ended', errorMessage);
-  const errors = errorsIn(await stage.world.log(node, 60));
-  stage.holds('it refuses and says why', says.test(errors), `${seen}; its log: ${errors}`);
-  if (load !== undefined) await stage.progress(load, 50);
-  await stage.cluster.removeNode(node);
-  await stage.cluster.addNode('central');
-  await stage.world.healthy();
+  const lastError = findLastError(await context.world.log(node, 60));
+  context.holds(
+    'it refuses and says why',
+    expectedError.test(lastError),
+    `${outcome}; its log: ${lastError}`,
+  );
+  if (workload !== undefined) await context.progress(workload, 50);
+  await context.cluster.removeNode(node);
+  await context.cluster.addNode('central');
+  await context.world.healthy();
 }
 
 function isDown({ nodes }: ClusterStatus, name: string): boolean {
@@ -169,7 +179,7 @@ function isDown({ nodes }: ClusterStatus, name: string): boolean {
 }
 
 /** Returns the last error message in a JSON Lines log. */
-function errorsIn(log: string): string {
+function findLastError(log: string): string {
   const messages = log.split('\n').flatMap((line) => {
     const [, text = ''] =
       /"level":"error","msg":("(?:[^"\\]|\\.)*"(?:,"error":"(?:[^"\\]|\\.)*")?)/.exec(line) ?? [];
@@ -178,30 +188,30 @@ function errorsIn(log: string): string {
   return messages.at(-1) ?? 'no error';
 }
 
-async function rollBack(stage: Stage): Promise<void> {
-  const [leader = '', follower = '', other = ''] = await stage.names();
-  const load = await stage.load({ through: [leader, other] });
-  await stage.progress(load, 50);
-  await stage.cluster.act(follower, 'stop');
-  const folder = await dataFolder(stage, follower);
-  const copy = `${folder}.copy`;
-  cpSync(folder, copy, { recursive: true });
-  await stage.cluster.act(follower, 'start');
-  await stage.world.healthy();
-  await stage.progress(load, 100);
-  await stage.kill(follower);
-  rmSync(folder, { recursive: true });
-  cpSync(copy, folder, { recursive: true });
-  rmSync(copy, { recursive: true });
-  stage.broke('data rolled back');
-  await refusesAndIsReplaced(stage, follower, acknowledgedIsGone);
+async function rollBackFollower(context: Stage): Promise<void> {
+  const [leader = '', follower = '', otherFollower = ''] = await context.names();
+  const workload = await context.load({ through: [leader, otherFollower] });
+  await context.progress(workload, 50);
+  await context.cluster.act(follower, 'stop');
+  const dataDir = await dataFolder(context, follower);
+  const backupPath = `${dataDir}.copy`;
+  cpSync(dataDir, backupPath, { recursive: true });
+  await context.cluster.act(follower, 'start');
+  await context.world.healthy();
+  await context.progress(workload, 100);
+  await context.kill(follower);
+  rmSync(dataDir, { recursive: true });
+  cpSync(backupPath, dataDir, { recursive: true });
+  rmSync(backupPath, { recursive: true });
+  context.broke('data rolled back');
+  await expectExitAndReplace(context, follower, lostEntriesPattern);
 }
 
 /**
  * Returns true if the segment's `.broken` backup contains the torn bytes that the member cleared at
  * `offset`. Each backup overwrites the previous one.
  */
-function isKept(path: string, at: number): boolean {
-  const copy = `${path}.broken`;
-  return existsSync(copy) && readFileSync(copy)[at] !== 0;
+function hasBackupOfTornTail(path: string, offset: number): boolean {
+  const backupPath = `${path}.broken`;
+  return existsSync(backupPath) && readFileSync(backupPath)[offset] !== 0;
 }

@@ -15,7 +15,7 @@ import type { Row } from './row.js';
 
 const token = 'matrix';
 
-function ownService(runtime: RuntimeKind): string | undefined {
+function localServiceSkipReason(runtime: RuntimeKind): string | undefined {
   if (runtime === 'process') return undefined;
   return "containers cannot reach a service on the host's loopback address";
 }
@@ -26,26 +26,26 @@ export const discovery: readonly Row[] = [
     fault: 'the discovery service is gone after boot; every node is killed and started',
     promise: 'nobody needs it any more',
     cluster: { workers: 1 },
-    async run(stage) {
-      const names = [...(await stage.names()), 'w1'];
-      const load = await stage.load({ through: names });
-      await stage.cluster.inject({ kind: 'discovery' });
-      const { discovery: service } = await stage.cluster.status({ units: false });
-      const answer = await fetch(service?.url ?? '').then(
+    async run(context) {
+      const names = [...(await context.names()), 'w1'];
+      const workload = await context.load({ through: names });
+      await context.cluster.inject({ kind: 'discovery' });
+      const { discovery: service } = await context.cluster.status({ units: false });
+      const serviceState = await fetch(service?.url ?? '').then(
         () => 'it answers',
         () => 'gone',
       );
-      stage.holds('the service is gone', answer === 'gone', answer);
+      context.holds('the service is gone', serviceState === 'gone', serviceState);
       for (const name of names) {
-        await stage.kill(name);
-        await stage.cluster.act(name, 'start');
-        await stage.world.until(
+        await context.kill(name);
+        await context.cluster.act(name, 'start');
+        await context.world.until(
           ({ nodes }) =>
             nodes.every(({ raft, role }) => role === 'worker' || raft !== null) ? true : undefined,
           'all members to respond',
         );
       }
-      await stage.progress(load, 30);
+      await context.progress(workload, 30);
     },
   },
   {
@@ -53,18 +53,18 @@ export const discovery: readonly Row[] = [
     needsCorral: true,
     fault: 'the discovery service comes when a node that boots has asked for it in vain',
     promise: 'nodes ask again, say so in their logs, and boot',
-    missing: ownService,
-    run: (stage) =>
-      withService(stage, { isLate: true, size: 3 }, async (boot) => {
-        const ms = await stage.time(async () => {
-          await using world = await boot();
-          const logs = await Promise.all(['n1', 'n2', 'n3'].map((name) => world.log(name, 200)));
-          stage.holds(
+    missing: localServiceSkipReason,
+    run: (context) =>
+      withDiscoveryService(context, { isLate: true, size: 3 }, async (boot) => {
+        const elapsedMs = await context.time(async () => {
+          await using fixture = await boot();
+          const logs = await Promise.all(['n1', 'n2', 'n3'].map((name) => fixture.log(name, 200)));
+          context.holds(
             'its log says that it tries again',
             logs.some((log) => log.includes('retrying')),
           );
         });
-        stage.saw('booted after', ms, 'ms', { most: 20_000 });
+        context.saw('booted after', elapsedMs, 'ms', { most: 20_000 });
       }),
   },
   {
@@ -72,15 +72,15 @@ export const discovery: readonly Row[] = [
     needsCorral: true,
     fault: 'the discovery token is not known',
     promise: 'the boot ends at once and says why',
-    missing: ownService,
-    run: (stage) =>
-      withService(stage, { isLate: false, size: undefined }, async (boot) => {
-        let why = 'it booted';
-        const ms = await stage.time(async () => {
-          why = await boot().then(() => 'it booted', explained);
+    missing: localServiceSkipReason,
+    run: (context) =>
+      withDiscoveryService(context, { isLate: false, size: undefined }, async (boot) => {
+        let bootError = 'it booted';
+        const elapsedMs = await context.time(async () => {
+          bootError = await boot().then(() => 'it booted', formatErrorWithDetails);
         });
-        stage.holds('it says why', /token not found or expired/.test(why), why);
-        stage.saw('after', ms, 'ms', { most: 10_000 });
+        context.holds('it says why', /token not found or expired/.test(bootError), bootError);
+        context.saw('after', elapsedMs, 'ms', { most: 10_000 });
       }),
   },
   {
@@ -88,11 +88,11 @@ export const discovery: readonly Row[] = [
     needsCorral: true,
     fault: 'the discovery token is for more members than come',
     promise: 'the boot ends in time and says whom it waits for',
-    missing: ownService,
-    run: (stage) =>
-      withService(stage, { isLate: false, size: 5 }, async (boot) => {
-        const why = await boot().then(() => 'it booted', explained);
-        stage.holds('it says whom it waits for', /waiting for 2 more/.test(why), why);
+    missing: localServiceSkipReason,
+    run: (context) =>
+      withDiscoveryService(context, { isLate: false, size: 5 }, async (boot) => {
+        const bootError = await boot().then(() => 'it booted', formatErrorWithDetails);
+        context.holds('it says whom it waits for', /waiting for 2 more/.test(bootError), bootError);
       }),
   },
 ];
@@ -102,40 +102,40 @@ export const discovery: readonly Row[] = [
  * With `isLate`, the service starts only after a node's first attempt fails. Without `size`, the
  * service does not know the token.
  */
-async function withService(
-  stage: Stage,
+async function withDiscoveryService(
+  context: Stage,
   service: { readonly isLate: boolean; readonly size: number | undefined },
-  act: (boot: () => Promise<World>) => Promise<void>,
+  body: (boot: () => Promise<World>) => Promise<void>,
 ): Promise<void> {
-  await stage.load();
+  await context.load();
   const port = await freePort();
-  const dataDir = mkdtempSync(join(stage.world.home, 'discovery-'));
+  const dataDir = mkdtempSync(join(context.world.home, 'discovery-'));
   const { isLate, size } = service;
-  const running = (isLate ? askedInVain(port) : Promise.resolve()).then(() =>
+  const servicePromise = (isLate ? dropFirstConnection(port) : Promise.resolve()).then(() =>
     startDiscoveryService({
       listen: { host: '127.0.0.1', port },
       dataDir,
       tokens: size === undefined ? [] : [{ name: token, size }],
       strict: false,
       clock: systemClock,
-      prng: stage.prng,
+      prng: context.prng,
       logger: silentLogger,
       pid: process.pid,
-      onFatal: (error) => stage.reasons.push(errorMessage(error)),
+      onFatal: (error) => context.reasons.push(errorMessage(error)),
     }),
   );
   const central = centralConfig({ etcd2: { discovery: `http://127.0.0.1:${port}/${token}` } });
   try {
-    if (!isLate) await running;
-    await act(() => World.boot({ workers: 0, cloudConfigs: { central } }));
+    if (!isLate) await servicePromise;
+    await body(() => World.boot({ workers: 0, cloudConfigs: { central } }));
   } finally {
-    await (await running).close();
+    await (await servicePromise).close();
     rmSync(dataDir, { recursive: true, force: true });
   }
 }
 
 /** Listens on `port`, drops the first connection, and then frees the port. */
-async function askedInVain(port: number): Promise<void> {
+async function dropFirstConnection(port: number): Promise<void> {
   const server = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1');
   await once(server, 'connection');
   server.close();
@@ -143,7 +143,7 @@ async function askedInVain(port: number): Promise<void> {
 }
 
 /** Returns the error's message and its details, which include the node's log lines. */
-function explained(error: unknown): string {
+function formatErrorWithDetails(error: unknown): string {
   const details = error instanceof ClusterError ? JSON.stringify(error.details) : '';
   return `${errorMessage(error)}\n${details}`;
 }

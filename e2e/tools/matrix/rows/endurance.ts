@@ -12,7 +12,7 @@ import { followTrend } from './trend.js';
 
 const minuteMs = 60_000;
 /** The fault kinds that both runtimes support on any kernel. */
-const kinds = strikeKinds.filter((kind) => kind !== 'slow' && kind !== 'drop');
+const faultKinds = strikeKinds.filter((kind) => kind !== 'slow' && kind !== 'drop');
 const soakMinutes = 60;
 /**
  * Requests per second for all clients together. The rate is low, so that the host stays usable
@@ -27,7 +27,7 @@ export const endurance: readonly Row[] = [
     fault: `soak: a random fault every minute (--minutes M, ${soakMinutes} unless told)`,
     promise: 'nothing is lost; memory, open files, files on disk and latency do not grow',
     onlyNamed: true,
-    run: soak,
+    run: runSoak,
   },
   {
     id: 'million',
@@ -35,95 +35,102 @@ export const endurance: readonly Row[] = [
       'a random fault every few seconds until a million operations are done (--minutes M at most)',
     promise: 'all of it is linearizable',
     onlyNamed: true,
-    run: million,
+    run: runMillionOperations,
   },
 ];
 
-const soakWork = { clients: 6, keys: 100, rate: soakRate } as const;
+const soakWorkloadOptions = { clients: 6, keys: 100, rate: soakRate } as const;
 
-async function soak(stage: Stage): Promise<void> {
-  const begun = systemClock.now();
-  const until = begun + (stage.minutes ?? soakMinutes) * minuteMs;
-  const load = await stage.load(soakWork);
-  const strikes = strikesOf(stage, 3);
-  const endTrend = followTrend(stage);
-  let faults = 0;
-  let slowest = 0;
-  for (let due = begun; systemClock.now() < until; due += minuteMs) {
-    await stage.sleep(Math.max(0, due - systemClock.now()));
-    const strike = { ...strikes.next().value, holdMs: 1_000 + stage.prng.below(14_000) };
-    const { victims, healthyAfterMs } = await play(stage, strike);
-    faults += 1;
-    slowest = Math.max(slowest, healthyAfterMs);
-    const whole = `healthy again after ${Math.round(healthyAfterMs)} ms`;
-    stage.say(`${strike.kind} ${victims}: ${whole}${progressOf(load)}`);
-    if (systemClock.now() + minuteMs / 4 > until) break;
+async function runSoak(context: Stage): Promise<void> {
+  const startMs = systemClock.now();
+  const deadline = startMs + (context.minutes ?? soakMinutes) * minuteMs;
+  const workload = await context.load(soakWorkloadOptions);
+  const faultGenerator = createFaultGenerator(context, 3);
+  const finishTrend = followTrend(context);
+  let faultCount = 0;
+  let slowestRecoveryMs = 0;
+  for (let nextFaultAt = startMs; systemClock.now() < deadline; nextFaultAt += minuteMs) {
+    await context.sleep(Math.max(0, nextFaultAt - systemClock.now()));
+    const fault = { ...faultGenerator.next().value, holdMs: 1_000 + context.prng.below(14_000) };
+    const { victims: targets, healthyAfterMs } = await runFault(context, fault);
+    faultCount += 1;
+    slowestRecoveryMs = Math.max(slowestRecoveryMs, healthyAfterMs);
+    const recoveryText = `healthy again after ${Math.round(healthyAfterMs)} ms`;
+    context.say(`${fault.kind} ${targets}: ${recoveryText}${formatProgress(workload)}`);
+    if (systemClock.now() + minuteMs / 4 > deadline) break;
   }
-  await stage.sleep(Math.max(0, until - systemClock.now()));
-  stage.saw('faults', faults);
-  stage.saw('whole again after', slowest, 'ms', { most: 30_000 });
-  await endTrend();
-  await compareWithNew(stage, load);
+  await context.sleep(Math.max(0, deadline - systemClock.now()));
+  context.saw('faults', faultCount);
+  context.saw('whole again after', slowestRecoveryMs, 'ms', { most: 30_000 });
+  await finishTrend();
+  await compareWithFreshCluster(context, workload);
 }
 
 /**
  * Compares the final latency with that of a fresh cluster. Both run at the same time, so the host's
  * load affects them equally.
  */
-async function compareWithNew(stage: Stage, load: Workload): Promise<void> {
-  const fresh = await World.boot(stage.world.spec);
-  stage.undo(() => fresh.end());
-  const beside = fresh.cluster.workload({ api: stage.api, seed: stage.seed, ...soakWork });
-  await beside.start();
-  await stage.sleep(minuteMs / 2);
+async function compareWithFreshCluster(context: Stage, workload: Workload): Promise<void> {
+  const freshFixture = await World.boot(context.world.spec);
+  context.undo(() => freshFixture.end());
+  const freshWorkload = freshFixture.cluster.workload({
+    api: context.api,
+    seed: context.seed,
+    ...soakWorkloadOptions,
+  });
+  await freshWorkload.start();
+  await context.sleep(minuteMs / 2);
   const from = systemClock.now();
-  await stage.sleep(minuteMs);
-  await beside.halt();
-  const newMs = writeTimesMs(beside.history, { from }).p50;
-  stage.saw('p50 of a new cluster', newMs, 'ms');
-  stage.saw('p50 at last', writeTimesMs(load.history, { from }).p50, 'ms', {
-    most: 2 * newMs + 10,
+  await context.sleep(minuteMs);
+  await freshWorkload.halt();
+  const freshP50 = writeTimesMs(freshWorkload.history, { from }).p50;
+  context.saw('p50 of a new cluster', freshP50, 'ms');
+  context.saw('p50 at last', writeTimesMs(workload.history, { from }).p50, 'ms', {
+    most: 2 * freshP50 + 10,
   });
 }
 
-async function million(stage: Stage): Promise<void> {
-  const begun = systemClock.now();
-  const until = begun + (stage.minutes ?? Infinity) * minuteMs;
+async function runMillionOperations(context: Stage): Promise<void> {
+  const startMs = systemClock.now();
+  const deadline = startMs + (context.minutes ?? Infinity) * minuteMs;
   // On a host with few cores, responses are slow and it takes many clients to keep all members
   // busy. A write without a response stays pending in the history forever, so spread the writes
   // over many keys to keep the check fast.
-  const load = await stage.load({
+  const workload = await context.load({
     clients: 256,
     keys: 2_000,
-    through: await stage.names(),
+    through: await context.names(),
     watched: false,
   });
   // Target one member at a time, because no operation completes without a majority.
-  const strikes = strikesOf(stage, 1);
-  let faults = 0;
-  while (answered(load.counts) < millionOperations && systemClock.now() < until) {
-    const strike = strikes.next().value;
-    const { victims } = await play(stage, strike);
-    faults += 1;
-    stage.say(`${strike.kind} ${victims}${progressOf(load)}`);
-    await stage.sleep(strike.restMs);
+  const faultGenerator = createFaultGenerator(context, 1);
+  let faultCount = 0;
+  while (answered(workload.counts) < millionOperations && systemClock.now() < deadline) {
+    const fault = faultGenerator.next().value;
+    const { victims: targets } = await runFault(context, fault);
+    faultCount += 1;
+    context.say(`${fault.kind} ${targets}${formatProgress(workload)}`);
+    await context.sleep(fault.restMs);
   }
-  stage.saw('faults', faults);
-  stage.saw('operations a second', (answered(load.counts) * 1_000) / (systemClock.now() - begun));
+  context.saw('faults', faultCount);
+  context.saw(
+    'operations a second',
+    (answered(workload.counts) * 1_000) / (systemClock.now() - startMs),
+  );
 }
 
 /** Generates random faults as `corral check` does. Each affects at most `targetsMax` of the three members. */
-function strikesOf({ prng }: Stage, victimsMax: number): Generator<Strike, never> {
-  return drawStrikes(prng, { kinds, central: 3, victimsMax });
+function createFaultGenerator({ prng }: Stage, targetsMax: number): Generator<Strike, never> {
+  return drawStrikes(prng, { kinds: faultKinds, central: 3, victimsMax: targetsMax });
 }
 
-function play(stage: Stage, strike: Strike): Promise<Struck> {
-  return strikeOnce(stage.cluster, strike, {
-    inject: (spec) => stage.inject(spec),
-    hold: (ms) => stage.sleep(ms),
+function runFault(context: Stage, fault: Strike): Promise<Struck> {
+  return strikeOnce(context.cluster, fault, {
+    inject: (spec) => context.inject(spec),
+    hold: (ms) => context.sleep(ms),
   });
 }
 
-function progressOf({ counts }: Workload): string {
+function formatProgress({ counts }: Workload): string {
   return `; ${answered(counts)} operations so far, ${counts.unknown} with an unknown outcome`;
 }

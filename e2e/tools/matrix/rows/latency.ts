@@ -3,37 +3,46 @@ import type { History, Operation } from '@corral/checker';
 import { systemClock } from '@corral/kit';
 
 /** A time range, on the same clock as the history. */
-export type Span = { readonly from: number; readonly to?: number };
+export type TimeRange = { readonly from: number; readonly to?: number };
 
 /**
  * Returns the longest interval in the range without an acknowledged write, including a gap that is
  * still open at the end. The range ends now by default.
  */
-export function longestGapMs(history: History, { from, to = systemClock.now() }: Span): number {
-  const times = acknowledged(history, { from, to }).map(({ returnedAt = 0 }) => returnedAt);
+export function longestGapMs(
+  history: History,
+  { from, to = systemClock.now() }: TimeRange,
+): number {
+  const times = acknowledgedWrites(history, { from, to }).map(({ returnedAt = 0 }) => returnedAt);
   times.sort((a, b) => a - b);
-  let last = from;
-  let longest = 0;
-  for (const at of times) {
-    longest = Math.max(longest, at - last);
-    last = at;
+  let previous = from;
+  let longestMs = 0;
+  for (const time of times) {
+    longestMs = Math.max(longestMs, time - previous);
+    previous = time;
   }
-  return Math.max(longest, to - last);
+  return Math.max(longestMs, to - previous);
 }
 
 /** Returns latency quantiles of the acknowledged writes in the range, or NaN if there are none. */
 export function writeTimesMs(
   history: History,
-  span: Span,
+  range: TimeRange,
 ): { readonly p50: number; readonly p99: number; readonly count: number } {
-  const times = acknowledged(history, span).map((one) => (one.returnedAt ?? 0) - one.invokedAt);
+  const times = acknowledgedWrites(history, range).map(
+    (operation) => (operation.returnedAt ?? 0) - operation.invokedAt,
+  );
   times.sort((a, b) => a - b);
-  const at = (part: number): number => times[Math.floor(times.length * part)] ?? Number.NaN;
-  return { p50: at(0.5), p99: at(0.99), count: times.length };
+  const quantile = (fraction: number): number =>
+    times[Math.floor(times.length * fraction)] ?? Number.NaN;
+  return { p50: quantile(0.5), p99: quantile(0.99), count: times.length };
 }
 
 /** Returns the operations that started in the range and either failed or have an unknown outcome. */
-export function failures(history: History, { from, to = Infinity }: Span): readonly Operation[] {
+export function failures(
+  history: History,
+  { from, to = Infinity }: TimeRange,
+): readonly Operation[] {
   return history.operations.filter(
     ({ invokedAt, outcome }) =>
       invokedAt >= from &&
@@ -46,7 +55,10 @@ export function median(values: readonly number[]): number {
   return [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? Number.NaN;
 }
 
-function acknowledged(history: History, { from, to = Infinity }: Span): readonly Operation[] {
+function acknowledgedWrites(
+  history: History,
+  { from, to = Infinity }: TimeRange,
+): readonly Operation[] {
   return history.operations.filter(
     ({ action, outcome, returnedAt }) =>
       action.kind !== 'get' &&

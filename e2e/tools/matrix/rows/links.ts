@@ -11,22 +11,27 @@ export const links: readonly Row[] = [
     id: 'E13',
     fault: 'every link 50, 200, 900 ms late, with jitter',
     promise: 'commits take a round trip; no election below 500 ms of round trip',
-    async run(stage) {
-      const load = await stage.load({ clients: 8, through: await stage.names() });
-      await delayed(stage, 50);
-      await delayed(stage, 200);
-      const slow = {
+    async run(context) {
+      const workload = await context.load({ clients: 8, through: await context.names() });
+      await measureWithDelay(context, 50);
+      await measureWithDelay(context, 200);
+      const slowFault = {
         kind: 'slow',
-        links: await allLinks(stage),
+        links: await listMemberLinks(context),
         delayMs: 900,
         jitterMs: 90,
       } as const;
-      const fault = await stage.cluster.inject(slow);
-      await stage.sleep(10_000);
-      await stage.cluster.heal({ id: fault?.id ?? NaN });
-      stage.saw('service after 900 ms', await stage.time(() => stage.progress(load, 1)), 'ms', {
-        most: 10_000,
-      });
+      const fault = await context.cluster.inject(slowFault);
+      await context.sleep(10_000);
+      await context.cluster.heal({ id: fault?.id ?? NaN });
+      context.saw(
+        'service after 900 ms',
+        await context.time(() => context.progress(workload, 1)),
+        'ms',
+        {
+          most: 10_000,
+        },
+      );
     },
   },
   {
@@ -34,46 +39,46 @@ export const links: readonly Row[] = [
     needsCorral: true,
     fault: 'every link at 1 Mbit/s',
     promise: 'writes go on, and the leader stays',
-    async run(stage) {
-      const load = await stage.load({ clients: 8 });
+    async run(context) {
+      const workload = await context.load({ clients: 8 });
       const from = systemClock.now();
-      await stage.cluster.inject({
+      await context.cluster.inject({
         kind: 'slow',
-        links: await allLinks(stage),
+        links: await listMemberLinks(context),
         delayMs: 0,
         jitterMs: 0,
         bytesPerSecond: 125_000,
       });
       // Verify that the limit works. Only replication over a throttled link can make this write
       // take a second.
-      const client = await stage.world.client();
+      const client = await context.world.client();
       const value = 'x'.repeat(128 * 1024);
-      const largeMs = await stage.time(() => client.keys.set('/large', value));
-      stage.saw('128 KiB take', largeMs, 'ms', { least: 1_000 });
-      await stage.progress(load, 500);
-      stage.saw('p50', writeTimesMs(load.history, { from }).p50, 'ms');
-      stage.lasts('changes of leader', stage.leaders.changesSince(from));
+      const largeWriteMs = await context.time(() => client.keys.set('/large', value));
+      context.saw('128 KiB take', largeWriteMs, 'ms', { least: 1_000 });
+      await context.progress(workload, 500);
+      context.saw('p50', writeTimesMs(workload.history, { from }).p50, 'ms');
+      context.lasts('changes of leader', context.leaders.changesSince(from));
     },
   },
   {
     id: 'E13c',
     fault: 'connections reset again and again, then a link that stands still for 10 s',
     promise: 'no frame is lost or doubled; no write fails for good',
-    async run(stage) {
-      const load = await stage.load({ clients: 8 });
-      const links = await allLinks(stage);
+    async run(context) {
+      const workload = await context.load({ clients: 8 });
+      const links = await listMemberLinks(context);
       for (let i = 0; i < 15; i += 1) {
-        await stage.cluster.inject({ kind: 'reset', links });
-        await stage.sleep(100 + stage.prng.below(200));
+        await context.cluster.inject({ kind: 'reset', links });
+        await context.sleep(100 + context.prng.below(200));
       }
-      await stage.progress(load, 100);
-      const [leader = '', follower = ''] = await stage.names();
+      await context.progress(workload, 100);
+      const [leader = '', follower = ''] = await context.names();
       const from = systemClock.now();
-      await stage.cluster.partition([leader], [follower], { forMs: 10_000 });
-      await stage.sleep(10_000);
-      await stage.world.healthy();
-      await stage.progress(load, 100);
-      stage.saw('no write for', longestGapMs(load.history, { from }), 'ms', { most: 4_500 });
+      await context.cluster.partition([leader], [follower], { forMs: 10_000 });
+      await context.sleep(10_000);
+      await context.world.healthy();
+      await context.progress(workload, 100);
+      context.saw('no write for', longestGapMs(workload.history, { from }), 'ms', { most: 4_500 });
     },
   },
 ];
@@ -82,27 +87,27 @@ export const links: readonly Row[] = [
  * Delays every link by `delayMs` in each direction, with 10% jitter, and checks the write latency
  * and the number of elections.
  */
-async function delayed(stage: Stage, delayMs: number): Promise<void> {
-  const [load] = stage.loads;
-  const links = await allLinks(stage);
-  const slow = { kind: 'slow', links, delayMs, jitterMs: delayMs / 10 } as const;
-  const fault = await stage.cluster.inject(slow);
-  await stage.sleep(1_000);
+async function measureWithDelay(context: Stage, delayMs: number): Promise<void> {
+  const [workload] = context.loads;
+  const links = await listMemberLinks(context);
+  const slowFault = { kind: 'slow', links, delayMs, jitterMs: delayMs / 10 } as const;
+  const fault = await context.cluster.inject(slowFault);
+  await context.sleep(1_000);
   const from = systemClock.now();
-  await stage.sleep(4_000);
-  if (load === undefined) throw new Error('no workload is running');
+  await context.sleep(4_000);
+  if (workload === undefined) throw new Error('no workload is running');
   const to = systemClock.now();
   const roundTripMs = 2 * delayMs;
   // A follower's client needs an extra round trip to reach the leader.
-  stage.saw(`${delayMs} ms: p50`, writeTimesMs(load.history, { from, to }).p50, 'ms', {
+  context.saw(`${delayMs} ms: p50`, writeTimesMs(workload.history, { from, to }).p50, 'ms', {
     least: roundTripMs,
     most: 3 * roundTripMs + 200,
   });
-  stage.lasts(`${delayMs} ms: elections`, stage.leaders.changesSince(from));
-  await stage.cluster.heal({ id: fault?.id ?? NaN });
+  context.lasts(`${delayMs} ms: elections`, context.leaders.changesSince(from));
+  await context.cluster.heal({ id: fault?.id ?? NaN });
 }
 
-async function allLinks(stage: Stage): Promise<readonly LinkName[]> {
-  const names = await stage.names();
+async function listMemberLinks(context: Stage): Promise<readonly LinkName[]> {
+  const names = await context.names();
   return names.flatMap((name, i) => linksBetween([name], names.slice(i + 1)));
 }

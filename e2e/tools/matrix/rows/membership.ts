@@ -12,32 +12,33 @@ export const membership: readonly Row[] = [
     fault:
       'members are replaced while others are killed, paused and cut off; the leader is removed',
     promise: 'each change is done; writes go on',
-    async run(stage) {
-      const load = await stage.load();
+    async run(context) {
+      const workload = await context.load();
       const from = systemClock.now();
-      const { cluster, world } = stage;
-      const [, dead = ''] = await stage.names();
-      await stage.kill(dead);
+      const { cluster, world: fixture } = context;
+      const [, killed = ''] = await context.names();
+      await context.kill(killed);
       // Remove the killed member first, because etcd refuses to add a fourth member while only two
       // are running.
-      await cluster.removeNode(dead);
+      await cluster.removeNode(killed);
       await cluster.addNode('central');
-      await world.healthy();
-      const { name: leader } = await world.leader();
+      await fixture.healthy();
+      const { name: leader } = await fixture.leader();
       await cluster.removeNode(leader);
       await cluster.addNode('central');
       await cluster.addNode('central');
       await cluster.addNode('central');
-      const [, paused = '', cut = '', extra = '', another = ''] = await stage.names();
-      await stage.pause(paused);
-      await cluster.removeNode(extra);
+      const [, paused = '', isolated = '', firstRemoved = '', secondRemoved = ''] =
+        await context.names();
+      await context.pause(paused);
+      await cluster.removeNode(firstRemoved);
       await cluster.heal();
-      await cluster.isolate(cut);
-      await cluster.removeNode(another);
+      await cluster.isolate(isolated);
+      await cluster.removeNode(secondRemoved);
       await cluster.heal();
-      await world.healthy();
-      stage.saw('changes', 8);
-      stage.saw('no write for', longestGapMs(load.history, { from }), 'ms', { most: 4_000 });
+      await fixture.healthy();
+      context.saw('changes', 8);
+      context.saw('no write for', longestGapMs(workload.history, { from }), 'ms', { most: 4_000 });
     },
   },
   {
@@ -45,25 +46,29 @@ export const membership: readonly Row[] = [
     needsCorral: true,
     fault: 'members are added that never come, one after another',
     promise: 'refused before it costs the quorum; once they are removed all is as before',
-    async run(stage) {
-      const load = await stage.load();
-      const client = await stage.world.client();
-      const added: string[] = [];
-      let refusal = 'none was refused';
+    async run(context) {
+      const workload = await context.load();
+      const client = await context.world.client();
+      const addedIds: string[] = [];
+      let rejection = 'none was refused';
       // Retry on "unhealthy cluster". The cluster rejects changes until its members have been
       // connected for five seconds.
-      while (added.length < 5 && /^none|unhealthy cluster/.test(refusal)) {
+      while (addedIds.length < 5 && /^none|unhealthy cluster/.test(rejection)) {
         // Nothing listens on this port, so the member never starts.
-        await client.members.add([`http://127.0.0.1:${added.length + 1}`]).then(
-          ({ id }) => added.push(id),
-          (error: unknown) => (refusal = errorMessage(error)),
+        await client.members.add([`http://127.0.0.1:${addedIds.length + 1}`]).then(
+          ({ id }) => addedIds.push(id),
+          (error: unknown) => (rejection = errorMessage(error)),
         );
         await systemClock.sleep(200);
       }
-      stage.broke(`${added.length} members that never come`);
-      stage.holds('refused in clear words', /not enough started members/.test(refusal), refusal);
-      await stage.progress(load, 20);
-      for (const id of added) await client.members.remove(id);
+      context.broke(`${addedIds.length} members that never come`);
+      context.holds(
+        'refused in clear words',
+        /not enough started members/.test(rejection),
+        rejection,
+      );
+      await context.progress(workload, 20);
+      for (const id of addedIds) await client.members.remove(id);
     },
   },
   {
@@ -71,38 +76,39 @@ export const membership: readonly Row[] = [
     needsCorral: true,
     fault: 'a member is moved to an address where it is not, and back',
     promise: 'the others go on; it catches up without a restart',
-    async run(stage) {
-      const [leader = '', follower = '', other = ''] = await stage.names();
-      const load = await stage.load({ through: [leader, other] });
-      const client = await stage.world.client([leader]);
-      const { memberId } = await stage.cluster.resolve(follower);
+    async run(context) {
+      const [leader = '', follower = '', otherFollower = ''] = await context.names();
+      const workload = await context.load({ through: [leader, otherFollower] });
+      const client = await context.world.client([leader]);
+      const { memberId } = await context.cluster.resolve(follower);
       const id = memberId ?? '';
-      const urls = (await client.members.list()).find((member) => member.id === id)?.peerUrls ?? [];
+      const peerUrls =
+        (await client.members.list()).find((member) => member.id === id)?.peerUrls ?? [];
       await client.members.update(id, ['http://127.0.0.1:1']);
-      stage.broke('wrong peer address');
-      await stage.progress(load, 300);
-      await client.members.update(id, urls);
-      stage.saw('healthy after', await stage.time(() => stage.world.healthy()), 'ms');
+      context.broke('wrong peer address');
+      await context.progress(workload, 300);
+      await client.members.update(id, peerUrls);
+      context.saw('healthy after', await context.time(() => context.world.healthy()), 'ms');
     },
   },
   {
     id: 'E23',
     fault: 'every node restarted, one after another',
     promise: 'no request of a client that knows them all fails; one election each at most',
-    async run(stage) {
-      const names = await stage.names();
+    async run(context) {
+      const names = await context.names();
       // Use a long timeout. On a busy host a response may be slow, which must not count as a failure.
-      const load = await stage.load({ timeoutMs: 30_000 });
+      const workload = await context.load({ timeoutMs: 30_000 });
       const from = systemClock.now();
       for (const name of names) {
-        await stage.cluster.act(name, 'restart');
-        await stage.world.healthy();
-        await stage.progress(load, 30);
+        await context.cluster.act(name, 'restart');
+        await context.world.healthy();
+        await context.progress(workload, 30);
       }
-      const failed = failures(load.history, { from });
-      stage.saw('failed', failed.length, '', { most: 0 });
-      stage.lasts('changes of leader', stage.leaders.changesSince(from), names.length);
-      stage.saw('no write for', longestGapMs(load.history, { from }), 'ms');
+      const failed = failures(workload.history, { from });
+      context.saw('failed', failed.length, '', { most: 0 });
+      context.lasts('changes of leader', context.leaders.changesSince(from), names.length);
+      context.saw('no write for', longestGapMs(workload.history, { from }), 'ms');
     },
   },
   {
@@ -111,35 +117,44 @@ export const membership: readonly Row[] = [
     fault: 'every node boots from another system, and then from one whose store does not start',
     promise: 'one node is away at a time; the bad system is on no node',
     cluster: { central: 5 },
-    async run(stage) {
-      const { cluster } = stage;
-      const load = await stage.load({ timeoutMs: 30_000 });
+    async run(context) {
+      const { cluster } = context;
+      const workload = await context.load({ timeoutMs: 30_000 });
       using tree = new TreeCopy();
-      await using turns = await Turns.watch(stage);
+      await using rebootMonitor = await Turns.watch(context);
       const from = systemClock.now();
       const { version, nodes } = await cluster.upgrade({ from: tree.folder });
-      await stage.progress(load, 30);
-      stage.broke(`reboot of ${nodes.length} nodes`);
-      stage.saw('nodes away at once', turns.awayMost, '', { most: 1 });
-      stage.saw('turns with the reboot lock', turns.holders.length, '', { least: 5, most: 5 });
-      stage.saw('no write for', longestGapMs(load.history, { from }), 'ms', { most: 2_000 });
+      await context.progress(workload, 30);
+      context.broke(`reboot of ${nodes.length} nodes`);
+      context.saw('nodes away at once', rebootMonitor.awayMost, '', { most: 1 });
+      context.saw('turns with the reboot lock', rebootMonitor.holders.length, '', {
+        least: 5,
+        most: 5,
+      });
+      context.saw('no write for', longestGapMs(workload.history, { from }), 'ms', { most: 2_000 });
 
       tree.edit(
         'packages/kv-raft/src/config/version.ts',
         `export const serverVersion = '2.3.8';`,
         `export const serverVersion: string = JSON.parse('broken on purpose');`,
       );
-      const failure: unknown = await cluster
+      const upgradeError: unknown = await cluster
         .upgrade({ from: tree.folder })
-        .catch((e: unknown) => e);
-      stage.holds(
+        .catch((error: unknown) => error);
+      context.holds(
         'a bad system is refused',
-        hasErrorCode(failure, 'E_UPGRADE_WORSE'),
-        errorMessage(failure),
+        hasErrorCode(upgradeError, 'E_UPGRADE_WORSE'),
+        errorMessage(upgradeError),
       );
-      const { nodes: after } = await cluster.upgradePlan({});
-      const others = after.filter(({ was }) => was !== version).map(({ node }) => node);
-      stage.holds('all nodes have the system before', others.length === 0, others.join(' '));
+      const { nodes: plannedNodes } = await cluster.upgradePlan({});
+      const nodesOnOtherVersion = plannedNodes
+        .filter(({ was: currentVersion }) => currentVersion !== version)
+        .map(({ node }) => node);
+      context.holds(
+        'all nodes have the system before',
+        nodesOnOtherVersion.length === 0,
+        nodesOnOtherVersion.join(' '),
+      );
     },
   },
   {

@@ -16,7 +16,7 @@ export type Row = {
   /** Returns the reason why the fault cannot be injected on this host, or undefined if it can. */
   readonly missing?: (runtime: RuntimeKind) => string | undefined;
   /** Injects the faults and records observations in `context`. A thrown error counts as a violation. */
-  readonly run: (stage: Stage) => Promise<void>;
+  readonly run: (context: Stage) => Promise<void>;
   /**
    * True if the scenario cannot run against a real etcd, because it inspects Corral's data files or
    * uses the v2 API.

@@ -7,9 +7,9 @@ import type { Stage } from '../stage/stage.js';
 import { keepLooking } from '../stage/until.js';
 import { median } from './latency.js';
 
-const lookMs = 5_000;
+const sampleIntervalMs = 5_000;
 
-const figures = [
+const resources = [
   { what: 'memory', unit: 'MiB', growth: 60 },
   { what: 'open files', unit: '', growth: 30 },
   { what: 'files on disk', unit: '', growth: 6 },
@@ -19,30 +19,30 @@ const figures = [
  * Starts sampling, and returns a function that stops it. That function records the medians of the
  * first and last third of the samples, and checks the growth between them.
  */
-export function followTrend(stage: Stage): () => Promise<void> {
+export function followTrend(context: Stage): () => Promise<void> {
   /** Each sample has one value per entry of `resources`, in the same order. */
-  const looks: (readonly number[])[] = [];
-  const lookAt = async (node: string): Promise<void> => {
-    const pid = await storePid(stage, node);
-    const folder = await dataFolder(stage, node);
-    const files = readdirSync(folder, { recursive: true }).length;
-    looks.push([memoryOf(pid), openFilesOf(pid), files]);
+  const samples: (readonly number[])[] = [];
+  const sampleNode = async (node: string): Promise<void> => {
+    const pid = await storePid(context, node);
+    const dataDir = await dataFolder(context, node);
+    const fileCount = readdirSync(dataDir, { recursive: true }).length;
+    samples.push([memoryOf(pid), openFilesOf(pid), fileCount]);
   };
-  const end = keepLooking(stage.cluster, lookMs, async ({ nodes }) => {
+  const stopPolling = keepLooking(context.cluster, sampleIntervalMs, async ({ nodes }) => {
     for (const { name, role, state } of nodes) {
       // Ignore errors, because the node may be killed after its status was read.
-      if (role === 'central' && state === 'running') await lookAt(name).catch(() => undefined);
+      if (role === 'central' && state === 'running') await sampleNode(name).catch(() => undefined);
     }
   });
   return async () => {
-    await end();
-    const third = Math.ceil(looks.length / 3);
-    for (const [i, { what, unit, growth }] of figures.entries()) {
-      const values = looks.map((look) => look[i] ?? Number.NaN);
-      const early = median(values.slice(0, third));
-      stage.saw(`${what} at first`, early, unit);
-      const most = 1.5 * early + growth;
-      stage.saw(`${what} at last`, median(values.slice(-third)), unit, { most });
+    await stopPolling();
+    const third = Math.ceil(samples.length / 3);
+    for (const [i, { what: name, unit, growth: allowedGrowth }] of resources.entries()) {
+      const values = samples.map((sample) => sample[i] ?? Number.NaN);
+      const initialMedian = median(values.slice(0, third));
+      context.saw(`${name} at first`, initialMedian, unit);
+      const max = 1.5 * initialMedian + allowedGrowth;
+      context.saw(`${name} at last`, median(values.slice(-third)), unit, { most: max });
     }
   };
 }

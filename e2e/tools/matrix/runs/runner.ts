@@ -35,7 +35,7 @@ export type RunResult = {
  * Lengthens the fixture's timeouts, so that waits succeed on a busy host too. Scenarios check their
  * time limits separately.
  */
-const patience = 4;
+const timeoutScale = 4;
 
 export type RunOptions = {
   readonly runtime: RuntimeKind;
@@ -49,66 +49,91 @@ export type RunOptions = {
 };
 
 /** Never rejects. Errors are reported in the result. */
-export async function runRow(row: Row, options: RunOptions): Promise<RunResult> {
-  const { runtime, seed, minutes, say = () => undefined, signal } = options;
+export async function runRow(scenario: Row, options: RunOptions): Promise<RunResult> {
+  const { runtime, seed, minutes, say: log = () => undefined, signal } = options;
   const { api, store } = options.subject ?? { api: 'v2', store: 'corral' };
-  const isForCorral = store === 'etcd' && row.needsCorral === true;
-  const missing = isForCorral ? "the scenario requires Corral's store" : row.missing?.(runtime);
-  const facts = { row, runtime, seed };
-  const nothing: Pick<RunResult, 'injected' | 'figures' | 'notes'> & Partial<Stage> = {
+  const needsCorralStore = store === 'etcd' && scenario.needsCorral === true;
+  const skipReason = needsCorralStore
+    ? "the scenario requires Corral's store"
+    : scenario.missing?.(runtime);
+  const identity = { row: scenario, runtime, seed };
+  const emptyObservations: Pick<RunResult, 'injected' | 'figures' | 'notes'> & Partial<Stage> = {
     injected: [],
     figures: [],
     notes: [],
   };
-  if (missing !== undefined) {
-    return { ...facts, ...nothing, verdict: 'not here', reasons: [missing], ms: 0 };
+  if (skipReason !== undefined) {
+    return { ...identity, ...emptyObservations, verdict: 'not here', reasons: [skipReason], ms: 0 };
   }
-  const begun = systemClock.now();
+  const startMs = systemClock.now();
   const reasons: string[] = [];
-  let stage: Stage | undefined;
+  let context: Stage | undefined;
   try {
-    const means = store === 'etcd' ? { store } : {};
-    const booting = World.boot({ workers: 0, ...row.cluster, ...means, runtime }, signal);
-    await using world = await booting.catch((error: unknown) => {
+    const storeOptions = store === 'etcd' ? { store } : {};
+    const booting = World.boot(
+      { workers: 0, ...scenario.cluster, ...storeOptions, runtime },
+      signal,
+    );
+    await using fixture = await booting.catch((error: unknown) => {
       throw new Error(`the cluster failed to boot: ${errorMessage(error)}`, { cause: error });
     });
-    world.patience = patience;
-    stage = new Stage({ world, runtime, api, seed, minutes, say, prng: seededPrng(seed) });
-    await play(row, stage, signal);
+    fixture.patience = timeoutScale;
+    context = new Stage({
+      world: fixture,
+      runtime,
+      api,
+      seed,
+      minutes,
+      say: log,
+      prng: seededPrng(seed),
+    });
+    await runAndCheck(scenario, context, signal);
   } catch (error) {
     reasons.push(errorMessage(error));
   }
-  const { injected, figures, notes, unavailable, unjudged = [], slowdown = 1 } = stage ?? nothing;
-  const all = [...(stage?.reasons ?? []), ...reasons];
-  const ms = systemClock.now() - begun;
-  const seen = { ...facts, injected, figures, notes, ms };
-  if (all.length > 0) return { ...seen, verdict: 'broken', reasons: all };
-  if (unavailable !== undefined) return { ...seen, verdict: 'not here', reasons: [unavailable] };
-  if (unjudged.length === 0) return { ...seen, verdict: 'held', reasons: [] };
-  const busy = `the host was ${slowdown.toFixed(1)} times slower than when idle`;
-  return { ...seen, verdict: 'not judged', reasons: [...unjudged, busy] };
+  const {
+    injected,
+    figures: metrics,
+    notes,
+    unavailable: unavailableReason,
+    unjudged: inconclusive = [],
+    slowdown = 1,
+  } = context ?? emptyObservations;
+  const allReasons = [...(context?.reasons ?? []), ...reasons];
+  const durationMs = systemClock.now() - startMs;
+  const observations = { ...identity, injected, figures: metrics, notes, ms: durationMs };
+  if (allReasons.length > 0) return { ...observations, verdict: 'broken', reasons: allReasons };
+  if (unavailableReason !== undefined)
+    return { ...observations, verdict: 'not here', reasons: [unavailableReason] };
+  if (inconclusive.length === 0) return { ...observations, verdict: 'held', reasons: [] };
+  const slowdownNote = `the host was ${slowdown.toFixed(1)} times slower than when idle`;
+  return { ...observations, verdict: 'not judged', reasons: [...inconclusive, slowdownNote] };
 }
 
 /**
  * Runs the scenario, then the common checks. They run even if the scenario threw, because the
  * correctness of the clients' responses matters most.
  */
-async function play(row: Row, stage: Stage, signal: AbortSignal | undefined): Promise<void> {
-  stage.leaders.start();
+async function runAndCheck(
+  scenario: Row,
+  context: Stage,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  context.leaders.start();
   try {
     try {
-      await untilAborted(row.run(stage), signal);
+      await raceAbort(scenario.run(context), signal);
     } catch (error) {
       signal?.throwIfAborted();
       if (error instanceof ClusterError && error.code === 'E_FAULT_UNAVAILABLE') {
-        stage.unavailable = errorMessage(error);
-      } else stage.reasons.push(errorMessage(error));
+        context.unavailable = errorMessage(error);
+      } else context.reasons.push(errorMessage(error));
     } finally {
-      await stage.undoAll();
+      await context.undoAll();
     }
-    await untilAborted(judge(stage), signal);
+    await raceAbort(judge(context), signal);
   } finally {
-    await stage.end();
+    await context.end();
   }
 }
 
@@ -116,17 +141,17 @@ async function play(row: Row, stage: Stage, signal: AbortSignal | undefined): Pr
  * Waits for `work`, but rejects as soon as `signal` aborts. The abandoned work then fails, because
  * its cluster is gone.
  */
-async function untilAborted(work: Promise<void>, signal?: AbortSignal): Promise<void> {
+async function raceAbort(work: Promise<void>, signal?: AbortSignal): Promise<void> {
   if (signal === undefined) return work;
   signal.throwIfAborted();
-  const over = new AbortController();
-  const aborted = once(signal, 'abort', { signal: over.signal }).then(() =>
+  const finished = new AbortController();
+  const aborted = once(signal, 'abort', { signal: finished.signal }).then(() =>
     signal.throwIfAborted(),
   );
   try {
     await Promise.race([work, aborted]);
   } finally {
     aborted.catch(() => undefined);
-    over.abort();
+    finished.abort();
   }
 }

@@ -16,50 +16,61 @@ export type Summary = {
 
 /** Summarizes all runs of one scenario. */
 export function summarise(runs: readonly [RunResult, ...RunResult[]]): Summary {
-  const [{ row }] = runs;
-  const worst = (['broken', 'not judged'] as const).find((one) =>
-    runs.some(({ verdict }) => verdict === one),
+  const [{ row: scenario }] = runs;
+  const worst = (['broken', 'not judged'] as const).find((candidate) =>
+    runs.some(({ verdict }) => verdict === candidate),
   );
   const verdict = worst ?? runs[0].verdict;
-  return { row, verdict, runs: runs.length, seen: seenIn(runs), reasons: reasonsOf(runs, verdict) };
+  return {
+    row: scenario,
+    verdict,
+    runs: runs.length,
+    seen: formatObservations(runs),
+    reasons: formatReasons(runs, verdict),
+  };
 }
 
-function seenIn(runs: readonly RunResult[]): string[] {
-  const byWhat = new Map<string, Figure[]>();
-  for (const { figures } of runs) {
-    for (const figure of figures) {
-      byWhat.set(figure.what, [...(byWhat.get(figure.what) ?? []), figure]);
+function formatObservations(runs: readonly RunResult[]): string[] {
+  const metricsByName = new Map<string, Figure[]>();
+  for (const { figures: metrics } of runs) {
+    for (const metric of metrics) {
+      metricsByName.set(metric.what, [...(metricsByName.get(metric.what) ?? []), metric]);
     }
   }
   const notes = new Set(runs.flatMap((run) => run.notes));
-  return [...injectedIn(runs), ...[...byWhat.values()].map(spread), ...notes];
+  return [
+    ...formatInjectedFaults(runs),
+    ...[...metricsByName.values()].map(formatMetricRange),
+    ...notes,
+  ];
 }
 
 /** Formats the faults with their counts, such as `injected: kill (3), cut`. */
-function injectedIn(runs: readonly RunResult[]): string[] {
+function formatInjectedFaults(runs: readonly RunResult[]): string[] {
   const counts = new Map<string, number>();
-  for (const what of runs.flatMap((run) => run.injected)) {
-    counts.set(what, (counts.get(what) ?? 0) + 1);
+  for (const fault of runs.flatMap((run) => run.injected)) {
+    counts.set(fault, (counts.get(fault) ?? 0) + 1);
   }
-  const words = [...counts].map(([what, count]) => (count === 1 ? what : `${what} (${count})`));
-  return words.length === 0 ? [] : [`injected: ${words.join(', ')}`];
+  const labels = [...counts].map(([fault, count]) => (count === 1 ? fault : `${fault} (${count})`));
+  return labels.length === 0 ? [] : [`injected: ${labels.join(', ')}`];
 }
 
 /** Formats one metric's range over all runs, such as `write gap 13..40 ms`. */
-function spread(figures: readonly Figure[]): string {
-  const values = figures.map(({ value }) => value);
-  const [least, most] = [Math.min(...values), Math.max(...values)];
-  const { what = '', unit = '' } = figures[0] ?? {};
-  const text = least === most ? `${least}` : `${least}..${most}`;
-  return `${what} ${text}${unit === '' ? '' : ` ${unit}`}`;
+function formatMetricRange(metrics: readonly Figure[]): string {
+  const values = metrics.map(({ value }) => value);
+  const [min, max] = [Math.min(...values), Math.max(...values)];
+  const { what: name = '', unit = '' } = metrics[0] ?? {};
+  const text = min === max ? `${min}` : `${min}..${max}`;
+  return `${name} ${text}${unit === '' ? '' : ` ${unit}`}`;
 }
 
-function reasonsOf(runs: readonly RunResult[], verdict: RunResult['verdict']): string[] {
-  const seeds = new Map<string, number[]>();
+function formatReasons(runs: readonly RunResult[], verdict: RunResult['verdict']): string[] {
+  const seedsByReason = new Map<string, number[]>();
   for (const { reasons, seed } of runs) {
-    for (const reason of reasons) seeds.set(reason, [...(seeds.get(reason) ?? []), seed]);
+    for (const reason of reasons)
+      seedsByReason.set(reason, [...(seedsByReason.get(reason) ?? []), seed]);
   }
-  return [...seeds].map(([reason, which]) =>
-    verdict === 'not here' ? reason : `${reason} (seed ${which.join(', ')})`,
+  return [...seedsByReason].map(([reason, reasonSeeds]) =>
+    verdict === 'not here' ? reason : `${reason} (seed ${reasonSeeds.join(', ')})`,
   );
 }

@@ -3,58 +3,75 @@
 import type { RunResult, Subject } from './runner.js';
 import type { Summary } from './summary.js';
 
-const heads = ['', 'fault', 'guarantee', 'observed', 'verdict'];
+const headings = ['', 'fault', 'guarantee', 'observed', 'verdict'];
 /** The share of the flexible width that the fault, guarantee and observed columns each get. */
-const shares = [0.25, 0.3, 0.45];
+const columnShares = [0.25, 0.3, 0.45];
 const verdictWidth = 10;
 /** Wide enough for the longest ID, `million`. */
 const idWidth = 7;
 
 export function renderTable(summaries: readonly Summary[], width: number): string {
-  const free = Math.max(60, width - idWidth - verdictWidth - 8);
-  const widths = [idWidth, ...shares.map((share) => Math.floor(free * share)), verdictWidth];
-  const lines = [heads, ...summaries.map(cellsOf)].map((cells) => block(cells, widths));
+  const flexibleWidth = Math.max(60, width - idWidth - verdictWidth - 8);
+  const widths = [
+    idWidth,
+    ...columnShares.map((share) => Math.floor(flexibleWidth * share)),
+    verdictWidth,
+  ];
+  const lines = [headings, ...summaries.map(toCells)].map((cells) => renderRow(cells, widths));
   return `${lines.join('\n\n')}\n`;
 }
 
 export function renderMarkdown(
   summaries: readonly Summary[],
-  about: {
+  runInfo: {
     readonly runtime: string;
     readonly subject?: Subject;
     readonly seed: number;
     readonly host: string;
   },
 ): string {
-  const table = [heads, heads.map(() => '---'), ...summaries.map(cellsOf)].map(
+  const table = [headings, headings.map(() => '---'), ...summaries.map(toCells)].map(
     (cells) => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`,
   );
-  const { api, store } = about.subject ?? { api: 'v2', store: 'corral' };
-  const subject = api === 'v2' ? '' : ` --api ${api} --store ${store}`;
-  const words = `--runtime ${about.runtime}${subject} --seed ${about.seed}`;
-  return `# Fault matrix, ${about.runtime} nodes
+  const { api, store } = runInfo.subject ?? { api: 'v2', store: 'corral' };
+  const targetFlags = api === 'v2' ? '' : ` --api ${api} --store ${store}`;
+  const flags = `--runtime ${runInfo.runtime}${targetFlags} --seed ${runInfo.seed}`;
+  return `# Fault matrix, ${runInfo.runtime} nodes
 
-${about.host}. To reproduce: \`npm run matrix -- ${words}\`
+${runInfo.host}. To reproduce: \`npm run matrix -- ${flags}\`
 
 ${table.join('\n')}
 `;
 }
 
 /** Formats the line that is printed as soon as a run finishes. */
-export function runLine({ row, verdict, seed, ms, reasons }: RunResult): string {
-  const why = reasons.length === 0 ? '' : `: ${reasons.join('; ')}`;
-  const time = verdict === 'not here' ? '' : ` in ${(ms / 1000).toFixed(1)} s, seed ${seed}`;
-  return `${row.id.padEnd(idWidth)} ${row.fault}: ${verdict}${time}${why}`;
+export function runLine({
+  row: scenario,
+  verdict,
+  seed,
+  ms: durationMs,
+  reasons,
+}: RunResult): string {
+  const reasonText = reasons.length === 0 ? '' : `: ${reasons.join('; ')}`;
+  const time =
+    verdict === 'not here' ? '' : ` in ${(durationMs / 1000).toFixed(1)} s, seed ${seed}`;
+  return `${scenario.id.padEnd(idWidth)} ${scenario.fault}: ${verdict}${time}${reasonText}`;
 }
 
-function cellsOf({ row, verdict, runs, seen, reasons }: Summary): string[] {
-  const pieces = verdict === 'held' ? seen : [...reasons, ...seen];
-  const times = runs > 1 && verdict !== 'not here' ? ` (${runs} runs)` : '';
-  return [row.id, row.fault, row.promise, pieces.join('; '), `${verdict}${times}`];
+function toCells({ row: scenario, verdict, runs, seen: observations, reasons }: Summary): string[] {
+  const details = verdict === 'held' ? observations : [...reasons, ...observations];
+  const runCount = runs > 1 && verdict !== 'not here' ? ` (${runs} runs)` : '';
+  return [
+    scenario.id,
+    scenario.fault,
+    scenario.promise,
+    details.join('; '),
+    `${verdict}${runCount}`,
+  ];
 }
 
 /** Renders one table row, wrapping each cell to its column's width. */
-function block(cells: readonly string[], widths: readonly number[]): string {
+function renderRow(cells: readonly string[], widths: readonly number[]): string {
   const columns = cells.map((cell, i) => wrap(cell, widths[i] ?? 0));
   const height = Math.max(...columns.map((column) => column.length));
   return Array.from({ length: height }, (_, line) =>

@@ -3,32 +3,32 @@ import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import { keepLooking } from './until.js';
 
-const lookMs = 100;
+const pollIntervalMs = 100;
 
-export type Reign = { readonly at: number; readonly node: string; readonly term: number };
+export type LeaderTerm = { readonly at: number; readonly node: string; readonly term: number };
 
 export class Leaders {
   readonly #cluster: Cluster;
-  readonly #byTerm = new Map<number, Set<string>>();
-  readonly #reigns: Reign[] = [];
+  readonly #leadersByTerm = new Map<number, Set<string>>();
+  readonly #leaderTerms: LeaderTerm[] = [];
   #highestTerm = 0;
-  #end: (() => Promise<void>) | undefined;
+  #stopPolling: (() => Promise<void>) | undefined;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
   }
 
   start(): void {
-    this.#end = keepLooking(this.#cluster, lookMs, (status) => this.note(status));
+    this.#stopPolling = keepLooking(this.#cluster, pollIntervalMs, (status) => this.note(status));
   }
 
   async stop(): Promise<void> {
-    await this.#end?.();
+    await this.#stopPolling?.();
   }
 
   /** Every observed combination of leader and term, oldest first. */
-  get reigns(): readonly Reign[] {
-    return this.#reigns;
+  get reigns(): readonly LeaderTerm[] {
+    return this.#leaderTerms;
   }
 
   get highestTerm(): number {
@@ -36,13 +36,13 @@ export class Leaders {
   }
 
   /** Counts the leaders that were first observed at or after `since`, a `systemClock` time. */
-  changesSince(at: number): number {
-    return this.#reigns.filter((reign) => reign.at >= at).length;
+  changesSince(since: number): number {
+    return this.#leaderTerms.filter((leaderTerm) => leaderTerm.at >= since).length;
   }
 
   /** Describes each term in which more than one node claimed to be the leader. */
   get doubles(): readonly string[] {
-    return [...this.#byTerm]
+    return [...this.#leadersByTerm]
       .filter(([, names]) => names.size > 1)
       .map(([term, names]) => `term ${term}: ${[...names].join(' and ')}`);
   }
@@ -53,11 +53,11 @@ export class Leaders {
       if (raft === null) continue;
       this.#highestTerm = Math.max(this.#highestTerm, raft.term);
       if (raft.role !== 'leader') continue;
-      const known = this.#byTerm.get(raft.term) ?? new Set();
-      this.#byTerm.set(raft.term, known);
-      if (known.has(name)) continue;
-      known.add(name);
-      this.#reigns.push({ at: systemClock.now(), node: name, term: raft.term });
+      const leaders = this.#leadersByTerm.get(raft.term) ?? new Set();
+      this.#leadersByTerm.set(raft.term, leaders);
+      if (leaders.has(name)) continue;
+      leaders.add(name);
+      this.#leaderTerms.push({ at: systemClock.now(), node: name, term: raft.term });
     }
   }
 }

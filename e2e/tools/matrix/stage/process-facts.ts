@@ -15,10 +15,10 @@ export async function storePid(
   if (pid !== null) return pid;
   if (container === null) throw new Error(`${node} has no etcd process`);
   const lines = docker('top', container, '-eo', 'pid,args').split('\n');
-  const found = lines.find((line) => line.includes('etcd2') && line.includes('node'));
-  const inside = Number.parseInt(found ?? '', 10);
-  if (Number.isNaN(inside)) throw new Error(`no etcd process runs in the container of ${node}`);
-  return inside;
+  const etcdLine = lines.find((line) => line.includes('etcd2') && line.includes('node'));
+  const hostPid = Number.parseInt(etcdLine ?? '', 10);
+  if (Number.isNaN(hostPid)) throw new Error(`no etcd process runs in the container of ${node}`);
+  return hostPid;
 }
 
 /**

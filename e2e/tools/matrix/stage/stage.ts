@@ -24,9 +24,9 @@ import { Watcher } from './watcher.js';
 export const patienceMs = 60_000;
 const slowWriteMs = 30;
 /** The slowdown at which a violation's message mentions the host's load. */
-const busy = 1.5;
+const notableSlowdown = 1.5;
 
-export type StageOptions = {
+export type ScenarioContextOptions = {
   readonly world: World;
   readonly runtime: RuntimeKind;
   /** The API that the clients use. */
@@ -58,10 +58,10 @@ export class Stage {
   readonly unjudged: string[] = [];
   /** Set if injecting a fault showed that this host does not support it. */
   unavailable: string | undefined;
-  readonly #share = new ProcessorShare();
-  readonly #undo: (() => Promise<unknown>)[] = [];
+  readonly #slowdownMeter = new ProcessorShare();
+  readonly #cleanups: (() => Promise<unknown>)[] = [];
 
-  constructor(options: StageOptions) {
+  constructor(options: ScenarioContextOptions) {
     this.world = options.world;
     this.cluster = options.world.cluster;
     this.runtime = options.runtime;
@@ -85,39 +85,45 @@ export class Stage {
    * of them are checked at the end of the scenario.
    */
   async load(options: WorkloadOptions & { readonly watched?: boolean } = {}): Promise<Workload> {
-    const { watched = true, ...work } = options;
+    const { watched = true, ...workloadOptions } = options;
     const { api, seed } = this;
     const isV3 = api === 'v3';
     const isFirst = this.loads.length === 0;
-    const watchers = isV3 && watched ? 2 : 0;
-    const load = this.cluster.workload({ api, seed, watchers, ...work });
-    this.loads.push(load);
-    await load.start();
+    const watcherCount = isV3 && watched ? 2 : 0;
+    const workload = this.cluster.workload({
+      api,
+      seed,
+      watchers: watcherCount,
+      ...workloadOptions,
+    });
+    this.loads.push(workload);
+    await workload.start();
     if (isV3 && isFirst) {
-      const through = work.through === undefined ? {} : { through: work.through };
-      const locks = this.cluster.workload({ api, seed, keys: 'lock', ...through });
-      this.loads.push(locks);
-      await locks.start();
+      const through =
+        workloadOptions.through === undefined ? {} : { through: workloadOptions.through };
+      const lockWorkload = this.cluster.workload({ api, seed, keys: 'lock', ...through });
+      this.loads.push(lockWorkload);
+      await lockWorkload.start();
     }
     if (watched && !isV3)
-      this.watchers.push(await Watcher.start(await this.world.client(), load, 'watcher'));
-    await this.progress(load, 20);
-    return load;
+      this.watchers.push(await Watcher.start(await this.world.client(), workload, 'watcher'));
+    await this.progress(workload, 20);
+    return workload;
   }
 
   /** Waits until `count` more writes are acknowledged. The timeout grows with `count`, to allow for a busy host. */
-  progress(load: Workload, count: number): Promise<void> {
-    return load.progress(count, patienceMs + count * slowWriteMs);
+  progress(workload: Workload, count: number): Promise<void> {
+    return workload.progress(count, patienceMs + count * slowWriteMs);
   }
 
   /** Sends SIGKILL to all processes of a node, and verifies that its etcd process is gone. */
   kill(node: string): Promise<void> {
-    return this.#strike(node, 'kill', 'gone');
+    return this.#injectAndVerify(node, 'kill', 'gone');
   }
 
   /** Sends SIGSTOP to all processes of a node, and verifies that its etcd process is stopped. */
   pause(node: string): Promise<void> {
-    return this.#strike(node, 'pause', 'still');
+    return this.#injectAndVerify(node, 'pause', 'still');
   }
 
   /** Injects a fault of any kind. Kills and pauses are verified, as in `kill` and `pause`. */
@@ -131,8 +137,8 @@ export class Stage {
    * Adds a fault to the timeline that the scenario injected and verified itself, outside the
    * cluster's fault API.
    */
-  broke(what: string): void {
-    this.cluster.timeline.note(systemClock.now(), what, 'fault');
+  broke(description: string): void {
+    this.cluster.timeline.note(systemClock.now(), description, 'fault');
   }
 
   /** The faults that were in effect, without node names. The cluster verifies a cut link by probing it. */
@@ -142,20 +148,28 @@ export class Stage {
   }
 
   /** Records a metric, and a violation if it is outside `limits`. Time limits are given for an idle host. */
-  saw(what: string, value: number, unit = '', bound: Pick<Figure, 'most' | 'least'> = {}): void {
+  saw(name: string, value: number, unit = '', limits: Pick<Figure, 'most' | 'least'> = {}): void {
     const { slowdown } = this;
-    const figure = onBusyMachine({ what, value: rounded(value), unit, ...bound }, slowdown);
-    this.figures.push(figure);
-    if (isWithin(figure)) return;
-    const { most, least } = bound;
-    const wanted = most === undefined ? `at least ${least ?? ''}` : `at most ${rounded(most)}`;
-    if (unit === 'ms' && most !== undefined && slowdown > slowdownMax) {
-      this.unjudged.push(`${what}: ${figure.value} ms, expected at most ${rounded(most)}`);
+    const metric = onBusyMachine(
+      { what: name, value: roundForDisplay(value), unit, ...limits },
+      slowdown,
+    );
+    this.figures.push(metric);
+    if (isWithin(metric)) return;
+    const { most: max, least: min } = limits;
+    const limitText =
+      max === undefined ? `at least ${min ?? ''}` : `at most ${roundForDisplay(max)}`;
+    if (unit === 'ms' && max !== undefined && slowdown > slowdownMax) {
+      this.unjudged.push(`${name}: ${metric.value} ms, expected at most ${roundForDisplay(max)}`);
       return;
     }
-    const isBusy = unit === 'ms' && slowdown >= busy;
-    const but = isBusy ? `, and the host was ${rounded(slowdown)} times slower than when idle` : '';
-    this.reasons.push(`${what}: ${`${figure.value} ${unit}`.trim()}, expected ${wanted}${but}`);
+    const isBusy = unit === 'ms' && slowdown >= notableSlowdown;
+    const slowdownNote = isBusy
+      ? `, and the host was ${roundForDisplay(slowdown)} times slower than when idle`
+      : '';
+    this.reasons.push(
+      `${name}: ${`${metric.value} ${unit}`.trim()}, expected ${limitText}${slowdownNote}`,
+    );
   }
 
   /**
@@ -163,33 +177,37 @@ export class Stage {
    * excess is only inconclusive, because a leader that gets no CPU for an election timeout is
    * rightly replaced.
    */
-  lasts(what: string, changes: number, most = 0): void {
-    const isCalm = this.slowdown < slowdownMax;
-    this.saw(what, changes, '', isCalm ? { most } : {});
-    if (isCalm || changes <= most) return;
-    this.unjudged.push(`${what}: ${changes}, expected at most ${most}`);
+  lasts(name: string, changes: number, max = 0): void {
+    const isHostIdle = this.slowdown < slowdownMax;
+    this.saw(name, changes, '', isHostIdle ? { most: max } : {});
+    if (isHostIdle || changes <= max) return;
+    this.unjudged.push(`${name}: ${changes}, expected at most ${max}`);
   }
 
   /** How many times slower the host has been than when idle, since the scenario started. */
   get slowdown(): number {
-    return this.#share.slowdown;
+    return this.#slowdownMeter.slowdown;
   }
 
   /** Records `description` as a note if `condition` is true, and as a violation otherwise. */
-  holds(what: string, isSo: boolean, seen = 'false'): void {
-    if (isSo) this.notes.push(what);
-    else this.reasons.push(`${what}: ${seen}`);
+  holds(description: string, condition: boolean, failureDetail = 'false'): void {
+    if (condition) this.notes.push(description);
+    else this.reasons.push(`${description}: ${failureDetail}`);
   }
 
   /** Registers a cleanup that runs when the scenario ends, even if it throws. Cleanups run in reverse order. */
-  undo(end: () => Promise<unknown>): void {
-    this.#undo.push(end);
+  undo(cleanup: () => Promise<unknown>): void {
+    this.#cleanups.push(cleanup);
   }
 
   /** Runs all cleanups. A failed cleanup is recorded as a violation and does not stop the others. */
   async undoAll(): Promise<void> {
-    for (let end = this.#undo.pop(); end !== undefined; end = this.#undo.pop()) {
-      await end().catch((error: unknown) => {
+    for (
+      let cleanup = this.#cleanups.pop();
+      cleanup !== undefined;
+      cleanup = this.#cleanups.pop()
+    ) {
+      await cleanup().catch((error: unknown) => {
         this.reasons.push(`cleanup failed: ${errorMessage(error)}`);
       });
     }
@@ -199,8 +217,8 @@ export class Stage {
   async end(): Promise<void> {
     await this.leaders.stop();
     await Promise.all([
-      ...this.loads.map((load) => load.halt()),
-      ...this.watchers.map((one) => one.end()),
+      ...this.loads.map((workload) => workload.halt()),
+      ...this.watchers.map((watcher) => watcher.end()),
     ]);
   }
 
@@ -209,22 +227,29 @@ export class Stage {
   }
 
   /** Runs `action` and returns its duration. */
-  async time(act: () => Promise<unknown>): Promise<number> {
-    const begun = systemClock.now();
-    await act();
-    return systemClock.now() - begun;
+  async time(action: () => Promise<unknown>): Promise<number> {
+    const startMs = systemClock.now();
+    await action();
+    return systemClock.now() - startMs;
   }
 
   /** Injects the fault, and rejects unless the node's etcd process reaches `expectedState`. */
-  async #strike(node: string, kind: 'kill' | 'pause', wanted: 'gone' | 'still'): Promise<void> {
+  async #injectAndVerify(
+    node: string,
+    kind: 'kill' | 'pause',
+    expectedState: 'gone' | 'still',
+  ): Promise<void> {
     // A node that is already down has no pid.
     const pid = await storePid(this, node).catch(() => undefined);
     await this.cluster.inject({ kind, node });
     if (pid === undefined) return;
-    await until(`etcd on ${node} to be ${wanted} after ${kind}`, () => lifeOf(pid) === wanted);
+    await until(
+      `etcd on ${node} to be ${expectedState} after ${kind}`,
+      () => lifeOf(pid) === expectedState,
+    );
   }
 }
 
-function rounded(value: number): number {
+function roundForDisplay(value: number): number {
   return Math.abs(value) < 10 ? Math.round(value * 10) / 10 : Math.round(value);
 }

@@ -6,28 +6,32 @@ import { poll, systemClock } from '@corral/kit';
  * Waits until `condition` is true. `description` completes "waiting for …" in the timeout error,
  * for example "the disk to be free".
  */
-export async function until(what: string, isSo: () => boolean, timeoutMs = 10_000): Promise<void> {
-  await poll(() => isSo() || undefined, { clock: systemClock, what, timeoutMs });
+export async function until(
+  description: string,
+  condition: () => boolean,
+  timeoutMs = 10_000,
+): Promise<void> {
+  await poll(() => condition() || undefined, { clock: systemClock, what: description, timeoutMs });
 }
 
 /** Calls `onStatus` with the cluster's status in a loop, and returns a function that stops the loop. */
 export function keepLooking(
   cluster: Cluster,
-  pauseMs: number,
-  look: (status: ClusterStatus) => void | Promise<void>,
+  intervalMs: number,
+  onStatus: (status: ClusterStatus) => void | Promise<void>,
 ): () => Promise<void> {
-  let isOver = false;
+  let isStopped = false;
   const run = async (): Promise<void> => {
-    while (!isOver) {
+    while (!isStopped) {
       // Skip a failed query. A daemon that is busy injecting a fault will respond to a later one.
       const status = await cluster.status({ units: false }).catch(() => undefined);
-      if (status !== undefined) await look(status);
-      await systemClock.sleep(pauseMs);
+      if (status !== undefined) await onStatus(status);
+      await systemClock.sleep(intervalMs);
     }
   };
-  const looking = run();
+  const loop = run();
   return async () => {
-    isOver = true;
-    await looking;
+    isStopped = true;
+    await loop;
   };
 }

@@ -8,32 +8,32 @@ import type { EtcdClient } from '@corral/etcd-client';
 import { systemClock } from '@corral/kit';
 import { until } from './until.js';
 
-const lastEventWithinMs = 60_000;
-const againMs = 100;
+const lastEventTimeoutMs = 60_000;
+const retryDelayMs = 100;
 
 export class Watcher {
   readonly load: Workload;
   readonly #client: EtcdClient;
   readonly #name: string;
-  readonly #from: number;
-  readonly #end = new AbortController();
+  readonly #startIndex: number;
+  readonly #stopController = new AbortController();
   readonly #changes: Change[] = [];
-  readonly #cleared: { readonly after: number; readonly next: number }[] = [];
-  #listening: Promise<void> = Promise.resolve();
+  readonly #skippedRanges: { readonly after: number; readonly next: number }[] = [];
+  #watchLoop: Promise<void> = Promise.resolve();
 
   private constructor(options: { client: EtcdClient; load: Workload; name: string; from: number }) {
     this.#client = options.client;
     this.load = options.load;
     this.#name = options.name;
-    this.#from = options.from;
+    this.#startIndex = options.from;
   }
 
-  static async start(client: EtcdClient, load: Workload, name: string): Promise<Watcher> {
+  static async start(client: EtcdClient, workload: Workload, name: string): Promise<Watcher> {
     const { etcdIndex } = await client.keys.get('', { quorum: true });
-    const watcher = new Watcher({ client, load, name, from: etcdIndex + 1 });
-    watcher.#listening = watcher.#listen();
+    const watcher = new Watcher({ client, load: workload, name, from: etcdIndex + 1 });
+    watcher.#watchLoop = watcher.#watch();
     // Avoid an unhandled rejection. `close` awaits this promise later and rethrows the error.
-    watcher.#listening.catch(() => undefined);
+    watcher.#watchLoop.catch(() => undefined);
     return watcher;
   }
 
@@ -43,12 +43,12 @@ export class Watcher {
    */
   async stop(): Promise<Heard> {
     const changes = acknowledgedChanges(this.load.history);
-    const last = changes.reduce((highest, { index }) => Math.max(highest, index), 0);
+    const lastIndex = changes.reduce((highest, { index }) => Math.max(highest, index), 0);
     try {
       await until(
-        `watcher ${this.#name} to receive the last change (index ${last})`,
-        () => this.#upTo >= last,
-        lastEventWithinMs,
+        `watcher ${this.#name} to receive the last change (index ${lastIndex})`,
+        () => this.#coveredIndex >= lastIndex,
+        lastEventTimeoutMs,
       );
     } finally {
       await this.end();
@@ -58,25 +58,25 @@ export class Watcher {
       key: this.load.directory,
       recursive: true,
       changes: this.#changes,
-      from: this.#from,
-      cleared: this.#cleared,
+      from: this.#startIndex,
+      cleared: this.#skippedRanges,
     };
   }
 
   /** Stops watching immediately, without waiting for outstanding events. */
   async end(): Promise<void> {
-    this.#end.abort();
-    await this.#listening;
+    this.#stopController.abort();
+    await this.#watchLoop;
   }
 
   /** The highest index that the watcher has either received or skipped. */
-  get #upTo(): number {
-    return Math.max(this.#changes.at(-1)?.index ?? 0, (this.#cleared.at(-1)?.next ?? 0) - 1);
+  get #coveredIndex(): number {
+    return Math.max(this.#changes.at(-1)?.index ?? 0, (this.#skippedRanges.at(-1)?.next ?? 0) - 1);
   }
 
-  async #listen(): Promise<void> {
-    const { signal } = this.#end;
-    let waitIndex = this.#from;
+  async #watch(): Promise<void> {
+    const { signal } = this.#stopController;
+    let waitIndex = this.#startIndex;
     while (!signal.aborted) {
       try {
         const events = this.#client.watch(this.load.directory, {
@@ -94,15 +94,17 @@ export class Watcher {
         // Error 401 means that the event history was cleared. A watcher that is connected to a
         // paused member can fall that far behind.
         if (!isEtcdError(error, 401)) throw error;
-        const now = await this.#client.keys.get('', { quorum: true }).catch(() => undefined);
+        const rootResponse = await this.#client.keys
+          .get('', { quorum: true })
+          .catch(() => undefined);
         // The current index is unknown without a quorum. Retry, and the next watch will fail with
         // 401 again.
-        if (now === undefined) {
-          await systemClock.sleep(againMs);
+        if (rootResponse === undefined) {
+          await systemClock.sleep(retryDelayMs);
           continue;
         }
-        const { etcdIndex } = now;
-        this.#cleared.push({ after: waitIndex - 1, next: etcdIndex + 1 });
+        const { etcdIndex } = rootResponse;
+        this.#skippedRanges.push({ after: waitIndex - 1, next: etcdIndex + 1 });
         waitIndex = etcdIndex + 1;
       }
     }
