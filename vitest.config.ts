@@ -13,15 +13,15 @@ import { packageNames } from './packages/kit/src/bundle/package-names.js';
 import './tools/temporary-of-tests.js';
 
 /** The group of tests that `tools/test.js` or nx requests: quick, others, e2e or all. */
-const part = process.env['CORRAL_TESTS'] ?? 'all';
+const testGroup = process.env['CORRAL_TESTS'] ?? 'all';
 /** Resolves Corral's packages to their sources, both in tests and in the code under test. */
 const ssr = { resolve: { conditions: ['@corral/source', ...defaultServerConditions] } };
 const excludedFromSearch = ['**/node_modules/**', '**/dist/**', '**/dist-test/**'];
 /** Tests that start programs, need programs installed on the host, or take longer than a few seconds. */
-const slow = '**/*.slow.test.ts';
+const slowGlob = '**/*.slow.test.ts';
 /** Tests that change the state of their process or mock modules. */
-const isolated = '**/*.isolated.test.ts';
-const slowIsolated = '**/*.isolated.slow.test.ts';
+const isolatedGlob = '**/*.isolated.test.ts';
+const slowIsolatedGlob = '**/*.isolated.slow.test.ts';
 
 // Every Node process would spend 40 ms loading these certificates at startup. Tests connect only to
 // the host.
@@ -29,12 +29,12 @@ delete process.env['NODE_EXTRA_CA_CERTS'];
 // nx sets this variable, which would make the programs under test color the output that tests compare.
 delete process.env['FORCE_COLOR'];
 
-const usual = {
+const defaults = {
   // Let one process run many test files and reuse its modules, because loading them takes longer
   // than most tests.
   isolate: false,
   unstubEnvs: true,
-  exclude: [...excludedFromSearch, isolated, slowIsolated],
+  exclude: [...excludedFromSearch, isolatedGlob, slowIsolatedGlob],
   retry: 0,
   // These timeouts only stop hung tests. A test that boots nodes takes about 30 seconds, and
   // several times as long on a busy machine.
@@ -48,11 +48,11 @@ const usual = {
  * Keys the module cache, because cached modules contain resolved import paths that depend on the
  * package.json files.
  */
-const manifests = createHash('sha256');
+const manifestsHash = createHash('sha256');
 for (const name of packageNames(import.meta.dirname)) {
-  manifests.update(readFileSync(new URL(`./packages/${name}/package.json`, import.meta.url)));
+  manifestsHash.update(readFileSync(new URL(`./packages/${name}/package.json`, import.meta.url)));
 }
-const moduleCache = `.cache/modules/${manifests.digest('hex').slice(0, 16)}`;
+const moduleCache = `.cache/modules/${manifestsHash.digest('hex').slice(0, 16)}`;
 
 /** The examples import the `corral` package by its published name, as users do. */
 const resolve = { alias: { 'corral/vitest': '@corral/cluster/vitest' } };
@@ -61,7 +61,7 @@ const resolve = { alias: { 'corral/vitest': '@corral/cluster/vitest' } };
  * Small test files that run long, in the order in which they should start. Until vitest has
  * recorded durations, it starts the largest files first.
  */
-const long = [
+const longestFiles = [
   '/shipped/package.test.ts',
   '/shipped/archive.test.ts',
   '/shipped/one-container.test.ts',
@@ -82,77 +82,81 @@ const long = [
  * Starts the longest files and their projects first. A long file that starts last leaves the other
  * workers idle.
  */
-class LongestFirst extends BaseSequencer {
+class LongestFirstSequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
-    const first = long.flatMap((end) => sorted.filter(({ moduleId }) => moduleId.endsWith(end)));
-    const all = [...new Set([...first, ...sorted])];
-    const projects = new Set(all.map(({ project }) => project));
-    return [...projects].flatMap((project) => all.filter((file) => file.project === project));
+    const longFiles = longestFiles.flatMap((suffix) =>
+      sorted.filter(({ moduleId }) => moduleId.endsWith(suffix)),
+    );
+    const ordered = [...new Set([...longFiles, ...sorted])];
+    const projects = new Set(ordered.map(({ project }) => project));
+    return [...projects].flatMap((project) => ordered.filter((file) => file.project === project));
   }
 }
 
 /** Defines a vitest project for the tests in `dir` that match `include`. */
 function project(
   name: string,
-  folder: string,
+  dir: string,
   include: string,
-  more: TestProjectInlineConfiguration['test'] = {},
+  overrides: TestProjectInlineConfiguration['test'] = {},
 ): TestProjectInlineConfiguration {
-  const test = { name, include: [`${folder}/${include}`], ...usual, ...more };
+  const test = { name, include: [`${dir}/${include}`], ...defaults, ...overrides };
   // Do not extend the root config, because vitest would then load this file again for each project.
   return { extends: false, resolve, ssr, test };
 }
 
-const alone = { isolate: true, exclude: excludedFromSearch };
+const isolatedOptions = { isolate: true, exclude: excludedFromSearch };
 /** Adds the setup file that makes a quick test fail if it starts one of Corral's programs. */
-const guarded = { setupFiles: ['./tools/quick-tests.ts'] };
-const ofClusters = { setupFiles: ['./e2e/support/end-shared.ts'] };
-const hasContainers = (): boolean => spawnSync('docker', ['version']).status === 0;
+const quickTestOptions = { setupFiles: ['./tools/quick-tests.ts'] };
+const clusterTestOptions = { setupFiles: ['./e2e/support/end-shared.ts'] };
+const hasDocker = (): boolean => spawnSync('docker', ['version']).status === 0;
 
 /** The projects of `npm test`: the tests that need only the sources, and the `main-job` end-to-end tests. */
-const quick = (): TestProjectInlineConfiguration[] => [
+const quickProjects = (): TestProjectInlineConfiguration[] => [
   // Use one project for all packages, so that each worker loads a shared module only once.
   project('quick', '{packages/*/test,bench/test,tools}', '**/*.test.ts', {
-    ...guarded,
-    exclude: [...usual.exclude, slow],
+    ...quickTestOptions,
+    exclude: [...defaults.exclude, slowGlob],
   }),
-  project('quick-isolated', 'packages', isolated, { ...guarded, ...alone }),
+  project('quick-isolated', 'packages', isolatedGlob, { ...quickTestOptions, ...isolatedOptions }),
   project('main-job', 'e2e/tests', 'main-job/*.test.ts'),
 ];
 
-const others = (): TestProjectInlineConfiguration[] => [
-  project('slow', '{packages/*/test,bench/test,tools}', slow),
-  project('slow-isolated', 'packages', slowIsolated, alone),
+const slowProjects = (): TestProjectInlineConfiguration[] => [
+  project('slow', '{packages/*/test,bench/test,tools}', slowGlob),
+  project('slow-isolated', 'packages', slowIsolatedGlob, isolatedOptions),
   // Isolate the examples, as vitest does by default for users. Otherwise `test.override` would leak
   // into the next file in the same process.
   project('examples', 'examples', '**/*.test.ts', { isolate: true }),
   // These tests assert timing, so they run after the projects above. Container clusters spend less
   // time idle than process clusters, so they get fewer workers.
   project('e2e', 'e2e/tests', 'scenarios/**/*.test.ts', {
-    ...ofClusters,
-    maxWorkers: hasContainers() ? 2 : 3,
+    ...clusterTestOptions,
+    maxWorkers: hasDocker() ? 2 : 3,
     sequence: { groupOrder: 1 },
   }),
   // These tests use small process clusters that are mostly idle, and assert no timing, so they run
   // alongside the others.
-  project('members', 'e2e/tests', 'members/**/*.test.ts', ofClusters),
+  project('members', 'e2e/tests', 'members/**/*.test.ts', clusterTestOptions),
   project('shipped', 'e2e/tests', 'shipped/**/*.test.ts', {
     globalSetup: ['./e2e/tests/shipped/support/lay-out.ts'],
   }),
   // These tests must not run concurrently with any other test.
   project('alone', 'e2e/tests', 'alone/**/*.test.ts', {
-    ...ofClusters,
+    ...clusterTestOptions,
     fileParallelism: false,
     sequence: { groupOrder: 2 },
   }),
 ];
 
-function projectsOfPart(): TestProjectInlineConfiguration[] {
-  if (part === 'quick') return quick();
-  if (part === 'others') return others();
-  const all = [...quick(), ...others()];
-  return part === 'e2e' ? all.filter(({ test }) => test?.include?.[0]?.startsWith('e2e/')) : all;
+function selectProjects(): TestProjectInlineConfiguration[] {
+  if (testGroup === 'quick') return quickProjects();
+  if (testGroup === 'others') return slowProjects();
+  const projects = [...quickProjects(), ...slowProjects()];
+  return testGroup === 'e2e'
+    ? projects.filter(({ test }) => test?.include?.[0]?.startsWith('e2e/'))
+    : projects;
 }
 
 export default defineConfig({
@@ -163,7 +167,7 @@ export default defineConfig({
     experimental: { fsModuleCache: true, fsModuleCachePath: moduleCache },
     // Use more workers than cores, because most tests wait for other processes or for timers.
     maxWorkers: availableParallelism() + 2,
-    sequence: { sequencer: LongestFirst },
-    projects: projectsOfPart(),
+    sequence: { sequencer: LongestFirstSequencer },
+    projects: selectProjects(),
   },
 });

@@ -4,7 +4,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { isSelected, subjects } from './test-subjects.js';
+import { isSelected, packagesByTestFile } from './test-subjects.js';
 
 /** @typedef {{ readonly commit: string, readonly source: string }} Base */
 
@@ -20,11 +20,11 @@ export function selectAffected(clone, baseOverride) {
   const base = chooseBase(clone, baseOverride);
   if (base === undefined) {
     process.stdout.write('No base commit: running the long tests of all projects.\n');
-    return { filters: [], leftOut: [] };
+    return { filters: [], skipNotes: [] };
   }
   const since = `since ${base.commit.slice(0, 8)}`;
   const commitCount = git(clone, 'rev-list', '--count', `${base.commit}..HEAD`);
-  const affected = projectDirectories(clone, '--affected', `--base=${base.commit}`);
+  const affected = listProjectDirs(clone, '--affected', `--base=${base.commit}`);
   process.stdout.write(
     `Affected ${since} (${base.source}, ${commitCount} commits back): ${affected.join(', ')}\n`,
   );
@@ -35,12 +35,12 @@ export function selectAffected(clone, baseOverride) {
   const tests = [...gitLines('ls-files'), ...untracked].filter((file) => file.endsWith('.test.ts'));
   const filters = tests.filter((test) => isSelected(test, { affected, changed }));
   const unaffected = [
-    ...projectDirectories(clone).filter((dir) => !affected.includes(dir)),
-    ...Object.keys(subjects).filter((test) => !filters.includes(test)),
+    ...listProjectDirs(clone).filter((dir) => !affected.includes(dir)),
+    ...Object.keys(packagesByTestFile).filter((test) => !filters.includes(test)),
   ];
   return {
     filters,
-    leftOut:
+    skipNotes:
       unaffected.length === 0
         ? []
         : [`long tests that are not affected ${since}: ${unaffected.join(', ')}`],
@@ -83,7 +83,7 @@ export function chooseBase(clone, baseOverride) {
  * @param {readonly string[]} options
  * @returns {readonly string[]}
  */
-export function projectDirectories(clone, ...options) {
+export function listProjectDirs(clone, ...options) {
   const nx = join(clone, 'node_modules/.bin/nx');
   const output = execFileSync(nx, ['show', 'projects', '--json', ...options], {
     cwd: clone,

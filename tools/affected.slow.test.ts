@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { builtinPrograms, packageNames } from '@corral/kit';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { chooseBase, projectDirectories } from './affected.js';
+import { chooseBase, listProjectDirs } from './affected.js';
 
 const root = join(import.meta.dirname, '..');
 
@@ -198,7 +198,7 @@ describe('the nx project graph', () => {
     ['vitest.config.ts', ['packages/raft', 'packages/kit', 'e2e'], []],
     ['docs/store.md', ['tools'], ['e2e']],
   ])('reports the projects that a change to %s affects', (file, affected, unaffected) => {
-    const dirs = projectDirectories(root, '--affected', `--files=${file}`);
+    const dirs = listProjectDirs(root, '--affected', `--files=${file}`);
 
     expect(dirs).toEqual(expect.arrayContaining(affected));
     expect(dirs.filter((dir) => unaffected.includes(dir))).toEqual([]);

@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { relative } from 'node:path';
 
 /** Inlines the source of bcryptjs, because a single-file program cannot read it from node_modules. */
-export const bcryptInside = {
+export const inlineBcrypt = {
   name: 'inline-bcrypt',
   load: {
     filter: { id: /kv-raft\/dist\/auth\/bcrypt-source\.js$/ },
@@ -19,7 +19,7 @@ export const bcryptInside = {
  * Stubs the modules that dockerode loads and Corral never uses: BuildKit sessions (gRPC) and SSH.
  * Both need extra files at run time, which a bundle does not have.
  */
-export const smallEngineClient = {
+export const stubUnusedDockerModules = {
   name: 'stub-unused-docker-modules',
   load: {
     filter: { id: /dockerode\/lib\/(session|buildkit)\.js$|docker-modem\/lib\/ssh\.js$/ },
@@ -28,7 +28,7 @@ export const smallEngineClient = {
 };
 
 /** Stubs Fastify's schema compilers, which Corral's servers disable (see kit/src/net/hosts.ts). */
-export const schemalessServer = {
+export const stubSchemaCompilers = {
   name: 'stub-schema-compilers',
   load: {
     filter: { id: /@fastify\/(ajv|fast-json-stringify)-compiler\/index\.js$/ },
@@ -37,7 +37,7 @@ export const schemalessServer = {
 };
 
 /** Replaces the module that locates dockerode at run time with a static import, so that dockerode is bundled. */
-export const engineClientInside = {
+export const inlineDockerClient = {
   name: 'inline-docker-client',
   load: {
     filter: { id: /images\/dist\/engine\/client\.js$/ },
@@ -51,7 +51,7 @@ export const engineClientInside = {
  * relative to their own path, or to import a module that is only known at run time. `bundleDir` is
  * the directory that will hold the bundle.
  */
-export const placesKept = (bundleDir) => ({
+export const preserveModulePaths = (bundleDir) => ({
   name: 'preserve-module-paths',
   transform: {
     filter: { code: /\bimport(\.meta\b|\((?!['"]))/ },
@@ -87,7 +87,7 @@ function* walkAst(node) {
  * Rewrites bundled code so that each required module loads on first use instead of at startup. A
  * module still loads at startup if the code does anything with it other than access its properties.
  */
-export function requiringLate(code) {
+export function makeRequiresLazy(code) {
   const requirePattern = /^(?:let|var) (\w+) = (require\("[^"]+"\)|require_\w+\(\));\n/gm;
   return [...code.matchAll(requirePattern)].reduce((result, [line, name, requireCall]) => {
     const remainingCode = result.replace(line, '');

@@ -17,14 +17,14 @@ import { rolldown } from 'rolldown';
 import { wrapBundleCode } from '../packages/kit/dist/bundle/bundled.js';
 import { builtinPrograms } from '../packages/kit/dist/bundle/own-programs.js';
 import {
-  bcryptInside,
-  engineClientInside,
-  placesKept,
-  requiringLate,
-  schemalessServer,
-  smallEngineClient,
+  inlineBcrypt,
+  inlineDockerClient,
+  preserveModulePaths,
+  makeRequiresLazy,
+  stubSchemaCompilers,
+  stubUnusedDockerModules,
 } from './bundle-plugins.js';
-import { isCurrent, touchedFor } from './current-bundle.js';
+import { isCurrent, listStampFiles } from './current-bundle.js';
 
 const packagesDir = join(import.meta.dirname, '../packages');
 const entryByProgram = Object.fromEntries(
@@ -97,7 +97,7 @@ async function bundleModule(input, file, { external, plugins = [] } = {}) {
     input,
     external,
     platform: 'node',
-    plugins: [bcryptInside, schemalessServer, ...plugins],
+    plugins: [inlineBcrypt, stubSchemaCompilers, ...plugins],
   };
   const bundle = await rolldown(options);
   // Write to a temporary file and rename it, so that a process that starts meanwhile never reads a
@@ -120,7 +120,9 @@ async function bundleInPlace(name, packageName, main, subdir = 'bundle') {
   const tempPath = `${bundleDir}.${process.pid}`;
   await bundleWithCodeCache(name, tempPath, join(dist, main), (modules) => {
     const npmLockfile = join(packagesDir, '../node_modules/.package-lock.json');
-    return [...touchedFor(modules), npmLockfile].map((path) => relative(bundleDir, path)).sort();
+    return [...listStampFiles(modules), npmLockfile]
+      .map((path) => relative(bundleDir, path))
+      .sort();
   });
   // Node starts a CommonJS file faster than an ES module.
   await bundleModule(launcher, launcherBundle, { external: `./${base}` });
@@ -137,11 +139,11 @@ async function bundleWithCodeCache(name, bundleDir, input, listInputs) {
   const file = join(bundleDir, 'main.cjs');
   const startTime = new Date();
   const plugins = [
-    bcryptInside,
-    engineClientInside,
-    smallEngineClient,
-    schemalessServer,
-    placesKept(bundleDir),
+    inlineBcrypt,
+    inlineDockerClient,
+    stubUnusedDockerModules,
+    stubSchemaCompilers,
+    preserveModulePaths(bundleDir),
   ];
   const bundle = await rolldown({ input, platform: 'node', plugins });
   const { output } = await bundle.write({
@@ -157,7 +159,7 @@ async function bundleWithCodeCache(name, bundleDir, input, listInputs) {
   // Escape non-ASCII characters, because an ASCII file is faster to decode.
   const escapeCodeUnit = (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
   const code = readFileSync(file, 'utf8').replace(/[^\0-\x7f]/g, escapeCodeUnit);
-  writeFileSync(file, wrapBundleCode(shortLivedPrograms.has(name) ? requiringLate(code) : code));
+  writeFileSync(file, wrapBundleCode(shortLivedPrograms.has(name) ? makeRequiresLazy(code) : code));
   // Backdate the bundle to the start of bundling. A source that was compiled meanwhile may be
   // missing from the bundle, so it must count as newer.
   utimesSync(file, startTime, startTime);

@@ -4,7 +4,7 @@
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { closingLines, writeResult } from './test-results.js';
+import { formatSummary, writeResult } from './test-results.js';
 
 export default class SummaryReporter {
   // Tests write their "not tested" notes here. Their worker processes inherit the environment variable.
@@ -23,7 +23,7 @@ export default class SummaryReporter {
       const result = { ...this.#result, notTested };
       if (file !== undefined) writeResult(file, result);
       else if (result.passed + result.failed + result.skipped > 0)
-        process.stdout.write(closingLines(result, false));
+        process.stdout.write(formatSummary(result, false));
     });
   }
 

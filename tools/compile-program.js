@@ -133,7 +133,7 @@ function runDaemon() {
   const planOptions = { number: 0, discoveryPort: 0, token: 't', createdAt: '' };
   const state = new ClusterState(dataDir, 'k');
   state.createPlan(makePlan(spec, planOptions).plan, process.pid);
-  run([state.folder, 'up', '1']);
+  run([state.dir, 'up', '1']);
 }
 
 function run(args) {

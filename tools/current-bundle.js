@@ -26,7 +26,7 @@ export function isCurrent(bundleDir, launcher, bundlerFiles) {
  *
  * @param {readonly string[]} modules
  */
-export function touchedFor(modules) {
+export function listStampFiles(modules) {
   const distDirs = new Set(
     modules.flatMap((module) => /^.*?\/packages\/[^/]+\/dist\//.exec(module) ?? []),
   );

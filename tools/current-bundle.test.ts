@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { wrapBundleCode, encodeCodeCache, readBundle } from '@corral/kit/bundled';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { isCurrent, touchedFor } from './current-bundle.js';
+import { isCurrent, listStampFiles } from './current-bundle.js';
 
 let dir: string;
 const writeWithMtime = (name: string, content: string | Buffer, mtimeSeconds: number): void => {
@@ -48,10 +48,10 @@ it.each(['tool.js', 'input'])('treats a bundle that is older than %s as stale', 
 
 it("lists each package's .tsbuildinfo and the validator page as stamp files", () => {
   const modules = ['kit/dist/a.js', 'kit/dist/b/c.js', 'validator/dist/built-page.js'];
-  expect(touchedFor(modules.map((name) => `/corral/packages/${name}`))).toEqual([
+  expect(listStampFiles(modules.map((name) => `/corral/packages/${name}`))).toEqual([
     '/corral/packages/kit/dist/.tsbuildinfo',
     '/corral/packages/validator/dist/.tsbuildinfo',
     '/corral/packages/validator/dist/built-page.js',
   ]);
-  expect(touchedFor(['/corral/node_modules/yaml/dist/index.js'])).toEqual([]);
+  expect(listStampFiles(['/corral/node_modules/yaml/dist/index.js'])).toEqual([]);
 });

@@ -204,11 +204,11 @@ function main() {
   const progress = new Int32Array(shared);
   const endsAt = Date.now() + Number(values.seconds) * 1_000;
   const worker = new Worker(new URL(import.meta.url), { workerData: { seed, endsAt, shared } });
-  let lastProgress = { index: -1, at: Date.now() };
+  let lastProgress = { index: -1, timeMs: Date.now() };
   const watchdog = setInterval(() => {
     const index = progress[0] ?? 0;
-    if (index !== lastProgress.index) lastProgress = { index, at: Date.now() };
-    else if (Date.now() - lastProgress.at > hangMs) {
+    if (index !== lastProgress.index) lastProgress = { index, timeMs: Date.now() };
+    else if (Date.now() - lastProgress.timeMs > hangMs) {
       process.stdout.write(
         `the parser hangs on this input:\n${JSON.stringify(generateInput(seed, index))}\n`,
       );

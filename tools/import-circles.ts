@@ -7,7 +7,10 @@ const importPattern = /(?:^(?:import|export)\s[^;]*?from |\bimport\()'(\.[^']+)\
 type ImportGraph = ReadonlyMap<string, ReadonlySet<string>>;
 
 /** Maps each of `files` to the files that it imports. Imports of files outside `files` are ignored. */
-export function importsOf(files: readonly string[], read: (path: string) => string): ImportGraph {
+export function buildImportGraph(
+  files: readonly string[],
+  read: (path: string) => string,
+): ImportGraph {
   const fileSet = new Set(files);
   return new Map(
     files.map((file) => {
@@ -21,7 +24,7 @@ export function importsOf(files: readonly string[], read: (path: string) => stri
 }
 
 /** Collapses a graph of imports between files into a graph of imports between their directories. */
-export function folderImports(imports: ImportGraph): ImportGraph {
+export function toDirectoryGraph(imports: ImportGraph): ImportGraph {
   const graph = new Map<string, Set<string>>();
   for (const [file, targets] of imports) {
     const dir = dirname(file);
@@ -33,7 +36,7 @@ export function folderImports(imports: ImportGraph): ImportGraph {
 }
 
 /** Returns the cycles in the form "a -> b -> a", one for each import that closes a cycle. */
-export function circles(imports: ImportGraph): readonly string[] {
+export function findCycles(imports: ImportGraph): readonly string[] {
   const cycles: string[] = [];
   const visited = new Set<string>();
   const walk = (name: string, stack: readonly string[]): void => {

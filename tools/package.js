@@ -18,7 +18,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { rolldown } from 'rolldown';
 import { programNamesIn } from '../packages/kit/dist/bundle/own-programs.js';
-import { bcryptInside, engineClientInside, smallEngineClient } from './bundle-plugins.js';
+import { inlineBcrypt, inlineDockerClient, stubUnusedDockerModules } from './bundle-plugins.js';
 import { collectTypes } from './package-types.js';
 
 const root = join(import.meta.dirname, '..');
@@ -75,7 +75,7 @@ async function bundleLibrary() {
     input,
     external,
     platform: 'node',
-    plugins: [bcryptInside, engineClientInside, smallEngineClient],
+    plugins: [inlineBcrypt, inlineDockerClient, stubUnusedDockerModules],
   });
   // Write all files to one directory, because `findInstallation` looks for the other files there.
   const { output } = await bundle.write({

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Screen, svgOf } from './terminal-svg.js';
+import { Screen, renderSvg } from './terminal-svg.js';
 
 /** @typedef {import('./terminal-svg.js').Frame} Frame */
 
@@ -83,7 +83,7 @@ try {
     nowMs += readingPauseMs;
   }
   const options = { title: commands.join(', '), columns, height, endMs: Math.round(nowMs) };
-  writeFileSync(join(root, 'docs/recording.svg'), svgOf(frames, options));
+  writeFileSync(join(root, 'docs/recording.svg'), renderSvg(frames, options));
 } finally {
   // This command does not appear in the recording, because the SVG file is already written.
   await run('corral down --all --yes');

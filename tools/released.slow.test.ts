@@ -2,12 +2,12 @@
 // contract must still exist. `node tools/record-release.js NAME` records a new release.
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { listAnswers } from './released/answers.js';
-import { lacking } from './released/compare.js';
+import { listResponseShapes } from './released/answers.js';
+import { findBreakingChanges } from './released/compare.js';
 import { readContracts } from './released/contract.js';
 import type { Contract } from './released/contract.js';
 import { listExports } from './released/exports.js';
-import { listPrograms } from './released/programs.js';
+import { listCommandFlags } from './released/programs.js';
 
 const root = join(import.meta.dirname, '..');
 
@@ -25,7 +25,7 @@ describe('findBreakingChanges', () => {
       answers: { 'corral ls': ['[].name string', '[].leader string', '[].more number'] },
     };
 
-    expect(lacking(released, current)).toEqual([]);
+    expect(findBreakingChanges(released, current)).toEqual([]);
   });
 
   it('reports each missing export, command, flag and field', () => {
@@ -35,7 +35,7 @@ describe('findBreakingChanges', () => {
       answers: { 'corral ls': ['[].name number'] },
     };
 
-    expect(lacking(released, current)).toEqual([
+    expect(findBreakingChanges(released, current)).toEqual([
       '@corral/kit: Clock is missing. Keep exporting it from here, even if the code has moved',
       '@corral/kit: poll is exported only as a type. Keep exporting it from here, even if the code has moved',
       'corral up: --central is missing',
@@ -54,13 +54,16 @@ describe('the current build', () => {
     // Start both listings first. They run in child processes while this process reads the exports
     // from the sources.
     const releasedCommands = readContracts().flatMap(([, { programs }]) => Object.keys(programs));
-    const listings = Promise.all([listPrograms(root, releasedCommands), listAnswers(root)]);
+    const listings = Promise.all([
+      listCommandFlags(root, releasedCommands),
+      listResponseShapes(root),
+    ]);
     const exports = listExports(root);
     const [programs, responses] = await listings;
     current = { exports, programs, answers: responses };
   }, 180_000);
 
   it.each(readContracts())('keeps everything in the contract of release %s', (_name, released) => {
-    expect(lacking(released, current)).toEqual([]);
+    expect(findBreakingChanges(released, current)).toEqual([]);
   });
 });

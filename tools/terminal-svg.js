@@ -75,7 +75,7 @@ export class Screen {
  * @param {{ readonly title: string, readonly columns: number, readonly height: number, readonly endMs: number }} options
  * @returns {string}
  */
-export function svgOf(frames, { title, columns, height, endMs }) {
+export function renderSvg(frames, { title, columns, height, endMs }) {
   const [widthPx, heightPx] = [columns * cellWidth + 2 * margin, height * lineHeight + 2 * margin];
   const percent = (/** @type {number} */ ms) => `${((100 * ms) / endMs).toFixed(2)}%`;
   /** @type {Map<string, string[]>} */

@@ -1,6 +1,6 @@
 // Tests that the terminal recording handles redrawn lines, scrolling and colors.
 import { expect, it } from 'vitest';
-import { Screen, svgOf } from './terminal-svg.js';
+import { Screen, renderSvg } from './terminal-svg.js';
 
 it('renders redrawn and scrolled rows as escaped, colored SVG text', () => {
   const screen = new Screen(2);
@@ -13,7 +13,7 @@ it('renders redrawn and scrolled rows as escaped, colored SVG text', () => {
     return { atMs: index * 100, rows: screen.rows() };
   });
 
-  const svg = svgOf(frames, { title: 'a test', columns: 20, height: 2, endMs: 400 });
+  const svg = renderSvg(frames, { title: 'a test', columns: 20, height: 2, endMs: 400 });
 
   expect(svg).toContain('<tspan x="16.0"> / step</tspan>');
   expect(svg).toContain(

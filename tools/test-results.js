@@ -31,7 +31,7 @@ export function readResult(file) {
 }
 
 /** @param {readonly Result[]} results @returns {Result} */
-export function sumOf(results) {
+export function mergeResults(results) {
   /** @param {'passed' | 'failed' | 'skipped'} key */
   const sum = (key) => results.reduce((total, result) => total + result[key], 0);
   return {
@@ -50,7 +50,7 @@ export function sumOf(results) {
  * @param {Result} result
  * @param {boolean} isPartialRun
  */
-export function closingLines({ passed, failed, skipped, proven, notTested }, isPartialRun) {
+export function formatSummary({ passed, failed, skipped, proven, notTested }, isPartialRun) {
   const runAllHint =
     '`npm run test:all` also runs the slow tests, including those that start processes.';
   return [

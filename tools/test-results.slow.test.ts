@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { closingLines, readResult, sumOf } from './test-results.js';
+import { formatSummary, readResult, mergeResults } from './test-results.js';
 
 const noEngineReason = 'containers are not tested here: no engine';
 const passingRun = {
@@ -22,14 +22,14 @@ const failingRun = {
 };
 
 it('sums the counts of two runs and prints each skip reason once', () => {
-  expect(closingLines(sumOf([passingRun, failingRun]), false)).toBe(
+  expect(formatSummary(mergeResults([passingRun, failingRun]), false)).toBe(
     `${noEngineReason}\nkeys are not read back\nverified: it boots\n5 passed, 1 failed, 1 skipped\n`,
   );
-  expect(closingLines(sumOf([]), false)).toBe('0 passed, 0 failed\n');
+  expect(formatSummary(mergeResults([]), false)).toBe('0 passed, 0 failed\n');
 });
 
 it('tells how to run the remaining tests after a partial run', () => {
-  expect(closingLines(passingRun, true)).toMatch(
+  expect(formatSummary(passingRun, true)).toMatch(
     /\n.*`npm run test:all`.*\n2 passed, 0 failed, 1 skipped\n$/,
   );
 });

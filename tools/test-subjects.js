@@ -8,7 +8,7 @@
  *
  * @type {Readonly<Record<string, readonly string[]>>}
  */
-export const subjects = {
+export const packagesByTestFile = {
   'bench/test/inside.slow.test.ts': ['kv-raft'],
   'bench/test/large.slow.test.ts': ['kv-raft'],
   'e2e/tests/alone/engine-restart.test.ts': ['cluster'],
@@ -52,7 +52,7 @@ export const subjects = {
  */
 export function isSelected(test, { affected, changed }) {
   if (!affected.some((directory) => test.startsWith(`${directory}/`))) return false;
-  const coveredPackages = subjects[test];
+  const coveredPackages = packagesByTestFile[test];
   if (coveredPackages === undefined) return true;
   const isSupportFile = (/** @type {string} */ file) =>
     /^(bench|e2e|examples)\//.test(file) && !/\.(test\.ts|md)$/.test(file);

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { isSelected, subjects } from './test-subjects.js';
+import { isSelected, packagesByTestFile } from './test-subjects.js';
 
 const fleetTest = 'e2e/tests/scenarios/fleet.test.ts';
 const affectedByCli = ['packages/cli', 'e2e'];
@@ -45,7 +45,7 @@ it.each([
 });
 
 it('lists only test files and packages that exist', () => {
-  const paths = Object.entries(subjects).flatMap(([test, names]) => [
+  const paths = Object.entries(packagesByTestFile).flatMap(([test, names]) => [
     test,
     ...names.map((name) => `packages/${name}`),
   ]);

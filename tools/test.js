@@ -14,7 +14,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { selectAffected } from './affected.js';
-import { closingLines, readResult, sumOf, writeResult } from './test-results.js';
+import { formatSummary, readResult, mergeResults, writeResult } from './test-results.js';
 
 const root = join(import.meta.dirname, '..');
 // Run vitest directly instead of through npx, because a signal would stop only npx.
@@ -68,13 +68,13 @@ function cleanUpAndExit() {
 }
 
 if (testGroup === 'total') {
-  printSummary(sumOf(['quick', 'others'].map(resultPath).map(readResult)), false);
+  printSummary(mergeResults(['quick', 'others'].map(resultPath).map(readResult)), false);
 } else {
   rmSync(resultPath(testGroup), { force: true });
   // Build first, because some tests run the built programs, which must match the current sources.
   const isBuilt =
     process.env['CORRAL_IS_BUILT'] === 'yes' || (await run('npm', ['run', '-s', 'package'])) === 0;
-  const { filters = [], leftOut: skipNotes = [] } =
+  const { filters = [], skipNotes = [] } =
     mode === 'affected' ? selectAffected(root, process.env['CORRAL_CI_BASE']) : {};
   const hasPassed =
     isBuilt && (await run(process.execPath, [vitest, 'run', ...filters, ...vitestArgs])) === 0;
@@ -91,6 +91,6 @@ if (testGroup === 'total') {
 
 /** @param {import('./test-results.js').Result} result @param {boolean} isPartialRun */
 function printSummary(result, isPartialRun) {
-  process.stdout.write(closingLines(result, isPartialRun));
+  process.stdout.write(formatSummary(result, isPartialRun));
   process.exitCode = result.failed === 0 ? 0 : 1;
 }

@@ -6,7 +6,7 @@ import { dirname, join, normalize } from 'node:path';
 import { packageNames } from '@corral/kit';
 import { nodeVersionMin } from '@corral/kit/needed-node';
 import { describe, expect, it } from 'vitest';
-import { circles, folderImports, importsOf } from './import-circles.js';
+import { findCycles, toDirectoryGraph, buildImportGraph } from './import-circles.js';
 
 const root = join(import.meta.dirname, '..');
 const trackedFiles = execFileSync(
@@ -222,25 +222,25 @@ describe('code', () => {
 
   it('has no import cycles between files or between directories', () => {
     const files = sourceFiles.filter((path) => /^(packages\/[^/]+\/src|e2e)\//.test(path));
-    const graph = importsOf(files, read);
-    expect(circles(graph)).toEqual([]);
-    expect(circles(folderImports(graph))).toEqual([]);
+    const graph = buildImportGraph(files, read);
+    expect(findCycles(graph)).toEqual([]);
+    expect(findCycles(toDirectoryGraph(graph))).toEqual([]);
 
     const texts: Readonly<Record<string, string>> = {
       'src/a.ts': "import type { B } from './b.js';\n",
       'src/b.ts': "export const c = import('./c/c.js');\n",
       'src/c/c.ts': "export { a } from '../a.js';\n",
     };
-    const imports = importsOf(Object.keys(texts), (path) => texts[path] ?? '');
-    expect(circles(imports)).toEqual(['src/a.ts -> src/b.ts -> src/c/c.ts -> src/a.ts']);
-    expect(circles(folderImports(imports))).toEqual(['src -> src/c -> src']);
+    const imports = buildImportGraph(Object.keys(texts), (path) => texts[path] ?? '');
+    expect(findCycles(imports)).toEqual(['src/a.ts -> src/b.ts -> src/c/c.ts -> src/a.ts']);
+    expect(findCycles(toDirectoryGraph(imports))).toEqual(['src -> src/c -> src']);
   });
 
   it('imports only downward between the layers of the cluster package', () => {
     const layers = ['client', 'keeper', 'nodes', 'model'];
     const layerIndex = (path: string): number => layers.indexOf(path.split('/')[3] ?? '');
     const files = productionFiles.filter((path) => layerIndex(path) >= 0);
-    const upwardImports = [...importsOf(files, read)].flatMap(([file, targets]) =>
+    const upwardImports = [...buildImportGraph(files, read)].flatMap(([file, targets]) =>
       [...targets]
         .filter((target) => layerIndex(target) < layerIndex(file))
         .map((target) => `${file} -> ${target}`),

@@ -84,7 +84,7 @@ async function boot(file, { role, central, workers }, home) {
         if (unit.state !== 'active')
           messages.push(`${unit.name} ${unit.state}: ${unit.reason ?? ''}`);
       }
-      return { cell: `${seconds} s`, said: messages };
+      return { cell: `${seconds} s`, messages };
     } finally {
       await cluster.down();
     }

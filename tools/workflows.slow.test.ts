@@ -73,7 +73,7 @@ describe.each(readdirSync(workflowsDir))('%s', (name) => {
 function publish(
   subcommand: string,
   { tag = `v${version}`, view = '' } = {},
-): { readonly code: number; readonly calls: string; readonly said: string } {
+): { readonly code: number; readonly calls: string; readonly stderr: string } {
   const binDir = mkdtempSync(join(tmpdir(), 'corral-publish-'));
   onTestFinished(() => rmSync(binDir, { recursive: true, force: true }));
   for (const program of ['docker', 'gh', 'npm', 'npx']) {
@@ -88,7 +88,7 @@ function publish(
     GH_TOKEN: 't',
   };
   const result = spawnSync(join(root, 'tools/publish.sh'), [subcommand], { env, encoding: 'utf8' });
-  return { code: result.status ?? -1, calls: result.stdout, said: result.stderr };
+  return { code: result.status ?? -1, calls: result.stdout, stderr: result.stderr };
 }
 
 const npmViewScript = (url: string, versions = '0.0.1'): string =>
@@ -153,7 +153,7 @@ npm publish --tag first --access public
     expect(publish('name', { view })).toEqual({
       code,
       calls: '',
-      said: expect.stringMatching(stderrPattern) as string,
+      stderr: expect.stringMatching(stderrPattern) as string,
     });
   });
 

@@ -3,18 +3,18 @@
 // members with a large store use much of the host even when idle.
 import { rpcs } from '@corral/etcd3';
 import { errorMessage } from '@corral/kit';
-import { Caller } from './caller.js';
-import { median, quantile, rounded, sum } from './numbers.js';
-import { figure, turns } from './row.js';
-import type { Context, Figure, Pair } from './row.js';
-import { restarted } from './rows/memory.js';
-import { SteadyClients } from './steady.js';
-import type { Waits } from './steady.js';
-import type { Trio } from './trio.js';
+import { GrpcClient } from './caller.js';
+import { median, quantile, formatNumber, sum } from './numbers.js';
+import { toMetric, runRounds } from './row.js';
+import type { BenchContext, Metric, PerSide } from './row.js';
+import { measureRestart } from './rows/memory.js';
+import { BackgroundClients } from './steady.js';
+import type { Latencies } from './steady.js';
+import type { BenchCluster } from './trio.js';
 
 /** One kind of large request to measure. */
-export type Case = {
-  readonly what: string;
+export type LargeRequest = {
+  readonly description: string;
   /**
    * How many times to send the request. By default it is repeated for the duration of a round. A
    * request that adds data needs a fixed count, or else the faster side or a longer round would
@@ -22,75 +22,82 @@ export type Case = {
    */
   readonly times?: number | undefined;
   /** Sends the request and returns its duration in milliseconds. If it rejects, the duration counts as infinite. */
-  readonly play: (cluster: Trio) => Promise<number>;
+  readonly run: (cluster: BenchCluster) => Promise<number>;
 };
 
 export type LargeBenchmarkOptions = {
   readonly rounds: number;
   /** Starts a cluster and loads the data that the requests operate on. */
-  readonly start: (side: 0 | 1, round: number) => Promise<Trio>;
-  readonly cases: readonly Case[];
+  readonly start: (side: 0 | 1, round: number) => Promise<BenchCluster>;
+  readonly requests: readonly LargeRequest[];
 };
 
 /** The latency of the background clients, in milliseconds. */
 type LatencyStats = Readonly<
-  Record<keyof Waits, { readonly p99: number; readonly slowest: number }>
+  Record<keyof Latencies, { readonly p99: number; readonly slowest: number }>
 >;
 
 type RoundResult = {
-  readonly quiet: LatencyStats;
-  readonly cases: readonly {
-    readonly tookMs: number;
-    readonly seen: LatencyStats;
+  readonly baseline: LatencyStats;
+  readonly requests: readonly {
+    readonly durationMs: number;
+    readonly latency: LatencyStats;
     readonly elections: number;
   }[];
   /** The resident memory of the largest member, in MiB. */
-  readonly memory: { readonly loaded: number; readonly played: number; readonly again: number };
+  readonly memory: {
+    readonly afterLoad: number;
+    readonly afterRequests: number;
+    readonly afterRestart: number;
+  };
   readonly restartMs: number;
 };
 
 /** How much a large request may add to the p99 latency of other clients. */
 const addedLatencyMaxMs = 50;
 
-export async function playLarge(
-  context: Context,
+export async function runLargeBenchmark(
+  context: BenchContext,
   options: LargeBenchmarkOptions,
-): Promise<readonly Figure[]> {
+): Promise<readonly Metric[]> {
   const rounds = Math.min(context.rounds, options.rounds);
-  const results = await turns({ ...context, rounds }, async (side, round): Promise<RoundResult> => {
-    await using cluster = await options.start(side, round);
-    const log = (text: string): void => context.say(`${cluster.side.name}: ${text}`);
-    const afterLoad = rssMiB(cluster);
-    log(`loaded: ${Math.round(afterLoad)} MiB a member`);
-    const measurements = await measureRequests(context, cluster, options.cases, log);
-    const afterRequests = rssMiB(cluster);
-    const restartMs = await restarted(cluster);
-    const memory = { loaded: afterLoad, played: afterRequests, again: rssMiB(cluster) };
-    log(
-      `${Math.round(afterRequests)} MiB; ${Math.round(memory.again)} after ${Math.round(restartMs)} ms of restart`,
-    );
-    return { ...measurements, memory, restartMs };
-  });
-  return toMetrics(results, options.cases);
+  const results = await runRounds(
+    { ...context, rounds },
+    async (side, round): Promise<RoundResult> => {
+      await using cluster = await options.start(side, round);
+      const log = (text: string): void => context.log(`${cluster.side.name}: ${text}`);
+      const afterLoad = rssMiB(cluster);
+      log(`loaded: ${Math.round(afterLoad)} MiB a member`);
+      const measurements = await measureRequests(context, cluster, options.requests, log);
+      const afterRequests = rssMiB(cluster);
+      const restartMs = await measureRestart(cluster);
+      const memory = { afterLoad, afterRequests, afterRestart: rssMiB(cluster) };
+      log(
+        `${Math.round(afterRequests)} MiB; ${Math.round(memory.afterRestart)} after ${Math.round(restartMs)} ms of restart`,
+      );
+      return { ...measurements, memory, restartMs };
+    },
+  );
+  return toMetrics(results, options.requests);
 }
 
 async function measureRequests(
-  { seconds }: Context,
-  cluster: Trio,
-  requests: readonly Case[],
+  { seconds }: BenchContext,
+  cluster: BenchCluster,
+  requests: readonly LargeRequest[],
   log: (text: string) => void,
-): Promise<Pick<RoundResult, 'quiet' | 'cases'>> {
-  using backgroundClients = new SteadyClients(cluster);
+): Promise<Pick<RoundResult, 'baseline' | 'requests'>> {
+  using backgroundClients = new BackgroundClients(cluster);
   // Warm up the background clients, whose code is not JIT-compiled yet.
-  await backgroundClients.during(() => sleep(seconds * 1000));
+  await backgroundClients.measureDuring(() => sleep(seconds * 1000));
   const baseline = toLatencyStats(
-    (await backgroundClients.during(() => sleep(seconds * 1000))).waits,
+    (await backgroundClients.measureDuring(() => sleep(seconds * 1000))).latencies,
   );
   log(`quiet: ${formatLatencyStats(baseline)}`);
-  const requestResults: RoundResult['cases'][number][] = [];
-  for (const { what: description, times, play: run } of requests) {
+  const requestResults: RoundResult['requests'][number][] = [];
+  for (const { description, times, run } of requests) {
     const term = await fetchTerm(cluster);
-    const { result: durationsMs, waits: latencies } = await backgroundClients.during(() =>
+    const { result: durationsMs, latencies } = await backgroundClients.measureDuring(() =>
       repeat({ times, seconds }, () => run(cluster)).catch((error: unknown) => {
         log(`${description}: ${errorMessage(error)}`);
         return [Infinity];
@@ -101,14 +108,14 @@ async function measureRequests(
     const elections = (await fetchTerm(cluster)) - term;
     const durationText = `${durationsMs.length} x ${Math.round(durationMs)} ms`;
     log(`${description}: ${durationText}; ${formatLatencyStats(latency)}; ${elections} elections`);
-    requestResults.push({ tookMs: durationMs, seen: latency, elections });
+    requestResults.push({ durationMs, latency, elections });
   }
-  return { quiet: baseline, cases: requestResults };
+  return { baseline, requests: requestResults };
 }
 
 /** Calls `run` `times` times, or for `seconds` if `times` is undefined. Returns the duration of each call. */
 async function repeat(
-  { times, seconds }: Pick<Case, 'times'> & Pick<Context, 'seconds'>,
+  { times, seconds }: Pick<LargeRequest, 'times'> & Pick<BenchContext, 'seconds'>,
   run: () => Promise<number>,
 ): Promise<number[]> {
   const deadline = performance.now() + seconds * 1000;
@@ -122,17 +129,17 @@ function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-function rssMiB(cluster: Trio): number {
+function rssMiB(cluster: BenchCluster): number {
   return cluster.rssBytes() / 2 ** 20;
 }
 
-async function fetchTerm({ members }: Trio): Promise<number> {
-  using client = new Caller(members[0]?.client ?? '');
+async function fetchTerm({ members }: BenchCluster): Promise<number> {
+  using client = new GrpcClient(members[0]?.clientUrl ?? '');
   const { header } = await client.call(rpcs.range, { key: 'term' });
   return header?.raftTerm ?? 0;
 }
 
-function toLatencyStats(latencies: Waits): LatencyStats {
+function toLatencyStats(latencies: Latencies): LatencyStats {
   const summarize = (latenciesMs: readonly number[]) => {
     return { p99: quantile(latenciesMs, 0.99), slowest: Math.max(...latenciesMs) };
   };
@@ -141,25 +148,25 @@ function toLatencyStats(latencies: Waits): LatencyStats {
 
 function formatLatencyStats({ writes, reads }: LatencyStats): string {
   const format = ({ p99, slowest }: LatencyStats['writes']) =>
-    `p99 ${rounded(p99)}, slowest ${rounded(slowest)} ms`;
+    `p99 ${formatNumber(p99)}, slowest ${formatNumber(slowest)} ms`;
   return `writes ${format(writes)}; reads ${format(reads)}`;
 }
 
 function toMetrics(
-  results: Pair<readonly RoundResult[]>,
-  requests: readonly Case[],
-): readonly Figure[] {
+  results: PerSide<readonly RoundResult[]>,
+  requests: readonly LargeRequest[],
+): readonly Metric[] {
   const countElections = (rounds: readonly RoundResult[]) => [
-    sum(rounds, (round) => sum(round.cases, ({ elections }) => elections)),
+    sum(rounds, (round) => sum(round.requests, ({ elections }) => elections)),
   ];
   const memoryMetric = (
     description: string,
     select: (memoryMetric: RoundResult['memory']) => number,
-  ): Figure =>
-    figure(results, description, 'MiB', (round) => select(round.memory), { ratioMost: 1 });
+  ): Metric =>
+    toMetric(results, description, 'MiB', (round) => select(round.memory), { ratioMost: 1 });
   return [
-    ...requests.map(({ what: description }, i) =>
-      figure(results, description, 'ms', (round) => round.cases[i]?.tookMs ?? Number.NaN, {
+    ...requests.map(({ description }, i) =>
+      toMetric(results, description, 'ms', (round) => round.requests[i]?.durationMs ?? Number.NaN, {
         ratioMost: 1,
       }),
     ),
@@ -171,10 +178,10 @@ function toMetrics(
     },
     ...toLatencyMetrics(results, 'writes'),
     ...toLatencyMetrics(results, 'reads'),
-    memoryMetric('memory of a member, loaded', ({ loaded: afterLoad }) => afterLoad),
-    memoryMetric('after these requests', ({ played: afterRequests }) => afterRequests),
-    memoryMetric('after a restart', ({ again: afterRestart }) => afterRestart),
-    figure(results, 'restart, until the first write', 'ms', ({ restartMs }) => restartMs, {
+    memoryMetric('memory of a member, loaded', ({ afterLoad }) => afterLoad),
+    memoryMetric('after these requests', ({ afterRequests }) => afterRequests),
+    memoryMetric('after a restart', ({ afterRestart }) => afterRestart),
+    toMetric(results, 'restart, until the first write', 'ms', ({ restartMs }) => restartMs, {
       ratioMost: 1,
     }),
   ];
@@ -182,22 +189,22 @@ function toMetrics(
 
 /** Returns the background clients' latency metrics, both undisturbed and during the worst of the large requests. */
 function toLatencyMetrics(
-  results: Pair<readonly RoundResult[]>,
-  kind: keyof Waits,
-): readonly Figure[] {
-  const baseline = figure(results, `other clients' ${kind}, p99, undisturbed`, 'ms', (round) => {
-    return round.quiet[kind].p99;
+  results: PerSide<readonly RoundResult[]>,
+  kind: keyof Latencies,
+): readonly Metric[] {
+  const baseline = toMetric(results, `other clients' ${kind}, p99, undisturbed`, 'ms', (round) => {
+    return round.baseline[kind].p99;
   });
   const worst = (statistic: 'p99' | 'slowest') => (round: RoundResult) =>
-    Math.max(...round.cases.map(({ seen: latency }) => latency[kind][statistic]));
+    Math.max(...round.requests.map(({ latency }) => latency[kind][statistic]));
   const p99Max = Math.round(median(baseline.values[0]) + addedLatencyMaxMs);
   return [
     baseline,
-    figure(results, 'p99 during the worst of these', 'ms', worst('p99'), {
+    toMetric(results, 'p99 during the worst of these', 'ms', worst('p99'), {
       most: p99Max,
       ratioMost: 1,
     }),
-    figure(results, 'slowest, undisturbed', 'ms', (round) => round.quiet[kind].slowest),
-    figure(results, 'slowest during the worst of these', 'ms', worst('slowest')),
+    toMetric(results, 'slowest, undisturbed', 'ms', (round) => round.baseline[kind].slowest),
+    toMetric(results, 'slowest during the worst of these', 'ms', worst('slowest')),
   ];
 }

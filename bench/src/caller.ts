@@ -3,13 +3,13 @@
 import { connect } from 'node:http2';
 import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
 import type { Rpc } from '@corral/etcd3';
-import { framed } from './grpc.js';
+import { frameMessage } from './grpc.js';
 
 const messageHeaderBytes = 5;
 const windowBytes = 2 ** 30;
 const grpcHeaders = { 'content-type': 'application/grpc', te: 'trailers', ':method': 'POST' };
 
-export class Caller implements Disposable {
+export class GrpcClient implements Disposable {
   readonly #session: ClientHttp2Session;
 
   constructor(url: string) {
@@ -43,12 +43,12 @@ export class Caller implements Disposable {
           reject(new Error(errorText || 'no response'));
         else resolve(rpc.response.decode(bytes.subarray(messageHeaderBytes)));
       });
-      stream.end(framed(rpc.request.encode(request)));
+      stream.end(frameMessage(rpc.request.encode(request)));
     });
   }
 
   /** Opens a stream, sends one message, and reads until the response bytes contain `text`. */
-  hear<Request extends object, Response extends object>(
+  streamUntil<Request extends object, Response extends object>(
     rpc: Rpc<Request, Response>,
     request: Parameters<Rpc<Request, Response>['request']['encode']>[0],
     text: string,
@@ -65,7 +65,7 @@ export class Caller implements Disposable {
       });
       stream.on('error', reject);
       stream.on('close', () => reject(new Error(`${rpc.path} ended before ${text}`)));
-      stream.write(framed(rpc.request.encode(request)));
+      stream.write(frameMessage(rpc.request.encode(request)));
     });
   }
 

@@ -3,12 +3,12 @@ import type { ChildProcess } from 'node:child_process';
 
 const running = new Set<ChildProcess>();
 
-export function held<Child extends ChildProcess>(child: Child): Child {
+export function trackChild<Child extends ChildProcess>(child: Child): Child {
   running.add(child);
   child.once('exit', () => running.delete(child));
   return child;
 }
 
-export function endAll(): void {
+export function killAllChildren(): void {
   for (const child of running) child.kill('SIGKILL');
 }

@@ -18,13 +18,13 @@ import type { DataDirOptions } from '@corral/kv-raft/host';
 import type { Entry } from '@corral/raft';
 import { Store } from '@corral/store';
 import type { WriteCommand } from '@corral/store';
-import { serves } from './http.js';
-import { startLoneMember } from './lone-member.js';
-import { median, rounded } from './numbers.js';
-import { load } from './wrk.js';
+import { waitUntilWritable } from './http.js';
+import { startStandaloneMember } from './lone-member.js';
+import { median, formatNumber } from './numbers.js';
+import { runWrk } from './wrk.js';
 
 type Component = {
-  readonly what: string;
+  readonly description: string;
   /** Returns the time of one operation in microseconds. */
   readonly measure: (dataDir: string) => Promise<number> | number;
 };
@@ -35,22 +35,25 @@ const identity = { clusterId: 'c1', memberId: 'a1' };
 const hardState = { term: 1, vote: 'a1', commit: 1 };
 
 export const components: readonly Component[] = [
-  { what: 'store: set one of 1,000 keys', measure: () => measureStoreSet(1_000) },
-  { what: 'store: set one of 100,000 keys', measure: () => measureStoreSet(100_000) },
-  { what: 'store: get one of 1,000 keys', measure: measureStoreGet },
-  { what: 'peers: an append of 16 entries to bytes and back', measure: measureCodec },
-  { what: 'log: a batch of one entry until it is durable', measure: (dir) => measureLog(dir, 1) },
-  { what: 'log: one entry of batches of 64', measure: (dir) => measureLog(dir, 64) },
+  { description: 'store: set one of 1,000 keys', measure: () => measureStoreSet(1_000) },
+  { description: 'store: set one of 100,000 keys', measure: () => measureStoreSet(100_000) },
+  { description: 'store: get one of 1,000 keys', measure: measureStoreGet },
+  { description: 'peers: an append of 16 entries to bytes and back', measure: measureCodec },
   {
-    what: 'HTTP: GET, 64 connections, wrk on the same cores',
+    description: 'log: a batch of one entry until it is durable',
+    measure: (dir) => measureLog(dir, 1),
+  },
+  { description: 'log: one entry of batches of 64', measure: (dir) => measureLog(dir, 64) },
+  {
+    description: 'HTTP: GET, 64 connections, wrk on the same cores',
     measure: (dir) => measureHttp(dir, 0),
   },
-  { what: 'HTTP: PUT without disk and peers', measure: (dir) => measureHttp(dir, 1) },
+  { description: 'HTTP: PUT without disk and peers', measure: (dir) => measureHttp(dir, 1) },
 ];
 
 /** Prints each component's median over several rounds. */
 export async function measureComponents(print: (line: string) => void): Promise<void> {
-  for (const { what: description, measure } of components) {
+  for (const { description, measure } of components) {
     const samples: number[] = [];
     for (let round = 0; round < rounds; round += 1) {
       const dataDir = mkdtempSync(join(tmpdir(), 'corral-bench-'));
@@ -60,7 +63,7 @@ export async function measureComponents(print: (line: string) => void): Promise<
         rmSync(dataDir, { recursive: true, force: true });
       }
     }
-    print(`${rounded(median(samples)).padStart(8)} µs  ${description}`);
+    print(`${formatNumber(median(samples)).padStart(8)} µs  ${description}`);
   }
 }
 
@@ -133,7 +136,7 @@ async function measureLog(dataDir: string, batchSize: number): Promise<number> {
 
 /** Measures a single member with no-op storage, behind Node's own HTTP server. */
 async function measureHttp(dataDir: string, writeRatio: number): Promise<number> {
-  const server = startLoneMember();
+  const server = startStandaloneMember();
   const app = createApp({
     backend: server.backend,
     clock: systemClock,
@@ -146,10 +149,10 @@ async function measureHttp(dataDir: string, writeRatio: number): Promise<number>
   await once(listener, 'listening');
   const url = `http://127.0.0.1:${(listener.address() as AddressInfo).port}`;
   try {
-    await serves(url);
+    await waitUntilWritable(url);
     const target = { urls: [url], connections: 64, seconds: 1 };
-    await load(dataDir, { name: 'fill', writes: 1 }, target);
-    const { perSecond } = await load(dataDir, { name: 'http', writes: writeRatio }, target);
+    await runWrk(dataDir, { name: 'fill', writeRatio: 1 }, target);
+    const { perSecond } = await runWrk(dataDir, { name: 'http', writeRatio }, target);
     return 1e6 / perSecond;
   } finally {
     listener.closeAllConnections();

@@ -2,11 +2,11 @@
 // request rate does not measure the members alone.
 import { execFileSync } from 'node:child_process';
 import { cpus } from 'node:os';
-import type { Trio } from './trio.js';
+import type { BenchCluster } from './trio.js';
 
 /** Runs `measure` with all members on the first core and the load generators on the others. */
-export async function withOwnCores<T>(
-  clusters: readonly Trio[],
+export async function withPinnedCores<T>(
+  clusters: readonly BenchCluster[],
   measure: () => Promise<T>,
 ): Promise<T> {
   const lastCore = cpus().length - 1;

@@ -4,14 +4,14 @@ const frameTypes = { data: 0, headers: 1, settings: 4 };
 const endHeadersFlag = 4;
 
 /** Adds gRPC's length prefix to an uncompressed message. */
-export function framed(message: Uint8Array): Buffer {
+export function frameMessage(message: Uint8Array): Buffer {
   const header = Buffer.alloc(5);
   header.writeUInt32BE(message.length, 1);
   return Buffer.concat([header, message]);
 }
 
 /** Encodes the connection preface and a first call, whose stream stays open after `message`. */
-export function openCall(host: string, path: string, message: Uint8Array): Buffer {
+export function encodeOpenCall(host: string, path: string, message: Uint8Array): Buffer {
   const headers = Object.entries({
     ':method': 'POST',
     ':scheme': 'http',
@@ -24,7 +24,7 @@ export function openCall(host: string, path: string, message: Uint8Array): Buffe
     Buffer.from(preface),
     encodeFrame(frameTypes.settings, 0, 0, Buffer.alloc(0)),
     encodeFrame(frameTypes.headers, endHeadersFlag, 1, Buffer.concat(headers)),
-    encodeFrame(frameTypes.data, 0, 1, framed(message)),
+    encodeFrame(frameTypes.data, 0, 1, frameMessage(message)),
   ]);
 }
 

@@ -3,12 +3,12 @@ import { execFile } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { held } from './children.js';
-import { framed } from './grpc.js';
+import { trackChild } from './children.js';
+import { frameMessage } from './grpc.js';
 import { median, quantile, sum } from './numbers.js';
 import type { LoadResult } from './wrk.js';
 
-export type Call = {
+export type GrpcCall = {
   readonly name: string;
   /** The gRPC method's path, such as /etcdserverpb.KV/Put. */
   readonly path: string;
@@ -17,7 +17,7 @@ export type Call = {
 
 type GrpcLoadOptions = {
   readonly urls: readonly string[];
-  readonly callers: number;
+  readonly concurrency: number;
   readonly seconds: number;
 };
 
@@ -28,10 +28,10 @@ const headers = ['content-type: application/grpc', 'te: trailers'].flatMap((head
 ]);
 
 /** Repeats `call` against all `urls` for `seconds`, with `concurrency` calls in flight in total. */
-export async function loadCalls(
+export async function runGrpcLoad(
   dir: string,
-  call: Call,
-  { urls, callers: concurrency, seconds }: GrpcLoadOptions,
+  call: GrpcCall,
+  { urls, concurrency, seconds }: GrpcLoadOptions,
 ): Promise<LoadResult> {
   // Write all message files before the first process reads one.
   const argsByUrl = urls.map((url) => prepareCallArgs(dir, call, url));
@@ -39,12 +39,12 @@ export async function loadCalls(
     urls.map(async (url, i) => {
       const streams = streamsPerConnection(i, urls, concurrency);
       const targetArgs = argsByUrl[i] ?? [];
-      const probe = readSummary(await h2load(['-n', '1', ...targetArgs]));
+      const probe = parseSummary(await runH2load(['-n', '1', ...targetArgs]));
       if (probe.dataBytes === 0) throw new Error(`${url} rejected ${call.path}`);
       const logPath = join(dir, `${call.name}-${i}.log`);
       const loadArgs = ['-D', `${seconds}`, '-c', `${connectionsPerMember}`, '-m', `${streams}`];
-      const { requests, dataBytes } = readSummary(
-        await h2load([...loadArgs, '--log-file', logPath, ...targetArgs]),
+      const { requests, dataBytes } = parseSummary(
+        await runH2load([...loadArgs, '--log-file', logPath, ...targetArgs]),
       );
       const latenciesMs = readFileSync(logPath, 'latin1').trimEnd().split('\n').map(parseLatencyMs);
       rmSync(logPath);
@@ -65,30 +65,34 @@ export async function loadCalls(
   };
 }
 
-type RepeatOptions = { readonly url: string; readonly times: number; readonly callers?: number };
+type RepeatOptions = {
+  readonly url: string;
+  readonly times: number;
+  readonly concurrency?: number;
+};
 
 /** Sends `call` a fixed number of times, sequentially by default. */
-export async function callTimes(
+export async function repeatGrpcCall(
   dir: string,
-  call: Call,
-  { url, times, callers: concurrency = 1 }: RepeatOptions,
+  call: GrpcCall,
+  { url, times, concurrency = 1 }: RepeatOptions,
 ): Promise<void> {
-  await h2load(['-n', `${times}`, '-m', `${concurrency}`, ...prepareCallArgs(dir, call, url)]);
+  await runH2load(['-n', `${times}`, '-m', `${concurrency}`, ...prepareCallArgs(dir, call, url)]);
 }
 
 /** When a call was sent and when its response arrived, in milliseconds since the epoch. */
-export type Timed = { readonly sentAt: number; readonly doneAt: number };
+export type CallTiming = { readonly sentAt: number; readonly doneAt: number };
 
 /**
  * Generates the same load as `runGrpcLoad`, but with one process per connection, which sends its
  * index in the HTTP header `header`. Returns each connection's call timings in the order in which
  * the calls were sent.
  */
-export function timeCalls(
+export function runTimedGrpcLoad(
   dir: string,
-  call: Call,
-  { urls, callers: concurrency, seconds, header }: GrpcLoadOptions & { readonly header: string },
-): Promise<Timed[][]> {
+  call: GrpcCall,
+  { urls, concurrency, seconds, header }: GrpcLoadOptions & { readonly header: string },
+): Promise<CallTiming[][]> {
   const connections = urls.flatMap((url, i) => {
     const args = [
       '-m',
@@ -100,7 +104,15 @@ export function timeCalls(
   return Promise.all(
     connections.map(async (args, i) => {
       const logPath = join(dir, `${call.name}-${i}.log`);
-      await h2load(['-D', `${seconds}`, '-H', `${header}: ${i}`, '--log-file', logPath, ...args]);
+      await runH2load([
+        '-D',
+        `${seconds}`,
+        '-H',
+        `${header}: ${i}`,
+        '--log-file',
+        logPath,
+        ...args,
+      ]);
       const lines = readFileSync(logPath, 'latin1').trimEnd().split('\n');
       rmSync(logPath);
       const timings = lines.map((line) => {
@@ -113,9 +125,9 @@ export function timeCalls(
 }
 
 /** Writes the call's message to a file, and returns the h2load arguments that send it to `url`. */
-function prepareCallArgs(dir: string, { name, path, message }: Call, url: string): string[] {
+function prepareCallArgs(dir: string, { name, path, message }: GrpcCall, url: string): string[] {
   const bodyPath = join(dir, name);
-  writeFileSync(bodyPath, framed(message));
+  writeFileSync(bodyPath, frameMessage(message));
   return ['-d', bodyPath, ...headers, `${url}${path}`];
 }
 
@@ -132,7 +144,7 @@ function streamsPerConnection(
 }
 
 /** Parses the summary that h2load prints when it finishes. */
-export function readSummary(text: string): { requests: number; dataBytes: number } {
+export function parseSummary(text: string): { requests: number; dataBytes: number } {
   const requests = /^requests: .* (\d+) succeeded/m.exec(text)?.[1];
   const dataBytes = /\((\d+)\) data$/m.exec(text)?.[1];
   if (requests === undefined || dataBytes === undefined) {
@@ -142,9 +154,9 @@ export function readSummary(text: string): { requests: number; dataBytes: number
 }
 
 /** Runs h2load and returns its stdout. */
-export async function h2load(args: readonly string[]): Promise<string> {
+export async function runH2load(args: readonly string[]): Promise<string> {
   const running = promisify(execFile)('h2load', args);
-  held(running.child);
+  trackChild(running.child);
   return (await running).stdout;
 }
 

@@ -6,8 +6,8 @@ import { poll, systemClock } from '@corral/kit';
 
 export type Api = 'v2' | 'v3';
 
-export type Answer = { readonly status: number; readonly text: string };
-export type SendRequest = (method: string, url: string, body?: string) => Promise<Answer>;
+export type HttpResponse = { readonly status: number; readonly text: string };
+export type SendRequest = (method: string, url: string, body?: string) => Promise<HttpResponse>;
 
 const formHeaders = { 'Content-Type': 'application/x-www-form-urlencoded' };
 const requestTimeoutMs = 8_000;
@@ -15,12 +15,12 @@ const readyTimeoutMs = 60_000;
 const agent = new Agent({ keepAlive: true });
 
 /** Rejects on a connection error or a timeout, but not on an error status. */
-export function exchange(
+export function sendRequest(
   method: string,
   url: string,
   body?: string,
   options: { readonly agent?: Agent | false; readonly timeoutMs?: number } = {},
-): Promise<Answer> {
+): Promise<HttpResponse> {
   return new Promise((resolve, reject) => {
     const headers = body === undefined ? {} : formHeaders;
     const signal = AbortSignal.timeout(options.timeoutMs ?? requestTimeoutMs);
@@ -41,7 +41,7 @@ export function exchange(
 }
 
 /** Calls `attempt` until it returns a value, ignoring its errors. Rejects after `timeoutMs`. */
-export function until<T>(
+export function retryUntil<T>(
   description: string,
   timeoutMs: number,
   attempt: (send: SendRequest) => Promise<T | undefined>,
@@ -53,14 +53,14 @@ export function until<T>(
     intervalMaxMs: 5,
     ...(signal && { signal }),
   };
-  return poll(() => attempt(exchange).catch(() => undefined), {
+  return poll(() => attempt(sendRequest).catch(() => undefined), {
     ...pollOptions,
     what: description,
     timeoutMs,
   });
 }
 
-export async function serves(
+export async function waitUntilWritable(
   clientUrl: string,
   api: Api = 'v2',
   signal?: AbortSignal,
@@ -71,19 +71,19 @@ export async function serves(
       : send('PUT', `${clientUrl}/v2/keys/ready`, 'value=1'));
     return status < 300 ? true : undefined;
   };
-  await until(`write at ${clientUrl}`, readyTimeoutMs, tryWrite, signal);
+  await retryUntil(`write at ${clientUrl}`, readyTimeoutMs, tryWrite, signal);
 }
 
 /** Rejects if the member is not running. */
 export async function isLeader(clientUrl: string, api: Api): Promise<boolean> {
   if (api === 'v3') {
-    const { text } = await exchange('POST', `${clientUrl}/v3/maintenance/status`, '{}');
+    const { text } = await sendRequest('POST', `${clientUrl}/v3/maintenance/status`, '{}');
     const { header, leader } = JSON.parse(text) as Record<string, unknown> & {
       readonly header: { readonly member_id: string };
     };
     return leader === header.member_id;
   }
-  const { status, text } = await exchange('GET', `${clientUrl}/v2/stats/self`);
+  const { status, text } = await sendRequest('GET', `${clientUrl}/v2/stats/self`);
   return status === 200 && (JSON.parse(text) as { state: string }).state === 'StateLeader';
 }
 
@@ -93,11 +93,11 @@ export function putOverJson(
   key: string,
   value: string,
   timeoutMs = requestTimeoutMs,
-): Promise<Answer> {
+): Promise<HttpResponse> {
   const body = writeJson(putRequest, { key, value });
-  return exchange('POST', `${clientUrl}/v3/kv/put`, body, { timeoutMs });
+  return sendRequest('POST', `${clientUrl}/v3/kv/put`, body, { timeoutMs });
 }
 
-export function rangeOverJson(clientUrl: string, key: string): Promise<Answer> {
-  return exchange('POST', `${clientUrl}/v3/kv/range`, writeJson(rangeRequest, { key }));
+export function rangeOverJson(clientUrl: string, key: string): Promise<HttpResponse> {
+  return sendRequest('POST', `${clientUrl}/v3/kv/range`, writeJson(rangeRequest, { key }));
 }

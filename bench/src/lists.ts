@@ -3,22 +3,22 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { rangeRequest, rpcs, writeJson } from '@corral/etcd3';
-import { framed } from './grpc.js';
-import { h2load, readSummary } from './h2load.js';
+import { frameMessage } from './grpc.js';
+import { runH2load, parseSummary } from './h2load.js';
 
 export type ListApi = 'gRPC' | 'JSON' | 'v2';
 
 /** The h2load arguments and the URL path of a list request. */
-type ListRequest = { readonly words: readonly string[]; readonly path: string };
+type ListRequest = { readonly args: readonly string[]; readonly path: string };
 
 /** The minimum size of a list response. A smaller one is an error, which gRPC also sends with HTTP status 200. */
-export type ExpectedSize = { readonly leastBytes: number };
+export type ExpectedSize = { readonly bytesMin: number };
 
 /**
  * Lists all keys under `prefix` with `clients` concurrent clients, and returns the milliseconds
  * until the last one finishes. Rejects if any request failed.
  */
-export async function list(
+export async function measureList(
   dir: string,
   url: string,
   options: {
@@ -27,13 +27,22 @@ export async function list(
     readonly clients: number;
   } & ExpectedSize,
 ): Promise<number> {
-  const { words: args, path } = prepareListRequest(dir, options);
+  const { args, path } = prepareListRequest(dir, options);
   const clients = `${options.clients}`;
   const startMs = performance.now();
-  const output = await h2load(['-n', clients, '-c', clients, '-m', '1', ...args, `${url}${path}`]);
+  const output = await runH2load([
+    '-n',
+    clients,
+    '-c',
+    clients,
+    '-m',
+    '1',
+    ...args,
+    `${url}${path}`,
+  ]);
   const durationMs = performance.now() - startMs;
-  const { dataBytes: bytes } = readSummary(output);
-  if (bytes >= options.clients * options.leastBytes) return durationMs;
+  const { dataBytes: bytes } = parseSummary(output);
+  if (bytes >= options.clients * options.bytesMin) return durationMs;
   throw new Error(`${clients} lists have ${bytes} bytes`);
 }
 
@@ -41,15 +50,15 @@ function prepareListRequest(
   dir: string,
   { api, prefix }: { readonly api: ListApi; readonly prefix: string },
 ): ListRequest {
-  if (api === 'v2') return { words: ['--h1'], path: `/v2/keys/${prefix}?recursive=true` };
+  if (api === 'v2') return { args: ['--h1'], path: `/v2/keys/${prefix}?recursive=true` };
   // '0' is the character after '/', so this range covers every key under the prefix.
   const range = { key: `${prefix}/`, rangeEnd: `${prefix}0` };
   const bodyPath = join(dir, `list-${api}`);
   if (api === 'gRPC') {
-    writeFileSync(bodyPath, framed(rangeRequest.encode(range)));
+    writeFileSync(bodyPath, frameMessage(rangeRequest.encode(range)));
     const headers = ['-H', 'content-type: application/grpc', '-H', 'te: trailers'];
-    return { words: [...headers, '-d', bodyPath], path: rpcs.range.path };
+    return { args: [...headers, '-d', bodyPath], path: rpcs.range.path };
   }
   writeFileSync(bodyPath, writeJson(rangeRequest, range));
-  return { words: ['--h1', '-d', bodyPath], path: '/v3/kv/range' };
+  return { args: ['--h1', '-d', bodyPath], path: '/v3/kv/range' };
 }

@@ -33,7 +33,7 @@ const noopTransport: Transport = {
 };
 
 /** The member elects itself within one election timeout. */
-export function startLoneMember(): EtcdServer {
+export function startStandaloneMember(): EtcdServer {
   const context = encodeChangeContext({ peerUrls, session: 0, sequence: 0 });
   const change = { kind: 'add', node: id, context } as const;
   const firstEntry = {

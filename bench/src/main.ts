@@ -4,39 +4,39 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { cpus, loadavg, release, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
-import { endAll } from './children.js';
+import { killAllChildren } from './children.js';
 import { measureComponents } from './components.js';
-import { dearer, describeCost } from './gate.js';
+import { findRegressions, formatRegression } from './gate.js';
 import { explainSlowest } from './inside/slowest.js';
 import { showTrace } from './inside/trace.js';
-import { readOptions, usage, usageError } from './options.js';
+import { parseOptions, usage, formatUsageError } from './options.js';
 import type { BenchOptions } from './options.js';
-import { buildCommit, nameOf } from './other-tree.js';
-import { readResults, renderJson, renderMarkdown, renderPicture, renderTable } from './report.js';
-import type { About, Result } from './report.js';
-import type { Context, Figure, Pair } from './row.js';
-import { rows } from './rows.js';
-import { put } from './rows/v3.js';
-import { Trio, corralOf, environment, newestEtcdWith } from './trio.js';
+import { buildCommit, resolveCommit } from './other-tree.js';
+import { parseResults, renderJson, renderMarkdown, renderChart, renderTable } from './report.js';
+import type { RunInfo, BenchmarkResult } from './report.js';
+import type { BenchContext, Metric, PerSide } from './row.js';
+import { allBenchmarks } from './rows.js';
+import { putCall } from './rows/v3.js';
+import { BenchCluster, createCorralSide, environment, findNewestEtcdSide } from './trio.js';
 import type { Api, Side } from './trio.js';
 
 const { stdout, stderr } = process;
 const repoRoot = join(import.meta.dirname, '../..');
 const missingProgramExitCode = 5;
-const corralSide = corralOf('corral', repoRoot);
+const corralSide = createCorralSide('corral', repoRoot);
 /** Returns the side to compare with for an API, or undefined if this host has none. */
 type FindOtherSide = (api: Api) => Side | undefined;
 
 function prepareOtherSides({ against }: BenchOptions, dir: string): FindOtherSide {
   if (against === undefined) {
-    const sides = { v2: newestEtcdWith('v2'), v3: newestEtcdWith('v3') };
+    const sides = { v2: findNewestEtcdSide('v2'), v3: findNewestEtcdSide('v3') };
     return (api) => sides[api];
   }
-  const name = nameOf(against);
+  const name = resolveCommit(against);
   const tree = join(dir, 'tree');
   stderr.write(`building ${name}\n`);
   buildCommit(name, tree);
-  const side = corralOf(name, tree);
+  const side = createCorralSide(name, tree);
   return () => side;
 }
 
@@ -44,60 +44,61 @@ async function runBenchmarks(
   options: BenchOptions,
   findOtherSide: FindOtherSide,
   dir: string,
-  onResult: (results: readonly Result[]) => void = () => undefined,
-): Promise<readonly Result[]> {
-  let shared: { readonly api: Api; readonly trios: Pair<Trio> } | undefined;
-  const startBoth = async (api: Api, sides: Pair<Side>): Promise<Pair<Trio>> => {
+  onResult: (results: readonly BenchmarkResult[]) => void = () => undefined,
+): Promise<readonly BenchmarkResult[]> {
+  let shared: { readonly api: Api; readonly clusters: PerSide<BenchCluster> } | undefined;
+  const startBoth = async (api: Api, sides: PerSide<Side>): Promise<PerSide<BenchCluster>> => {
     const sharedDir = mkdtempSync(join(dir, 'warm-'));
-    const start = (side: Side): Promise<Trio> => Trio.start({ side, folder: sharedDir, api });
+    const start = (side: Side): Promise<BenchCluster> =>
+      BenchCluster.start({ side, dir: sharedDir, api });
     return [await start(sides[0]), await start(sides[1])];
   };
   const stopBoth = async (): Promise<void> => {
-    for (const cluster of shared?.trios ?? []) await cluster.stop();
+    for (const cluster of shared?.clusters ?? []) await cluster.stop();
     shared = undefined;
   };
-  const results: Result[] = [];
+  const results: BenchmarkResult[] = [];
   try {
-    for (const benchmark of options.rows) {
+    for (const benchmark of options.benchmarks) {
       const log = (text: string): void => void stderr.write(`${benchmark.id.padEnd(12)} ${text}\n`);
       const otherSide = findOtherSide(benchmark.api ?? 'v2');
       if (otherSide === undefined) {
         log('skipped: no etcd on PATH has the v2 API');
         continue;
       }
-      const sides: Pair<Side> = [corralSide, otherSide];
+      const sides: PerSide<Side> = [corralSide, otherSide];
       const benchmarkDir = join(dir, benchmark.id);
       mkdirSync(benchmarkDir, { recursive: true });
-      if (benchmark.isWarm !== true) await stopBoth();
-      const context: Context = {
+      if (benchmark.usesSharedClusters !== true) await stopBoth();
+      const context: BenchContext = {
         sides,
-        folder: benchmarkDir,
+        dir: benchmarkDir,
         rounds: options.rounds,
         seconds: options.seconds,
         scale: options.scale,
-        say: log,
-        shared: async (api) => {
+        log,
+        getSharedClusters: async (api) => {
           if (shared?.api !== api) {
             await stopBoth();
-            shared = { api, trios: await startBoth(api, sides) };
+            shared = { api, clusters: await startBoth(api, sides) };
           }
-          return shared.trios;
+          return shared.clusters;
         },
       };
-      const metrics = await benchmark.play(context);
+      const metrics = await benchmark.run(context);
       if (metrics.length === 0) continue;
       // Goals are defined relative to etcd, so drop them when comparing with another commit.
       const reportedMetrics = options.against === undefined ? metrics : metrics.map(withoutGoal);
       const result = {
         id: benchmark.id,
-        what: benchmark.what,
+        what: benchmark.description,
         etcd: otherSide.version,
         figures: reportedMetrics,
       };
       results.push(result);
       onResult(results);
       rmSync(benchmarkDir, { recursive: true, force: true });
-      if (options.rows.length > 1)
+      if (options.benchmarks.length > 1)
         stderr.write(renderTable([result], [corralSide.name, otherSide.name]));
     }
   } finally {
@@ -108,18 +109,18 @@ async function runBenchmarks(
 
 /** If `--tolerance` is set, reruns the benchmarks that exceed it, and returns those that still do. */
 async function confirmRegressions(
-  results: readonly Result[],
-  { rows: benchmarks, tolerance }: BenchOptions,
-  rerun: (benchmarks: BenchOptions['rows']) => Promise<readonly Result[]>,
-): Promise<readonly Result[]> {
-  const suspected = tolerance === undefined ? [] : dearer(results, tolerance);
+  results: readonly BenchmarkResult[],
+  { benchmarks, tolerance }: BenchOptions,
+  rerun: (benchmarks: BenchOptions['benchmarks']) => Promise<readonly BenchmarkResult[]>,
+): Promise<readonly BenchmarkResult[]> {
+  const suspected = tolerance === undefined ? [] : findRegressions(results, tolerance);
   if (tolerance === undefined || suspected.length === 0) return [];
-  for (const result of suspected) stderr.write(`${describeCost(result)}: measuring again\n`);
+  for (const result of suspected) stderr.write(`${formatRegression(result)}: measuring again\n`);
   const ids = suspected.map(({ id }) => id);
-  return dearer(await rerun(benchmarks.filter(({ id }) => ids.includes(id))), tolerance);
+  return findRegressions(await rerun(benchmarks.filter(({ id }) => ids.includes(id))), tolerance);
 }
 
-function withoutGoal({ what, unit, values }: Figure): Figure {
+function withoutGoal({ what, unit, values }: Metric): Metric {
   return { what, unit, values };
 }
 
@@ -143,10 +144,10 @@ async function main(options: BenchOptions): Promise<number> {
   }
   const loadAverage = loadavg()[0] ?? 0;
   // Resolve the commit now, because HEAD may move during the run.
-  const commit = nameOf('HEAD');
+  const commit = resolveCommit('HEAD');
   const dir = mkdtempSync(join(tmpdir(), 'corral-bench-'));
   const cleanUp = (): void => {
-    endAll();
+    killAllChildren();
     rmSync(dir, { recursive: true, force: true, maxRetries: 9 });
   };
   for (const [signal, code] of [
@@ -161,13 +162,13 @@ async function main(options: BenchOptions): Promise<number> {
   try {
     if (options.kind === 'trace' || options.kind === 'slowest') {
       const inspect = { trace: showTrace, slowest: explainSlowest }[options.kind];
-      stdout.write(await inspect(put, dir, options.rounds * options.seconds));
+      stdout.write(await inspect(putCall, dir, options.rounds * options.seconds));
       return 0;
     }
     const findOtherSide = prepareOtherSides(options, dir);
     const otherSide = findOtherSide('v3');
     if (otherSide === undefined) throw new Error('there is no real etcd on PATH');
-    const runInfo: About = {
+    const runInfo: RunInfo = {
       sides: [corralSide.name, otherSide.name],
       commit,
       date: new Date().toISOString().slice(0, 10),
@@ -178,17 +179,17 @@ async function main(options: BenchOptions): Promise<number> {
     };
     // Save after each benchmark, so that an interrupted run keeps its results.
     const results = await runBenchmarks(options, findOtherSide, dir, (resultsSoFar) => {
-      if (options.write !== undefined) writeResults(options.write, resultsSoFar, runInfo);
+      if (options.outputDir !== undefined) writeResults(options.outputDir, resultsSoFar, runInfo);
     });
     if (results.length === 0) return missingProgramExitCode;
     stdout.write(
       options.json ? renderJson(results, runInfo) : `\n${renderTable(results, runInfo.sides)}`,
     );
     const regressions = await confirmRegressions(results, options, (benchmarks) => {
-      const rerunOptions = { ...options, rows: benchmarks, rounds: 2 * options.rounds };
+      const rerunOptions = { ...options, benchmarks, rounds: 2 * options.rounds };
       return runBenchmarks(rerunOptions, findOtherSide, join(dir, 'again'));
     });
-    for (const result of regressions) stderr.write(`${describeCost(result)}\n`);
+    for (const result of regressions) stderr.write(`${formatRegression(result)}\n`);
     return regressions.length > 0 ? 9 : 0;
   } finally {
     cleanUp();
@@ -196,17 +197,17 @@ async function main(options: BenchOptions): Promise<number> {
 }
 
 /** Writes the result files. Benchmarks that did not run this time keep their previous results. */
-function writeResults(dir: string, newResults: readonly Result[], runInfo: About): void {
+function writeResults(dir: string, newResults: readonly BenchmarkResult[], runInfo: RunInfo): void {
   mkdirSync(dir, { recursive: true });
   const path = join(dir, 'results.json');
   const previousResults = existsSync(path)
-    ? readResults(readFileSync(path, 'utf8'), runInfo.sides)
+    ? parseResults(readFileSync(path, 'utf8'), runInfo.sides)
     : [];
-  const results = rows.flatMap(({ id }) => {
+  const results = allBenchmarks.flatMap(({ id }) => {
     return [...newResults, ...previousResults].find((result) => result.id === id) ?? [];
   });
   writeFileSync(path, renderJson(results, runInfo));
-  writeFileSync(join(dir, 'results.svg'), renderPicture(results, runInfo.sides));
+  writeFileSync(join(dir, 'results.svg'), renderChart(results, runInfo.sides));
   writeFileSync(join(dir, 'results.md'), renderMarkdown(results, runInfo, 'results.svg'));
 }
 
@@ -221,9 +222,9 @@ function isInstalled(program: string): boolean {
 
 let options: BenchOptions | 'help' | undefined;
 try {
-  options = readOptions(process.argv.slice(2));
+  options = parseOptions(process.argv.slice(2));
 } catch (error) {
-  stderr.write(usageError(error));
+  stderr.write(formatUsageError(error));
   process.exitCode = 2;
 }
 if (options === 'help') stdout.write(usage);

@@ -18,7 +18,7 @@ export function sum<T>(items: readonly T[], valueOf: (item: T) => number): numbe
 }
 
 /** Formats a number with about three significant digits, which is as precise as these measurements are. */
-export function rounded(value: number): string {
+export function formatNumber(value: number): string {
   if (!Number.isFinite(value)) return '-';
   const digits = Math.max(0, 2 - Math.floor(Math.log10(Math.abs(value) || 1)));
   const text = value.toFixed(Math.min(digits, 3));

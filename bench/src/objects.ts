@@ -2,14 +2,19 @@
 // transactions that a member accepts.
 import { Agent } from 'node:http';
 import { rpcs } from '@corral/etcd3';
-import { Caller } from './caller.js';
-import { exchange } from './http.js';
-import type { Trio } from './trio.js';
+import { GrpcClient } from './caller.js';
+import { sendRequest } from './http.js';
+import type { BenchCluster } from './trio.js';
 
 /** Flags that let a member store all objects and accept large transactions. */
-export const largeFlags = ['--max-txn-ops', '10000', '--quota-backend-bytes', `${8 * 2 ** 30}`];
+export const largeStoreFlags = [
+  '--max-txn-ops',
+  '10000',
+  '--quota-backend-bytes',
+  `${8 * 2 ** 30}`,
+];
 
-export type Objects = {
+export type ObjectSet = {
   /** Every key starts with this prefix and a slash. */
   readonly prefix: string;
   readonly count: number;
@@ -22,26 +27,30 @@ const transactionConcurrency = 4;
 const connections = 64;
 const retryTimeoutMs = 60_000;
 
-const objectKey = ({ prefix }: Objects, i: number): string =>
+const objectKey = ({ prefix }: ObjectSet, i: number): string =>
   `${prefix}/k${i.toString().padStart(7, '0')}`;
 
-export async function fill(cluster: Trio, objects: Objects): Promise<void> {
+export async function fillV3(cluster: BenchCluster, objects: ObjectSet): Promise<void> {
   const { count, valueBytes } = objects;
   const objectBytes = objectKey(objects, 0).length + valueBytes;
   const batchSize = Math.max(
     1,
     Math.min(operationsMax, Math.floor(transactionBytes / (objectBytes + 16))),
   );
-  const { client: clientUrl } = await cluster.leader();
-  using grpcClient = new Caller(clientUrl);
+  const { clientUrl } = await cluster.waitForLeader();
+  using grpcClient = new GrpcClient(clientUrl);
   await runConcurrently(transactionConcurrency, Math.ceil(count / batchSize), async (batch) => {
-    const txn = transactionOf(objects, batch * batchSize, Math.min((batch + 1) * batchSize, count));
+    const txn = buildPutTransaction(
+      objects,
+      batch * batchSize,
+      Math.min((batch + 1) * batchSize, count),
+    );
     await retryWrite(() => grpcClient.call(rpcs.txn, txn));
   });
 }
 
 /** Builds a transaction that writes the objects from index `start` up to, but not including, `end`. */
-export function transactionOf(objects: Objects, start: number, end: number) {
+export function buildPutTransaction(objects: ObjectSet, start: number, end: number) {
   const value = 'v'.repeat(objects.valueBytes);
   const success = Array.from({ length: end - start }, (_, i) => ({
     requestPut: { key: objectKey(objects, start + i), value },
@@ -50,12 +59,12 @@ export function transactionOf(objects: Objects, start: number, end: number) {
 }
 
 /** Writes the objects through the v2 API, which takes one key per request. */
-export async function fillV2(cluster: Trio, objects: Objects): Promise<void> {
-  const { client: clientUrl } = await cluster.leader();
+export async function fillV2(cluster: BenchCluster, objects: ObjectSet): Promise<void> {
+  const { clientUrl } = await cluster.waitForLeader();
   const body = `value=${'v'.repeat(objects.valueBytes)}`;
   const agent = new Agent({ keepAlive: true });
   await runConcurrently(connections, objects.count, async (i) => {
-    const { status } = await exchange(
+    const { status } = await sendRequest(
       'PUT',
       `${clientUrl}/v2/keys/${objectKey(objects, i)}`,
       body,

@@ -1,12 +1,12 @@
 // Parses the command line of `npm run bench`.
 import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage } from '@corral/kit';
-import type { Row } from './row.js';
-import { rows } from './rows.js';
+import type { Benchmark } from './row.js';
+import { allBenchmarks } from './rows.js';
 
 export type BenchOptions = {
   readonly kind: 'rows' | 'components' | 'slowest' | 'trace';
-  readonly rows: readonly Row[];
+  readonly benchmarks: readonly Benchmark[];
   readonly rounds: number;
   readonly seconds: number;
   readonly scale: number;
@@ -16,14 +16,14 @@ export type BenchOptions = {
   readonly tolerance: number | undefined;
   readonly json: boolean;
   /** The directory in which to save the results. */
-  readonly write: string | undefined;
+  readonly outputDir: string | undefined;
 };
 
 export const usage = `npm run bench -- [ROW...] [options]
 
 Benchmarks three members of Corral's store against three members of the newest etcd on PATH, in alternating rounds,
 and prints medians and ratios. The v2 rows need etcd 3.5 or older. Without ROW, runs all rows that take under a minute.
-${rows.map((benchmark) => `  ${benchmark.id.padEnd(16)} ${benchmark.what}${formatUsageNote(benchmark)}`).join('\n')}
+${allBenchmarks.map((benchmark) => `  ${benchmark.id.padEnd(16)} ${benchmark.description}${formatUsageNote(benchmark)}`).join('\n')}
   components       microbenchmarks of the parts of a member, without etcd
 
   --all               also run the rows that take minutes
@@ -40,13 +40,13 @@ ${rows.map((benchmark) => `  ${benchmark.id.padEnd(16)} ${benchmark.what}${forma
 Exit codes: 0 success, 2 usage error, 5 a program is missing, 9 slower than --tolerance allows.
 `;
 
-function formatUsageNote({ long: isLong, isHuge }: Row): string {
+function formatUsageNote({ isLong, isHuge }: Benchmark): string {
   if (isHuge === true) return ' (over 20 GB of memory; not part of --all)';
   return isLong === true ? ' (minutes)' : '';
 }
 
 /** Throws a user-facing error if the arguments are invalid. */
-export function readOptions(args: readonly string[]): BenchOptions | 'help' {
+export function parseOptions(args: readonly string[]): BenchOptions | 'help' {
   const { values, positionals } = parseArgs({
     args: [...args],
     allowPositionals: true,
@@ -80,24 +80,24 @@ export function readOptions(args: readonly string[]): BenchOptions | 'help' {
   }
   return {
     kind: probeMode ?? (isComponents ? 'components' : 'rows'),
-    rows: isComponents ? [] : selectBenchmarks(positionals, values.all),
+    benchmarks: isComponents ? [] : selectBenchmarks(positionals, values.all),
     rounds: parsePositiveInteger('--rounds', values.rounds),
     seconds: parsePositiveInteger('--seconds', values.seconds),
     scale: parsePositive('--scale', values.scale),
     against: values.against,
     tolerance: tolerance === undefined ? undefined : parsePositive('--tolerance', tolerance) / 100,
     json: output === 'json',
-    write: values.write,
+    outputDir: values.write,
   };
 }
 
-function selectBenchmarks(ids: readonly string[], all: boolean): readonly Row[] {
+function selectBenchmarks(ids: readonly string[], all: boolean): readonly Benchmark[] {
   if (ids.length === 0)
-    return rows.filter(({ long: isLong, isHuge }) => (all ? isHuge : isLong) !== true);
+    return allBenchmarks.filter(({ isLong, isHuge }) => (all ? isHuge : isLong) !== true);
   return ids.map((id) => {
-    const benchmark = rows.find((candidate) => candidate.id === id);
+    const benchmark = allBenchmarks.find((candidate) => candidate.id === id);
     if (benchmark !== undefined) return benchmark;
-    const allIds = rows.map((candidate) => candidate.id).join(' ');
+    const allIds = allBenchmarks.map((candidate) => candidate.id).join(' ');
     throw new Error(`no such row: ${id}. Available rows: ${allIds} components`);
   });
 }
@@ -115,6 +115,6 @@ function parsePositiveInteger(name: string, text: string): number {
 }
 
 /** Formats an argument error, followed by a pointer to `--help`. */
-export function usageError(error: unknown): string {
+export function formatUsageError(error: unknown): string {
   return `${parseArgsErrorMessage(error)}\nSee npm run bench -- --help\n`;
 }

@@ -40,7 +40,7 @@ function copyNodeModules(repository: string, dir: string): void {
 }
 
 /** Returns a commit's short hash. Throws a user-facing error if the commit does not exist. */
-export function nameOf(commit: string): string {
+export function resolveCommit(commit: string): string {
   try {
     const args = ['rev-parse', '--short', '--verify', '--quiet', `${commit}^{commit}`];
     return execFileSync('git', args, { cwd: repoRoot, encoding: 'utf8' }).trim();

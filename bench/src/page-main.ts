@@ -17,7 +17,7 @@ import { browserOptions } from '@corral/kit/testing';
 import { chromium } from 'playwright-core';
 import type { Browser, Page } from 'playwright-core';
 import { median } from './numbers.js';
-import { cpuMsOf } from './trio.js';
+import { readCpuMs } from './trio.js';
 
 const { values } = parseArgs({
   options: {
@@ -144,7 +144,7 @@ function readCommandLine(pid: string): readonly string[] {
 
 function processTreeCpuMs(pid: number): number {
   const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? [];
-  return children.reduce((sum, child) => sum + processTreeCpuMs(Number(child)), cpuMsOf(pid));
+  return children.reduce((sum, child) => sum + processTreeCpuMs(Number(child)), readCpuMs(pid));
 }
 
 /** Kills the leader, and returns the milliseconds from the next election until the dashboard shows it. */

@@ -1,31 +1,31 @@
 // Measures the request rate of both sides, in alternating rounds of a few seconds.
-import { withOwnCores } from './cores.js';
-import { figure, turns } from './row.js';
-import type { Context, Figure, Goal, Pair } from './row.js';
-import type { Trio } from './trio.js';
+import { withPinnedCores } from './cores.js';
+import { toMetric, runRounds } from './row.js';
+import type { BenchContext, Metric, Goal, PerSide } from './row.js';
+import type { BenchCluster } from './trio.js';
 import type { LoadResult } from './wrk.js';
 
 /** The goal for writes when the members share one core. docs/benchmarks.md explains why it is not higher. */
-export const writesOnOneCore: Goal = { ratioLeast: 1.4 };
+export const oneCoreWriteGoal: Goal = { ratioLeast: 1.4 };
 
 export type RateOptions = {
   /** Sends requests as fast as the members can respond. */
-  readonly ask: (cluster: Trio, seconds: number) => Promise<LoadResult>;
-  readonly rate: Goal;
-  readonly p99?: Goal | undefined;
+  readonly runLoad: (cluster: BenchCluster, seconds: number) => Promise<LoadResult>;
+  readonly rateGoal: Goal;
+  readonly p99Goal?: Goal | undefined;
   /** The goal for the rate when the members run on a core of their own. */
-  readonly onOneCore?: Goal | undefined;
+  readonly oneCoreGoal?: Goal | undefined;
 };
 
 type RateResult = LoadResult & { readonly cpuMicros: number };
 
 export async function measureRates(
-  context: Context,
-  clusters: Pair<Trio>,
-  { ask: runLoad, rate: rateGoal, p99: p99Goal, onOneCore: oneCoreGoal }: RateOptions,
-): Promise<readonly Figure[]> {
-  const measure = (): Promise<Pair<readonly RateResult[]>> =>
-    turns(context, async (side) => {
+  context: BenchContext,
+  clusters: PerSide<BenchCluster>,
+  { runLoad, rateGoal, p99Goal, oneCoreGoal }: RateOptions,
+): Promise<readonly Metric[]> {
+  const measure = (): Promise<PerSide<readonly RateResult[]>> =>
+    runRounds(context, async (side) => {
       const cluster = clusters[side];
       const cpuMsBefore = cluster.cpuMs();
       const result = await runLoad(cluster, context.seconds);
@@ -36,17 +36,17 @@ export async function measureRates(
   const rateOf = ({ perSecond }: RateResult): number => perSecond;
   const results = await measure();
   const metrics = [
-    figure(results, 'requests', '/s', rateOf, rateGoal),
-    figure(results, 'p50', 'ms', ({ p50Ms }) => p50Ms),
-    figure(results, 'p99', 'ms', ({ p99Ms }) => p99Ms, p99Goal),
-    figure(results, 'CPU', 'µs/request', ({ cpuMicros }) => cpuMicros),
+    toMetric(results, 'requests', '/s', rateOf, rateGoal),
+    toMetric(results, 'p50', 'ms', ({ p50Ms }) => p50Ms),
+    toMetric(results, 'p99', 'ms', ({ p99Ms }) => p99Ms, p99Goal),
+    toMetric(results, 'CPU', 'µs/request', ({ cpuMicros }) => cpuMicros),
   ];
   // The one-core goal applies only against etcd. Two Corral versions are compared by their CPU time
   // instead.
   if (oneCoreGoal === undefined || clusters[1].side.version === undefined) return metrics;
-  const pinnedResults = await withOwnCores(clusters, measure);
+  const pinnedResults = await withPinnedCores(clusters, measure);
   return [
     ...metrics,
-    figure(pinnedResults, 'requests, members on one core', '/s', rateOf, oneCoreGoal),
+    toMetric(pinnedResults, 'requests, members on one core', '/s', rateOf, oneCoreGoal),
   ];
 }

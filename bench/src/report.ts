@@ -1,23 +1,23 @@
 // Formats benchmark results as a terminal table, as Markdown with a chart, and as JSON with all values.
-import { median, rounded } from './numbers.js';
-import type { Figure, Goal, Pair } from './row.js';
+import { median, formatNumber } from './numbers.js';
+import type { Metric, Goal, PerSide } from './row.js';
 
 /**
  * The result of one benchmark. The field names are those of results.json, where `what` is the
  * description and `figures` are the metrics.
  */
-export type Result = {
+export type BenchmarkResult = {
   readonly id: string;
   readonly what: string;
-  readonly figures: readonly Figure[];
+  readonly figures: readonly Metric[];
   /** The etcd version that was compared with. */
   readonly etcd?: string | undefined;
   /** Set if the result comes from an earlier run, to that run's commit. */
   readonly commit?: string | undefined;
 };
 
-export type About = {
-  readonly sides: Pair<string>;
+export type RunInfo = {
+  readonly sides: PerSide<string>;
   readonly commit: string;
   readonly date: string;
   readonly host: string;
@@ -30,7 +30,7 @@ export type About = {
 type TableLine = {
   readonly row: string;
   readonly what: string;
-  readonly values: Pair<string>;
+  readonly values: PerSide<string>;
   readonly ratio: string;
   readonly goal: string;
   readonly verdict: '' | 'met' | 'missed';
@@ -46,14 +46,14 @@ const ratioMax = 8;
  * Returns the median of the per-round ratios of Corral to the other side. Noise that affects both
  * sides in a round cancels out.
  */
-export function ratioOf({ values: [ours, theirs] }: Figure): number {
+export function medianRatio({ values: [ours, theirs] }: Metric): number {
   return median(ours.map((value, i) => value / (theirs[i] ?? Number.NaN)));
 }
 
 /** Returns undefined if the metric has no goal. */
-export function isMet(metric: Figure): boolean | undefined {
+export function isGoalMet(metric: Metric): boolean | undefined {
   const { ratioLeast, ratioMost, most } = metric.goal ?? {};
-  const ratio = ratioOf(metric);
+  const ratio = medianRatio(metric);
   const met = [
     ratioLeast === undefined ? undefined : ratio >= ratioLeast,
     ratioMost === undefined ? undefined : ratio <= ratioMost,
@@ -62,7 +62,7 @@ export function isMet(metric: Figure): boolean | undefined {
   return met.length === 0 ? undefined : met.every((check) => check);
 }
 
-export function renderTable(results: readonly Result[], sides: Pair<string>): string {
+export function renderTable(results: readonly BenchmarkResult[], sides: PerSide<string>): string {
   const headings = ['', '', ...formatSideNames(results, sides), 'ratio', 'goal', ''];
   const table = [headings, ...results.flatMap(toTableLines).map(toCells)];
   const widths = headings.map((_, i) => Math.max(...table.map((cells) => cells[i]?.length ?? 0)));
@@ -81,7 +81,10 @@ export function renderTable(results: readonly Result[], sides: Pair<string>): st
 }
 
 /** Returns the sides' names, adding the etcd version if it is the same for all results. */
-function formatSideNames(results: readonly Result[], [ours, theirs]: Pair<string>): Pair<string> {
+function formatSideNames(
+  results: readonly BenchmarkResult[],
+  [ours, theirs]: PerSide<string>,
+): PerSide<string> {
   const [version, ...otherVersions] = new Set(results.map(({ etcd }) => etcd));
   return [
     ours,
@@ -90,8 +93,8 @@ function formatSideNames(results: readonly Result[], [ours, theirs]: Pair<string
 }
 
 export function renderMarkdown(
-  results: readonly Result[],
-  runInfo: About,
+  results: readonly BenchmarkResult[],
+  runInfo: RunInfo,
   chartFile: string,
 ): string {
   const { sides, commit, date, host, load } = runInfo;
@@ -116,7 +119,7 @@ ${table.map((cells) => `| ${cells.join(' | ')} |`).join('\n')}
 `;
 }
 
-export function renderJson(results: readonly Result[], runInfo: About): string {
+export function renderJson(results: readonly BenchmarkResult[], runInfo: RunInfo): string {
   const rows = results.map(({ id, what, etcd, figures: metrics, commit = runInfo.commit }) => ({
     id,
     what,
@@ -127,9 +130,9 @@ export function renderJson(results: readonly Result[], runInfo: About): string {
       unit: metric.unit,
       ours: metric.values[0],
       theirs: metric.values[1],
-      ratio: ratioOf(metric),
+      ratio: medianRatio(metric),
       goal: metric.goal,
-      met: isMet(metric),
+      met: isGoalMet(metric),
     })),
   }));
   return `${JSON.stringify({ schema: 1, ...runInfo, rows }, undefined, 2)}\n`;
@@ -139,14 +142,14 @@ export function renderJson(results: readonly Result[], runInfo: About): string {
  * Parses the output of `renderJson`, and sets each result's commit. Returns no results if the file
  * compared different sides.
  */
-export function readResults(json: string, sides: Pair<string>): readonly Result[] {
-  type JsonRow = Omit<Result, 'figures'> & {
-    readonly figures: readonly (Omit<Figure, 'values'> & {
+export function parseResults(json: string, sides: PerSide<string>): readonly BenchmarkResult[] {
+  type JsonRow = Omit<BenchmarkResult, 'figures'> & {
+    readonly figures: readonly (Omit<Metric, 'values'> & {
       readonly ours: readonly (number | null)[];
       readonly theirs: readonly (number | null)[];
     })[];
   };
-  type JsonFile = Pick<About, 'sides' | 'commit'> & { readonly rows: readonly JsonRow[] };
+  type JsonFile = Pick<RunInfo, 'sides' | 'commit'> & { readonly rows: readonly JsonRow[] };
   const { sides: savedSides, commit: fileCommit, rows } = JSON.parse(json) as JsonFile;
   if (savedSides.join() !== sides.join()) return [];
   return rows.map(({ id, what, etcd, figures: metrics, commit = fileCommit }) => ({
@@ -172,15 +175,19 @@ export function readResults(json: string, sides: Pair<string>): readonly Result[
  * Renders an SVG bar chart of the ratios that have a goal. Longer bars are better, and the dashed
  * line marks parity.
  */
-export function renderPicture(results: readonly Result[], sides: Pair<string>): string {
+export function renderChart(results: readonly BenchmarkResult[], sides: PerSide<string>): string {
   const bars = results.flatMap(({ what, figures: metrics }) =>
     metrics
       .filter(({ goal, values }) => goal !== undefined && values[1].length > 0)
       .filter(({ goal }) => goal?.ratioLeast !== undefined || goal?.ratioMost !== undefined)
       .map((metric) => {
-        const ratio = ratioOf(metric);
+        const ratio = medianRatio(metric);
         const speedup = metric.goal?.ratioLeast === undefined ? 1 / ratio : ratio;
-        return { label: `${what}: ${metric.what}`, better: speedup, isMet: isMet(metric) === true };
+        return {
+          label: `${what}: ${metric.what}`,
+          better: speedup,
+          isMet: isGoalMet(metric) === true,
+        };
       }),
   );
   const height = (bars.length + 2) * lineHeight;
@@ -190,7 +197,7 @@ export function renderPicture(results: readonly Result[], sides: Pair<string>): 
     const width = Math.max(1, Math.min(ratioMax, speedup) * scale);
     return `  <text x="${labelWidth - 8}" y="${y + 15}" text-anchor="end">${escapeXml(label)}</text>
   <rect x="${labelWidth}" y="${y + 4}" width="${width.toFixed(1)}" height="14" fill="${met ? '#2a7f62' : '#c0653a'}"/>
-  <text x="${(labelWidth + width + 6).toFixed(1)}" y="${y + 15}">${rounded(speedup)}x</text>`;
+  <text x="${(labelWidth + width + 6).toFixed(1)}" y="${y + 15}">${formatNumber(speedup)}x</text>`;
   });
   const parityX = labelWidth + scale;
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${labelWidth + barWidth + 60}" height="${height}" font-family="sans-serif" font-size="12">
@@ -203,7 +210,7 @@ ${rows.join('\n')}
 }
 
 /** Lists the benchmarks by etcd version, unless all used the same one. The v2 benchmarks may need an older etcd. */
-function formatEtcdVersions(results: readonly Result[]): string {
+function formatEtcdVersions(results: readonly BenchmarkResult[]): string {
   const versions = [...new Set(results.map(({ etcd }) => etcd))].filter(
     (version) => version !== undefined,
   );
@@ -217,8 +224,9 @@ function formatEtcdVersions(results: readonly Result[]): string {
 }
 
 /** Lists the benchmarks by their number of rounds, which can differ between runs. */
-function formatRoundCounts(results: readonly Result[]): string {
-  const countRounds = ({ figures: metrics }: Result): number => metrics[0]?.values[0].length ?? 0;
+function formatRoundCounts(results: readonly BenchmarkResult[]): string {
+  const countRounds = ({ figures: metrics }: BenchmarkResult): number =>
+    metrics[0]?.values[0].length ?? 0;
   return [...new Set(results.map(countRounds))]
     .sort((a, b) => a - b)
     .map((rounds) => {
@@ -228,7 +236,7 @@ function formatRoundCounts(results: readonly Result[]): string {
     .join('\n');
 }
 
-function formatEarlierRuns(results: readonly Result[], current: string): string {
+function formatEarlierRuns(results: readonly BenchmarkResult[], current: string): string {
   const commits = [...new Set(results.map(({ commit }) => commit))];
   return commits
     .filter((commit) => commit !== undefined && commit !== current)
@@ -239,20 +247,20 @@ function formatEarlierRuns(results: readonly Result[], current: string): string 
     .join('');
 }
 
-function toTableLines({ what, figures: metrics }: Result): TableLine[] {
+function toTableLines({ what, figures: metrics }: BenchmarkResult): TableLine[] {
   return metrics.map((metric, i) => {
     const [ours, theirs] = metric.values;
     const unit = metric.unit === '' ? '' : ` ${metric.unit}`;
-    const met = isMet(metric);
+    const met = isGoalMet(metric);
     return {
       row: i === 0 ? what : '',
       what: metric.what,
       values: [
-        `${rounded(median(ours))}${unit}`,
-        theirs.length === 0 ? '' : rounded(median(theirs)),
+        `${formatNumber(median(ours))}${unit}`,
+        theirs.length === 0 ? '' : formatNumber(median(theirs)),
       ],
       // Leave the ratio empty if it is undefined, as for 0 divided by 0.
-      ratio: Number.isFinite(ratioOf(metric)) ? ratioOf(metric).toFixed(2) : '',
+      ratio: Number.isFinite(medianRatio(metric)) ? medianRatio(metric).toFixed(2) : '',
       goal: formatGoal(metric.goal, unit),
       verdict: met === undefined ? '' : met ? 'met' : 'missed',
     };

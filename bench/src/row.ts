@@ -1,5 +1,5 @@
 // Defines a benchmark (one row of the results table), its metrics and their goals.
-import type { Api, Side, Trio } from './trio.js';
+import type { Api, Side, BenchCluster } from './trio.js';
 
 /**
  * The limits that a metric must meet. Ratios are Corral's value divided by the other side's. The
@@ -13,40 +13,40 @@ export type Goal = {
 };
 
 /** One value for each side. Corral is first, and etcd or another commit is second. */
-export type Pair<T> = readonly [ours: T, theirs: T];
+export type PerSide<T> = readonly [ours: T, theirs: T];
 
-export type Figure = {
+export type Metric = {
   /** The metric's name, such as "requests" or "p99". */
   readonly what: string;
   readonly unit: string;
   /** Each side's value in each round. */
-  readonly values: Pair<readonly number[]>;
+  readonly values: PerSide<readonly number[]>;
   readonly goal?: Goal | undefined;
 };
 
-export type Context = {
-  readonly sides: Pair<Side>;
+export type BenchContext = {
+  readonly sides: PerSide<Side>;
   /** An empty directory for this benchmark's exclusive use. */
-  readonly folder: string;
+  readonly dir: string;
   /** How many times each side is measured. */
   readonly rounds: number;
   /** The duration of the load in each round. */
   readonly seconds: number;
   /** Scales the data size of the benchmarks that fill a store. 1 is the full size. */
   readonly scale: number;
-  readonly say: (text: string) => void;
+  readonly log: (text: string) => void;
   /**
    * Returns a three-member cluster for each side. It is shared by the benchmarks of one API, which
    * must leave it as they found it.
    */
-  readonly shared: (api: Api) => Promise<Pair<Trio>>;
+  readonly getSharedClusters: (api: Api) => Promise<PerSide<BenchCluster>>;
 };
 
-export type Row = {
+export type Benchmark = {
   readonly id: string;
-  readonly what: string;
+  readonly description: string;
   /** True if the benchmark takes minutes. It then runs only when named or with --all. */
-  readonly long?: boolean;
+  readonly isLong?: boolean;
   /** True if real etcd needs more memory for the benchmark than most hosts have. It then runs only when named. */
   readonly isHuge?: boolean;
   /** The API that the benchmark requires. The default is v2, which the newest etcd versions lack. */
@@ -55,8 +55,8 @@ export type Row = {
    * True if the benchmark uses the shared clusters. For all other benchmarks they are stopped, to
    * free the host.
    */
-  readonly isWarm?: boolean;
-  readonly play: (context: Context) => Promise<readonly Figure[]>;
+  readonly usesSharedClusters?: boolean;
+  readonly run: (context: BenchContext) => Promise<readonly Metric[]>;
 };
 
 /**
@@ -64,26 +64,26 @@ export type Row = {
  * of a measurement, such as dirty pages that are still being flushed, then affect both sides
  * equally.
  */
-export async function turns<T>(
-  context: Pick<Context, 'rounds' | 'say'>,
+export async function runRounds<T>(
+  context: Pick<BenchContext, 'rounds' | 'log'>,
   measure: (side: 0 | 1, round: number) => Promise<T>,
-): Promise<Pair<readonly T[]>> {
+): Promise<PerSide<readonly T[]>> {
   const results: [T[], T[]] = [[], []];
   for (let round = 0; round < context.rounds; round += 1) {
     const order = round % 2 === 0 ? ([0, 1] as const) : ([1, 0] as const);
     for (const side of order) results[side].push(await measure(side, round));
-    context.say(`round ${round + 1} of ${context.rounds}`);
+    context.log(`round ${round + 1} of ${context.rounds}`);
   }
   return results;
 }
 
 /** Builds a metric by selecting one value from each round's result. */
-export function figure<T>(
-  results: Pair<readonly T[]>,
+export function toMetric<T>(
+  results: PerSide<readonly T[]>,
   what: string,
   unit: string,
   select: (result: T) => number,
   goal?: Goal,
-): Figure {
+): Metric {
   return { what, unit, values: [results[0].map(select), results[1].map(select)], goal };
 }

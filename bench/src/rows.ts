@@ -1,29 +1,29 @@
 // All benchmarks, in the order of the results table.
-import type { Row } from './row.js';
-import { failoverRows } from './rows/failover.js';
-import { growthRows } from './rows/growth.js';
-import { kubernetesRows } from './rows/kubernetes.js';
-import { largeRows } from './rows/large.js';
-import { loadRows } from './rows/load.js';
-import { memoryRows } from './rows/memory.js';
-import { profileRows } from './rows/profile.js';
-import { proxyRows } from './rows/proxy.js';
-import { scaleRows } from './rows/scale.js';
-import { startRows } from './rows/start.js';
-import { v3Rows } from './rows/v3.js';
-import { watchRows } from './rows/watch.js';
+import type { Benchmark } from './row.js';
+import { failoverBenchmarks } from './rows/failover.js';
+import { growthBenchmarks } from './rows/growth.js';
+import { kubernetesBenchmarks } from './rows/kubernetes.js';
+import { largeRequestBenchmarks } from './rows/large.js';
+import { loadBenchmarks } from './rows/load.js';
+import { memoryBenchmarks } from './rows/memory.js';
+import { profileBenchmarks } from './rows/profile.js';
+import { proxyBenchmarks } from './rows/proxy.js';
+import { scaleBenchmarks } from './rows/scale.js';
+import { startBenchmarks } from './rows/start.js';
+import { v3Benchmarks } from './rows/v3.js';
+import { watchBenchmarks } from './rows/watch.js';
 
-export const rows: readonly Row[] = [
-  ...loadRows,
-  ...proxyRows,
-  ...v3Rows,
-  ...kubernetesRows,
-  ...watchRows,
-  ...profileRows,
-  ...startRows,
-  ...failoverRows,
-  ...memoryRows,
-  ...growthRows,
-  ...scaleRows,
-  ...largeRows,
+export const allBenchmarks: readonly Benchmark[] = [
+  ...loadBenchmarks,
+  ...proxyBenchmarks,
+  ...v3Benchmarks,
+  ...kubernetesBenchmarks,
+  ...watchBenchmarks,
+  ...profileBenchmarks,
+  ...startBenchmarks,
+  ...failoverBenchmarks,
+  ...memoryBenchmarks,
+  ...growthBenchmarks,
+  ...scaleBenchmarks,
+  ...largeRequestBenchmarks,
 ];

@@ -1,19 +1,19 @@
 // A process that writes and reads single keys at a low, fixed rate and records each request's
 // latency. It runs separately, so that the benchmark's own work cannot delay it.
 import { rpcs } from '@corral/etcd3';
-import { Caller } from './caller.js';
-import type { Waits } from './steady.js';
+import { GrpcClient } from './caller.js';
+import type { Latencies } from './steady.js';
 
 const intervalMs = 50;
 const retryMs = 10;
 const value = 'v'.repeat(256);
 const urls = process.argv.slice(2);
 
-let latencies: { -readonly [Kind in keyof Waits]: number[] } = { writes: [], reads: [] };
+let latencies: { -readonly [Kind in keyof Latencies]: number[] } = { writes: [], reads: [] };
 const inFlight = new Set<Promise<void>>();
 
 /** Retries until the request succeeds, because that is how long a real client would wait. */
-async function sendWithRetry(url: string, kind: keyof Waits, dueAt: number): Promise<void> {
+async function sendWithRetry(url: string, kind: keyof Latencies, dueAt: number): Promise<void> {
   const { [kind]: samples } = latencies;
   const key = `steady/${url}`;
   for (;;) {
@@ -30,10 +30,10 @@ async function sendWithRetry(url: string, kind: keyof Waits, dueAt: number): Pro
   }
 }
 
-const clients = new Map<string, Caller>();
+const clients = new Map<string, GrpcClient>();
 
-function getClient(url: string): Caller {
-  const client = clients.get(url) ?? new Caller(url);
+function getClient(url: string): GrpcClient {
+  const client = clients.get(url) ?? new GrpcClient(url);
   clients.set(url, client);
   return client;
 }

@@ -3,9 +3,9 @@ import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { held } from './children.js';
+import { trackChild } from './children.js';
 import { environment } from './trio.js';
-import type { Trio } from './trio.js';
+import type { BenchCluster } from './trio.js';
 
 /** The child process needs the compiled file, even when tests import this module as TypeScript source. */
 const program = join(import.meta.dirname, '../dist/steady-main.js');
@@ -14,30 +14,32 @@ const program = join(import.meta.dirname, '../dist/steady-main.js');
 const windowMinMs = 150;
 
 /** The latency of each request, in milliseconds. */
-export type Waits = { readonly writes: readonly number[]; readonly reads: readonly number[] };
+export type Latencies = { readonly writes: readonly number[]; readonly reads: readonly number[] };
 
-export class SteadyClients implements Disposable {
+export class BackgroundClients implements Disposable {
   readonly #child: ChildProcess;
 
-  constructor(cluster: Trio) {
-    const urls = cluster.members.map(({ client: clientUrl }) => clientUrl);
-    this.#child = held(fork(program, urls, { env: environment, execArgv: [] }));
+  constructor(cluster: BenchCluster) {
+    const urls = cluster.members.map(({ clientUrl }) => clientUrl);
+    this.#child = trackChild(fork(program, urls, { env: environment, execArgv: [] }));
   }
 
   /** Runs `work`, and returns its result with the clients' latencies during that time. */
-  async during<T>(work: () => Promise<T>): Promise<{ readonly result: T; readonly waits: Waits }> {
+  async measureDuring<T>(
+    work: () => Promise<T>,
+  ): Promise<{ readonly result: T; readonly latencies: Latencies }> {
     await this.#nextWindow();
     const [result] = await Promise.all([
       work(),
       new Promise((resolve) => setTimeout(resolve, windowMinMs)),
     ]);
-    return { result, waits: await this.#nextWindow() };
+    return { result, latencies: await this.#nextWindow() };
   }
 
-  async #nextWindow(): Promise<Waits> {
+  async #nextWindow(): Promise<Latencies> {
     const reply = once(this.#child, 'message');
     this.#child.send('next');
-    const [latencies] = (await reply) as [Waits];
+    const [latencies] = (await reply) as [Latencies];
     return latencies;
   }
 

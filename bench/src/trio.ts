@@ -6,8 +6,8 @@ import { readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { shellQuote } from '@corral/kit';
 import { findRealEtcds } from '@corral/kit/testing';
-import { held } from './children.js';
-import { isLeader, serves, until } from './http.js';
+import { trackChild } from './children.js';
+import { isLeader, waitUntilWritable, retryUntil } from './http.js';
 import type { Api } from './http.js';
 import { sum } from './numbers.js';
 
@@ -24,22 +24,22 @@ export type Side = {
 };
 
 /** Returns the side for Corral's store in a built checkout of this repository. */
-export function corralOf(name: string, tree: string): Side {
+export function createCorralSide(name: string, tree: string): Side {
   const program = [process.execPath, join(tree, 'packages/kv-raft/bin/etcd2.js')];
   return { name, program, v3Flags: ['--enable-v3'] };
 }
 
 export type Member = {
   readonly name: string;
-  readonly client: string;
-  readonly peer: string;
+  readonly clientUrl: string;
+  readonly peerUrl: string;
   child: ChildProcess | undefined;
 };
 
 export type BenchClusterOptions = {
   readonly side: Side;
   /** The directory in which the members store their data. */
-  readonly folder: string;
+  readonly dir: string;
   readonly members?: number;
   /** The default is v2 only. */
   readonly api?: Api;
@@ -70,7 +70,7 @@ export const environment = {
 const leaderTimeoutMs = 20_000;
 
 /** Returns the newest real etcd on PATH that supports `api`. */
-export function newestEtcdWith(api: Api): Side | undefined {
+export function findNewestEtcdSide(api: Api): Side | undefined {
   const etcd = findRealEtcds(searchPath).find(({ hasV2 }) => api === 'v3' || hasV2);
   if (etcd === undefined) return undefined;
   const { version, hasV2, path } = etcd;
@@ -79,13 +79,13 @@ export function newestEtcdWith(api: Api): Side | undefined {
   return { name: 'etcd', version, program: args, v3Flags: [] };
 }
 
-export function start(
+export function spawnServer(
   { program: [program = '', ...args] }: Side,
   flags: readonly string[],
   extraEnv: Readonly<Record<string, string>> = {},
 ) {
   const env = { ...environment, ...extraEnv };
-  return held(spawn(program, [...args, ...flags], { stdio: 'ignore', env }));
+  return trackChild(spawn(program, [...args, ...flags], { stdio: 'ignore', env }));
 }
 
 /**
@@ -95,7 +95,7 @@ export function start(
 const runOctet = 100 + (process.pid % 150);
 let networkCount = 0;
 
-export class Trio implements AsyncDisposable {
+export class BenchCluster implements AsyncDisposable {
   readonly side: Side;
   readonly members: readonly Member[];
   readonly #options: BenchClusterOptions;
@@ -107,18 +107,18 @@ export class Trio implements AsyncDisposable {
     const network = `127.${runOctet}.${networkCount}`;
     this.members = Array.from({ length: options.members ?? 3 }, (_, i) => ({
       name: `m${i + 1}`,
-      client: `http://${network}.${i + 1}:2379`,
-      peer: `http://${network}.${i + 1}:2380`,
+      clientUrl: `http://${network}.${i + 1}:2379`,
+      peerUrl: `http://${network}.${i + 1}:2380`,
       child: undefined,
     }));
   }
 
   /** Starts all members and waits until they accept writes. */
-  static async start(options: BenchClusterOptions): Promise<Trio> {
-    const cluster = new Trio(options);
+  static async start(options: BenchClusterOptions): Promise<BenchCluster> {
+    const cluster = new BenchCluster(options);
     try {
-      for (const member of cluster.members) cluster.begin(member);
-      await cluster.ready();
+      for (const member of cluster.members) cluster.startMember(member);
+      await cluster.waitUntilReady();
       return cluster;
     } catch (error) {
       await cluster.stop();
@@ -126,22 +126,27 @@ export class Trio implements AsyncDisposable {
     }
   }
 
-  get cluster(): string {
-    return this.members.map(({ name, peer: peerUrl }) => `${name}=${peerUrl}`).join(',');
+  get initialCluster(): string {
+    return this.members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
   }
 
   /** Returns the name and URLs for an additional member, without starting it. */
-  spare(): Member {
+  planExtraMember(): Member {
     const name = `m${this.members.length + 1}`;
     const [firstMember] = this.members;
-    const host = `${new URL(firstMember?.client ?? '').hostname.slice(0, -1)}${this.members.length + 1}`;
-    return { name, client: `http://${host}:2379`, peer: `http://${host}:2380`, child: undefined };
+    const host = `${new URL(firstMember?.clientUrl ?? '').hostname.slice(0, -1)}${this.members.length + 1}`;
+    return {
+      name,
+      clientUrl: `http://${host}:2379`,
+      peerUrl: `http://${host}:2380`,
+      child: undefined,
+    };
   }
 
   /** Starts a member's process. `extraFlags` override the common flags. */
-  begin(member: Member, extraFlags: readonly string[] = []): void {
-    const { folder: dir, flags = [], side, api, failover } = this.#options;
-    const { name, client: clientUrl, peer: peerUrl } = member;
+  startMember(member: Member, extraFlags: readonly string[] = []): void {
+    const { dir, flags = [], side, api, failover } = this.#options;
+    const { name, clientUrl, peerUrl } = member;
     const args = [
       '--name',
       name,
@@ -156,28 +161,30 @@ export class Trio implements AsyncDisposable {
       '--initial-advertise-peer-urls',
       peerUrl,
       '--initial-cluster',
-      this.cluster,
+      this.initialCluster,
       '--initial-cluster-token',
       side.name,
       ...(api === 'v3' ? side.v3Flags : []),
       ...flags,
       ...extraFlags,
     ];
-    member.child = start(side, args, failover && { ETCD_FAILOVER: failover });
+    member.child = spawnServer(side, args, failover && { ETCD_FAILOVER: failover });
   }
 
   get api(): Api {
     return this.#options.api ?? 'v2';
   }
 
-  async ready(): Promise<void> {
-    await this.whileAllRun((signal) =>
-      Promise.all(this.members.map(({ client: clientUrl }) => serves(clientUrl, this.api, signal))),
+  async waitUntilReady(): Promise<void> {
+    await this.abortOnMemberExit((signal) =>
+      Promise.all(
+        this.members.map(({ clientUrl }) => waitUntilWritable(clientUrl, this.api, signal)),
+      ),
     );
   }
 
   /** Runs `wait` with a signal that aborts as soon as a member exits. */
-  async whileAllRun(wait: (signal: AbortSignal) => Promise<unknown>): Promise<void> {
+  async abortOnMemberExit(wait: (signal: AbortSignal) => Promise<unknown>): Promise<void> {
     const exitController = new AbortController();
     const removeListeners = this.members.map(({ name, child }) => {
       const onExit = (code: number | null, signal: string | null): void => {
@@ -195,12 +202,10 @@ export class Trio implements AsyncDisposable {
     }
   }
 
-  leader(): Promise<Member> {
-    return until(`a leader of ${this.side.name}`, leaderTimeoutMs, async () => {
+  waitForLeader(): Promise<Member> {
+    return retryUntil(`a leader of ${this.side.name}`, leaderTimeoutMs, async () => {
       const leaderFlags = await Promise.all(
-        this.members.map(({ client: clientUrl }) =>
-          isLeader(clientUrl, this.api).catch(() => false),
-        ),
+        this.members.map(({ clientUrl }) => isLeader(clientUrl, this.api).catch(() => false)),
       );
       return this.members[leaderFlags.indexOf(true)];
     });
@@ -208,7 +213,7 @@ export class Trio implements AsyncDisposable {
 
   /** Returns the total user and system CPU time of all members so far. */
   cpuMs(): number {
-    return sum(this.members, ({ child }) => cpuMsOf(child?.pid));
+    return sum(this.members, ({ child }) => readCpuMs(child?.pid));
   }
 
   /** Returns the resident memory of the largest member. */
@@ -217,7 +222,7 @@ export class Trio implements AsyncDisposable {
   }
 
   async stop(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
-    await Promise.all(this.members.map((member) => end(member, signal)));
+    await Promise.all(this.members.map((member) => stopMember(member, signal)));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -226,7 +231,10 @@ export class Trio implements AsyncDisposable {
 }
 
 /** Kills a member's process and waits for it to exit. */
-export async function end(member: Member, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
+export async function stopMember(
+  member: Member,
+  signal: NodeJS.Signals = 'SIGKILL',
+): Promise<void> {
   const { child } = member;
   if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
   const exited = new Promise((resolve) => child.once('exit', resolve));
@@ -235,7 +243,7 @@ export async function end(member: Member, signal: NodeJS.Signals = 'SIGKILL'): P
 }
 
 /** Reads a process's user and system CPU time from /proc/PID/stat. */
-export function cpuMsOf(pid: number | undefined): number {
+export function readCpuMs(pid: number | undefined): number {
   if (pid === undefined) return 0;
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');

@@ -1,11 +1,11 @@
 // Sends a given number of writes in short wrk runs, and logs the progress after each.
-import type { Context } from './row.js';
-import type { Trio } from './trio.js';
-import { load } from './wrk.js';
+import type { BenchContext } from './row.js';
+import type { BenchCluster } from './trio.js';
+import { runWrk } from './wrk.js';
 import type { LoadResult, Workload } from './wrk.js';
 
 export type WriteOptions = {
-  readonly wanted: number;
+  readonly countMin: number;
   readonly workload: Workload;
   /** The URLs to send to. Defaults to all members. */
   readonly urls?: readonly string[];
@@ -13,18 +13,18 @@ export type WriteOptions = {
 };
 
 /** Returns the result of each wrk run. Rejects if any request failed. */
-export async function write(
-  { folder: dir, seconds, say: log }: Context,
-  cluster: Trio,
+export async function writeAtLeast(
+  { dir, seconds, log }: BenchContext,
+  cluster: BenchCluster,
   options: WriteOptions,
 ): Promise<readonly LoadResult[]> {
-  const { wanted: countMin, workload, connections = 256 } = options;
-  const urls = options.urls ?? cluster.members.map(({ client: clientUrl }) => clientUrl);
+  const { countMin, workload, connections = 256 } = options;
+  const urls = options.urls ?? cluster.members.map(({ clientUrl }) => clientUrl);
   const results: LoadResult[] = [];
   let written = 0;
   while (written < countMin) {
     const name = `${workload.name}${results.length}`;
-    const result = await load(dir, { ...workload, name }, { urls, connections, seconds });
+    const result = await runWrk(dir, { ...workload, name }, { urls, connections, seconds });
     if (result.errors > 0)
       throw new Error(`${cluster.side.name}: ${result.errors} requests failed`);
     results.push(result);

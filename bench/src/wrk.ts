@@ -3,20 +3,20 @@
 import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { held } from './children.js';
+import { trackChild } from './children.js';
 import { median, sum } from './numbers.js';
 
 export type Workload = {
   readonly name: string;
   /** The fraction of requests that are writes. The rest are reads. */
-  readonly writes: number;
+  readonly writeRatio: number;
   readonly valueBytes?: number;
   readonly keys?: number;
   /**
    * If true, every write uses a new key that no other request or differently named workload uses,
    * so the store grows.
    */
-  readonly growing?: boolean;
+  readonly isGrowing?: boolean;
   /** A query string for reads, such as ?quorum=true. */
   readonly query?: string;
   /** If set, reads fetch this path instead of a key. */
@@ -36,7 +36,7 @@ export type LoadResult = {
 let runCount = 0;
 
 /** Runs a workload against all `urls` for `seconds`, dividing `connections` among them. */
-export async function load(
+export async function runWrk(
   dir: string,
   workload: Workload,
   target: {
@@ -53,7 +53,7 @@ export async function load(
   const results = await Promise.all(
     urls.map((url, i) => {
       const scriptFile = `${scriptPath}-${i}.lua`;
-      writeFileSync(scriptFile, luaOf(workload, i));
+      writeFileSync(scriptFile, buildLuaScript(workload, i));
       return spawnWrk(scriptFile, url, perUrl + (i < remainder ? 1 : 0), seconds);
     }),
   );
@@ -83,7 +83,7 @@ function spawnWrk(
       scriptPath,
       url,
     ];
-    const wrk = held(spawn('wrk', args, { stdio: ['ignore', 'pipe', 'inherit'] }));
+    const wrk = trackChild(spawn('wrk', args, { stdio: ['ignore', 'pipe', 'inherit'] }));
     let output = '';
     wrk.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
     wrk.on('error', reject);
@@ -102,13 +102,13 @@ function spawnWrk(
 }
 
 /** Builds the wrk script for the URL at `urlIndex`. */
-export function luaOf(workload: Workload, urlIndex: number): string {
+export function buildLuaScript(workload: Workload, urlIndex: number): string {
   const {
     name,
-    writes: writeRatio,
+    writeRatio,
     valueBytes = 32,
     keys = 1_000,
-    growing: isGrowing = false,
+    isGrowing = false,
     query = '',
     path,
   } = workload;

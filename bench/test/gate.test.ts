@@ -1,9 +1,9 @@
 // Tests which results count as a CPU regression.
 import { expect, it } from 'vitest';
-import { dearer, describeCost } from '../src/gate.js';
-import type { Result } from '../src/report.js';
+import { findRegressions, formatRegression } from '../src/gate.js';
+import type { BenchmarkResult } from '../src/report.js';
 
-const makeResult = (id: string, ours: number, theirs: number): Result => ({
+const makeResult = (id: string, ours: number, theirs: number): BenchmarkResult => ({
   id,
   what: id.toUpperCase(),
   figures: [
@@ -19,6 +19,8 @@ it('reports only CPU time regressions that exceed the tolerance', () => {
     makeResult('watch', 40, 50),
   ];
 
-  expect(dearer(results, 0.2).map(describeCost)).toEqual(['PUT: 30 % more CPU time per request']);
-  expect(dearer(results, 0.05)).toHaveLength(2);
+  expect(findRegressions(results, 0.2).map(formatRegression)).toEqual([
+    'PUT: 30 % more CPU time per request',
+  ]);
+  expect(findRegressions(results, 0.05)).toHaveLength(2);
 });

@@ -5,8 +5,8 @@ import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
-import { framed, openCall } from '../src/grpc.js';
-import { readSummary } from '../src/h2load.js';
+import { frameMessage, encodeOpenCall } from '../src/grpc.js';
+import { parseSummary } from '../src/h2load.js';
 
 it('encodes a call whose stream stays open after the first message', async () => {
   const server = createServer();
@@ -15,14 +15,14 @@ it('encodes a call whose stream stays open after the first message', async () =>
   try {
     const streamEvent = once(server, 'stream') as Promise<[ServerHttp2Stream, IncomingHttpHeaders]>;
     const message = Buffer.from('question');
-    socket.write(openCall('here', '/Service/Method', message));
+    socket.write(encodeOpenCall('here', '/Service/Method', message));
     const [stream, headers] = await streamEvent;
     expect(headers).toMatchObject({
       ':path': '/Service/Method',
       ':authority': 'here',
       'content-type': 'application/grpc',
     });
-    expect((await once(stream, 'data'))[0]).toEqual(framed(message));
+    expect((await once(stream, 'data'))[0]).toEqual(frameMessage(message));
     expect(stream.readableEnded).toBe(false);
   } finally {
     socket.destroy();
@@ -36,6 +36,6 @@ it("parses the request count and data bytes from h2load's summary", () => {
     'traffic: 692.74KB (709363) total, 19.97KB (20452) headers (space savings 94.73%), 33B (640) data',
     '',
   ].join('\n');
-  expect(readSummary(text)).toEqual({ requests: 19, dataBytes: 640 });
-  expect(() => readSummary('no such host')).toThrow('h2load gave no result: no such host');
+  expect(parseSummary(text)).toEqual({ requests: 19, dataBytes: 640 });
+  expect(() => parseSummary('no such host')).toThrow('h2load gave no result: no such host');
 });

@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
-import { largeRows } from '../src/rows/large.js';
-import { corralOf } from '../src/trio.js';
+import { largeRequestBenchmarks } from '../src/rows/large.js';
+import { createCorralSide } from '../src/trio.js';
 import type { Side } from '../src/trio.js';
 
 const repoRoot = join(import.meta.dirname, '../..');
@@ -25,19 +25,20 @@ beforeAll(() => {
 it.runIf(hasH2load)(
   'gives both sides the same work and reports a positive value for each metric',
   async () => {
-    const benchmark = largeRows.find(({ id }) => id === 'v3-large-changes');
+    const benchmark = largeRequestBenchmarks.find(({ id }) => id === 'v3-large-changes');
     const dir = mkdtempSync(join(tmpdir(), 'corral-bench-'));
     onTestFinished(() => rmSync(dir, { recursive: true, force: true, maxRetries: 9 }));
     const logLines: string[] = [];
 
-    const metrics = await benchmark!.play({
-      sides: [corralOf('one', repoRoot), withoutV2],
-      folder: dir,
+    const metrics = await benchmark!.run({
+      sides: [createCorralSide('one', repoRoot), withoutV2],
+      dir,
       rounds: 1,
       seconds: 0.1,
       scale: 0.001,
-      say: (text) => logLines.push(text),
-      shared: () => Promise.reject(new Error('this benchmark must not use the shared clusters')),
+      log: (text) => logLines.push(text),
+      getSharedClusters: () =>
+        Promise.reject(new Error('this benchmark must not use the shared clusters')),
     });
 
     expect(logLines.flatMap((text) => /^\w+: transaction .*: \d+ x/.exec(text) ?? [])).toEqual([

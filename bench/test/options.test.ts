@@ -1,11 +1,11 @@
 // Tests the argument parsing of `npm run bench`.
 import { expect, it } from 'vitest';
-import { readOptions, usageError } from '../src/options.js';
-import { rows } from '../src/rows.js';
+import { parseOptions, formatUsageError } from '../src/options.js';
+import { allBenchmarks } from '../src/rows.js';
 
 const selectIds = (...args: string[]): readonly string[] => {
-  const options = readOptions(args);
-  return options === 'help' ? [] : options.rows.map(({ id }) => id);
+  const options = parseOptions(args);
+  return options === 'help' ? [] : options.benchmarks.map(({ id }) => id);
 };
 
 it('selects the short benchmarks by default, and long ones with --all or by name', () => {
@@ -26,15 +26,15 @@ it.each([
   [['--tolerance', 'ten'], '--tolerance ten: expected a number above 0'],
   [['-o', 'yaml'], '-o yaml: expected table or json'],
 ])('rejects the arguments %j with a clear error', (args, message) => {
-  expect(() => readOptions(args)).toThrow(message);
+  expect(() => parseOptions(args)).toThrow(message);
 });
 
 it('points to --help after a usage error', () => {
-  expect(usageError(new Error('no'))).toBe('no\nSee npm run bench -- --help\n');
+  expect(formatUsageError(new Error('no'))).toBe('no\nSee npm run bench -- --help\n');
 });
 
 it('requires the v2 API only for the v3 benchmarks that also list through v2', () => {
-  const requiringV2 = rows.filter(({ id, api }) => id.startsWith('v3-') && api !== 'v3');
+  const requiringV2 = allBenchmarks.filter(({ id, api }) => id.startsWith('v3-') && api !== 'v3');
 
   expect(requiringV2.map(({ id }) => id)).toEqual(['v3-large-lists', 'v3-larger-lists']);
 });

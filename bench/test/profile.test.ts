@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { sharesOf } from '../src/rows/profile.js';
+import { computeTimeShares } from '../src/rows/profile.js';
 
 const frame = (id: number, functionName: string, url = '', lineNumber = 0) => ({
   id,
@@ -20,7 +20,7 @@ it('computes shares of the busy time within the analysis window', () => {
   const samples = [3, 1, 2, 3, 4, 5, 6, 7, 3];
   const durationsMs = [500, 100, 10, 40, 10, 20, 15, 5, 500];
 
-  const shares = sharesOf(
+  const shares = computeTimeShares(
     { nodes, samples, timeDeltas: durationsMs.map((durationMs) => durationMs * 1000) },
     { fromEndMs: 690, toEndMs: 10 },
   );

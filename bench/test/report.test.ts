@@ -1,18 +1,18 @@
 // Tests the statistics and the output formats of benchmark results.
 import { expect, it } from 'vitest';
-import { quantile, rounded } from '../src/numbers.js';
+import { quantile, formatNumber } from '../src/numbers.js';
 import {
-  isMet,
-  ratioOf,
-  readResults,
+  isGoalMet,
+  medianRatio,
+  parseResults,
   renderJson,
   renderMarkdown,
-  renderPicture,
+  renderChart,
   renderTable,
 } from '../src/report.js';
-import type { Result } from '../src/report.js';
+import type { BenchmarkResult } from '../src/report.js';
 
-const results: readonly Result[] = [
+const results: readonly BenchmarkResult[] = [
   {
     id: 'put',
     what: 'PUT',
@@ -41,7 +41,7 @@ const results: readonly Result[] = [
 it('computes the ratio as the median of the per-round ratios', () => {
   const [requests] = results[0]!.figures;
 
-  expect(ratioOf(requests!)).toBe(2.1);
+  expect(medianRatio(requests!)).toBe(2.1);
 });
 
 it('renders medians, ratios and goal verdicts in the table', () => {
@@ -70,11 +70,11 @@ it('shows the etcd version in the heading only if all results share it', () => {
   expect(renderMarkdown(singleVersion, runInfo, 'results.svg')).toContain(
     '| corral | etcd 3.5.30 | ratio |',
   );
-  expect(renderPicture(singleVersion, runInfo.sides)).toContain('times better than etcd 3.5.30');
+  expect(renderChart(singleVersion, runInfo.sides)).toContain('times better than etcd 3.5.30');
 });
 
 it('reports no verdict for a metric without a goal', () => {
-  expect(results[0]!.figures.map(isMet)).toEqual([true, false, undefined]);
+  expect(results[0]!.figures.map(isGoalMet)).toEqual([true, false, undefined]);
 });
 
 const runInfo = {
@@ -96,7 +96,7 @@ it('includes the commit, the host and the round counts in the Markdown', () => {
 });
 
 it('draws a bar for each ratio that has a goal', () => {
-  const chart = renderPicture(results, ['corral', 'etcd']);
+  const chart = renderChart(results, ['corral', 'etcd']);
 
   expect(chart.match(/<rect x=/g)).toHaveLength(2);
   expect(chart).toContain('>2.10x<');
@@ -104,7 +104,7 @@ it('draws a bar for each ratio that has a goal', () => {
 });
 
 it('formats numbers with three significant digits', () => {
-  expect([0.1234, 1.234, 12.34, 123.4, 12_345, 0].map(rounded)).toEqual([
+  expect([0.1234, 1.234, 12.34, 123.4, 12_345, 0].map(formatNumber)).toEqual([
     '0.123',
     '1.23',
     '12.3',
@@ -119,7 +119,7 @@ it('picks an actual value as a quantile instead of interpolating', () => {
 });
 
 it('reads saved results back with the commit that produced them', () => {
-  const parsed = readResults(renderJson(results, runInfo), runInfo.sides);
+  const parsed = parseResults(renderJson(results, runInfo), runInfo.sides);
 
   expect(parsed).toEqual(results.map((result) => ({ ...result, commit: 'abc1234' })));
   expect(renderMarkdown(parsed, { ...runInfo, commit: 'def5678' }, 'results.svg')).toContain(
@@ -129,5 +129,5 @@ it('reads saved results back with the commit that produced them', () => {
 });
 
 it('ignores saved results that compared different sides', () => {
-  expect(readResults(renderJson(results, runInfo), ['corral', 'abc1234'])).toEqual([]);
+  expect(parseResults(renderJson(results, runInfo), ['corral', 'abc1234'])).toEqual([]);
 });

@@ -1,11 +1,11 @@
 // Tests the order in which the two sides are measured.
 import { expect, it } from 'vitest';
-import { turns } from '../src/row.js';
+import { runRounds } from '../src/row.js';
 
 it("alternates which side goes first and keeps each side's results separate", async () => {
   const order: number[] = [];
 
-  const results = await turns({ rounds: 3, say: () => undefined }, (side, round) => {
+  const results = await runRounds({ rounds: 3, log: () => undefined }, (side, round) => {
     order.push(side);
     return Promise.resolve(`${side} in ${round}`);
   });

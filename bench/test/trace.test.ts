@@ -1,6 +1,6 @@
 // Tests the formatting of the call chains that `--trace` prints.
 import { expect, it } from 'vitest';
-import { drawTrace } from '../src/inside/trace.js';
+import { formatTrace } from '../src/inside/trace.js';
 
 const commonSteps = [
   { name: '', file: 'host.ts', line: 1 },
@@ -15,7 +15,7 @@ const saveChain = [
 const sendChain = [...commonSteps, { name: 'Link.send', file: 'link.ts' }];
 
 it('prints one line per file and omits repeated calls', () => {
-  const text = drawTrace([
+  const text = formatTrace([
     { member: 'leader', steps: saveChain },
     { member: 'leader', steps: sendChain },
     { member: 'follower', steps: saveChain },

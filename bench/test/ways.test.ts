@@ -1,7 +1,7 @@
 // Tests reconstructing a request's timeline from the probes' marks.
 import { expect, it } from 'vitest';
 import { markKind } from '../src/inside/marks.js';
-import { causes, waysOf } from '../src/inside/ways.js';
+import { causes, buildTimelines } from '../src/inside/ways.js';
 
 type MarkTuple = readonly [kind: keyof typeof markKind, at: number, ...numbers: number[]];
 
@@ -15,19 +15,19 @@ function encodeMarks(...marks: MarkTuple[]): Float64Array {
 
 const [session, sequence, index] = [77, 5, 900];
 const servingMember = encodeMarks(
-  ['collected', 101, 6],
+  ['gcPause', 101, 6],
   ['read', 110, sequence, 0, 3],
-  ['handed', 111, session, sequence],
+  ['forwarded', 111, session, sequence],
   ['received', 116, index],
   ['saving', 116, index],
   ['saved', 118, index],
   ['committed', 131, index + 1],
   ['applied', 132, sequence],
-  ['answered', 133],
+  ['responded', 133],
 );
 const leader = encodeMarks(
   ['arrived', 114, session, sequence],
-  ['hadNoCore', 114, 2],
+  ['cpuWait', 114, 2],
   ['appended', 115, session, sequence, index],
   ['received', 115, index],
   ['saving', 115, index],
@@ -42,7 +42,7 @@ const otherFollower = encodeMarks(
 const earlierCall = { sentAt: 1, doneAt: 2 };
 
 it('follows the member that completed the quorum and attributes each interval to one cause', () => {
-  const timelines = waysOf(
+  const timelines = buildTimelines(
     [servingMember, leader, otherFollower],
     [[earlierCall, { sentAt: 100, doneAt: 135 }]],
   );
@@ -73,5 +73,7 @@ it('follows the member that completed the quorum and attributes each interval to
 });
 
 it("omits a request whose client timing contradicts the members' marks", () => {
-  expect(waysOf([servingMember, leader, otherFollower], [[earlierCall, earlierCall]])).toEqual([]);
+  expect(
+    buildTimelines([servingMember, leader, otherFollower], [[earlierCall, earlierCall]]),
+  ).toEqual([]);
 });

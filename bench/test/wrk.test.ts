@@ -1,10 +1,12 @@
 // Tests the Lua scripts that are generated for wrk.
 import { expect, it } from 'vitest';
-import { luaOf } from '../src/wrk.js';
+import { buildLuaScript } from '../src/wrk.js';
 
 it('gives each workload and URL its own key prefix in a growing store', () => {
   const keyPrefix = (name: string, urlIndex: number): string | undefined =>
-    /return put\("([^"]+)"/.exec(luaOf({ name, writes: 1, growing: true }, urlIndex))?.[1];
+    /return put\("([^"]+)"/.exec(
+      buildLuaScript({ name, writeRatio: 1, isGrowing: true }, urlIndex),
+    )?.[1];
 
   expect([keyPrefix('a', 0), keyPrefix('a', 1), keyPrefix('b', 0)]).toEqual([
     'a-0/',

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-export function articleFile(name: string): { readonly file: string; readonly text: string } {
+export function readArticleConfig(name: string): { readonly file: string; readonly text: string } {
   const file = join(import.meta.dirname, '../../examples/article', name);
   return { file, text: readFileSync(file, 'utf8') };
 }

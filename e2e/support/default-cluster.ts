@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import type { ClusterStatus } from '@corral/cluster';
 
-export type Ran = {
+export type RunResult = {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
@@ -16,19 +16,19 @@ export type Ran = {
 
 export type RunOptions = {
   readonly input?: string;
-  readonly variables?: Readonly<Record<string, string>>;
+  readonly env?: Readonly<Record<string, string>>;
 };
 
 export type RunningCommand = {
   /** The output so far. */
   readonly output: { readonly stdout: string; readonly stderr: string };
-  readonly exited: Promise<Ran>;
-  stop(): Promise<Ran>;
+  readonly exited: Promise<RunResult>;
+  stop(): Promise<RunResult>;
 };
 
 const cliDir = dirname(createRequire(import.meta.url).resolve('@corral/cli/package.json'));
 /** The directory in which npm links this repository's commands. */
-export const bins = join(cliDir, '../../node_modules/.bin');
+export const binDir = join(cliDir, '../../node_modules/.bin');
 
 export class DefaultCluster implements AsyncDisposable {
   /**
@@ -63,7 +63,7 @@ export class DefaultCluster implements AsyncDisposable {
     return JSON.parse((await this.run(['corral', 'status', '-o', 'json'])).stdout) as ClusterStatus;
   }
 
-  run(command: readonly string[], options?: RunOptions): Promise<Ran> {
+  run(command: readonly string[], options?: RunOptions): Promise<RunResult> {
     return this.start(command, options).exited;
   }
 
@@ -76,8 +76,8 @@ export class DefaultCluster implements AsyncDisposable {
       CORRAL_HOME: this.home,
       CORRAL_RUNTIME: 'process',
       CORRAL_NAME: 'default',
-      PATH: `${bins}${delimiter}${process.env['PATH'] ?? ''}`,
-      ...options.variables,
+      PATH: `${binDir}${delimiter}${process.env['PATH'] ?? ''}`,
+      ...options.env,
     };
     const child = spawn(program, args, { cwd: this.home, env });
     const output = { stdout: '', stderr: '' };
@@ -87,7 +87,7 @@ export class DefaultCluster implements AsyncDisposable {
     // A command may exit without reading its input.
     child.stdin.on('error', () => undefined).end(options.input ?? '');
     const exited = once(child, 'close').then(() => ({ code: child.exitCode, ...output }));
-    const stop = (): Promise<Ran> => {
+    const stop = (): Promise<RunResult> => {
       child.kill();
       return exited;
     };

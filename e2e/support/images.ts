@@ -8,7 +8,7 @@ import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll } from 'vitest';
 
 /** Finds the container engine. If there is none, reports why the image tests are skipped. */
-export async function engineForImages(): Promise<Engine | undefined> {
+export async function findEngineOrReport(): Promise<Engine | undefined> {
   const result = await findEngine(process.env);
   if (result.engine === undefined)
     reportNotTested(`images are not tested here: ${result.error.message}`);
@@ -59,7 +59,7 @@ export function useImages<Target extends ImageTarget>(
  * Maps the absolute path of each file and link in an image to its content. The content is empty
  * unless `shouldRead` accepts the path.
  */
-export async function filesOf(
+export async function listImageFiles(
   { docker }: Engine,
   image: string,
   shouldRead: (path: string) => boolean,

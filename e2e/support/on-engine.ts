@@ -8,7 +8,7 @@ import { poll, systemClock } from '@corral/kit';
  * Lists the Docker containers, networks and volumes that belong to a CORRAL_HOME. Returns one
  * string of IDs for each resource type that has any.
  */
-export function onEngine(home: string): string[] {
+export function listDockerResources(home: string): string[] {
   const filter = ['--filter', `label=io.corral.home=${home}`];
   return [
     ['ps', '-aq'],
@@ -28,8 +28,8 @@ export function docker(...args: readonly string[]): string {
  * Kills the daemon with SIGKILL, and waits until its process and its sockets (including the control
  * socket) are gone.
  */
-export async function killKeeper(home: string): Promise<void> {
-  const pid = keeperOf(home) ?? NaN;
+export async function killDaemon(home: string): Promise<void> {
+  const pid = findDaemonPid(home) ?? NaN;
   const inodes = listSocketInodes(pid);
   process.kill(pid, 'SIGKILL');
   // A killed process disappears from the process list slightly before its sockets are closed.
@@ -38,7 +38,7 @@ export async function killKeeper(home: string): Promise<void> {
     return inodes.some((inode) => unixSockets.includes(` ${inode} `));
   };
   await poll(
-    () => Promise.resolve(keeperOf(home) !== undefined || hasOpenSocket() ? undefined : true),
+    () => Promise.resolve(findDaemonPid(home) !== undefined || hasOpenSocket() ? undefined : true),
     {
       clock: systemClock,
       what: 'the daemon to exit',
@@ -64,7 +64,7 @@ function tryReadLink(path: string): string {
 }
 
 /** Finds the pid of a daemon that runs a cluster in the given CORRAL_HOME. */
-export function keeperOf(home: string): number | undefined {
+export function findDaemonPid(home: string): number | undefined {
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
   const daemonPid = pids.find((pid) => {
     try {

@@ -1,13 +1,15 @@
 // Helpers that deploy a modified build of the store to a running cluster, and query the version
 // that each node reports.
-import type { RollReport } from '@corral/cluster';
+import type { CodeRolloutReport } from '@corral/cluster';
 import { buildComponent, findComponent } from '@corral/cluster/dev';
 import type { TreeCopy } from './tree-copy.js';
-import type { World } from './world.js';
+import type { ClusterFixture } from './world.js';
 
 const storeComponent = findComponent('kv-raft');
 
-export async function versions(fixture: World): Promise<Readonly<Record<string, string>>> {
+export async function fetchVersions(
+  fixture: ClusterFixture,
+): Promise<Readonly<Record<string, string>>> {
   const versionByNode: Record<string, string> = {};
   for (const { name, clientUrls } of (await fixture.cluster.status()).nodes) {
     const response = await fetch(`${clientUrls[0] ?? ''}/version`);
@@ -16,12 +18,12 @@ export async function versions(fixture: World): Promise<Readonly<Record<string, 
   return versionByNode;
 }
 
-export async function putStore(
-  fixture: World,
+export async function deployStore(
+  fixture: ClusterFixture,
   tree: TreeCopy,
   nodes?: readonly string[],
-): Promise<RollReport & { readonly hash: string }> {
-  const { text, hash } = await buildComponent(storeComponent, tree.folder);
+): Promise<CodeRolloutReport & { readonly hash: string }> {
+  const { text, hash } = await buildComponent(storeComponent, tree.dir);
   const report = await fixture.cluster.dev({ component: 'kv-raft', text, nodes });
   return { ...report, hash };
 }

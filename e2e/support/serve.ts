@@ -9,7 +9,11 @@ import { onTestFinished } from 'vitest';
 const repoRoot = join(import.meta.dirname, '../..');
 
 /** Starts a server that runs until the test finishes, and waits until `url` responds successfully. */
-export async function serve(program: string, args: readonly string[], url: string): Promise<void> {
+export async function startServer(
+  program: string,
+  args: readonly string[],
+  url: string,
+): Promise<void> {
   const server = spawn(process.execPath, [join(repoRoot, 'packages', program), ...args], {
     stdio: ['ignore', 'ignore', 'pipe'],
   });
@@ -33,12 +37,12 @@ export async function serve(program: string, args: readonly string[], url: strin
 }
 
 /** Starts a single-member cluster and returns its client URL. */
-export async function member(dataDir: string, ...extraArgs: string[]): Promise<string> {
+export async function startMember(dataDir: string, ...extraArgs: string[]): Promise<string> {
   const [clientPort, peerPort] = await freePorts(2);
   const url = `http://127.0.0.1:${clientPort}`;
   const clientFlags = ['--listen-client-urls', url, '--advertise-client-urls', url];
   const peerFlags = ['--listen-peer-urls', `http://127.0.0.1:${peerPort}`];
-  await serve(
+  await startServer(
     'kv-raft/bin/etcd2.js',
     ['--data-dir', dataDir, ...clientFlags, ...peerFlags, ...extraArgs],
     `${url}/health`,

@@ -9,11 +9,11 @@ import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import { checkHistory } from '@corral/checker';
-import { Cluster, chooseRuntime, endAbandoned, removeTempDir } from '@corral/cluster';
+import { Cluster, chooseRuntime, removeAbandonedClusters, removeTempDir } from '@corral/cluster';
 import type {
   ClusterSpec,
   ClusterStatus,
-  Counts,
+  OperationCounts,
   NodeStatus,
   RuntimeKind,
   Workload,
@@ -33,7 +33,7 @@ const homePattern = /^corral-e2e-(\d+)-/;
 let staleHomeCleanup: Promise<void> | undefined;
 let bootCount = 0;
 /** The shared fixture that the previous test in this file released. */
-let idleFixture: World | undefined;
+let idleFixture: ClusterFixture | undefined;
 
 /**
  * Requests per second for a client that is pinned to one node. This is enough load, and leaves
@@ -49,12 +49,12 @@ const unpinnedClientRate = 30;
 /** One client for each of three members, so that any member that stops has a client. */
 const unpinnedClientCount = 3;
 
-export class World {
+export class ClusterFixture {
   readonly cluster: Cluster;
   readonly home: string;
   readonly spec: ClusterSpec;
   /** Multiplies the default timeouts of the wait methods. */
-  patience = 1;
+  timeoutScale = 1;
   readonly #clients: EtcdClient[] = [];
   readonly #workloads: Workload[] = [];
   #isShared = false;
@@ -70,21 +70,21 @@ export class World {
    * cluster is reused only if its spec matches and it still has the nodes and the code that it was
    * booted with, so tests that share should not change those.
    */
-  static async share(options: FixtureOptions = {}): Promise<World> {
+  static async acquire(options: FixtureOptions = {}): Promise<ClusterFixture> {
     const previous = idleFixture;
     idleFixture = undefined;
     if (previous !== undefined) {
       const hasSameSpec = isDeepStrictEqual(previous.spec, buildSpec(options, previous.spec.name));
       if (hasSameSpec && (await previous.#tryReset())) return previous;
-      await previous.end();
+      await previous.destroy();
     }
-    const fixture = await World.boot(options);
+    const fixture = await ClusterFixture.boot(options);
     fixture.#isShared = true;
     return fixture;
   }
 
   /** Boots a cluster that is not shared. If `signal` aborts, cleans up and then rejects. */
-  static async boot(options: FixtureOptions, signal?: AbortSignal): Promise<World> {
+  static async boot(options: FixtureOptions, signal?: AbortSignal): Promise<ClusterFixture> {
     await (staleHomeCleanup ??= removeStaleHomes());
     const home = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
     bootCount += 1;
@@ -92,7 +92,7 @@ export class World {
     try {
       const { env: environment } = process;
       const upOptions = { home, spec, environment, ...(signal === undefined ? {} : { signal }) };
-      return new World(await Cluster.up(upOptions), home, spec);
+      return new ClusterFixture(await Cluster.up(upOptions), home, spec);
     } catch (error) {
       rmSync(home, { recursive: true, force: true });
       throw error;
@@ -100,7 +100,7 @@ export class World {
   }
 
   /** Creates a client whose endpoints are the given nodes (default: all nodes). */
-  async client(nodes?: readonly string[], timeoutMs = 10_000): Promise<EtcdClient> {
+  async createClient(nodes?: readonly string[], timeoutMs = 10_000): Promise<EtcdClient> {
     const status = await this.cluster.status();
     return this.#connect(
       status.nodes.filter((node) => nodes?.includes(node.name) ?? true),
@@ -119,7 +119,10 @@ export class World {
    * Starts a workload. With `through`, each listed node gets one client that uses only that node.
    * Otherwise, every client knows all central nodes.
    */
-  async load(through?: readonly string[], options: WorkloadOptions = {}): Promise<Workload> {
+  async startWorkload(
+    through?: readonly string[],
+    options: WorkloadOptions = {},
+  ): Promise<Workload> {
     const clients = through?.length ?? unpinnedClientCount;
     const workload = this.cluster.workload({
       timeoutMs: 10_000,
@@ -134,7 +137,7 @@ export class World {
   }
 
   /** Runs a command on a node, and returns its exit code and output. */
-  async run(
+  async exec(
     name: string,
     args: readonly string[],
   ): Promise<{ readonly code: number; readonly stdout: string; readonly stderr: string }> {
@@ -146,39 +149,39 @@ export class World {
   }
 
   /** Sends SIGKILL to a node's etcd process, and leaves the rest of the node running. */
-  async killStore(name: string): Promise<void> {
+  async killMember(name: string): Promise<void> {
     const { pid } = await this.cluster.resolve(name);
     if (pid !== null) process.kill(pid, 'SIGKILL');
-    else await this.run(name, ['systemctl', 'kill', '-s', 'SIGKILL', 'etcd2.service']);
+    else await this.exec(name, ['systemctl', 'kill', '-s', 'SIGKILL', 'etcd2.service']);
   }
 
   /** Returns the last lines of a node's etcd log. */
-  async log(name: string, lines = 200): Promise<string> {
+  async readLog(name: string, lines = 200): Promise<string> {
     const access = this.cluster.access(await this.cluster.resolve(name), process.env);
     return (await access.lastLines('etcd2.service', lines)).join('\n');
   }
 
-  async leader(
+  async waitForLeader(
     options: { readonly not?: string; readonly withinMs?: number } = {},
   ): Promise<NodeStatus> {
-    const { not, withinMs: within = 15_000 * this.patience } = options;
+    const { not, withinMs: within = 15_000 * this.timeoutScale } = options;
     return this.cluster.waitFor.leader({ within, ...(not === undefined ? {} : { not }) });
   }
 
-  until<T>(
+  waitUntil<T>(
     check: (status: ClusterStatus) => T | undefined,
     description: string,
-    within = 15_000 * this.patience,
+    within = 15_000 * this.timeoutScale,
   ): Promise<T> {
     return this.cluster.waitFor.until(description, check, { within });
   }
 
-  healthy(within = 20_000 * this.patience): Promise<ClusterStatus> {
+  waitForHealthy(within = 20_000 * this.timeoutScale): Promise<ClusterStatus> {
     return this.cluster.waitFor.healthy({ within });
   }
 
   /** Waits until every running central node has `value` at the v2 key `key`. */
-  async everywhere(key: string, value: string): Promise<void> {
+  async waitForReplication(key: string, value: string): Promise<void> {
     const { nodes } = await this.cluster.status();
     for (const node of nodes.filter(
       (candidate) => candidate.role === 'central' && candidate.state === 'running',
@@ -189,7 +192,11 @@ export class World {
           const response = await client.keys.get(key).catch(() => undefined);
           return response?.node.value === value ? true : undefined;
         },
-        { clock: systemClock, what: `${key} on ${node.name}`, timeoutMs: 10_000 * this.patience },
+        {
+          clock: systemClock,
+          what: `${key} on ${node.name}`,
+          timeoutMs: 10_000 * this.timeoutScale,
+        },
       );
     }
   }
@@ -198,7 +205,7 @@ export class World {
    * Stops the workload and asserts that its history is linearizable. The history ends with reads of
    * the written keys, so a lost write fails the check.
    */
-  async expectNothingLost(workload: Workload): Promise<Counts> {
+  async expectNoDataLoss(workload: Workload): Promise<OperationCounts> {
     const verdict = checkHistory(await workload.stop(20_000));
     assert.equal(verdict.kind, 'linearizable', JSON.stringify(verdict));
     assert.ok(workload.counts.acknowledged > 0, 'nothing was acknowledged');
@@ -209,10 +216,10 @@ export class World {
     await Promise.all(this.#workloads.splice(0).map((workload) => workload.halt()));
     for (const client of this.#clients.splice(0)) client.close();
     if (this.#isShared) releaseShared(this);
-    else await this.end();
+    else await this.destroy();
   }
 
-  async end(): Promise<void> {
+  async destroy(): Promise<void> {
     await this.cluster.down();
     rmSync(this.home, { recursive: true, force: true });
   }
@@ -244,20 +251,20 @@ async function removeStaleHomes(): Promise<void> {
     if (ownerPid === undefined || existsSync(`/proc/${ownerPid}`)) continue;
     const home = join(tmpdir(), name);
     // A leftover mount makes removing the cluster fail, but its processes are stopped anyway.
-    await endAbandoned(home).catch(() => undefined);
+    await removeAbandonedClusters(home).catch(() => undefined);
     await removeTempDir(home);
   }
 }
 
-function releaseShared(fixture: World): void {
+function releaseShared(fixture: ClusterFixture): void {
   idleFixture = fixture;
 }
 
 /** Destroys the cluster that the tests of the current file shared. */
-export async function endShared(): Promise<void> {
+export async function destroySharedCluster(): Promise<void> {
   const fixture = idleFixture;
   idleFixture = undefined;
-  await fixture?.end();
+  await fixture?.destroy();
 }
 
 type FixtureOptions = Partial<Omit<ClusterSpec, 'name'>>;
@@ -266,7 +273,7 @@ type FixtureOptions = Partial<Omit<ClusterSpec, 'name'>>;
  * The options for most scenarios. They match the default cluster, except that a crashed member
  * restarts after 5 seconds instead of CoreOS's 10.
  */
-export function usual(runtime: RuntimeKind): FixtureOptions {
+export function fastRestartOptions(runtime: RuntimeKind): FixtureOptions {
   const central = {
     file: 'usual.yaml',
     text: `#cloud-config
@@ -315,7 +322,7 @@ async function detectRuntimes(): Promise<readonly RuntimeKind[]> {
 }
 
 /** Returns the names of the central nodes, with the leader first. */
-export function centralNames(status: ClusterStatus): string[] {
+export function centralNodeNames(status: ClusterStatus): string[] {
   const names = status.nodes.filter((node) => node.role === 'central').map((node) => node.name);
   return names.sort((a, b) => Number(b === status.leader) - Number(a === status.leader));
 }

@@ -26,9 +26,9 @@ const runAs =
 
 type PatroniNode = {
   readonly patroni: ChildProcess;
-  readonly api: string;
+  readonly apiUrl: string;
   readonly address: string;
-  readonly data: string;
+  readonly dataDir: string;
 };
 
 test.override('spec', { workers: 0 });
@@ -90,14 +90,14 @@ function startPatroni(name: string, address: string, dir: string, hosts: string)
     },
   });
   closeSync(log);
-  return { patroni, address, data: dataDir, api: `http://${address}:8008` };
+  return { patroni, address, dataDir, apiUrl: `http://${address}:8008` };
 }
 
 /** Waits for a primary and, if there is a second node, for a synchronous replica. Returns the primary. */
 async function waitForPrimary(nodes: readonly PatroniNode[]): Promise<PatroniNode> {
   const findNodeByRole = async (path: string): Promise<PatroniNode | undefined> => {
     const checks = nodes.map(async (node) => {
-      const { ok } = await fetch(`${node.api}${path}`).catch(() => ({ ok: false }));
+      const { ok } = await fetch(`${node.apiUrl}${path}`).catch(() => ({ ok: false }));
       return ok ? node : undefined;
     });
     return (await Promise.all(checks)).find((node) => node !== undefined);
@@ -120,7 +120,7 @@ async function runSql({ address }: PatroniNode, query: string): Promise<string> 
 }
 
 /** Simulates a crash, so that Patroni cannot release its lease. */
-async function killPatroni({ patroni, data: dataDir }: PatroniNode): Promise<void> {
+async function killPatroni({ patroni, dataDir }: PatroniNode): Promise<void> {
   if (patroni.exitCode !== null || patroni.signalCode !== null) return;
   patroni.kill('SIGKILL');
   await once(patroni, 'exit');

@@ -9,7 +9,7 @@ import { join } from 'node:path';
  * Maps a request ("GET /v2/keys/a") or a command ("corral status") to its HTTP status, if it has
  * one, and its JSON fields with their types ("node.key string").
  */
-export type Answers = Readonly<Record<string, readonly string[]>>;
+export type ResponseShapes = Readonly<Record<string, readonly string[]>>;
 
 const baseConfig = `#cloud-config
 coreos:
@@ -42,7 +42,7 @@ const discoveryRoutes = `GET /|GET /new?size=3|PUT /new|GET /TOKEN|GET /TOKEN/_c
   GET /metrics|GET /robots.txt`;
 
 /** Boots a cluster of local processes with the programs built in `root`, records its responses, and removes it. */
-export async function listAnswers(root: string): Promise<Answers> {
+export async function listResponseShapes(root: string): Promise<ResponseShapes> {
   const home = mkdtempSync(join(tmpdir(), 'corral-released-'));
   const name = `released-${process.pid}`;
   const shapes: Record<string, readonly string[]> = {};

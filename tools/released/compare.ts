@@ -2,7 +2,7 @@
 import type { Contract } from './contract.js';
 
 /** Returns one line for each breaking change. */
-export function lacking(released: Contract, current: Contract): readonly string[] {
+export function findBreakingChanges(released: Contract, current: Contract): readonly string[] {
   const exportProblems = Object.entries(released.exports).flatMap(([entry, names]) =>
     Object.entries(names).flatMap(([name, kind]) => {
       const currentKind = current.exports[entry]?.[name];

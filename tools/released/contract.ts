@@ -2,18 +2,18 @@
 // once for each release, and all later builds are compared with it.
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { listAnswers } from './answers.js';
-import type { Answers } from './answers.js';
+import { listResponseShapes } from './answers.js';
+import type { ResponseShapes } from './answers.js';
 import { listExports } from './exports.js';
 import type { Exports } from './exports.js';
-import { listPrograms } from './programs.js';
-import type { Programs } from './programs.js';
+import { listCommandFlags } from './programs.js';
+import type { FlagsByCommand } from './programs.js';
 
 export type Contract = {
   readonly exports: Exports;
-  readonly programs: Programs;
+  readonly programs: FlagsByCommand;
   /** The response shapes. The field keeps this name because the recorded contract files use it. */
-  readonly answers: Answers;
+  readonly answers: ResponseShapes;
 };
 
 const contractsDir = join(import.meta.dirname, 'contracts');
@@ -22,8 +22,8 @@ const contractsDir = join(import.meta.dirname, 'contracts');
 export async function recordContract(root: string, name: string): Promise<string> {
   const contract: Contract = {
     exports: listExports(root),
-    programs: await listPrograms(root),
-    answers: await listAnswers(root),
+    programs: await listCommandFlags(root),
+    answers: await listResponseShapes(root),
   };
   const path = join(contractsDir, `${name}.json`);
   writeFileSync(path, `${JSON.stringify(contract, null, 1)}\n`);

@@ -5,16 +5,16 @@ import { join } from 'node:path';
 import { packageNames } from '@corral/kit';
 
 /** Maps a command, such as "corral check run", to its flags. */
-export type Programs = Readonly<Record<string, readonly string[]>>;
+export type FlagsByCommand = Readonly<Record<string, readonly string[]>>;
 
 /**
  * Lists the commands and flags of the programs built in `root`. Also probes the `releasedCommands`
  * that no help text lists, because they may be hidden.
  */
-export async function listPrograms(
+export async function listCommandFlags(
   root: string,
   releasedCommands: readonly string[] = [],
-): Promise<Programs> {
+): Promise<FlagsByCommand> {
   const bins = packageNames(root).flatMap((packageName) => {
     const packageDir = join(root, 'packages', packageName);
     const text = readFileSync(join(packageDir, 'package.json'), 'utf8');

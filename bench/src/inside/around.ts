@@ -1,21 +1,22 @@
 // Lets a probe wrap methods of the store's compiled classes.
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { packagesFolder } from './probed-trio.js';
+import { packagesDir } from './probed-trio.js';
 
-export async function load<Module>(file: string): Promise<Module> {
-  return (await import(pathToFileURL(join(packagesFolder, file)).href)) as Module;
+export async function importPackageFile<Module>(file: string): Promise<Module> {
+  return (await import(pathToFileURL(join(packagesDir, file)).href)) as Module;
 }
 
 /** Replaces a method with `wrapper`, which calls the original through `run`. */
-export async function around<Result>(
+export async function wrapMethod<Result>(
   file: string,
   name: `${string}.${string}`,
   wrapper: (run: () => Result, args: never, self: never) => Result,
 ): Promise<void> {
   type Method = (this: never, ...args: unknown[]) => Result;
   const [className = '', methodName = ''] = name.split('.');
-  const module = await load<Record<string, { prototype: Record<string, Method> }>>(file);
+  const module =
+    await importPackageFile<Record<string, { prototype: Record<string, Method> }>>(file);
   const prototype = module[className]?.prototype;
   const original = prototype?.[methodName];
   if (prototype === undefined || original === undefined) throw new Error(`${file} has no ${name}`);

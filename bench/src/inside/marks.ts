@@ -9,7 +9,7 @@ export const markKind = {
   /** (sequence, connection, stream) A request was read from its socket. */
   read: 1,
   /** (session, sequence) All requests up to this one were sent to the leader, which may be this member. */
-  handed: 2,
+  forwarded: 2,
   /** (session, sequence) The request arrived from another member. */
   arrived: 3,
   /** (session, sequence, index) The leader appended the request to its log. */
@@ -25,11 +25,11 @@ export const markKind = {
   /** (sequence) The request was applied, so its response can be built. */
   applied: 9,
   /** Responses were written to a socket. */
-  answered: 10,
+  responded: 10,
   /** (ms) A garbage collection started, and blocked the thread for this long. */
-  collected: 11,
+  gcPause: 11,
   /** (ms) Since the previous sample, the thread waited this long for a CPU. */
-  hadNoCore: 12,
+  cpuWait: 12,
 } as const;
 
 export const markLength = 5;

@@ -5,30 +5,33 @@ import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'nod
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { deserialize, serialize } from 'node:v8';
-import { until } from '../http.js';
-import { Trio } from '../trio.js';
+import { retryUntil } from '../http.js';
+import { BenchCluster } from '../trio.js';
 
-export const packagesFolder = join(import.meta.dirname, '../../../packages');
+export const packagesDir = join(import.meta.dirname, '../../../packages');
 const reportTimeoutMs = 30_000;
 
 /**
  * The members run the compiled files instead of the bundle, in which a probe could not find classes
  * or file names.
  */
-export function startProbed(probe: URL, dir: string): Promise<Trio> {
-  const main = join(packagesFolder, 'kv-raft/dist/main.js');
+export function startProbedCluster(probe: URL, dir: string): Promise<BenchCluster> {
+  const main = join(packagesDir, 'kv-raft/dist/main.js');
   const program = [process.execPath, '--import', `${probe.href}?${encodeURIComponent(dir)}`, main];
   const side = { name: 'corral', program, v3Flags: ['--enable-v3'] };
-  return Trio.start({ side, folder: dir, api: 'v3' });
+  return BenchCluster.start({ side, dir, api: 'v3' });
 }
 
 /** Returns one report for each member, in member order. */
-export function askProbes<Report>({ members }: Trio, dir: string): Promise<Report[]> {
+export function collectProbeReports<Report>(
+  { members }: BenchCluster,
+  dir: string,
+): Promise<Report[]> {
   return Promise.all(
     members.map(async ({ name, child }) => {
       const file = join(dir, `${child?.pid}.seen`);
       child?.kill('SIGUSR2');
-      await until(`the probe in ${name}`, reportTimeoutMs, () =>
+      await retryUntil(`the probe in ${name}`, reportTimeoutMs, () =>
         Promise.resolve(existsSync(file) ? true : undefined),
       );
       const report = deserialize(readFileSync(file)) as Report;
@@ -42,8 +45,8 @@ export function askProbes<Report>({ members }: Trio, dir: string): Promise<Repor
  * Maps the URL of a compiled script to its source path under packages/. Returns undefined for
  * Node's own code and for probes.
  */
-export function sourceOf(url: string): string | undefined {
-  const builtPath = url.startsWith('file:') ? relative(packagesFolder, fileURLToPath(url)) : '';
+export function toSourcePath(url: string): string | undefined {
+  const builtPath = url.startsWith('file:') ? relative(packagesDir, fileURLToPath(url)) : '';
   if (!/^[\w-]+\/dist\//.test(builtPath)) return undefined;
   return builtPath.replace('/dist/', '/src/').replace(/js$/, 'ts');
 }
@@ -52,7 +55,7 @@ export function sourceOf(url: string): string | undefined {
  * Makes a probe write the result of `takeReport` to a file on SIGUSR2. `probeUrl` is the probe's
  * `import.meta.url`.
  */
-export function answerWith(probeUrl: string, takeReport: () => unknown): void {
+export function reportOnSignal(probeUrl: string, takeReport: () => unknown): void {
   const dir = decodeURIComponent(new URL(probeUrl).search.slice(1));
   const file = join(dir, `${process.pid}.seen`);
   process.on('SIGUSR2', () => {

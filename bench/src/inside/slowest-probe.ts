@@ -3,9 +3,9 @@
 import { openSync, readSync } from 'node:fs';
 import { PerformanceObserver } from 'node:perf_hooks';
 import type { Entry, RaftNode, Ready } from '@corral/raft';
-import { around, load } from './around.js';
+import { wrapMethod, importPackageFile } from './around.js';
 import { connectionHeader, markKind, markLength } from './marks.js';
-import { answerWith } from './probed-trio.js';
+import { reportOnSignal } from './probed-trio.js';
 
 type RequestId = { readonly session: number; readonly sequence: number };
 type GrpcCall = { readonly id: number; readonly metadata: Map<string, string> };
@@ -42,7 +42,7 @@ function mark(kind: number, first?: number, second?: number, third?: number): vo
   const previousWaitMs = cpuWaitMs;
   cpuWaitMs = readCpuWaitMs();
   sampledAt = now;
-  if (cpuWaitMs > previousWaitMs) appendMark(markKind.hadNoCore, now, cpuWaitMs - previousWaitMs);
+  if (cpuWaitMs > previousWaitMs) appendMark(markKind.cpuWait, now, cpuWaitMs - previousWaitMs);
 }
 
 function readCpuWaitMs(): number {
@@ -50,9 +50,9 @@ function readCpuWaitMs(): number {
   return Number(schedstatBuffer.toString('latin1', 0, length).split(' ')[1]) / 1e6;
 }
 
-const { readRequestId } = await load<{ readRequestId: (data: Uint8Array) => RequestId }>(
-  'kv-raft/dist/disk/request-codec.js',
-);
+const { readRequestId } = await importPackageFile<{
+  readRequestId: (data: Uint8Array) => RequestId;
+}>('kv-raft/dist/disk/request-codec.js');
 const proposalsFile = 'kv-raft/dist/member/requests/proposals.js';
 const storageFile = 'kv-raft/dist/disk/file-storage.js';
 const raftFile = 'raft/dist/index.js';
@@ -61,7 +61,7 @@ let currentCall: GrpcCall | undefined;
 /** Mirrors the sequence numbers that `Proposals` assigns. */
 let sequence = 0;
 
-await around(
+await wrapMethod(
   'grpc/dist/streams/grpc-call.js',
   'GrpcCall.handleHalfClose',
   (run, _, self: GrpcCall) => {
@@ -70,7 +70,7 @@ await around(
     currentCall = undefined;
   },
 );
-await around(proposalsFile, 'Proposals.add', (run) => {
+await wrapMethod(proposalsFile, 'Proposals.add', (run) => {
   sequence += 1;
   mark(
     markKind.read,
@@ -80,16 +80,16 @@ await around(proposalsFile, 'Proposals.add', (run) => {
   );
   return run();
 });
-await around(proposalsFile, 'Proposals.takeQueued', (run: () => readonly Uint8Array[]) => {
+await wrapMethod(proposalsFile, 'Proposals.takeQueued', (run: () => readonly Uint8Array[]) => {
   const commands = run();
   const last = commands.at(-1);
   if (last !== undefined) {
     const id = readRequestId(last);
-    mark(markKind.handed, id.session, id.sequence);
+    mark(markKind.forwarded, id.session, id.sequence);
   }
   return commands;
 });
-await around(
+await wrapMethod(
   'kv-raft/dist/member/requests/proposer.js',
   'Proposer.receive',
   (run, [, commands]: ReceiveArgs) => {
@@ -100,20 +100,20 @@ await around(
     run();
   },
 );
-await around(raftFile, 'RaftNode.propose', (run: () => ProposeResult, [data]: [Uint8Array]) => {
+await wrapMethod(raftFile, 'RaftNode.propose', (run: () => ProposeResult, [data]: [Uint8Array]) => {
   const proposed = run();
   const id = readRequestId(data);
   if (proposed.ok) mark(markKind.appended, id.session, id.sequence, proposed.index);
   return proposed;
 });
-await around(raftFile, 'RaftNode.ready', (run: () => Ready) => {
+await wrapMethod(raftFile, 'RaftNode.ready', (run: () => Ready) => {
   const ready = run();
   const { entries, committed } = ready;
   if (entries.length > 0) mark(markKind.received, entries.at(-1)?.index);
   if (committed.length > 0) mark(markKind.committed, committed.at(-1)?.index);
   return ready;
 });
-await around(
+await wrapMethod(
   storageFile,
   'FileStorage.save',
   async (run: () => Promise<void>, [batch]: [Batch]) => {
@@ -123,22 +123,22 @@ await around(
     if (index !== undefined) mark(markKind.saved, index);
   },
 );
-await around(proposalsFile, 'Proposals.settle', (run, [settledSequence]: [number]) => {
+await wrapMethod(proposalsFile, 'Proposals.settle', (run, [settledSequence]: [number]) => {
   mark(markKind.applied, settledSequence);
   run();
 });
-await around('grpc/dist/streams/sender.js', 'FrameSender.flush', (run) => {
+await wrapMethod('grpc/dist/streams/sender.js', 'FrameSender.flush', (run) => {
   run();
-  mark(markKind.answered);
+  mark(markKind.responded);
 });
 
 new PerformanceObserver((list) => {
   for (const { startTime, duration } of list.getEntries()) {
-    appendMark(markKind.collected, startTime, duration);
+    appendMark(markKind.gcPause, startTime, duration);
   }
 }).observe({ entryTypes: ['gc'] });
 
-answerWith(import.meta.url, () => {
+reportOnSignal(import.meta.url, () => {
   const report = marks.slice(0, marksEnd);
   marksEnd = 0;
   return report;

@@ -1,26 +1,30 @@
 // Implements `--slowest`. It runs a benchmark's load against probed members, and shows where the
 // slowest 1% of calls wait and why.
-import { loadCalls, timeCalls } from '../h2load.js';
-import type { Call } from '../h2load.js';
-import { median, quantile, rounded, sum } from '../numbers.js';
-import { callers, warmUpSeconds } from '../rows/v3.js';
+import { runGrpcLoad, runTimedGrpcLoad } from '../h2load.js';
+import type { GrpcCall } from '../h2load.js';
+import { median, quantile, formatNumber, sum } from '../numbers.js';
+import { concurrency, warmUpSeconds } from '../rows/v3.js';
 import { connectionHeader } from './marks.js';
-import { askProbes, startProbed } from './probed-trio.js';
-import { causes, waysOf } from './ways.js';
-import type { Step, Way } from './ways.js';
+import { collectProbeReports, startProbedCluster } from './probed-trio.js';
+import { causes, buildTimelines } from './ways.js';
+import type { Step, RequestTimeline } from './ways.js';
 
 /** The maximum number of evenly spaced calls that are sampled for the "All calls" table. */
 const sampleMax = 5_000;
 
 /** Returns the report as text. */
-export async function explainSlowest(call: Call, dir: string, seconds: number): Promise<string> {
+export async function explainSlowest(
+  call: GrpcCall,
+  dir: string,
+  seconds: number,
+): Promise<string> {
   const timelines = await traceCalls(call, dir, seconds);
   const latenciesMs = timelines.map(({ ms }) => ms);
   const p99 = quantile(latenciesMs, 0.99);
   const stride = Math.ceil(timelines.length / sampleMax);
   return [
-    `${rounded(timelines.length / seconds)} calls per second traced; ` +
-      `p50 ${rounded(median(latenciesMs))} ms, p99 ${rounded(p99)} ms`,
+    `${formatNumber(timelines.length / seconds)} calls per second traced; ` +
+      `p50 ${formatNumber(median(latenciesMs))} ms, p99 ${formatNumber(p99)} ms`,
     formatTable(
       'Slowest 1 %',
       timelines.filter(({ ms }) => ms >= p99),
@@ -34,17 +38,29 @@ export async function explainSlowest(call: Call, dir: string, seconds: number): 
     .concat('\n');
 }
 
-async function traceCalls(call: Call, dir: string, seconds: number): Promise<readonly Way[]> {
-  await using cluster = await startProbed(new URL('./slowest-probe.js', import.meta.url), dir);
-  const urls = cluster.members.map(({ client: clientUrl }) => clientUrl);
-  await loadCalls(dir, call, { urls, callers, seconds: Math.min(seconds, warmUpSeconds) });
-  await askProbes(cluster, dir);
-  const timings = await timeCalls(dir, call, { urls, callers, seconds, header: connectionHeader });
-  return waysOf(await askProbes<Float64Array>(cluster, dir), timings);
+async function traceCalls(
+  call: GrpcCall,
+  dir: string,
+  seconds: number,
+): Promise<readonly RequestTimeline[]> {
+  await using cluster = await startProbedCluster(
+    new URL('./slowest-probe.js', import.meta.url),
+    dir,
+  );
+  const urls = cluster.members.map(({ clientUrl }) => clientUrl);
+  await runGrpcLoad(dir, call, { urls, concurrency, seconds: Math.min(seconds, warmUpSeconds) });
+  await collectProbeReports(cluster, dir);
+  const timings = await runTimedGrpcLoad(dir, call, {
+    urls,
+    concurrency,
+    seconds,
+    header: connectionHeader,
+  });
+  return buildTimelines(await collectProbeReports<Float64Array>(cluster, dir), timings);
 }
 
 /** Formats each step's time by cause. It uses means because, unlike medians, they add up to the total. */
-function formatTable(title: string, timelines: readonly Way[]): string {
+function formatTable(title: string, timelines: readonly RequestTimeline[]): string {
   const steps = timelines.flatMap((timeline) => timeline.steps());
   const computeMeans = (selectedSteps: readonly Step[]): number[] => {
     const means = causes.map(

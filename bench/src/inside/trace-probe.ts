@@ -2,8 +2,8 @@
 // reaches a queue, a socket, the log or the store.
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
-import { around } from './around.js';
-import { answerWith } from './probed-trio.js';
+import { wrapMethod } from './around.js';
+import { reportOnSignal } from './probed-trio.js';
 import type { Frame, Stack } from './trace.js';
 
 const tracepoints = [
@@ -23,8 +23,8 @@ const tracepoints = [
 
 const stacks: Stack[] = [];
 
-function recordStack(tracepoint: Stack['stop']): void {
-  stacks.push({ at: process.hrtime.bigint(), frames: captureFrames(), stop: tracepoint });
+function recordStack(tracepoint: Stack['tracepoint']): void {
+  stacks.push({ at: process.hrtime.bigint(), frames: captureFrames(), tracepoint });
 }
 
 /** Returns the current call stack, outermost frame first, without async frames. */
@@ -49,7 +49,7 @@ function captureFrames(): Frame[] {
 }
 
 for (const [file, name] of tracepoints) {
-  await around(file, name, (run) => {
+  await wrapMethod(file, name, (run) => {
     recordStack({ file, name });
     return run();
   });
@@ -61,4 +61,4 @@ fs.write = ((...args: Parameters<typeof write>) => {
 }) as typeof write;
 syncBuiltinESMExports();
 
-answerWith(import.meta.url, () => stacks.splice(0));
+reportOnSignal(import.meta.url, () => stacks.splice(0));

@@ -7,9 +7,14 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { rpcs } from '@corral/etcd3';
-import { Caller } from '../caller.js';
-import type { Call } from '../h2load.js';
-import { askProbes, packagesFolder, sourceOf, startProbed } from './probed-trio.js';
+import { GrpcClient } from '../caller.js';
+import type { GrpcCall } from '../h2load.js';
+import {
+  collectProbeReports,
+  packagesDir,
+  toSourcePath,
+  startProbedCluster,
+} from './probed-trio.js';
 
 /** A stack frame, with the position of its call in the compiled file. */
 export type Frame = {
@@ -25,7 +30,7 @@ export type Stack = {
   readonly at: bigint;
   readonly frames: readonly Frame[];
   /** The function at which the stack was captured. `file` is undefined for a Node function. */
-  readonly stop: { readonly file: string | undefined; readonly name: string };
+  readonly tracepoint: { readonly file: string | undefined; readonly name: string };
 };
 
 /** One call in a chain. `file` is a source path under packages/. */
@@ -38,12 +43,12 @@ const callCount = 20;
 const pauseMs = 30;
 
 /** Returns the trace as text. */
-export async function showTrace(call: Call, dir: string): Promise<string> {
-  await using cluster = await startProbed(new URL('./trace-probe.js', import.meta.url), dir);
-  const leader = await cluster.leader();
+export async function showTrace(call: GrpcCall, dir: string): Promise<string> {
+  await using cluster = await startProbedCluster(new URL('./trace-probe.js', import.meta.url), dir);
+  const leader = await cluster.waitForLeader();
   const follower = cluster.members.find((member) => member !== leader);
-  const callRanges = await putSequentially(follower?.client ?? '', call);
-  const stacksByMember = await askProbes<Stack[]>(cluster, dir);
+  const callRanges = await putSequentially(follower?.clientUrl ?? '', call);
+  const stacksByMember = await collectProbeReports<Stack[]>(cluster, dir);
   const stacks = cluster.members
     .flatMap((clusterMember, index) => {
       const member =
@@ -64,7 +69,7 @@ export async function showTrace(call: Call, dir: string): Promise<string> {
     // Drop the stacks that belong to the end of the previous write.
     .map((writeStacks) =>
       writeStacks.slice(
-        writeStacks.findIndex(({ stop: tracepoint }) => tracepoint.name === 'Proposals.add'),
+        writeStacks.findIndex(({ tracepoint }) => tracepoint.name === 'Proposals.add'),
       ),
     )
     .sort((a, b) => a.length - b.length);
@@ -75,7 +80,7 @@ export async function showTrace(call: Call, dir: string): Promise<string> {
   );
   const typicalWrite =
     writesWithoutTicks[Math.floor(writesWithoutTicks.length / 2)] ?? writes[0] ?? [];
-  return drawTrace(
+  return formatTrace(
     typicalWrite
       .filter(({ member }) => member !== 'other follower')
       .map((stack) => ({ member: stack.member, steps: toSteps(stack) })),
@@ -86,8 +91,8 @@ function hasFrame({ frames }: Stack, method: string): boolean {
   return frames.some(({ name }) => name === method);
 }
 
-async function putSequentially(url: string, { message }: Call): Promise<TimeRange[]> {
-  using client = new Caller(url);
+async function putSequentially(url: string, { message }: GrpcCall): Promise<TimeRange[]> {
+  using client = new GrpcClient(url);
   const request = rpcs.put.request.decode(message);
   const callRanges: TimeRange[] = [];
   while (callRanges.length < callCount) {
@@ -103,7 +108,7 @@ async function putSequentially(url: string, { message }: Call): Promise<TimeRang
  * Formats call chains with one line per file. Each chain starts at the point where it diverges from
  * the previous one.
  */
-export function drawTrace(chains: readonly Chain[]): string {
+export function formatTrace(chains: readonly Chain[]): string {
   const lines: string[] = [];
   const printedChains = new Set<string>();
   let member = '';
@@ -145,9 +150,9 @@ function formatChain(steps: readonly Step[]): string[] {
   return lines;
 }
 
-function toSteps({ frames, stop: tracepoint }: Stack): Step[] {
+function toSteps({ frames, tracepoint }: Stack): Step[] {
   const steps = frames.flatMap(({ url, line, column, owner, name }) => {
-    const file = sourceOf(url);
+    const file = toSourcePath(url);
     if (file === undefined) return [];
     const map = JSON.parse(readFileSync(new URL(`${url}.map`), 'utf8')) as SourceMapPayload;
     const entry = new SourceMap(map).findEntry(line - 1, column - 1);
@@ -159,6 +164,6 @@ function toSteps({ frames, stop: tracepoint }: Stack): Step[] {
     };
   });
   const file =
-    tracepoint.file && sourceOf(pathToFileURL(join(packagesFolder, tracepoint.file)).href);
+    tracepoint.file && toSourcePath(pathToFileURL(join(packagesDir, tracepoint.file)).href);
   return [...steps, { name: tracepoint.name, file }];
 }

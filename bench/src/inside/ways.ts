@@ -1,5 +1,5 @@
 // Pure functions that reconstruct each request's timeline across all members from the probes' marks.
-import type { Timed } from '../h2load.js';
+import type { CallTiming } from '../h2load.js';
 import { markKind, markLength } from './marks.js';
 
 export const causes = ['disk', 'garbage collector', 'no core', 'event loop', 'client'] as const;
@@ -7,7 +7,7 @@ export type Cause = (typeof causes)[number];
 
 /** One step of a request's timeline, with its milliseconds by cause. */
 export type Step = { readonly name: string; readonly ms: Readonly<Record<Cause, number>> };
-export type Way = { readonly ms: number; readonly steps: () => readonly Step[] };
+export type RequestTimeline = { readonly ms: number; readonly steps: () => readonly Step[] };
 
 type Mark = {
   readonly at: number;
@@ -28,10 +28,10 @@ type StepSpec = readonly [
 ];
 
 /** Omits calls that were only partly recorded, which happens at the start and end of the load. */
-export function waysOf(
+export function buildTimelines(
   reports: readonly Float64Array[],
-  timings: readonly (readonly Timed[])[],
-): Way[] {
+  timings: readonly (readonly CallTiming[])[],
+): RequestTimeline[] {
   const members = reports.map(parseMarks);
   const [leader] = members.toSorted((a, b) => b.appended.length - a.appended.length);
   if (leader === undefined) return [];
@@ -45,8 +45,8 @@ export function waysOf(
         // An HTTP/2 client numbers its streams 1, 3, 5 and so on.
         const call = timings[connection]?.[(stream - 1) / 2];
         const forwarded =
-          servingMember.handed[
-            binarySearch(servingMember.handed, ({ second }) => second >= sequence)
+          servingMember.forwarded[
+            binarySearch(servingMember.forwarded, ({ second }) => second >= sequence)
           ];
         const id = `${forwarded?.first} ${sequence}`;
         const [entry, appliedAt] = [entries.get(id), appliedAtBySequence.get(sequence)];
@@ -72,7 +72,7 @@ export function waysOf(
           ['apply', appliedAt, servingMember, 'event loop'],
           [
             'response: until it is written',
-            firstTimeAtOrAfter(servingMember.answered, appliedAt),
+            firstTimeAtOrAfter(servingMember.responded, appliedAt),
             servingMember,
             'event loop',
           ],
@@ -116,16 +116,16 @@ function quorumSteps(
   ];
 }
 
-function toSteps({ sentAt, doneAt }: Timed, stepSpecs: readonly StepSpec[]): Step[] {
+function toSteps({ sentAt, doneAt }: CallTiming, stepSpecs: readonly StepSpec[]): Step[] {
   let from = sentAt;
   return stepSpecs.map(([name, endsAt = from, member, cause]) => {
     const to = Math.min(doneAt, Math.max(from, endsAt));
     // A CPU wait is sampled only once the thread runs again, so the wait ends at the mark's time.
-    const cpuWaitMs = overlapMs(member?.hadNoCore ?? [], from, to, ({ at, first }) => [
+    const cpuWaitMs = overlapMs(member?.cpuWait ?? [], from, to, ({ at, first }) => [
       at - first,
       at,
     ]);
-    const gcMs = overlapMs(member?.collected ?? [], from, to, ({ at, first }) => [at, at + first]);
+    const gcMs = overlapMs(member?.gcPause ?? [], from, to, ({ at, first }) => [at, at + first]);
     // If a garbage collection waits for a CPU, that time counts as garbage collection.
     const ms = {
       disk: 0,

@@ -2,14 +2,14 @@
 // writer that sends one request at a time, and the members use their default timeouts. Corral runs
 // with `--failover quick` in all but one benchmark. At the end, every acknowledged write must still
 // exist.
-import { exchange, putOverJson, rangeOverJson } from '../http.js';
-import type { Answer } from '../http.js';
+import { sendRequest, putOverJson, rangeOverJson } from '../http.js';
+import type { HttpResponse } from '../http.js';
 import { quantile } from '../numbers.js';
-import type { Context, Figure, Goal, Row } from '../row.js';
-import { Trio, end } from '../trio.js';
+import type { BenchContext, Metric, Goal, Benchmark } from '../row.js';
+import { BenchCluster, stopMember } from '../trio.js';
 import type { Api } from '../trio.js';
-import { load } from '../wrk.js';
-import { write } from '../writes.js';
+import { runWrk } from '../wrk.js';
+import { writeAtLeast } from '../writes.js';
 
 const failoverCount = 20;
 const writeBeforeKillMs = 300;
@@ -22,79 +22,79 @@ type FailoverTimes = {
   /** The time from the kill to the next successful write, for the slowest follower's client. */
   readonly waitMs: number;
   /** The time from the kill until the leader's process has exited. */
-  readonly goneMs: number;
+  readonly exitMs: number;
 };
 
 type FailoverOptions = {
   readonly members: number;
   /** If true, the cluster holds 200 MiB of data, and other clients write as fast as they can. */
   readonly isBusy: boolean;
-  readonly p50: Goal;
-  readonly p99?: Goal;
+  readonly p50Goal: Goal;
+  readonly p99Goal?: Goal;
   /** Defaults to v2. */
   readonly api?: Api;
   /** Defaults to quick. */
   readonly failover?: 'etcd' | 'quick';
 };
 
-export const failoverRows: readonly Row[] = [
+export const failoverBenchmarks: readonly Benchmark[] = [
   {
     id: 'failover-3',
-    what: 'kill -9 of the leader of 3 until the next write, --failover quick',
-    long: true,
-    play: (context) =>
-      runFailoverBenchmark(context, { members: 3, isBusy: false, p50: { most: 30 } }),
+    description: 'kill -9 of the leader of 3 until the next write, --failover quick',
+    isLong: true,
+    run: (context) =>
+      runFailoverBenchmark(context, { members: 3, isBusy: false, p50Goal: { most: 30 } }),
   },
   {
     id: 'failover-etcd',
-    what: 'kill -9 of the leader of 3 until the next write, default failover',
-    long: true,
-    play: (context) => {
+    description: 'kill -9 of the leader of 3 until the next write, default failover',
+    isLong: true,
+    run: (context) => {
       const p50Goal = { ratioMost: 1.5 };
       return runFailoverBenchmark(context, {
         members: 3,
         isBusy: false,
-        p50: p50Goal,
-        p99: {},
+        p50Goal,
+        p99Goal: {},
         failover: 'etcd',
       });
     },
   },
   {
     id: 'v3-failover',
-    what: 'v3: kill -9 of the leader of 3 until the next write, --failover quick',
+    description: 'v3: kill -9 of the leader of 3 until the next write, --failover quick',
     api: 'v3',
-    long: true,
-    play: (context) => {
+    isLong: true,
+    run: (context) => {
       return runFailoverBenchmark(context, {
         members: 3,
         isBusy: false,
-        p50: { ratioMost: 0.05 },
+        p50Goal: { ratioMost: 0.05 },
         api: 'v3',
       });
     },
   },
   {
     id: 'failover-5',
-    what: 'kill -9 of the leader of 5 until the next write, --failover quick',
-    long: true,
-    play: (context) =>
-      runFailoverBenchmark(context, { members: 5, isBusy: false, p50: { most: 30 } }),
+    description: 'kill -9 of the leader of 5 until the next write, --failover quick',
+    isLong: true,
+    run: (context) =>
+      runFailoverBenchmark(context, { members: 5, isBusy: false, p50Goal: { most: 30 } }),
   },
   {
     id: 'failover-busy',
-    what: 'kill -9 of a busy leader of 3 with 200 MiB of data, --failover quick',
-    long: true,
-    play: (context) =>
-      runFailoverBenchmark(context, { members: 3, isBusy: true, p50: { most: 60 } }),
+    description: 'kill -9 of a busy leader of 3 with 200 MiB of data, --failover quick',
+    isLong: true,
+    run: (context) =>
+      runFailoverBenchmark(context, { members: 3, isBusy: true, p50Goal: { most: 60 } }),
   },
 ];
 
 async function runFailoverBenchmark(
-  context: Context,
+  context: BenchContext,
   options: FailoverOptions,
-): Promise<readonly Figure[]> {
-  const { p99: p99Goal = { most: 150 } } = options;
+): Promise<readonly Metric[]> {
+  const { p99Goal = { most: 150 } } = options;
   const sides = [
     await measureFailovers(context, 0, options),
     await measureFailovers(context, 1, options),
@@ -104,7 +104,7 @@ async function runFailoverBenchmark(
     return [ours ?? [], theirs ?? []] as const;
   };
   return [
-    { what: `p50 of ${failoverCount}`, unit: 'ms', values: quantiles(0.5), goal: options.p50 },
+    { what: `p50 of ${failoverCount}`, unit: 'ms', values: quantiles(0.5), goal: options.p50Goal },
     {
       what: 'p99',
       unit: 'ms',
@@ -115,28 +115,22 @@ async function runFailoverBenchmark(
     {
       what: 'p50 until the process has exited',
       unit: 'ms',
-      values: quantiles(0.5, ({ goneMs: exitMs }) => exitMs),
+      values: quantiles(0.5, ({ exitMs }) => exitMs),
     },
   ];
 }
 
 async function measureFailovers(
-  context: Context,
+  context: BenchContext,
   side: 0 | 1,
   { members, isBusy, api = 'v2', failover = 'quick' }: FailoverOptions,
 ): Promise<readonly FailoverTimes[]> {
-  const clusterOptions = {
-    side: context.sides[side],
-    folder: context.folder,
-    members,
-    api,
-    failover,
-  };
-  await using cluster = await Trio.start(clusterOptions);
+  const clusterOptions = { side: context.sides[side], dir: context.dir, members, api, failover };
+  await using cluster = await BenchCluster.start(clusterOptions);
   if (isBusy) {
-    const workload = { name: 'data', writes: 1, growing: true, valueBytes: 1024 };
-    await write(context, cluster, {
-      wanted: dataKeyCount * context.scale,
+    const workload = { name: 'data', writeRatio: 1, isGrowing: true, valueBytes: 1024 };
+    await writeAtLeast(context, cluster, {
+      countMin: dataKeyCount * context.scale,
       workload,
       connections: 64,
     });
@@ -147,9 +141,9 @@ async function measureFailovers(
     const backgroundLoad = isBusy ? runBackgroundWrites(context, cluster) : undefined;
     failovers.push(await measureFailover(cluster, api, acknowledged));
     await backgroundLoad;
-    context.say(`${cluster.side.name}: ${Math.round(failovers.at(-1)?.waitMs ?? 0)} ms`);
+    context.log(`${cluster.side.name}: ${Math.round(failovers.at(-1)?.waitMs ?? 0)} ms`);
   }
-  const clientUrl = cluster.members[0]?.client ?? '';
+  const clientUrl = cluster.members[0]?.clientUrl ?? '';
   for (const key of acknowledged) {
     if (!(await hasKey(clientUrl, key, api)))
       throw new Error(`${cluster.side.name} lost ${key}, which it had acknowledged`);
@@ -158,28 +152,28 @@ async function measureFailovers(
 }
 
 /** Generates background writes, and ignores their errors. */
-async function runBackgroundWrites({ folder: dir }: Context, cluster: Trio): Promise<void> {
-  const urls = cluster.members.map(({ client: clientUrl }) => clientUrl);
-  await load(dir, { name: 'beside', writes: 1 }, { urls, connections: 48, seconds: 2 });
+async function runBackgroundWrites({ dir }: BenchContext, cluster: BenchCluster): Promise<void> {
+  const urls = cluster.members.map(({ clientUrl }) => clientUrl);
+  await runWrk(dir, { name: 'beside', writeRatio: 1 }, { urls, connections: 48, seconds: 2 });
 }
 
-function put(clientUrl: string, key: string, api: Api): Promise<Answer> {
+function put(clientUrl: string, key: string, api: Api): Promise<HttpResponse> {
   if (api === 'v3') return putOverJson(clientUrl, key, key, requestTimeoutMs);
   const options = { timeoutMs: requestTimeoutMs };
-  return exchange('PUT', `${clientUrl}/v2/keys/${key}`, `value=${key}`, options);
+  return sendRequest('PUT', `${clientUrl}/v2/keys/${key}`, `value=${key}`, options);
 }
 
 async function hasKey(clientUrl: string, key: string, api: Api): Promise<boolean> {
   if (api === 'v3') return (await rangeOverJson(clientUrl, key)).text.includes('"kvs"');
-  return (await exchange('GET', `${clientUrl}/v2/keys/${key}?quorum=true`)).status === 200;
+  return (await sendRequest('GET', `${clientUrl}/v2/keys/${key}?quorum=true`)).status === 200;
 }
 
 async function measureFailover(
-  cluster: Trio,
+  cluster: BenchCluster,
   api: Api,
   acknowledged: string[],
 ): Promise<FailoverTimes> {
-  const leader = await cluster.leader();
+  const leader = await cluster.waitForLeader();
   const followers = cluster.members.filter((member) => member !== leader);
   let killedAt = Infinity;
   const writer = async (clientUrl: string, name: string): Promise<number> => {
@@ -194,13 +188,13 @@ async function measureFailover(
       if (sentAt >= killedAt) return performance.now() - killedAt;
     }
   };
-  const writers = followers.map(({ client: clientUrl, name }) => writer(clientUrl, name));
+  const writers = followers.map(({ clientUrl, name }) => writer(clientUrl, name));
   await new Promise((resolve) => setTimeout(resolve, writeBeforeKillMs));
-  const exited = end(leader).then(() => performance.now() - killedAt);
+  const exited = stopMember(leader).then(() => performance.now() - killedAt);
   killedAt = performance.now();
   const waitMs = Math.max(...(await Promise.all(writers)));
   const exitMs = await exited;
-  cluster.begin(leader);
-  await cluster.ready();
-  return { waitMs, goneMs: exitMs };
+  cluster.startMember(leader);
+  await cluster.waitUntilReady();
+  return { waitMs, exitMs };
 }

@@ -4,12 +4,12 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
-import { ControlPlane, findPrograms } from '@corral/kubernetes';
+import { ControlPlane, findBinaries } from '@corral/kubernetes';
 import type { KubernetesApi } from '@corral/kubernetes';
 import { sum } from '../numbers.js';
-import { figure } from '../row.js';
-import type { Context, Figure, Row } from '../row.js';
-import { Trio, cpuMsOf, environment } from '../trio.js';
+import { toMetric } from '../row.js';
+import type { BenchContext, Metric, Benchmark } from '../row.js';
+import { BenchCluster, readCpuMs, environment } from '../trio.js';
 
 /** `rate` is in objects per second, and CPU times are in µs per object. */
 type RoundResult = { readonly rate: number; readonly cpu: Readonly<Record<ProcessKind, number>> };
@@ -17,7 +17,7 @@ type Pids = readonly (number | undefined)[];
 type Target = {
   readonly api: KubernetesApi;
   readonly pids: Readonly<Record<ProcessKind, Pids>>;
-  readonly turns: RoundResult[];
+  readonly results: RoundResult[];
 };
 type ProcessKind = 'apiServer' | 'members' | 'keeper';
 
@@ -26,23 +26,23 @@ const writerCount = 16;
 /** These rounds are not measured, because the JIT needs them to optimize the JavaScript servers. */
 const warmUpRounds = 2;
 
-export const kubernetesRows: readonly Row[] = [
+export const kubernetesBenchmarks: readonly Benchmark[] = [
   {
     id: 'kubernetes',
-    what: `2,000 objects through the API server of Kubernetes, ${writerCount} writers`,
+    description: `2,000 objects through the API server of Kubernetes, ${writerCount} writers`,
     api: 'v3',
-    long: true,
-    play: runKubernetesBenchmark,
+    isLong: true,
+    run: runKubernetesBenchmark,
   },
 ];
 
 async function runKubernetesBenchmark({
   sides,
-  folder: dir,
+  dir,
   rounds,
   scale,
-  say: log,
-}: Context): Promise<readonly Figure[]> {
+  log,
+}: BenchContext): Promise<readonly Metric[]> {
   const programs = findKubernetesPrograms();
   if (programs === undefined) {
     log('skipped: no kube-apiserver in KUBEBUILDER_ASSETS or on PATH');
@@ -58,11 +58,11 @@ async function runKubernetesBenchmark({
   ): Target => {
     const apiServer = findPids(join(dir, `api-${name}`));
     const daemon = cluster === undefined ? [] : findPids(`${cluster.folder}\0`);
-    return { api, pids: { apiServer, members, keeper: daemon }, turns: [] };
+    return { api, pids: { apiServer, members, keeper: daemon }, results: [] };
   };
   await using directCluster = await boot(dir, 'own');
   await using proxiedCluster = await boot(dir, 'doors');
-  await using etcdCluster = await Trio.start({ side: sides[1], folder: dir, api: 'v3' });
+  await using etcdCluster = await BenchCluster.start({ side: sides[1], dir, api: 'v3' });
   const [{ nodes }, { nodes: proxiedNodes }] = [
     await directCluster.status(),
     await proxiedCluster.status(),
@@ -74,7 +74,7 @@ async function runKubernetesBenchmark({
   await using proxiedPlane = await startControlPlane('doors', await proxiedCluster.endpoints());
   await using etcdPlane = await startControlPlane(
     'theirs',
-    etcdCluster.members.map(({ client: clientUrl }) => clientUrl),
+    etcdCluster.members.map(({ clientUrl }) => clientUrl),
   );
   const targets = [
     createTarget(
@@ -99,11 +99,11 @@ async function runKubernetesBenchmark({
   for (let round = -warmUpRounds; round < rounds; round += 1) {
     for (const target of round % 2 === 0 ? targets : targets.toReversed()) {
       const result = await createObjects(target, Math.ceil(objectCount * scale));
-      if (round >= 0) target.turns.push(result);
+      if (round >= 0) target.results.push(result);
     }
     if (round >= 0) log(`round ${round + 1} of ${rounds}`);
   }
-  const [direct = [], proxied = [], etcd = []] = targets.map(({ turns: results }) => results);
+  const [direct = [], proxied = [], etcd = []] = targets.map(({ results }) => results);
   const throughputLosses = proxied.map(
     ({ rate }, i) => 100 * (1 - rate / (direct[i]?.rate ?? Number.NaN)),
   );
@@ -116,8 +116,8 @@ async function runKubernetesBenchmark({
   const rateOf = ({ rate }: RoundResult): number => rate;
   const unit = 'µs/object';
   return [
-    figure([direct, etcd], 'direct to the nodes', '/s', rateOf, { ratioLeast: 1.3 }),
-    figure([proxied, etcd], 'through the client proxies', '/s', rateOf),
+    toMetric([direct, etcd], 'direct to the nodes', '/s', rateOf, { ratioLeast: 1.3 }),
+    toMetric([proxied, etcd], 'through the client proxies', '/s', rateOf),
     {
       what: 'throughput lost to the proxies',
       unit: '%',
@@ -130,16 +130,21 @@ async function runKubernetesBenchmark({
       values: [cpuShares, []],
       goal: { most: 5 },
     },
-    figure([direct, etcd], 'CPU of the API server', unit, ({ cpu }) => cpu.apiServer),
-    figure([direct, etcd], 'CPU of the members', unit, ({ cpu }) => cpu.members),
-    figure([direct, []], 'CPU of the cluster daemon', unit, ({ cpu }) => cpu.keeper),
-    figure([proxied, []], 'CPU of the cluster daemon, with proxies', unit, ({ cpu }) => cpu.keeper),
+    toMetric([direct, etcd], 'CPU of the API server', unit, ({ cpu }) => cpu.apiServer),
+    toMetric([direct, etcd], 'CPU of the members', unit, ({ cpu }) => cpu.members),
+    toMetric([direct, []], 'CPU of the cluster daemon', unit, ({ cpu }) => cpu.keeper),
+    toMetric(
+      [proxied, []],
+      'CPU of the cluster daemon, with proxies',
+      unit,
+      ({ cpu }) => cpu.keeper,
+    ),
   ];
 }
 
-function findKubernetesPrograms(): ReturnType<typeof findPrograms> | undefined {
+function findKubernetesPrograms(): ReturnType<typeof findBinaries> | undefined {
   try {
-    return findPrograms(environment, { hasControllers: false });
+    return findBinaries(environment, { hasControllers: false });
   } catch {
     return undefined;
   }
@@ -161,9 +166,9 @@ async function createObjects({ api, pids }: Target, count: number): Promise<Roun
     }
   };
   const cpuMs = (): RoundResult['cpu'] => ({
-    apiServer: sum(pids.apiServer, cpuMsOf),
-    members: sum(pids.members, cpuMsOf),
-    keeper: sum(pids.keeper, cpuMsOf),
+    apiServer: sum(pids.apiServer, readCpuMs),
+    members: sum(pids.members, readCpuMs),
+    keeper: sum(pids.keeper, readCpuMs),
   });
   const cpuBefore = cpuMs();
   const startMs = performance.now();

@@ -1,79 +1,83 @@
 // Benchmarks the largest kinds of requests, and their effect on concurrent small ones.
 import { join } from 'node:path';
 import { rpcs } from '@corral/etcd3';
-import { playLarge } from '../beside.js';
-import type { Case } from '../beside.js';
-import { Caller } from '../caller.js';
-import { callTimes } from '../h2load.js';
-import { joined } from '../joined.js';
-import { list } from '../lists.js';
+import { runLargeBenchmark } from '../beside.js';
+import type { LargeRequest } from '../beside.js';
+import { GrpcClient } from '../caller.js';
+import { repeatGrpcCall } from '../h2load.js';
+import { measureJoin } from '../joined.js';
+import { measureList } from '../lists.js';
 import type { ListApi } from '../lists.js';
-import { fill, fillV2, largeFlags, transactionOf } from '../objects.js';
-import type { Objects } from '../objects.js';
-import type { Context, Figure, Row } from '../row.js';
-import { Trio } from '../trio.js';
-import { put } from './v3.js';
+import { fillV3, fillV2, largeStoreFlags, buildPutTransaction } from '../objects.js';
+import type { ObjectSet } from '../objects.js';
+import type { BenchContext, Metric, Benchmark } from '../row.js';
+import { BenchCluster } from '../trio.js';
+import { putCall } from './v3.js';
 
-export const largeRows: readonly Row[] = [
+export const largeRequestBenchmarks: readonly Benchmark[] = [
   {
     id: 'v3-large-lists',
-    what: 'v3: lists of 50,000 objects of 2 KiB',
-    long: true,
-    play: (context) => runListBenchmark(context, 50_000, 3),
+    description: 'v3: lists of 50,000 objects of 2 KiB',
+    isLong: true,
+    run: (context) => runListBenchmark(context, 50_000, 3),
   },
   {
     id: 'v3-larger-lists',
-    what: 'v3: lists of 500,000 objects of 2 KiB',
-    long: true,
+    description: 'v3: lists of 500,000 objects of 2 KiB',
+    isLong: true,
     isHuge: true,
-    play: (context) => runListBenchmark(context, 500_000, 1),
+    run: (context) => runListBenchmark(context, 500_000, 1),
   },
   {
     id: 'v3-large-changes',
-    what: 'v3: changes of 500,000 keys with a million revisions',
+    description: 'v3: changes of 500,000 keys with a million revisions',
     api: 'v3',
-    long: true,
-    play: runChangeBenchmark,
+    isLong: true,
+    run: runChangeBenchmark,
   },
 ];
 
 async function runListBenchmark(
-  context: Context,
+  context: BenchContext,
   fullCount: number,
   rounds: number,
-): Promise<readonly Figure[]> {
-  const { folder: dir, scale, sides } = context;
+): Promise<readonly Metric[]> {
+  const { dir, scale, sides } = context;
   const count = Math.ceil(fullCount * scale);
   const v3Objects = { prefix: 'large', count, valueBytes: 2_048 };
   const v2Objects = { ...v3Objects, prefix: 'large2' };
-  return playLarge(context, {
+  return runLargeBenchmark(context, {
     rounds,
     start: async (side, round) => {
       const roundDir = join(dir, `${round}`);
       const options = {
         side: sides[side],
-        folder: roundDir,
+        dir: roundDir,
         api: 'v3',
-        flags: largeFlags,
+        flags: largeStoreFlags,
       } as const;
-      const cluster = await Trio.start(options);
-      await fill(cluster, v3Objects);
+      const cluster = await BenchCluster.start(options);
+      await fillV3(cluster, v3Objects);
       await fillV2(cluster, v2Objects);
       return cluster;
     },
-    cases: listRequests(dir, v3Objects, v2Objects),
+    requests: listRequests(dir, v3Objects, v2Objects),
   });
 }
 
-function listRequests(dir: string, v3Objects: Objects, v2Objects: Objects): readonly Case[] {
-  const listRequest = (api: ListApi, role: 'leader' | 'follower', clients = 1): Case => ({
-    what: `${clients === 1 ? 'list' : `${clients} lists at once`} by ${api}, ${role}`,
-    play: async (cluster) => {
-      const leader = await cluster.leader();
+function listRequests(
+  dir: string,
+  v3Objects: ObjectSet,
+  v2Objects: ObjectSet,
+): readonly LargeRequest[] {
+  const listRequest = (api: ListApi, role: 'leader' | 'follower', clients = 1): LargeRequest => ({
+    description: `${clients === 1 ? 'list' : `${clients} lists at once`} by ${api}, ${role}`,
+    run: async (cluster) => {
+      const leader = await cluster.waitForLeader();
       const follower = cluster.members.find((member) => member !== leader);
-      const { client: clientUrl } = role === 'leader' ? leader : (follower ?? leader);
+      const { clientUrl } = role === 'leader' ? leader : (follower ?? leader);
       const { prefix, count, valueBytes } = api === 'v2' ? v2Objects : v3Objects;
-      return list(dir, clientUrl, { api, prefix, clients, leastBytes: count * valueBytes });
+      return measureList(dir, clientUrl, { api, prefix, clients, bytesMin: count * valueBytes });
     },
   });
   return [
@@ -95,37 +99,42 @@ const updatePasses = 2;
 const transactionCount = 30;
 const watchCount = 3;
 
-async function runChangeBenchmark(context: Context): Promise<readonly Figure[]> {
-  const { folder: dir, scale, sides } = context;
+async function runChangeBenchmark(context: BenchContext): Promise<readonly Metric[]> {
+  const { dir, scale, sides } = context;
   const objects = { prefix: 'large', count: Math.ceil(500_000 * scale), valueBytes: 32 };
-  const flags = [...largeFlags, '--snapshot-count', `${Math.ceil(snapshotCount * scale)}`];
-  return playLarge(context, {
+  const flags = [...largeStoreFlags, '--snapshot-count', `${Math.ceil(snapshotCount * scale)}`];
+  return runLargeBenchmark(context, {
     rounds: 3,
     start: async (side, round) => {
       const roundDir = join(dir, `${round}`);
-      const cluster = await Trio.start({ side: sides[side], folder: roundDir, api: 'v3', flags });
-      for (let i = 0; i < updatePasses; i += 1) await fill(cluster, objects);
-      const { client: url } = await cluster.leader();
+      const cluster = await BenchCluster.start({
+        side: sides[side],
+        dir: roundDir,
+        api: 'v3',
+        flags,
+      });
+      for (let i = 0; i < updatePasses; i += 1) await fillV3(cluster, objects);
+      const { clientUrl: url } = await cluster.waitForLeader();
       const times = Math.ceil(3 * snapshotCount * scale);
-      await callTimes(dir, put, { url, times, callers: 64 });
+      await repeatGrpcCall(dir, putCall, { url, times, concurrency: 64 });
       return cluster;
     },
-    cases: changeRequests(objects),
+    requests: changeRequests(objects),
   });
 }
 
-function changeRequests(objects: Objects): readonly Case[] {
+function changeRequests(objects: ObjectSet): readonly LargeRequest[] {
   const { prefix } = objects;
   const allKeys = { key: `${prefix}/`, rangeEnd: `${prefix}0` };
   const timedRequest = (
     description: string,
     times: number,
-    send: (grpcClient: Caller) => Promise<unknown>,
-  ): Case => ({
-    what: description,
+    send: (grpcClient: GrpcClient) => Promise<unknown>,
+  ): LargeRequest => ({
+    description,
     times,
-    play: async (cluster) => {
-      using grpcClient = new Caller((await cluster.leader()).client);
+    run: async (cluster) => {
+      using grpcClient = new GrpcClient((await cluster.waitForLeader()).clientUrl);
       const startMs = performance.now();
       await send(grpcClient);
       return performance.now() - startMs;
@@ -133,14 +142,22 @@ function changeRequests(objects: Objects): readonly Case[] {
   });
   return [
     timedRequest('transaction of 10,000 operations', transactionCount, (grpcClient) =>
-      grpcClient.call(rpcs.txn, transactionOf(objects, 0, Math.min(10_000, objects.count))),
+      grpcClient.call(rpcs.txn, buildPutTransaction(objects, 0, Math.min(10_000, objects.count))),
     ),
     timedRequest('watch from revision 1', watchCount, async (grpcClient) => {
       const key = `${prefix}/~${performance.now()}`;
       await grpcClient.call(rpcs.put, { key, value: '' });
-      await grpcClient.hear(rpcs.watch, { createRequest: { ...allKeys, startRevision: 1 } }, key);
+      await grpcClient.streamUntil(
+        rpcs.watch,
+        { createRequest: { ...allKeys, startRevision: 1 } },
+        key,
+      );
     }),
-    { what: 'snapshot for a new member', times: 1, play: (cluster) => joined(cluster, allKeys) },
+    {
+      description: 'snapshot for a new member',
+      times: 1,
+      run: (cluster) => measureJoin(cluster, allKeys),
+    },
     timedRequest('compaction of a million revisions', 1, async (grpcClient) => {
       const { header } = await grpcClient.call(rpcs.range, { key: 'revision' });
       await grpcClient.call(rpcs.compact, { revision: header?.revision ?? 0, physical: true });

@@ -3,22 +3,22 @@ import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { Store } from '@corral/store';
-import { end, Trio } from '../trio.js';
-import { putOverJson, until } from '../http.js';
-import { figure } from '../row.js';
-import type { Context, Figure, Row } from '../row.js';
-import { fill, largeFlags } from '../objects.js';
-import { write } from '../writes.js';
+import { stopMember, BenchCluster } from '../trio.js';
+import { putOverJson, retryUntil } from '../http.js';
+import { toMetric } from '../row.js';
+import type { BenchContext, Metric, Benchmark } from '../row.js';
+import { fillV3, largeStoreFlags } from '../objects.js';
+import { writeAtLeast } from '../writes.js';
 
 const restartTimeoutMs = 300_000;
 const valueBytes = 32;
 
-export const memoryRows: readonly Row[] = [
-  { id: 'memory', what: 'memory after 100,000 writes', play: runMemoryBenchmark },
+export const memoryBenchmarks: readonly Benchmark[] = [
+  { id: 'memory', description: 'memory after 100,000 writes', run: runMemoryBenchmark },
   {
     id: 'heap',
-    what: 'heap of the v2 key tree, per key, with a million keys',
-    play: ({ scale }) => {
+    description: 'heap of the v2 key tree, per key, with a million keys',
+    run: ({ scale }) => {
       const bytes = measureHeapPerKey(1_000_000 * scale);
       const goal = { most: 350 };
       return Promise.resolve([
@@ -28,22 +28,22 @@ export const memoryRows: readonly Row[] = [
   },
   {
     id: 'restart',
-    what: 'restart with a million keys and up to 100,000 log entries, until the first write',
-    long: true,
-    play: runRestartBenchmark,
+    description: 'restart with a million keys and up to 100,000 log entries, until the first write',
+    isLong: true,
+    run: runRestartBenchmark,
   },
 ];
 
-async function runMemoryBenchmark(context: Context): Promise<readonly Figure[]> {
+async function runMemoryBenchmark(context: BenchContext): Promise<readonly Metric[]> {
   const measure = async (side: 0 | 1): Promise<number> => {
-    const options = { side: context.sides[side], folder: context.folder };
-    await using cluster = await Trio.start(options);
-    const workload = { name: 'write', writes: 1 };
-    await write(context, cluster, { wanted: 100_000 * context.scale, workload });
+    const options = { side: context.sides[side], dir: context.dir };
+    await using cluster = await BenchCluster.start(options);
+    const workload = { name: 'write', writeRatio: 1 };
+    await writeAtLeast(context, cluster, { countMin: 100_000 * context.scale, workload });
     return cluster.rssBytes() / 2 ** 20;
   };
   const results = [[await measure(0)], [await measure(1)]] as const;
-  return [figure(results, 'per member', 'MiB', (mib) => mib, { ratioMost: 2 })];
+  return [toMetric(results, 'per member', 'MiB', (mib) => mib, { ratioMost: 2 })];
 }
 
 function measureHeapPerKey(keys: number): number {
@@ -66,62 +66,60 @@ function measureHeapPerKey(keys: number): number {
   return bytes;
 }
 
-async function runRestartBenchmark(context: Context): Promise<readonly Figure[]> {
+async function runRestartBenchmark(context: BenchContext): Promise<readonly Metric[]> {
   const measure = async (side: 0 | 1): Promise<number> => {
     const flags = ['--snapshot-count', '100000'];
-    const options = { side: context.sides[side], folder: context.folder, flags };
-    await using cluster = await Trio.start(options);
-    const workload = { name: 'write', writes: 1, growing: true };
-    await write(context, cluster, { wanted: 1_000_000 * context.scale, workload });
-    return await restarted(cluster);
+    const options = { side: context.sides[side], dir: context.dir, flags };
+    await using cluster = await BenchCluster.start(options);
+    const workload = { name: 'write', writeRatio: 1, isGrowing: true };
+    await writeAtLeast(context, cluster, { countMin: 1_000_000 * context.scale, workload });
+    return await measureRestart(cluster);
   };
   const results = [[await measure(0)], [await measure(1)]] as const;
   return [
-    figure(results, 'time', 'ms', (ms) => ms, { most: 5_000 }),
+    toMetric(results, 'time', 'ms', (ms) => ms, { most: 5_000 }),
     ...(await runV3RestartBenchmark(context)),
   ];
 }
 
 /** Measures the restart time and the memory usage with a million v3 keys. */
 async function runV3RestartBenchmark({
-  folder: dir,
+  dir,
   scale,
   sides,
-  say: log,
-}: Context): Promise<readonly Figure[]> {
+  log,
+}: BenchContext): Promise<readonly Metric[]> {
   const objects = { prefix: 'large', count: Math.ceil(1_000_000 * scale), valueBytes };
   const measure = async (sideIndex: 0 | 1) => {
     const v3Dir = join(dir, 'v3');
     const options = {
       side: sides[sideIndex],
-      folder: v3Dir,
+      dir: v3Dir,
       api: 'v3',
-      flags: largeFlags,
+      flags: largeStoreFlags,
     } as const;
-    await using cluster = await Trio.start(options);
-    await fill(cluster, objects);
+    await using cluster = await BenchCluster.start(options);
+    await fillV3(cluster, objects);
     const loadedMiB = cluster.rssBytes() / 2 ** 20;
     log(`${cluster.side.name}: ${objects.count} keys of the v3 API, ${Math.round(loadedMiB)} MiB`);
-    const ms = await restarted(cluster);
-    return { loaded: loadedMiB, ms, again: cluster.rssBytes() / 2 ** 20 };
+    const ms = await measureRestart(cluster);
+    return { loadedMiB, ms, restartedMiB: cluster.rssBytes() / 2 ** 20 };
   };
   const results = [[await measure(0)], [await measure(1)]] as const;
   return [
-    figure(results, 'v3: time', 'ms', ({ ms }) => ms, { most: 5_000 }),
-    figure(results, 'memory before', 'MiB', ({ loaded: loadedMiB }) => loadedMiB, { ratioMost: 1 }),
-    figure(results, 'memory after', 'MiB', ({ again: restartedMiB }) => restartedMiB, {
-      ratioMost: 1,
-    }),
+    toMetric(results, 'v3: time', 'ms', ({ ms }) => ms, { most: 5_000 }),
+    toMetric(results, 'memory before', 'MiB', ({ loadedMiB }) => loadedMiB, { ratioMost: 1 }),
+    toMetric(results, 'memory after', 'MiB', ({ restartedMiB }) => restartedMiB, { ratioMost: 1 }),
   ];
 }
 
 /** Kills and restarts all members, and returns the milliseconds until a write succeeds. */
-export async function restarted(cluster: Trio): Promise<number> {
-  await Promise.all(cluster.members.map((member) => end(member)));
+export async function measureRestart(cluster: BenchCluster): Promise<number> {
+  await Promise.all(cluster.members.map((member) => stopMember(member)));
   const startMs = performance.now();
-  for (const member of cluster.members) cluster.begin(member);
-  const clientUrl = cluster.members[0]?.client ?? '';
-  await until('write after the restart', restartTimeoutMs, async (send) => {
+  for (const member of cluster.members) cluster.startMember(member);
+  const clientUrl = cluster.members[0]?.clientUrl ?? '';
+  await retryUntil('write after the restart', restartTimeoutMs, async (send) => {
     const { status } = await (cluster.api === 'v3'
       ? putOverJson(clientUrl, 'back', '1')
       : send('PUT', `${clientUrl}/v2/keys/back`, 'value=1'));

@@ -1,15 +1,15 @@
 // Profiles the leader's main thread under load, to show what limits its throughput.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { callTimes, loadCalls } from '../h2load.js';
-import type { Call } from '../h2load.js';
-import { list } from '../lists.js';
-import { fill, largeFlags } from '../objects.js';
-import type { Context, Figure, Row } from '../row.js';
-import { Trio } from '../trio.js';
+import { repeatGrpcCall, runGrpcLoad } from '../h2load.js';
+import type { GrpcCall } from '../h2load.js';
+import { measureList } from '../lists.js';
+import { fillV3, largeStoreFlags } from '../objects.js';
+import type { BenchContext, Metric, Benchmark } from '../row.js';
+import { BenchCluster } from '../trio.js';
 import type { Api, Member } from '../trio.js';
-import { load } from '../wrk.js';
-import { callers, put, range, txn } from './v3.js';
+import { runWrk } from '../wrk.js';
+import { concurrency, putCall, rangeCall, txnCall } from './v3.js';
 
 /** The format that `node --cpu-prof` writes. Times are in µs. */
 export type CpuProfile = {
@@ -32,96 +32,92 @@ const loadSeconds = 15;
  */
 const analysisWindow = { fromEndMs: 7_000, toEndMs: 1_000 };
 
-export const profileRows: readonly Row[] = [
+export const profileBenchmarks: readonly Benchmark[] = [
   {
     id: 'profile',
-    what: "leader's main thread: PUT, 64 connections",
-    play: (context) => runProfile(context, 'v2', ({ members }) => runPutLoad(context, members, 64)),
+    description: "leader's main thread: PUT, 64 connections",
+    run: (context) => runProfile(context, 'v2', ({ members }) => runPutLoad(context, members, 64)),
   },
   {
     id: 'put-1-profile',
-    what: "leader's main thread: PUT to the leader, 1 connection",
-    play: (context) =>
+    description: "leader's main thread: PUT to the leader, 1 connection",
+    run: (context) =>
       runProfile(context, 'v2', async (cluster) =>
-        runPutLoad(context, [await cluster.leader()], 1),
+        runPutLoad(context, [await cluster.waitForLeader()], 1),
       ),
   },
-  defineV3Profile('v3-profile', 'Put', put),
-  defineV3Profile('v3-txn-profile', 'Txn', txn),
-  defineV3Profile('v3-range-profile', 'linearizable Range', range),
+  defineV3Profile('v3-profile', 'Put', putCall),
+  defineV3Profile('v3-txn-profile', 'Txn', txnCall),
+  defineV3Profile('v3-range-profile', 'linearizable Range', rangeCall),
   {
     id: 'v3-list-profile',
     api: 'v3',
-    what: "v3: leader's main thread: lists of 50,000 objects of 2 KiB",
-    long: true,
-    play: (context) => runProfile(context, 'v3', (cluster) => listRepeatedly(context, cluster)),
+    description: "v3: leader's main thread: lists of 50,000 objects of 2 KiB",
+    isLong: true,
+    run: (context) => runProfile(context, 'v3', (cluster) => listRepeatedly(context, cluster)),
   },
 ];
 
-function defineV3Profile(id: string, callName: string, call: Call): Row {
-  const runLoad = async ({ folder: dir }: Context, { members }: Trio): Promise<void> => {
-    const urls = members.map(({ client: clientUrl }) => clientUrl);
+function defineV3Profile(id: string, callName: string, call: GrpcCall): Benchmark {
+  const runLoad = async ({ dir }: BenchContext, { members }: BenchCluster): Promise<void> => {
+    const urls = members.map(({ clientUrl }) => clientUrl);
     // Create the key first, because the measured call may read it.
-    await callTimes(dir, put, { url: urls[0] ?? '', times: 1 });
-    await loadCalls(dir, call, { urls, callers, seconds: loadSeconds });
+    await repeatGrpcCall(dir, putCall, { url: urls[0] ?? '', times: 1 });
+    await runGrpcLoad(dir, call, { urls, concurrency, seconds: loadSeconds });
   };
   return {
     id,
     api: 'v3',
-    what: `v3: leader's main thread: ${callName}, ${callers} callers`,
-    play: (context) => runProfile(context, 'v3', (cluster) => runLoad(context, cluster)),
+    description: `v3: leader's main thread: ${callName}, ${concurrency} callers`,
+    run: (context) => runProfile(context, 'v3', (cluster) => runLoad(context, cluster)),
   };
 }
 
-function runPutLoad(
-  { folder: dir }: Context,
-  targetMembers: readonly Member[],
-  connections: number,
-) {
-  const urls = targetMembers.map(({ client: clientUrl }) => clientUrl);
-  return load(dir, { name: 'put', writes: 1 }, { urls, connections, seconds: loadSeconds });
+function runPutLoad({ dir }: BenchContext, targetMembers: readonly Member[], connections: number) {
+  const urls = targetMembers.map(({ clientUrl }) => clientUrl);
+  return runWrk(dir, { name: 'put', writeRatio: 1 }, { urls, connections, seconds: loadSeconds });
 }
 
 async function runProfile(
-  { sides: [side], folder: dir, say: log }: Context,
+  { sides: [side], dir, log }: BenchContext,
   api: Api,
-  runLoad: (cluster: Trio) => Promise<unknown>,
-): Promise<readonly Figure[]> {
+  runLoad: (cluster: BenchCluster) => Promise<unknown>,
+): Promise<readonly Metric[]> {
   log(`${loadSeconds} s of requests`);
   const [node = '', ...program] = side.program;
   const flags = ['--cpu-prof', '--cpu-prof-interval', '500', '--cpu-prof-dir', dir];
   const profiled = { ...side, program: [node, ...flags, ...program] };
   // A member without the v3 API rejects these flags.
-  const storeFlags = api === 'v3' ? largeFlags : [];
-  const cluster = await Trio.start({ side: profiled, folder: dir, api, flags: storeFlags });
-  const { child } = await cluster.leader();
+  const storeFlags = api === 'v3' ? largeStoreFlags : [];
+  const cluster = await BenchCluster.start({ side: profiled, dir, api, flags: storeFlags });
+  const { child } = await cluster.waitForLeader();
   await runLoad(cluster);
   await cluster.stop('SIGINT');
   const name = readdirSync(dir).find((file) => file.includes(`.${child?.pid}.`)) ?? '';
-  return sharesOf(JSON.parse(readFileSync(join(dir, name), 'utf8')) as CpuProfile);
+  return computeTimeShares(JSON.parse(readFileSync(join(dir, name), 'utf8')) as CpuProfile);
 }
 
-async function listRepeatedly({ folder: dir, scale }: Context, cluster: Trio): Promise<void> {
+async function listRepeatedly({ dir, scale }: BenchContext, cluster: BenchCluster): Promise<void> {
   const objects = { prefix: 'large', count: Math.ceil(50_000 * scale), valueBytes: 2_048 };
-  await fill(cluster, objects);
-  const { client: clientUrl } = await cluster.leader();
+  await fillV3(cluster, objects);
+  const { clientUrl } = await cluster.waitForLeader();
   const bytesMin = objects.count * objects.valueBytes;
   const deadline = performance.now() + loadSeconds * 1000;
   while (performance.now() < deadline) {
-    await list(dir, clientUrl, {
+    await measureList(dir, clientUrl, {
       api: 'gRPC',
       prefix: objects.prefix,
       clients: 1,
-      leastBytes: bytesMin,
+      bytesMin,
     });
   }
 }
 
 /** Returns each category's share of the busy time. Only the first metric, idle, is a share of the total time. */
-export function sharesOf(
+export function computeTimeShares(
   { nodes, samples, timeDeltas }: CpuProfile,
   window = analysisWindow,
-): Figure[] {
+): Metric[] {
   const frames = new Map(nodes.map(({ id, callFrame }) => [id, callFrame]));
   const endUs = timeDeltas.reduce((sum, delta) => sum + delta, 0);
   const usByCategory = new Map<string, number>();
@@ -147,7 +143,7 @@ export function sharesOf(
     name: string,
     time = usByCategory.get(name) ?? 0,
     baseUs = totalUs - idleUs,
-  ): Figure => {
+  ): Metric => {
     return { what: name, unit: '%', values: [[(100 * time) / baseUs], []] };
   };
   return [

@@ -3,35 +3,39 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { exchange, until } from '../http.js';
-import { figure, turns } from '../row.js';
-import type { Context, Row } from '../row.js';
-import { Trio, environment } from '../trio.js';
+import { sendRequest, retryUntil } from '../http.js';
+import { toMetric, runRounds } from '../row.js';
+import type { BenchContext, Benchmark } from '../row.js';
+import { BenchCluster, environment } from '../trio.js';
 
 const startTimeoutMs = 30_000;
 
-export const startRows: readonly Row[] = [
+export const startBenchmarks: readonly Benchmark[] = [
   {
     id: 'start',
-    what: 'start of one member, until the first response',
-    play: async (context) => {
-      const results = await turns(context, (side, round) => measureStart(context, side, round, 1));
+    description: 'start of one member, until the first response',
+    run: async (context) => {
+      const results = await runRounds(context, (side, round) =>
+        measureStart(context, side, round, 1),
+      );
       // Node's own startup time is a floor that Corral cannot improve on.
-      const nodeBaseline = await turns(context, (side) =>
+      const nodeBaseline = await runRounds(context, (side) =>
         Promise.resolve(side === 0 ? measureEmptyNodeMs() : 0),
       );
       return [
-        figure(results, 'time', 'ms', (ms) => ms, { most: 150 }),
+        toMetric(results, 'time', 'ms', (ms) => ms, { most: 150 }),
         { what: 'an empty Node program', unit: 'ms', values: [nodeBaseline[0], []] },
       ];
     },
   },
   {
     id: 'boot',
-    what: 'start of three members, until the first write',
-    play: async (context) => {
-      const results = await turns(context, (side, round) => measureStart(context, side, round, 3));
-      return [figure(results, 'time', 'ms', (ms) => ms, { ratioMost: 0.5 })];
+    description: 'start of three members, until the first write',
+    run: async (context) => {
+      const results = await runRounds(context, (side, round) =>
+        measureStart(context, side, round, 3),
+      );
+      return [toMetric(results, 'time', 'ms', (ms) => ms, { ratioMost: 0.5 })];
     },
   },
 ];
@@ -43,27 +47,27 @@ function measureEmptyNodeMs(): number {
 }
 
 async function measureStart(
-  context: Context,
+  context: BenchContext,
   side: 0 | 1,
   round: number,
   members: number,
 ): Promise<number> {
-  const roundDir = join(context.folder, `${round}`);
+  const roundDir = join(context.dir, `${round}`);
   mkdirSync(roundDir, { recursive: true });
-  await using cluster = new Trio({ side: context.sides[side], folder: roundDir, members });
+  await using cluster = new BenchCluster({ side: context.sides[side], dir: roundDir, members });
   const startMs = performance.now();
-  for (const member of cluster.members) cluster.begin(member);
-  const clientUrl = cluster.members[0]?.client ?? '';
+  for (const member of cluster.members) cluster.startMember(member);
+  const clientUrl = cluster.members[0]?.clientUrl ?? '';
   if (members === 1) {
     const isResponding = async (): Promise<true | undefined> => {
-      const { status } = await exchange('GET', `${clientUrl}/v2/keys/`, undefined, {
+      const { status } = await sendRequest('GET', `${clientUrl}/v2/keys/`, undefined, {
         agent: false,
       });
       return status === 200 ? true : undefined;
     };
-    await cluster.whileAllRun((signal) =>
-      until('a response', startTimeoutMs, isResponding, signal),
+    await cluster.abortOnMemberExit((signal) =>
+      retryUntil('a response', startTimeoutMs, isResponding, signal),
     );
-  } else await cluster.ready();
+  } else await cluster.waitUntilReady();
   return performance.now() - startMs;
 }

@@ -1,31 +1,31 @@
 // v3 throughput benchmarks, which send gRPC calls as fast as the members can respond.
 import { putRequest, rangeRequest, txnRequest } from '@corral/etcd3';
-import { loadCalls } from '../h2load.js';
-import type { Call } from '../h2load.js';
-import { measureRates, writesOnOneCore } from '../rates.js';
-import type { Context, Figure, Goal, Row } from '../row.js';
-import type { Trio } from '../trio.js';
+import { runGrpcLoad } from '../h2load.js';
+import type { GrpcCall } from '../h2load.js';
+import { measureRates, oneCoreWriteGoal } from '../rates.js';
+import type { BenchContext, Metric, Goal, Benchmark } from '../row.js';
+import type { BenchCluster } from '../trio.js';
 
 type CallSpec = {
   readonly id: string;
-  readonly what: string;
-  readonly call: Omit<Call, 'name'>;
-  readonly rate: Goal;
-  readonly p99?: Goal;
-  readonly onOneCore?: Goal;
+  readonly description: string;
+  readonly call: Omit<GrpcCall, 'name'>;
+  readonly rateGoal: Goal;
+  readonly p99Goal?: Goal;
+  readonly oneCoreGoal?: Goal;
 };
 
-export const callers = 64;
+export const concurrency = 64;
 export const warmUpSeconds = 10;
 const key = 'bench';
 const value = 'v'.repeat(256);
 const kvService = '/etcdserverpb.KV';
-export const put: Call = {
+export const putCall: GrpcCall = {
   name: 'put',
   path: `${kvService}/Put`,
   message: putRequest.encode({ key, value }),
 };
-export const txn: Call = {
+export const txnCall: GrpcCall = {
   name: 'txn',
   path: `${kvService}/Txn`,
   message: txnRequest.encode({
@@ -33,69 +33,69 @@ export const txn: Call = {
     success: [{ requestPut: { key, value } }, { requestRange: { key } }],
   }),
 };
-export const range: Call = {
+export const rangeCall: GrpcCall = {
   name: 'range',
   path: `${kvService}/Range`,
   message: rangeRequest.encode({ key }),
 };
 
-export const v3Rows: readonly Row[] = (
+export const v3Benchmarks: readonly Benchmark[] = (
   [
     {
       id: 'v3-put',
-      what: 'Put',
-      call: put,
-      rate: { ratioLeast: 2 },
-      p99: { ratioMost: 1 },
-      onOneCore: writesOnOneCore,
+      description: 'Put',
+      call: putCall,
+      rateGoal: { ratioLeast: 2 },
+      p99Goal: { ratioMost: 1 },
+      oneCoreGoal: oneCoreWriteGoal,
     },
     {
       id: 'v3-txn',
-      what: 'Txn of a comparison, a Put and a Range',
-      call: txn,
-      rate: { ratioLeast: 2 },
-      p99: { ratioMost: 1 },
+      description: 'Txn of a comparison, a Put and a Range',
+      call: txnCall,
+      rateGoal: { ratioLeast: 2 },
+      p99Goal: { ratioMost: 1 },
     },
     {
       id: 'v3-range',
-      what: 'linearizable Range of one key',
-      call: range,
-      rate: { ratioLeast: 3 },
+      description: 'linearizable Range of one key',
+      call: rangeCall,
+      rateGoal: { ratioLeast: 3 },
     },
     {
       id: 'v3-serializable',
-      what: 'serializable Range of one key',
+      description: 'serializable Range of one key',
       call: {
         path: `${kvService}/Range`,
         message: rangeRequest.encode({ key, serializable: true }),
       },
-      rate: { ratioLeast: 2 },
+      rateGoal: { ratioLeast: 2 },
     },
   ] satisfies readonly CallSpec[]
 ).map((spec) => ({
   id: spec.id,
-  what: `v3: ${spec.what}, ${callers} callers`,
+  description: `v3: ${spec.description}, ${concurrency} callers`,
   api: 'v3',
-  isWarm: true,
-  play: (context) => runCallBenchmark(spec, context),
+  usesSharedClusters: true,
+  run: (context) => runCallBenchmark(spec, context),
 }));
 
-async function runCallBenchmark(spec: CallSpec, context: Context): Promise<readonly Figure[]> {
-  const clusters = await context.shared('v3');
-  const runLoad = (cluster: Trio, call: Call, seconds: number) => {
-    const urls = cluster.members.map(({ client: clientUrl }) => clientUrl);
-    return loadCalls(context.folder, call, { urls, callers, seconds });
+async function runCallBenchmark(spec: CallSpec, context: BenchContext): Promise<readonly Metric[]> {
+  const clusters = await context.getSharedClusters('v3');
+  const runLoad = (cluster: BenchCluster, call: GrpcCall, seconds: number) => {
+    const urls = cluster.members.map(({ clientUrl }) => clientUrl);
+    return runGrpcLoad(context.dir, call, { urls, concurrency, seconds });
   };
   const call = { ...spec.call, name: spec.id };
   // Create the key and warm up the JIT, without measuring.
   for (const cluster of clusters) {
-    await runLoad(cluster, put, 1);
+    await runLoad(cluster, putCall, 1);
     await runLoad(cluster, call, warmUpSeconds);
   }
   return measureRates(context, clusters, {
-    ask: (cluster, seconds) => runLoad(cluster, call, seconds),
-    rate: spec.rate,
-    p99: spec.p99,
-    onOneCore: spec.onOneCore,
+    runLoad: (cluster, seconds) => runLoad(cluster, call, seconds),
+    rateGoal: spec.rateGoal,
+    p99Goal: spec.p99Goal,
+    oneCoreGoal: spec.oneCoreGoal,
   });
 }

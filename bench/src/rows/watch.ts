@@ -3,12 +3,12 @@
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { watchRequest, watchResponse } from '@corral/etcd3';
-import { openCall } from '../grpc.js';
-import { exchange, putOverJson } from '../http.js';
-import { figure, turns } from '../row.js';
-import type { Context, Figure, Pair, Row } from '../row.js';
-import type { Trio } from '../trio.js';
-import { warmTrios } from '../warm.js';
+import { encodeOpenCall } from '../grpc.js';
+import { sendRequest, putOverJson } from '../http.js';
+import { toMetric, runRounds } from '../row.js';
+import type { BenchContext, Metric, PerSide, Benchmark } from '../row.js';
+import type { BenchCluster } from '../trio.js';
+import { getWarmClusters } from '../warm.js';
 
 const connectBatchSize = 250;
 /**
@@ -22,88 +22,88 @@ const reservedFiles = 200;
 const watchId = 2 ** 40 + 77;
 
 type WatchProtocol = {
-  readonly waiting: number;
-  readonly trios: (context: Context) => Promise<Pair<Trio>>;
+  readonly watcherCount: number;
+  readonly getClusters: (context: BenchContext) => Promise<PerSide<BenchCluster>>;
   /** Returns the bytes that start a watch on `key`. */
-  readonly question: (host: string, key: string) => string | Buffer;
+  readonly encodeWatch: (host: string, key: string) => string | Buffer;
   /** Text that appears in the response once the watch is established. */
-  readonly begun: string;
+  readonly startedMarker: string;
   /** Returns text that appears in the event for `key`. */
-  readonly told: (key: string) => string;
+  readonly eventMarker: (key: string) => string;
   readonly write: (clientUrl: string, key: string) => Promise<unknown>;
 };
 
 export const v2Watch: WatchProtocol = {
-  waiting: 5_000,
-  trios: warmTrios,
-  question: (host, key) => `GET /v2/keys/${key}?wait=true HTTP/1.1\r\nHost: ${host}\r\n\r\n`,
+  watcherCount: 5_000,
+  getClusters: getWarmClusters,
+  encodeWatch: (host, key) => `GET /v2/keys/${key}?wait=true HTTP/1.1\r\nHost: ${host}\r\n\r\n`,
   // Both etcd and Corral send the response headers as soon as the watch starts.
-  begun: '\r\n\r\n',
-  told: () => '"action"',
-  write: (clientUrl, key) => exchange('PUT', `${clientUrl}/v2/keys/${key}`, 'value=1'),
+  startedMarker: '\r\n\r\n',
+  eventMarker: () => '"action"',
+  write: (clientUrl, key) => sendRequest('PUT', `${clientUrl}/v2/keys/${key}`, 'value=1'),
 };
 
 const v3Watch: WatchProtocol = {
-  waiting: 1_000,
-  trios: (context) => context.shared('v3'),
-  question: (host, key) => {
+  watcherCount: 1_000,
+  getClusters: (context) => context.getSharedClusters('v3'),
+  encodeWatch: (host, key) => {
     const request = watchRequest.encode({ createRequest: { key, watchId } });
-    return openCall(host, '/etcdserverpb.Watch/Watch', request);
+    return encodeOpenCall(host, '/etcdserverpb.Watch/Watch', request);
   },
-  begun: Buffer.from(watchResponse.encode({ watchId })).toString('latin1'),
-  told: (key) => key,
+  startedMarker: Buffer.from(watchResponse.encode({ watchId })).toString('latin1'),
+  eventMarker: (key) => key,
   write: (clientUrl, key) => putOverJson(clientUrl, key, '1'),
 };
 
-export const watchRows: readonly Row[] = [
+export const watchBenchmarks: readonly Benchmark[] = [
   {
     id: 'watch',
-    what: 'one write to 5,000 watchers, last response',
-    isWarm: true,
-    play: (context) => runWatchBenchmark(v2Watch, context),
+    description: 'one write to 5,000 watchers, last response',
+    usesSharedClusters: true,
+    run: (context) => runWatchBenchmark(v2Watch, context),
   },
   {
     id: 'v3-watch',
-    what: 'v3: one write to 1,000 watchers, last event',
+    description: 'v3: one write to 1,000 watchers, last event',
     api: 'v3',
-    isWarm: true,
-    play: (context) => runWatchBenchmark(v3Watch, context),
+    usesSharedClusters: true,
+    run: (context) => runWatchBenchmark(v3Watch, context),
   },
 ];
 
 async function runWatchBenchmark(
   protocol: WatchProtocol,
-  context: Context,
-): Promise<readonly Figure[]> {
-  const clusters = await protocol.trios(context);
-  const watcherCount = Math.max(1, Math.min(protocol.waiting, openFilesMax() - reservedFiles));
-  if (watcherCount < protocol.waiting)
-    context.say(`${watcherCount} clients: limited by the number of open files`);
+  context: BenchContext,
+): Promise<readonly Metric[]> {
+  const clusters = await protocol.getClusters(context);
+  const watcherCount = Math.max(1, Math.min(protocol.watcherCount, openFilesMax() - reservedFiles));
+  if (watcherCount < protocol.watcherCount)
+    context.log(`${watcherCount} clients: limited by the number of open files`);
   // Warm up the watch code paths without measuring.
   for (const cluster of clusters) {
     for (let eventCount = 0; eventCount < warmUpEvents; eventCount += watcherCount) {
-      await fanOut(protocol, cluster, `warm${eventCount}`, watcherCount);
+      await measureFanOut(protocol, cluster, `warm${eventCount}`, watcherCount);
     }
   }
-  const results = await turns(context, async (side, round) => {
-    return fanOut(protocol, clusters[side], `watched${round}`, watcherCount);
+  const results = await runRounds(context, async (side, round) => {
+    return measureFanOut(protocol, clusters[side], `watched${round}`, watcherCount);
   });
   return [
-    figure(results, 'time', 'ms', ({ tookMs: durationMs }) => durationMs, { ratioMost: 1 }),
-    figure(results, 'CPU', 'µs/client', ({ cpuMicros }) => cpuMicros),
-    figure(results, 'elections', '', ({ elections }) => elections, { most: 0 }),
+    toMetric(results, 'time', 'ms', ({ durationMs }) => durationMs, { ratioMost: 1 }),
+    toMetric(results, 'CPU', 'µs/client', ({ cpuMicros }) => cpuMicros),
+    toMetric(results, 'elections', '', ({ elections }) => elections, { most: 0 }),
   ];
 }
 
-export async function fanOut(
+export async function measureFanOut(
   protocol: WatchProtocol,
-  cluster: Trio,
+  cluster: BenchCluster,
   key: string,
   watcherCount: number,
-): Promise<{ tookMs: number; cpuMicros: number; elections: number }> {
-  const leader = await cluster.leader();
-  const { hostname, port } = new URL(leader.client);
-  const watchBytes = protocol.question(hostname, key);
+): Promise<{ durationMs: number; cpuMicros: number; elections: number }> {
+  const leader = await cluster.waitForLeader();
+  const { hostname, port } = new URL(leader.clientUrl);
+  const watchBytes = protocol.encodeWatch(hostname, key);
   const sockets: Socket[] = [];
   const events: Promise<void>[] = [];
   while (sockets.length < watcherCount) {
@@ -116,18 +116,18 @@ export async function fanOut(
       },
     );
     sockets.push(...batch);
-    await Promise.all(batch.map((socket) => waitForText(socket, protocol.begun)));
-    events.push(...batch.map((socket) => waitForText(socket, protocol.told(key))));
+    await Promise.all(batch.map((socket) => waitForText(socket, protocol.startedMarker)));
+    events.push(...batch.map((socket) => waitForText(socket, protocol.eventMarker(key))));
   }
   const cpuMs = cluster.cpuMs();
   const startMs = performance.now();
-  await protocol.write(leader.client, key);
+  await protocol.write(leader.clientUrl, key);
   await Promise.all(events);
   const durationMs = performance.now() - startMs;
   const cpuMicros = ((cluster.cpuMs() - cpuMs) * 1000) / watcherCount;
   for (const socket of sockets) socket.destroy();
-  const elections = (await cluster.leader()) === leader ? 0 : 1;
-  return { tookMs: durationMs, cpuMicros, elections };
+  const elections = (await cluster.waitForLeader()) === leader ? 0 : 1;
+  return { durationMs, cpuMicros, elections };
 }
 
 /** Resolves once the socket has received `text`. */

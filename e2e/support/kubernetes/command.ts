@@ -7,20 +7,20 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
 
-export const root = join(import.meta.dirname, '../../..');
+export const repoRoot = join(import.meta.dirname, '../../..');
 
-export function newFolder(): string {
+export function createTempDir(): string {
   const dir = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
   return dir;
 }
 
-export async function corralIn(
+export async function runCorral(
   dir: string,
   args: readonly string[],
 ): Promise<{ readonly code: unknown; readonly stdout: string; readonly stderr: string }> {
   const env = { ...process.env, CORRAL_HOME: join(dir, 'home') };
-  const child = spawn(join(root, 'packages/cli/bin/corral'), args, { cwd: dir, env });
+  const child = spawn(join(repoRoot, 'packages/cli/bin/corral'), args, { cwd: dir, env });
   const [stdout, stderr] = await Promise.all([
     text(child.stdout),
     text(child.stderr),
@@ -30,7 +30,7 @@ export async function corralIn(
 }
 
 /** Returns the command lines of the processes whose working directory is inside `dir`. */
-export function processesIn(dir: string): readonly string[] {
+export function listProcessesInDir(dir: string): readonly string[] {
   return readdirSync('/proc').flatMap((pid) => {
     try {
       const isInDir = readlinkSync(`/proc/${pid}/cwd`).startsWith(dir);

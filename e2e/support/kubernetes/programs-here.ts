@@ -1,13 +1,15 @@
 // Locates the Kubernetes binaries for the tests that need them.
 import { errorMessage } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
-import { findPrograms } from '@corral/kubernetes';
-import type { Programs } from '@corral/kubernetes';
+import { findBinaries } from '@corral/kubernetes';
+import type { KubernetesBinaries } from '@corral/kubernetes';
 
 /** Returns undefined if the binaries are missing, and reports that the Kubernetes tests are skipped. */
-export function programsHere(options: Parameters<typeof findPrograms>[1]): Programs | undefined {
+export function findKubernetesOrReport(
+  options: Parameters<typeof findBinaries>[1],
+): KubernetesBinaries | undefined {
   try {
-    return findPrograms(process.env, options);
+    return findBinaries(process.env, options);
   } catch (error) {
     reportNotTested(
       `Kubernetes is not tested here: ${errorMessage(error)}; conda-forge's kubernetes-server has it`,

@@ -6,8 +6,8 @@ import { readFileSync } from 'node:fs';
 import { poll, systemClock } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { keeperOf } from '../../support/on-engine.js';
-import { World, centralNames, runtimes } from '../../support/world.js';
+import { findDaemonPid } from '../../support/on-engine.js';
+import { ClusterFixture, centralNodeNames, runtimes } from '../../support/world.js';
 
 const engineScript = process.env['CORRAL_TEST_ENGINE'];
 const canRestart = engineScript !== undefined && runtimes.includes('docker');
@@ -27,44 +27,44 @@ describe.runIf(canRestart)('a Docker cluster', () => {
   it.each(['restart', 'crash'] as const)(
     'keeps its addresses, data, partitions and stopped nodes across a dockerd %s',
     async (cause) => {
-      await using fixture = await World.share({ runtime: 'docker', workers: 1 });
-      const [leader = '', follower = '', stoppedNode = ''] = centralNames(
+      await using fixture = await ClusterFixture.acquire({ runtime: 'docker', workers: 1 });
+      const [leader = '', follower = '', stoppedNode = ''] = centralNodeNames(
         await fixture.cluster.status(),
       );
       const before = await fixture.cluster.status();
-      const workload = await fixture.load([leader, follower]);
+      const workload = await fixture.startWorkload([leader, follower]);
       await workload.progress(50, 10_000);
       await workload.halt();
       await fixture.cluster.partition(['w1'], [leader], { oneWay: true });
       await fixture.cluster.act(stoppedNode, 'stop');
-      const daemonPid = keeperOf(fixture.home);
+      const daemonPid = findDaemonPid(fixture.home);
 
       if (cause === 'crash') killDockerDaemon();
       controlDockerDaemon(cause === 'crash' ? 'start' : 'restart');
-      await fixture.until(
+      await fixture.waitUntil(
         ({ nodes }) =>
           nodes.filter(({ state }) => state === 'running').length === 3 ? true : undefined,
         'the nodes to come back',
         90_000,
       );
-      await fixture.leader({ withinMs: 60_000 });
+      await fixture.waitForLeader({ withinMs: 60_000 });
       const stoppedNodeState = (await fixture.cluster.resolve(stoppedNode)).state;
       // The firewall rules were lost with the container. Corral's daemon restores them when it sees
       // the container start.
       const curl = ['curl', '-s', '-o', '/dev/null', '--max-time', '1'];
       await poll(
         async () => {
-          const { code } = await fixture.run('w1', [...curl, `http://${leader}:2379/version`]);
+          const { code } = await fixture.exec('w1', [...curl, `http://${leader}:2379/version`]);
           return code === 28 ? true : undefined;
         },
         { clock: systemClock, what: 'the link to be cut again', timeoutMs: 20_000 },
       );
       await fixture.cluster.heal();
       await fixture.cluster.act(stoppedNode, 'start');
-      await fixture.healthy(60_000);
+      await fixture.waitForHealthy(60_000);
 
       expect(stoppedNodeState).toBe('stopped');
-      expect(keeperOf(fixture.home)).toBe(daemonPid);
+      expect(findDaemonPid(fixture.home)).toBe(daemonPid);
       const nodeIdentities = ({ nodes }: typeof before): unknown =>
         nodes.map(({ name, address, clientUrls, memberId, container }) => [
           name,
@@ -74,7 +74,7 @@ describe.runIf(canRestart)('a Docker cluster', () => {
           container,
         ]);
       expect(nodeIdentities(await fixture.cluster.status())).toEqual(nodeIdentities(before));
-      await fixture.expectNothingLost(workload);
+      await fixture.expectNoDataLoss(workload);
     },
   );
 });

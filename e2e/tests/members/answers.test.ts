@@ -4,8 +4,8 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { findRealEtcds, reportNotTested } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { faultsOf, isComparable, playAll } from '../../tools/answers/compare.js';
-import { ourServers, realEtcd } from '../../tools/answers/servers.js';
+import { findProblems, isComparable, compareResponses } from '../../tools/answers/compare.js';
+import { corralServers, realEtcd } from '../../tools/answers/servers.js';
 
 /**
  * The etcd version behind the recorded responses. To record them again, download it with
@@ -24,25 +24,25 @@ if (referenceEtcd === undefined) {
 const toolDir = join(import.meta.dirname, '../../tools/answers');
 
 it(`a single member responds like etcd ${referenceEtcd?.version ?? recordedVersion}, except for known differences`, async () => {
-  const exchanges = await playAll(toolDir, {
-    real: referenceEtcd && realEtcd(join(referenceEtcd.path.split(':')[0] ?? '', 'etcd')),
-    ours: ourServers.etcd,
-    realVersion: referenceEtcd?.version ?? recordedVersion,
+  const exchanges = await compareResponses(toolDir, {
+    reference: referenceEtcd && realEtcd(join(referenceEtcd.path.split(':')[0] ?? '', 'etcd')),
+    corral: corralServers.etcd,
+    referenceVersion: referenceEtcd?.version ?? recordedVersion,
   });
 
   expect(exchanges.length).toBeGreaterThan(700);
-  expect(faultsOf(exchanges)).toEqual([]);
+  expect(findProblems(exchanges)).toEqual([]);
 });
 
 // Each request file gets a new cluster, because the responses contain revisions.
 it.for(readdirSync(join(toolDir, 'requests')))(
   `the default cluster responds to %s like etcd ${recordedVersion}, except for known differences`,
   async (only) => {
-    const options = { ours: ourServers.cluster, realVersion: recordedVersion, only };
+    const options = { corral: corralServers.cluster, referenceVersion: recordedVersion, only };
 
-    const exchanges = await playAll(toolDir, options);
+    const exchanges = await compareResponses(toolDir, options);
 
     expect(exchanges.length).toBeGreaterThan(0);
-    expect(faultsOf(exchanges)).toEqual([]);
+    expect(findProblems(exchanges)).toEqual([]);
   },
 );

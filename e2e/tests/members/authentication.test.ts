@@ -3,7 +3,7 @@
 import { selectApi } from '@corral/etcd-client/which-api';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DefaultCluster } from '../../support/default-cluster.js';
-import type { Ran, RunOptions } from '../../support/default-cluster.js';
+import type { RunResult, RunOptions } from '../../support/default-cluster.js';
 
 let cluster: DefaultCluster;
 beforeAll(async () => {
@@ -12,16 +12,16 @@ beforeAll(async () => {
 afterAll(() => cluster[Symbol.asyncDispose]());
 
 /** Runs `corral etcdctl` with long timeouts, because hashing a password on a busy host can exceed the default. */
-function etcdctl(commandLine: string, options?: RunOptions): Promise<Ran> {
+function etcdctl(commandLine: string, options?: RunOptions): Promise<RunResult> {
   const args = commandLine.split(' ');
-  const isV2 = selectApi(args, options?.variables?.['ETCDCTL_API']) === '2';
+  const isV2 = selectApi(args, options?.env?.['ETCDCTL_API']) === '2';
   const timeoutFlags = isV2 ? ['--timeout=60s', '--total-timeout=60s'] : ['--command-timeout=60s'];
   return cluster.run(['corral', 'etcdctl', ...timeoutFlags, ...args], options);
 }
 
-const v2Options = { variables: { ETCDCTL_API: '2' } };
-const v3Options = { variables: { ETCDCTL_API: '3' } };
-const successWith = (stdout: string): Ran => ({ code: 0, stdout, stderr: '' });
+const v2Options = { env: { ETCDCTL_API: '2' } };
+const v3Options = { env: { ETCDCTL_API: '3' } };
+const successWith = (stdout: string): RunResult => ({ code: 0, stdout, stderr: '' });
 
 async function expectRejected(commandLine: string, expectedError: string | RegExp): Promise<void> {
   const { code, stdout, stderr } = await etcdctl(commandLine);

@@ -4,15 +4,20 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { corralIn, newFolder, processesIn, root } from '../../support/kubernetes/command.js';
-import { programsHere } from '../../support/kubernetes/programs-here.js';
+import {
+  runCorral,
+  createTempDir,
+  listProcessesInDir,
+  repoRoot,
+} from '../../support/kubernetes/command.js';
+import { findKubernetesOrReport } from '../../support/kubernetes/programs-here.js';
 
-const hasKubernetes = programsHere({ hasControllers: true }) !== undefined;
+const hasKubernetes = findKubernetesOrReport({ hasControllers: true }) !== undefined;
 
 /** A test script that creates objects with fixed names, so it fails if a previous run left one behind. */
 const script = `
 import { readFileSync } from 'node:fs';
-import { KubernetesApi } from '${root}/packages/kubernetes/dist/control-plane/api.js';
+import { KubernetesApi } from '${repoRoot}/packages/kubernetes/dist/control-plane/api.js';
 const { clusters: [{ cluster }], users: [{ user }] } = JSON.parse(readFileSync(process.env.KUBECONFIG));
 const api = new KubernetesApi({ url: cluster.server, ca: atob(cluster['certificate-authority-data']), ...user });
 await api.ask('POST', '/api/v1/namespaces', { metadata: { name: 'shop', finalizers: ['example.com/never'] } });
@@ -40,33 +45,40 @@ await api.follow('/api/v1/pods', ({ type, object }) => {
 it.runIf(hasKubernetes)(
   'runs pods with --controllers and resets the cluster between repeats',
   async () => {
-    const dir = newFolder();
+    const dir = createTempDir();
     writeFileSync(join(dir, 'test.mjs'), script);
     const args = ['run', '--kubernetes', '--controllers', '--central', '1', '--repeat', '2'];
 
-    const { code, stdout, stderr } = await corralIn(dir, [...args, '--', 'node', 'test.mjs']);
+    const { code, stdout, stderr } = await runCorral(dir, [...args, '--', 'node', 'test.mjs']);
 
     expect(stdout, stderr).toBe('0 pods before, 2 now\n'.repeat(2));
     expect(code).toBe(0);
-    await expect.poll(() => processesIn(dir)).toEqual([]);
+    await expect.poll(() => listProcessesInDir(dir)).toEqual([]);
   },
 );
 
 it.runIf(hasKubernetes)('kills the processes that envtest leaves running', async () => {
-  const dir = newFolder();
-  const envtest = ['node', join(root, 'e2e/corpus/kubernetes/envtest.js'), 'leave'];
+  const dir = createTempDir();
+  const envtest = ['node', join(repoRoot, 'e2e/corpus/kubernetes/envtest.js'), 'leave'];
 
-  const { code } = await corralIn(dir, ['run', '--kubernetes', '--central', '1', '--', ...envtest]);
+  const { code } = await runCorral(dir, [
+    'run',
+    '--kubernetes',
+    '--central',
+    '1',
+    '--',
+    ...envtest,
+  ]);
 
   expect(code).toBe(0);
-  await expect.poll(() => processesIn(dir)).toEqual([]);
+  await expect.poll(() => listProcessesInDir(dir)).toEqual([]);
 });
 
 it.runIf(hasKubernetes)(
   'reports no findings when a test shares the client of a correct controller',
   async () => {
-    const dir = newFolder();
-    cpSync(join(root, 'examples/operator/node'), dir, { recursive: true });
+    const dir = createTempDir();
+    cpSync(join(repoRoot, 'examples/operator/node'), dir, { recursive: true });
     execFileSync('patch', ['-p0', '-i', 'mended.diff'], { cwd: dir });
     const testFile = join(dir, 'backups.test.js');
     writeFileSync(
@@ -75,7 +87,7 @@ it.runIf(hasKubernetes)(
     );
     writeFileSync(join(dir, 'package.json'), '{ "type": "module" }');
 
-    const { code, stdout } = await corralIn(dir, [
+    const { code, stdout } = await runCorral(dir, [
       'try',
       '--kubernetes',
       '-o',

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DefaultCluster } from '../../support/default-cluster.js';
-import type { Ran, RunOptions } from '../../support/default-cluster.js';
+import type { RunResult, RunOptions } from '../../support/default-cluster.js';
 
 const realEtcdctl = '/usr/bin/etcdctl';
 if (!existsSync(realEtcdctl))
@@ -15,13 +15,13 @@ beforeAll(async () => {
 });
 afterAll(() => cluster[Symbol.asyncDispose]());
 
-const etcdctl = (commandLine: string, options?: RunOptions): Promise<Ran> =>
+const etcdctl = (commandLine: string, options?: RunOptions): Promise<RunResult> =>
   cluster.run(['corral', 'etcdctl', ...commandLine.split(' ')], options);
-const successWith = (stdout: string): Ran => ({ code: 0, stdout, stderr: '' });
+const successWith = (stdout: string): RunResult => ({ code: 0, stdout, stderr: '' });
 const snapshotSaved = expect.objectContaining({
   code: 0,
   stdout: 'Snapshot saved at s.db\n',
-}) as Ran;
+}) as RunResult;
 
 describe('corral etcdctl with all members running', () => {
   it('supports the v2 commands set, get, ls and member list', async () => {
@@ -42,7 +42,7 @@ describe('corral etcdctl with all members running', () => {
     ["a worker's proxy", ['corral', 'exec', 'w1', '--', 'etcdctl', '--no-sync']],
   ])('watches both APIs through %s and exits on a v2 change', async (_, command) => {
     const watch = cluster.start([...command, 'watch', 'hello']);
-    let watchResult: Ran | undefined;
+    let watchResult: RunResult | undefined;
     void watch.exited.then((exitResult) => (watchResult = exitResult));
     try {
       // The watch prints nothing when it starts, so keep writing until it reports a change.
@@ -68,7 +68,7 @@ describe('corral etcdctl with all members running', () => {
   });
 
   it('reads a snapshot file without a cluster', async () => {
-    const result = await etcdctl('snapshot status s.db', { variables: { CORRAL_NAME: 'none' } });
+    const result = await etcdctl('snapshot status s.db', { env: { CORRAL_NAME: 'none' } });
 
     expect(result).toEqual(successWith(expect.stringMatching(/^[0-9a-f]+, \d+, \d+, /) as string));
   });
@@ -99,10 +99,10 @@ describe('corral etcdctl with the first member down', () => {
    * Runs `etcdctl` directly, with the variables that `corral env` sets. The killed member is the
    * first endpoint.
    */
-  const etcdctlFromEnv = (commandLine: string): Promise<Ran> => {
+  const etcdctlFromEnv = (commandLine: string): Promise<RunResult> => {
     const urls = cluster.urls.join(',');
     const env = { ETCDCTL_ENDPOINTS: urls, CORRAL_ETCDCTL_ENDPOINTS: urls };
-    return cluster.run(['etcdctl', ...commandLine.split(' ')], { variables: env });
+    return cluster.run(['etcdctl', ...commandLine.split(' ')], { env });
   };
   beforeAll(async () => {
     await etcdctl('put only-in-v3 here');
@@ -134,7 +134,7 @@ describe('corral etcdctl with the first member down', () => {
       const env = { PATH: `/usr/bin:${process.env['PATH'] ?? ''}` };
 
       const result = await cluster.run([corralPath, 'run', '--', 'sh', '-c', script, corralPath], {
-        variables: env,
+        env,
       });
 
       expect(result.stdout, result.stderr).toContain('Snapshot saved at r.db\n');

@@ -35,35 +35,35 @@ function copyExample(language: string, isFixed: boolean): string {
 }
 
 type Language = {
-  readonly helper: string;
-  readonly test: string;
-  readonly paste: (request: string, testSource: string) => string;
+  readonly helperFile: string;
+  readonly testFile: string;
+  readonly insertFault: (request: string, testSource: string) => string;
   readonly command: readonly string[];
-  readonly needs: string;
-  readonly isHere: boolean;
+  readonly aptPackages: string;
+  readonly isInstalled: boolean;
 };
 
 const languages: Readonly<Record<string, Language>> = {
   go: {
-    helper: 'corral_test.go',
-    test: 'jobs_test.go',
-    paste: (request, testSource) =>
+    helperFile: 'corral_test.go',
+    testFile: 'jobs_test.go',
+    insertFault: (request, testSource) =>
       testSource.replace('letters, err :=', `corralFailNext(t, "${request}", "answer-lost")\n$&`),
     command: ['go', 'test', '.'],
-    needs: 'golang-go golang-etcd-server-dev',
-    isHere: existsSync(`${goPath}/src/go.etcd.io/etcd/clientv3`),
+    aptPackages: 'golang-go golang-etcd-server-dev',
+    isInstalled: existsSync(`${goPath}/src/go.etcd.io/etcd/clientv3`),
   },
   python: {
-    helper: 'corral.py',
-    test: 'test_jobs.py',
-    paste: (request, testSource) =>
+    helperFile: 'corral.py',
+    testFile: 'test_jobs.py',
+    insertFault: (request, testSource) =>
       `import corral\n${testSource}`.replace(
         'self.assertEqual',
         `with corral.fail_next("${request}", "answer-lost"): $&`,
       ),
     command: ['/usr/bin/python3', '-m', 'unittest', 'test_jobs'],
-    needs: 'python3-etcd3',
-    isHere: existsSync('/usr/lib/python3/dist-packages/etcd3'),
+    aptPackages: 'python3-etcd3',
+    isInstalled: existsSync('/usr/lib/python3/dist-packages/etcd3'),
   },
 };
 
@@ -72,12 +72,7 @@ function runExampleTests(
   name: string,
   isFixed: boolean,
 ): Promise<{ code: unknown; output: string }> {
-  const {
-    helper: helperFile,
-    test: testFile,
-    paste: insertFault,
-    command,
-  } = languages[name] as Language;
+  const { helperFile, testFile, insertFault, command } = languages[name] as Language;
   const dir = copyExample(name, isFixed);
   // Replace the helper's placeholder package name. Also use the Go client's older import path,
   // which is the one that Debian ships.
@@ -107,7 +102,7 @@ function runExampleTests(
 }
 
 describe.each(Object.keys(languages))('a finding pasted into a %s test', (name) => {
-  const { isHere: isInstalled, needs: aptPackages } = languages[name] as Language;
+  const { isInstalled, aptPackages } = languages[name] as Language;
   if (!isInstalled)
     reportNotTested(`findings in ${name} are not tested here: apt-get install ${aptPackages}`);
 

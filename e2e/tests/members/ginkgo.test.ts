@@ -2,12 +2,12 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { findGinkgo } from '@corral/kit/testing';
-import { freePort } from '@corral/witness';
+import { findFreePort } from '@corral/witness';
 import { expect, it, vi } from 'vitest';
-import { corralIn, newFolder, root } from '../../support/kubernetes/command.js';
-import { programsHere } from '../../support/kubernetes/programs-here.js';
+import { runCorral, createTempDir, repoRoot } from '../../support/kubernetes/command.js';
+import { findKubernetesOrReport } from '../../support/kubernetes/programs-here.js';
 
-const ginkgo = programsHere({ hasControllers: false }) && findGinkgo();
+const ginkgo = findKubernetesOrReport({ hasControllers: false }) && findGinkgo();
 
 type Fault = { readonly id: string };
 type ClassifiedFault = Fault & { readonly evidence: string; readonly alike: readonly Fault[] };
@@ -18,13 +18,13 @@ type Report = Record<'findings' | 'toReview', readonly ClassifiedFault[]> & {
 it.runIf(ginkgo !== undefined)(
   "finds an unasserted bug, leaves short waits for review and skips the test's requests",
   async () => {
-    const dir = newFolder();
-    cpSync(join(root, 'e2e/corpus/kubernetes/ginkgo'), dir, { recursive: true });
+    const dir = createTempDir();
+    cpSync(join(repoRoot, 'e2e/corpus/kubernetes/ginkgo'), dir, { recursive: true });
     await ginkgo?.build(dir);
-    const port = await freePort();
+    const port = await findFreePort();
     vi.stubEnv('METRICS_PORT', String(port));
 
-    const { code, stdout, stderr } = await corralIn(dir, [
+    const { code, stdout, stderr } = await runCorral(dir, [
       'try',
       '--kubernetes',
       '--jobs',

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { findNewerGo, reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { corralIn, newFolder, root } from '../../support/kubernetes/command.js';
-import { programsHere } from '../../support/kubernetes/programs-here.js';
+import { runCorral, createTempDir, repoRoot } from '../../support/kubernetes/command.js';
+import { findKubernetesOrReport } from '../../support/kubernetes/programs-here.js';
 
 const examplePath = 'examples/operator/go';
 const goEnv = findNewerGo(examplePath);
@@ -41,7 +41,7 @@ function canDownloadModules(): boolean {
 
 const canRun =
   goEnv !== undefined &&
-  programsHere({ hasControllers: false }) !== undefined &&
+  findKubernetesOrReport({ hasControllers: false }) !== undefined &&
   canDownloadModules();
 
 describe.runIf(canRun)('the Go operator example', { timeout: timeoutMs }, () => {
@@ -49,7 +49,7 @@ describe.runIf(canRun)('the Go operator example', { timeout: timeoutMs }, () => 
 
   beforeAll(async () => {
     buildDir = mkdtempSync(join(tmpdir(), 'corral-go-operator-'));
-    cpSync(join(root, examplePath), buildDir, { recursive: true });
+    cpSync(join(repoRoot, examplePath), buildDir, { recursive: true });
     const run = (program: string, ...args: string[]): Promise<unknown> =>
       promisify(execFile)(program, args, { cwd: buildDir, env });
     await run('go', 'mod', 'tidy');
@@ -60,11 +60,11 @@ describe.runIf(canRun)('the Go operator example', { timeout: timeoutMs }, () => 
 
   afterAll(() => rmSync(buildDir, { recursive: true, force: true }));
 
-  function tryBinary(name: string): ReturnType<typeof corralIn> {
-    const dir = newFolder();
-    cpSync(join(root, examplePath), dir, { recursive: true });
+  function tryBinary(name: string): ReturnType<typeof runCorral> {
+    const dir = createTempDir();
+    cpSync(join(repoRoot, examplePath), dir, { recursive: true });
     cpSync(join(buildDir, name), join(dir, 'operator.test'));
-    return corralIn(dir, ['try', '--kubernetes', '--only', fault, '--', './operator.test']);
+    return runCorral(dir, ['try', '--kubernetes', '--only', fault, '--', './operator.test']);
   }
 
   it('creates a duplicate invoice when the response to the first create is lost', async () => {

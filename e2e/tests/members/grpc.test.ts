@@ -2,11 +2,17 @@
 import { Metadata } from '@grpc/grpc-js';
 import { rpcs } from '@corral/etcd3';
 import { expect, it } from 'vitest';
-import { grantLease, holdsKey, inStream, openV3, renewLease } from '../../tools/outages/client.js';
-import { World } from '../../support/world.js';
+import {
+  grantLease,
+  hasKey,
+  runStream,
+  createV3Client,
+  renewLease,
+} from '../../tools/outages/client.js';
+import { ClusterFixture } from '../../support/world.js';
 
 it("a client of a worker's proxy loses only its watch when the watch's member dies", async () => {
-  await using fixture = await World.share({ workers: 1 });
+  await using fixture = await ClusterFixture.acquire({ workers: 1 });
   const [url = ''] = (await fixture.cluster.resolve('w1')).clientUrls;
   const { signal } = new AbortController();
   const lease = await grantLease(url, 60, 'leased');
@@ -15,18 +21,18 @@ it("a client of a worker's proxy loses only its watch when the watch's member di
     const createRequest = rpcs.watch.request.encode({ createRequest: { key: 'watched' } });
     const options = {
       path: rpcs.watch.path,
-      first: createRequest,
+      firstMessage: createRequest,
       metadata: new Metadata(),
       signal,
     };
-    return inStream(url, options, (message) => {
+    return runStream(url, options, (message) => {
       const { header, events } = rpcs.watch.response.decode(message);
       if (events.length === 0) watchMemberIds.push(header?.memberId ?? 0n);
       return events.length > 0;
     });
   };
   const findWatchMember = (watchIndex: number): Promise<string> =>
-    fixture.until(
+    fixture.waitUntil(
       ({ nodes }) =>
         nodes.find(({ memberId }) => BigInt(`0x${memberId ?? 0}`) === watchMemberIds[watchIndex])
           ?.name,
@@ -35,16 +41,16 @@ it("a client of a worker's proxy loses only its watch when the watch's member di
 
   const firstWatch = watch();
   const killedMember = await findWatchMember(0);
-  await fixture.killStore(killedMember);
+  await fixture.killMember(killedMember);
   expect(await firstWatch).toBe('connection lost');
   const secondWatch = watch();
   expect(await findWatchMember(1)).not.toBe(killedMember);
-  await fixture.leader({ not: killedMember });
+  await fixture.waitForLeader({ not: killedMember });
 
-  const writer = openV3(url, 'put', 'watched');
-  expect((await writer.ask()).what).toBe('ok');
+  const writer = createV3Client(url, 'put', 'watched');
+  expect((await writer.send()).result).toBe('ok');
   writer.close();
   expect(await secondWatch).toBe('ok');
-  expect(await holdsKey(url, 'leased')).toBe(true);
-  expect((await renewLease(url, lease, signal)).what).toBe('ok');
+  expect(await hasKey(url, 'leased')).toBe(true);
+  expect((await renewLease(url, lease, signal)).result).toBe('ok');
 });

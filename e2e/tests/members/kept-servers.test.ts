@@ -8,12 +8,16 @@ import { join } from 'node:path';
 import { Cluster, findInstallation } from '@corral/cluster';
 import { Testbed } from '@corral/kubernetes';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Environment, crds, until } from '../../tools/kubernetes/environment.js';
+import { FakeEnvtest, crdsPath, waitUntil } from '../../tools/kubernetes/environment.js';
 import type { Flags } from '../../tools/kubernetes/environment.js';
-import { convertedCrd, crdOf, denyingWebhook } from '../../tools/kubernetes/extensions.js';
-import { programsHere } from '../../support/kubernetes/programs-here.js';
+import {
+  startConversionWebhook,
+  makeCrd,
+  startDenyingWebhook,
+} from '../../tools/kubernetes/extensions.js';
+import { findKubernetesOrReport } from '../../support/kubernetes/programs-here.js';
 
-const programs = programsHere({ hasControllers: false });
+const programs = findKubernetesOrReport({ hasControllers: false });
 const configMaps = '/api/v1/namespaces/default/configmaps';
 const services = '/api/v1/namespaces/default/services';
 const cakes = '/apis/shop.test/v1/cakes';
@@ -67,15 +71,15 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
       const env = await startEnvironment();
       serverIds.push(await fetchServerId(env));
       const responses = [
-        await env.ask('POST', configMaps, {
+        await env.request('POST', configMaps, {
           metadata: { name: 'a', finalizers: ['shop.test/hold'] },
         }),
-        await env.ask('POST', services, service),
-        await env.ask('POST', leases, objectNamed('node-1')),
-        await env.ask('DELETE', role),
-        await env.ask('POST', '/api/v1/namespaces', objectNamed('shop')),
-        await env.ask('POST', '/api/v1/namespaces/shop/configmaps', objectNamed('a')),
-        await env.ask('DELETE', '/api/v1/namespaces/shop'),
+        await env.request('POST', services, service),
+        await env.request('POST', leases, objectNamed('node-1')),
+        await env.request('DELETE', role),
+        await env.request('POST', '/api/v1/namespaces', objectNamed('shop')),
+        await env.request('POST', '/api/v1/namespaces/shop/configmaps', objectNamed('a')),
+        await env.request('DELETE', '/api/v1/namespaces/shop'),
       ];
       statuses.push(responses.map(({ status }) => status));
       await env.stop('SIGKILL');
@@ -86,7 +90,10 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
     expect(statuses).toEqual(Array(3).fill([201, 201, 201, 200, 201, 201, 200]));
     expect(new Set(serverIds).size).toBe(1);
     expect(runs.map(({ hasReusedServer }) => hasReusedServer)).toEqual([true, true]);
-    expect(runs[1]?.told).toEqual([...runs[0]!.told!, ...runs[0]!.told!]);
+    expect(runs[1]?.changeSummaries).toEqual([
+      ...runs[0]!.changeSummaries!,
+      ...runs[0]!.changeSummaries!,
+    ]);
   });
 
   it('resets users, roles, tokens and webhooks between runs', async () => {
@@ -95,28 +102,28 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
       const env = await startEnvironment();
       const ann = env.addUser('ann', ['cooks']);
       const accounts = '/api/v1/namespaces/default/serviceaccounts';
-      await env.ask('POST', accounts, objectNamed('bot'));
-      const tokenResponse = await env.ask('POST', `${accounts}/bot/token`, { spec: {} });
+      await env.request('POST', accounts, objectNamed('bot'));
+      const tokenResponse = await env.request('POST', `${accounts}/bot/token`, { spec: {} });
       const { token } = (JSON.parse(tokenResponse.body) as { status: { token: string } }).status;
-      expect((await env.ask('GET', configMaps, undefined, ann)).status).toBe(403);
-      expect((await env.ask('GET', configMaps, undefined, { token })).body).toContain(
+      expect((await env.request('GET', configMaps, undefined, ann)).status).toBe(403);
+      expect((await env.request('GET', configMaps, undefined, { token })).body).toContain(
         'serviceaccount:default:bot',
       );
-      expect((await env.ask('POST', configMaps, objectNamed('a'))).status).toBe(201);
+      expect((await env.request('POST', configMaps, objectNamed('a'))).status).toBe(201);
 
       const roleRef = { kind: 'ClusterRole', name: 'cluster-admin' };
       const binding = objectNamed('cooks', {
         roleRef,
         subjects: [{ kind: 'Group', name: 'cooks' }],
       });
-      await env.ask('POST', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', binding);
+      await env.request('POST', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', binding);
       const webhooks = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
-      await using webhook = await denyingWebhook();
-      await env.ask('POST', webhooks, webhook.configuration);
-      await until(async () =>
-        (await env.ask('POST', `${configMaps}?dryRun=All`, objectNamed('b'), ann)).body.includes(
-          'denied the request',
-        ),
+      await using webhook = await startDenyingWebhook();
+      await env.request('POST', webhooks, webhook.configuration);
+      await waitUntil(async () =>
+        (
+          await env.request('POST', `${configMaps}?dryRun=All`, objectNamed('b'), ann)
+        ).body.includes('denied the request'),
       );
     };
 
@@ -128,23 +135,25 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
     const uids: string[] = [];
     const testBody = (cwd: string) => async (): Promise<void> => {
       await using env = await startEnvironment({}, cwd);
-      await env.install(crdOf('Cake'));
+      await env.installCrd(makeCrd('Cake'));
       // Wait until the CRD's Established time is backdated. The API server delays each create for a
       // newly established CRD.
-      await until(async () => {
-        const { body } = await env.ask('GET', `${crds}/cakes.shop.test`);
+      await waitUntil(async () => {
+        const { body } = await env.request('GET', `${crdsPath}/cakes.shop.test`);
         type Condition = { type: string; lastTransitionTime: string };
         const crd = JSON.parse(body) as { metadata: Flags; status: { conditions: Condition[] } };
         const established = crd.status.conditions.find(({ type }) => type === 'Established');
         return established!.lastTransitionTime < crd.metadata['creationTimestamp']!;
       });
-      uids.push(parseUid(await env.ask('GET', `${crds}/cakes.shop.test`)));
-      expect((await env.ask('GET', '/apis')).body).not.toContain('later.test');
-      expect((await env.ask('POST', crds, crdOf('Pie', 'later.test'))).status).toBe(201);
-      await env.discover('pies.later.test');
+      uids.push(parseUid(await env.request('GET', `${crdsPath}/cakes.shop.test`)));
+      expect((await env.request('GET', '/apis')).body).not.toContain('later.test');
+      expect((await env.request('POST', crdsPath, makeCrd('Pie', 'later.test'))).status).toBe(201);
+      await env.waitForDiscovery('pies.later.test');
       const cake = objectNamed('a', { apiVersion: 'shop.test/v1', kind: 'Cake' });
-      expect((await env.ask('GET', `${cakes}?resourceVersion=0`)).body).not.toContain('"name":"a"');
-      expect((await env.ask('POST', cakes, cake)).status).toBe(201);
+      expect((await env.request('GET', `${cakes}?resourceVersion=0`)).body).not.toContain(
+        '"name":"a"',
+      );
+      expect((await env.request('POST', cakes, cake)).status).toBe(201);
     };
     const otherDir = join(tempDir, 'other');
     mkdirSync(otherDir);
@@ -157,7 +166,7 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
 
     expect(uids[1]).toBe(uids[0]);
     expect(uids[2]).not.toBe(uids[0]);
-    expect(runs.map(({ told: changeSummaries }) => changeSummaries)).toEqual(
+    expect(runs.map(({ changeSummaries }) => changeSummaries)).toEqual(
       Array(3).fill(['created Cake a']),
     );
   });
@@ -165,14 +174,14 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
   it("uses the current run's conversion webhook for a CRD that is kept", async () => {
     const testBody = (note: string) => async (): Promise<void> => {
       await using env = await startEnvironment();
-      await using webhook = await convertedCrd('Bun', note);
-      await env.install(webhook.crd);
+      await using webhook = await startConversionWebhook('Bun', note);
+      await env.installCrd(webhook.crd);
       const bun = objectNamed(note, { apiVersion: 'shop.test/v1', kind: 'Bun' });
-      expect((await env.ask('POST', '/apis/shop.test/v1/buns', bun)).status).toBe(201);
+      expect((await env.request('POST', '/apis/shop.test/v1/buns', bun)).status).toBe(201);
       let items: unknown[] = [];
-      await until(async () => {
+      await waitUntil(async () => {
         ({ items } = JSON.parse(
-          (await env.ask('GET', '/apis/shop.test/v2/buns?resourceVersion=0')).body,
+          (await env.request('GET', '/apis/shop.test/v2/buns?resourceVersion=0')).body,
         ) as { items: unknown[] });
         return items.length > 0;
       });
@@ -190,7 +199,7 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
       await using secondEnv = await startEnvironment();
       for (const environment of [firstEnv, secondEnv]) {
         serverIds.push(await fetchServerId(environment));
-        expect((await environment.ask('POST', configMaps, objectNamed('a'))).status).toBe(201);
+        expect((await environment.request('POST', configMaps, objectNamed('a'))).status).toBe(201);
       }
     };
     await recordRun(testBody);
@@ -200,7 +209,7 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
 
     await recordRun(async () => {
       await using env = await startEnvironment({ 'service-cluster-ip-range': '10.7.0.0/24' });
-      expect((await env.ask('GET', `${services}/kubernetes`)).body).toContain('10.7.0.1');
+      expect((await env.request('GET', `${services}/kubernetes`)).body).toContain('10.7.0.1');
     });
     // Two idle servers remain, plus the one that KUBECONFIG points to.
     await expect.poll(listApiServerPids).toHaveLength(3);
@@ -209,9 +218,9 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
   it('keeps objects across an API server restart and provides a working etcd', async () => {
     await recordRun(async () => {
       await using env = await startEnvironment();
-      await env.ask('POST', configMaps, objectNamed('a'));
+      await env.request('POST', configMaps, objectNamed('a'));
       await env.restartServer();
-      expect((await env.ask('GET', `${configMaps}/a`)).status).toBe(200);
+      expect((await env.request('GET', `${configMaps}/a`)).status).toBe(200);
 
       const callEtcd = (name: string): Promise<Response> =>
         fetch(`${env.etcdUrl}/v3/kv/${name}`, { method: 'POST', body: '{"key":"YQ=="}' });
@@ -225,15 +234,19 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
     async (needsNewServer) => {
       const {
         changes = [],
-        told: changeSummaries,
+        changeSummaries,
         hasReusedServer,
       } = await recordRun(async () => {
         await using env = await startEnvironment();
-        await env.install(crdOf('Cake'));
-        await env.ask('POST', configMaps, objectNamed('a', { data: { step: '1' } }));
-        await env.ask('PATCH', `${configMaps}/a`, { data: { step: '2' } });
-        await env.ask('DELETE', `${configMaps}/a`);
-        await env.ask('POST', services, objectNamed('web', { spec: { ports: [{ port: 80 }] } }));
+        await env.installCrd(makeCrd('Cake'));
+        await env.request('POST', configMaps, objectNamed('a', { data: { step: '1' } }));
+        await env.request('PATCH', `${configMaps}/a`, { data: { step: '2' } });
+        await env.request('DELETE', `${configMaps}/a`);
+        await env.request(
+          'POST',
+          services,
+          objectNamed('web', { spec: { ports: [{ port: 80 }] } }),
+        );
       }, needsNewServer);
 
       expect(hasReusedServer).toBe(!needsNewServer);
@@ -265,7 +278,7 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
       await once(post.end(JSON.stringify(objectNamed('a'))), 'response');
     };
 
-    for (const { told: changeSummaries, hasReusedServer } of [
+    for (const { changeSummaries, hasReusedServer } of [
       await recordRun(testBody),
       await recordRun(testBody),
     ]) {
@@ -279,7 +292,7 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
       await using env = await startEnvironment({
         'storage-media-type': 'application/vnd.kubernetes.protobuf',
       });
-      expect((await env.ask('POST', configMaps, objectNamed('a'))).status).toBe(201);
+      expect((await env.request('POST', configMaps, objectNamed('a'))).status).toBe(201);
     });
 
     expect(record).toMatchObject({ hasReusedServer: false, changes: undefined });
@@ -295,23 +308,23 @@ type Kubeconfig = {
 async function recordRun(
   testBody: () => Promise<void>,
   needsNewServer = false,
-): Promise<Awaited<ReturnType<Testbed['record']>> & { told: string[] | undefined }> {
+): Promise<Awaited<ReturnType<Testbed['record']>> & { changeSummaries: string[] | undefined }> {
   await testbed.witness.begin({ isNoted: false });
   await testbed.reset();
   const record = await testbed.record({ needsNewServer }, () => testBody().then(() => ({})));
   const changeSummaries = record.changes?.map(
     ({ type, object }) => `${type} ${object.kind} ${object.metadata.name}`,
   );
-  return { ...record, told: changeSummaries };
+  return { ...record, changeSummaries };
 }
 
-function startEnvironment(flags: Flags = {}, cwd = tempDir): Promise<Environment> {
-  return Environment.start({ variables: testbed.variables, cwd, flags });
+function startEnvironment(flags: Flags = {}, cwd = tempDir): Promise<FakeEnvtest> {
+  return FakeEnvtest.start({ variables: testbed.variables, cwd, flags });
 }
 
 /** Identifies an API server by the UID of its default namespace. */
-async function fetchServerId(environment: Environment): Promise<string> {
-  return parseUid(await environment.ask('GET', '/api/v1/namespaces/default'));
+async function fetchServerId(environment: FakeEnvtest): Promise<string> {
+  return parseUid(await environment.request('GET', '/api/v1/namespaces/default'));
 }
 
 function parseUid({ body }: { readonly body: string }): string {

@@ -5,12 +5,12 @@ import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { corralIn, newFolder, root } from '../../support/kubernetes/command.js';
-import { programsHere } from '../../support/kubernetes/programs-here.js';
+import { runCorral, createTempDir, repoRoot } from '../../support/kubernetes/command.js';
+import { findKubernetesOrReport } from '../../support/kubernetes/programs-here.js';
 
 type WatchResult = { readonly messages: readonly string[] };
 
-const hasKubernetes = programsHere({ hasControllers: false }) !== undefined;
+const hasKubernetes = findKubernetesOrReport({ hasControllers: false }) !== undefined;
 const runArgs = ['run', '--kubernetes', '--central', '1'];
 const mavenRepo = '/usr/share/maven-repo';
 
@@ -44,12 +44,12 @@ function buildMavenCommand(): readonly string[] {
 
 describe.runIf(hasKubernetes)('corral run --kubernetes', () => {
   it('forwards repeated headers and ends WebSocket watches as the API server would', async () => {
-    const dir = newFolder();
-    cpSync(join(root, 'e2e/corpus/kubernetes/java'), dir, { recursive: true });
+    const dir = createTempDir();
+    cpSync(join(repoRoot, 'e2e/corpus/kubernetes/java'), dir, { recursive: true });
     const maven = buildMavenCommand();
-    const command = ['node', join(root, 'e2e/corpus/kubernetes/clients.js'), ...maven];
+    const command = ['node', join(repoRoot, 'e2e/corpus/kubernetes/clients.js'), ...maven];
 
-    const { code, stdout, stderr } = await corralIn(dir, [...runArgs, '--', ...command]);
+    const { code, stdout, stderr } = await runCorral(dir, [...runArgs, '--', ...command]);
 
     expect(code, stderr).toBe(0);
     const results = JSON.parse(stdout) as Record<'expired' | 'reallyExpired', WatchResult>;
@@ -72,7 +72,7 @@ describe.runIf(hasKubernetes)('corral run --kubernetes', () => {
   it('fails with --fault if the tests send no request to the API server', async () => {
     const args = [...runArgs, '--fault', 'kill n1', '--', 'echo', 'passed'];
 
-    const { code, stdout, stderr } = await corralIn(newFolder(), args);
+    const { code, stdout, stderr } = await runCorral(createTempDir(), args);
 
     expect([code, stdout]).toEqual([1, 'passed\n']);
     expect(stderr).toContain("no request reached Corral's API server");
@@ -98,7 +98,7 @@ describe.runIf(hasKubernetes)('corral run --kubernetes', () => {
       cachingScript,
     ];
 
-    const { code, stderr } = await corralIn(newFolder(), args);
+    const { code, stderr } = await runCorral(createTempDir(), args);
 
     expect(code, stderr).toBe(1);
     expect(stderr).toContain(
@@ -107,7 +107,7 @@ describe.runIf(hasKubernetes)('corral run --kubernetes', () => {
   });
 
   it('does not complain about missing requests without --fault', async () => {
-    const { code, stderr } = await corralIn(newFolder(), [...runArgs, '--', 'true']);
+    const { code, stderr } = await runCorral(createTempDir(), [...runArgs, '--', 'true']);
 
     expect(code, stderr).toBe(0);
     expect(stderr).not.toContain('no request reached');

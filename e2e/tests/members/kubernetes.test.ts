@@ -1,9 +1,9 @@
 // Tests that a Kubernetes control plane loses no data when its etcd leader is killed.
 import { it } from 'vitest';
-import { programsHere } from '../../support/kubernetes/programs-here.js';
+import { findKubernetesOrReport } from '../../support/kubernetes/programs-here.js';
 import { runTrial } from '../../tools/kubernetes/trial.js';
 
-const programs = programsHere({ hasControllers: true });
+const programs = findKubernetesOrReport({ hasControllers: true });
 
 it.runIf(programs !== undefined)(
   'Kubernetes loses no data when the etcd leader is killed',
@@ -13,13 +13,6 @@ it.runIf(programs !== undefined)(
 
     // `runTrial` rejects if any data is lost, so no assertion is needed.
     const { signal } = new AbortController();
-    await runTrial({
-      programs: programs!,
-      store: 'corral',
-      outages,
-      objects: 200,
-      say: log,
-      signal,
-    });
+    await runTrial({ programs: programs!, store: 'corral', outages, objects: 200, log, signal });
   },
 );

@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it } from 'vitest';
-import { World, centralNames } from '../../support/world.js';
+import { ClusterFixture, centralNodeNames } from '../../support/world.js';
 
 /** All five nodes get the same cloud-config, so the ones that register after the cluster is full become proxies. */
 const file = join(import.meta.dirname, '../../../examples/article/central.yaml');
@@ -13,8 +13,8 @@ const threeMemberDiscovery = { cloudConfigs: { central: config, worker: config }
 
 describe('membership', () => {
   it('turns two of five nodes into proxies when the discovery size is 3', async () => {
-    await using fixture = await World.share(threeMemberDiscovery);
-    const workload = await fixture.load(['w1', 'w2', 'n1']);
+    await using fixture = await ClusterFixture.acquire(threeMemberDiscovery);
+    const workload = await fixture.startWorkload(['w1', 'w2', 'n1']);
     await workload.progress(60, 10_000);
     await workload.halt();
 
@@ -26,51 +26,51 @@ describe('membership', () => {
       const hosts = new Set(endpoints.map((endpoint) => new URL(endpoint).hostname));
       expect(hosts.size).toBe(3);
     }
-    const client = await fixture.client(['n1']);
+    const client = await fixture.createClient(['n1']);
     expect((await client.members.list()).length).toBe(3);
-    await fixture.expectNothingLost(workload);
+    await fixture.expectNoDataLoss(workload);
   });
 
   it('keeps acknowledged writes and member IDs when all nodes are killed and restarted', async () => {
-    await using fixture = await World.share(threeMemberDiscovery);
+    await using fixture = await ClusterFixture.acquire(threeMemberDiscovery);
     const before = await fixture.cluster.status();
-    const workload = await fixture.load(['n1', 'n2', 'n3', 'w1']);
+    const workload = await fixture.startWorkload(['n1', 'n2', 'n3', 'w1']);
     await workload.progress(60, 15_000);
 
     await Promise.all(before.nodes.map((node) => fixture.cluster.kill(node.name)));
     await workload.halt();
     await fixture.cluster.heal();
-    await fixture.healthy();
+    await fixture.waitForHealthy();
 
     const after = await fixture.cluster.status();
     const identities = (status: typeof after): unknown =>
       status.nodes.map((node) => [node.name, node.memberId]);
     expect(identities(after)).toEqual(identities(before));
-    await fixture.expectNothingLost(workload);
+    await fixture.expectNoDataLoss(workload);
   });
 
   it('keeps members and data when the cluster is stopped and started', async () => {
-    await using fixture = await World.share(threeMemberDiscovery);
-    const workload = await fixture.load(['n1', 'w1']);
+    await using fixture = await ClusterFixture.acquire(threeMemberDiscovery);
+    const workload = await fixture.startWorkload(['n1', 'w1']);
     await workload.progress(30, 10_000);
     await workload.halt();
     const before = await fixture.cluster.status();
 
     await fixture.cluster.stop();
     await fixture.cluster.start();
-    await fixture.healthy();
+    await fixture.waitForHealthy();
 
     const after = await fixture.cluster.status();
     const identities = (status: typeof after): unknown => status.nodes.map((node) => node.memberId);
     expect(identities(after)).toEqual(identities(before));
-    await fixture.expectNothingLost(workload);
+    await fixture.expectNoDataLoss(workload);
   });
 
   it('grows, replaces members and shrinks without failing a client write', async () => {
-    await using fixture = await World.boot({ central: 1, workers: 0 });
+    await using fixture = await ClusterFixture.boot({ central: 1, workers: 0 });
     // Use only writes, because a write waits for a leader. A read gives each endpoint only a share
     // of its timeout, including endpoints that were removed.
-    const workload = await fixture.load(undefined, { mix: { set: 1 } });
+    const workload = await fixture.startWorkload(undefined, { mix: { set: 1 } });
     await workload.progress(30, 10_000);
     // The clients learn a new member's endpoint once it has joined. They keep the endpoints of
     // removed members.
@@ -89,15 +89,15 @@ describe('membership', () => {
     // Replace a follower and the leader. Then remove the current leader until one member is left.
     await shrink((await fixture.cluster.resolve('follower')).name);
     await grow();
-    await shrink((await fixture.leader()).name);
+    await shrink((await fixture.waitForLeader()).name);
     await grow();
-    for (let size = 3; size > 1; size -= 1) await shrink((await fixture.leader()).name);
+    for (let size = 3; size > 1; size -= 1) await shrink((await fixture.waitForLeader()).name);
     await workload.halt();
 
     const { nodes, state } = await fixture.cluster.status();
     expect(namesAfterGrowth).toHaveLength(3);
     expect([nodes.length, state]).toEqual([1, 'healthy']);
-    const counts = await fixture.expectNothingLost(workload);
+    const counts = await fixture.expectNoDataLoss(workload);
     expect(counts.unknown + counts.notTaken, workload.failures.join('; ')).toBe(0);
   });
 
@@ -116,12 +116,12 @@ coreos:
     snapshot-count: 200
 `,
     };
-    await using fixture = await World.boot({ workers: 0, cloudConfigs: { central } });
-    const [leader = '', liveFollower = '', laggingFollower = ''] = centralNames(
+    await using fixture = await ClusterFixture.boot({ workers: 0, cloudConfigs: { central } });
+    const [leader = '', liveFollower = '', laggingFollower = ''] = centralNodeNames(
       await fixture.cluster.status(),
     );
     await fixture.cluster.kill(laggingFollower);
-    const workload = await fixture.load([leader, liveFollower]);
+    const workload = await fixture.startWorkload([leader, liveFollower]);
     await workload.progress(20, 10_000);
     const { clientUrls } = await fixture.cluster.resolve(leader);
 
@@ -132,11 +132,11 @@ coreos:
     );
     await workload.halt();
     await fixture.cluster.heal();
-    await fixture.healthy(30_000);
+    await fixture.waitForHealthy(30_000);
 
-    const client = await fixture.client([leader]);
+    const client = await fixture.createClient([leader]);
     await client.keys.set('/last', 'entry');
-    await fixture.everywhere('/last', 'entry');
+    await fixture.waitForReplication('/last', 'entry');
     const node = await fixture.cluster.resolve(laggingFollower);
     const log = fixture.cluster
       .access(node, process.env)
@@ -145,7 +145,7 @@ coreos:
     log.close();
     expect(acceptedCounts.reduce((sum, count) => sum + count)).toBe(6_000);
     expect(lines.join('\n')).toContain('restored snapshot of the leader');
-    await fixture.expectNothingLost(workload);
+    await fixture.expectNoDataLoss(workload);
   });
 });
 

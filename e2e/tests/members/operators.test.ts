@@ -3,18 +3,23 @@
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { corralIn, newFolder, processesIn, root } from '../../support/kubernetes/command.js';
-import { programsHere } from '../../support/kubernetes/programs-here.js';
+import {
+  runCorral,
+  createTempDir,
+  listProcessesInDir,
+  repoRoot,
+} from '../../support/kubernetes/command.js';
+import { findKubernetesOrReport } from '../../support/kubernetes/programs-here.js';
 
-const hasKubernetes = programsHere({ hasControllers: false }) !== undefined;
+const hasKubernetes = findKubernetesOrReport({ hasControllers: false }) !== undefined;
 const runArgs = ['run', '--kubernetes', '--central', '1'];
 
 describe.runIf(hasKubernetes)('corral with a Kubernetes API server', () => {
   it('runs envtest on the cluster through the fault proxy and preserves user identities', async () => {
-    const dir = newFolder();
-    const envtest = join(root, 'e2e/corpus/kubernetes/envtest.js');
+    const dir = createTempDir();
+    const envtest = join(repoRoot, 'e2e/corpus/kubernetes/envtest.js');
 
-    const { code, stdout, stderr } = await corralIn(dir, [...runArgs, '--', 'node', envtest]);
+    const { code, stdout, stderr } = await runCorral(dir, [...runArgs, '--', 'node', envtest]);
 
     expect(code, stderr).toBe(0);
     expect(JSON.parse(stdout)).toMatchObject({
@@ -27,16 +32,16 @@ describe.runIf(hasKubernetes)('corral with a Kubernetes API server', () => {
       isInCluster: true,
       codes: [0, expect.anything()],
     });
-    await expect.poll(() => processesIn(dir)).toEqual([]);
+    await expect.poll(() => listProcessesInDir(dir)).toEqual([]);
   });
 
   it('finds the stale cache bug in the operator example', async () => {
-    const dir = newFolder();
-    cpSync(join(root, 'examples/operator/node'), dir, { recursive: true });
+    const dir = createTempDir();
+    cpSync(join(repoRoot, 'examples/operator/node'), dir, { recursive: true });
     writeFileSync(join(dir, 'package.json'), '{ "type": "module" }');
     const faultId = 'create job in default#1=stale-cache';
 
-    const { code, stdout } = await corralIn(dir, [
+    const { code, stdout } = await runCorral(dir, [
       'try',
       '--kubernetes',
       '--only',
@@ -58,7 +63,7 @@ it.each([
   [['try', '--operator', 'shop'], 'requires --kubernetes'],
   [['try', '--kubernetes', '--only', 'a#1=no-leader'], 'stale-cache'],
 ])('rejects the arguments %j as a usage error', async (args, expectedError) => {
-  const { code, stderr } = await corralIn(newFolder(), [...args, '--', 'true']);
+  const { code, stderr } = await runCorral(createTempDir(), [...args, '--', 'true']);
 
   expect(stderr).toContain(expectedError);
   expect(code).toBe(2);

@@ -1,16 +1,16 @@
 // Tests how `npm run trial:programs` and `npm run trial:operators` evaluate the reports of
 // `corral try`.
 import { describe, expect, it } from 'vitest';
-import { isSuccess, judge, textOf } from '../../tools/programs/judge.js';
-import type { Result } from '../../tools/programs/judge.js';
-import { trialOf } from '../../tools/programs/trial.js';
+import { isSuccess, evaluateTrials, formatTrial } from '../../tools/programs/judge.js';
+import type { TrialResult } from '../../tools/programs/judge.js';
+import { toTrial } from '../../tools/programs/trial.js';
 import type { Report, Trial } from '../../tools/programs/trial.js';
 
 const fault = (kind: string): { id: string; kind: string } => ({ id: `Put a#1=${kind}`, kind });
 
 function makeTrial(exitCode: number, report: Partial<Report>): Trial {
   const emptyReport = { findings: [], survived: [], unclear: [], missed: [], untried: [] };
-  return trialOf({ verdict: 'survived', ...emptyReport, ...report }, exitCode, '1 s');
+  return toTrial({ verdict: 'survived', ...emptyReport, ...report }, exitCode, '1 s');
 }
 
 function makeTrialWithFinding(kind: string, ...similarKinds: string[]): Trial {
@@ -38,7 +38,7 @@ describe('the result for a planted bug', () => {
       makeTrial(6, { toReview: [fault('answer-lost')] }),
     ],
   ])('is "%s" with %s', (result, _, buggy) => {
-    expect(judge(program, buggy, makeTrial(0, { survived }))).toBe(result);
+    expect(evaluateTrials(program, buggy, makeTrial(0, { survived }))).toBe(result);
   });
 });
 
@@ -60,7 +60,7 @@ describe('the result for a fixed program', () => {
       makeTrial(0, { verdict: 'passed-up', passedUp: propagated, survived }),
     ],
   ])('is "%s" with %s', (result, _, fixed) => {
-    expect(judge(program, makeTrialWithFinding('answer-lost'), fixed)).toBe(result);
+    expect(evaluateTrials(program, makeTrialWithFinding('answer-lost'), fixed)).toBe(result);
   });
 
   it('lists the count of each outcome category in the summary', () => {
@@ -70,13 +70,13 @@ describe('the result for a fixed program', () => {
       passedUp: propagated,
       toReview: propagated,
     });
-    expect(textOf(trial)).toBe(
+    expect(formatTrial(trial)).toBe(
       '1 survived; 1 to review; 1 propagated; verdict untested, exit code 6',
     );
   });
 });
 
-it.each<[Result[], number, boolean]>([
+it.each<[TrialResult[], number, boolean]>([
   [['found', 'not tried'], 0, true],
   [['missed'], 0, false],
   [['found', 'missed'], 1, true],

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, describe, expect, it } from 'vitest';
-import { missingFor, tryProgram } from '../../tools/programs/trial.js';
+import { findMissingPackages, tryProgram } from '../../tools/programs/trial.js';
 
 const repoRoot = join(import.meta.dirname, '../../..');
 const scratchDir = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
@@ -15,18 +15,18 @@ describe.each([['invoices', 'Txn: if invoices/1 does not exist: put invoices/1#1
   'corral try on the program %s',
   (name, faultId) => {
     const programDir = join(repoRoot, 'e2e/corpus/programs', name);
-    const missingPackage = missingFor(programDir);
+    const missingPackage = findMissingPackages(programDir);
     if (missingPackage !== undefined)
       reportNotTested(`${name} is not tested here: apt-get install ${missingPackage}`);
 
     it.runIf(missingPackage === undefined)(
       'finds the bug, and reports nothing after the fix',
       async () => {
-        const options = { root: repoRoot, scratch: scratchDir, flags: ['--only', faultId] };
-        const buggy = await tryProgram(programDir, { ...options, isMended: false });
-        const fixed = await tryProgram(programDir, { ...options, isMended: true });
+        const options = { repoRoot, scratchDir, flags: ['--only', faultId] };
+        const buggy = await tryProgram(programDir, { ...options, isFixed: false });
+        const fixed = await tryProgram(programDir, { ...options, isFixed: true });
 
-        expect(buggy.found).toEqual([faultId]);
+        expect(buggy.findingIds).toEqual([faultId]);
         expect(fixed).toMatchObject({ found: [], survived: 1 });
       },
       240_000,

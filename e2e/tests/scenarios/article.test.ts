@@ -3,15 +3,15 @@
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { articleFile } from '../../support/article.js';
-import { World } from '../../support/world.js';
+import { readArticleConfig } from '../../support/article.js';
+import { ClusterFixture } from '../../support/world.js';
 
 // containers.test.ts covers the same config on the Docker runtime.
 describe("the article's core-01.yaml on the process runtime", () => {
   it('boots a node named core-01 and skips only the Docker units', async () => {
-    const cloudConfigs = { central: articleFile('core-01.yaml') };
+    const cloudConfigs = { central: readArticleConfig('core-01.yaml') };
 
-    await using fixture = await World.boot({ central: 1, workers: 0, cloudConfigs });
+    await using fixture = await ClusterFixture.boot({ central: 1, workers: 0, cloudConfigs });
 
     const [node] = (await fixture.cluster.status()).nodes;
     expect(node?.name).toBe('core-01');

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { reportNotTested } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
-import { World, runtimes } from '../../support/world.js';
+import { ClusterFixture, runtimes } from '../../support/world.js';
 
 const repoRoot = join(import.meta.dirname, '../../..');
 const hasEtcd = spawnSync('/usr/bin/etcd', ['--version']).status === 0;
@@ -61,7 +61,12 @@ it.each(configurations)(
       }).toString();
     const checksumsBefore = computeChecksums();
 
-    await using fixture = await World.boot({ runtime, store, workers: 1, from: sourceDir });
+    await using fixture = await ClusterFixture.boot({
+      runtime,
+      store,
+      workers: 1,
+      from: sourceDir,
+    });
     const urls = await fixture.cluster.endpoints();
     const values = await Promise.all(urls.map((url) => readLocalValue(url, 'a')));
     const { data } = await fixture.cluster.status();

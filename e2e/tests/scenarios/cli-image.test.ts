@@ -4,9 +4,9 @@ import { findTool, systemBinDirs } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
 import { createContainer } from '@corral/images/engine';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { engineForImages, filesOf, useImages } from '../../support/images.js';
+import { findEngineOrReport, listImageFiles, useImages } from '../../support/images.js';
 
-const engine = await engineForImages();
+const engine = await findEngineOrReport();
 const canBuild = findTool('mmdebstrap', process.env, systemBinDirs) !== undefined;
 if (engine !== undefined && !canBuild) {
   reportNotTested('the cli image is not tested here: mmdebstrap is not installed');
@@ -32,7 +32,7 @@ describe.runIf(engine !== undefined && canBuild)('the cli image', () => {
 
   it("contains a minimal Debian and Corral's dependencies, without node or test software", async () => {
     const dpkgStatusPath = '/var/lib/dpkg/status';
-    const files = await filesOf(engine!, imageRef('cli'), (path) => path === dpkgStatusPath);
+    const files = await listImageFiles(engine!, imageRef('cli'), (path) => path === dpkgStatusPath);
 
     const matchPathSegments = (pattern: RegExp): ReadonlySet<string> =>
       new Set([...files.keys()].flatMap((path) => pattern.exec(path)?.[1] ?? []));

@@ -9,10 +9,10 @@ import type { ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
 import { rpcs } from '@corral/etcd3';
 import { systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { World, runtimes, usual } from '../../support/world.js';
+import { ClusterFixture, runtimes, fastRestartOptions } from '../../support/world.js';
 
 type ConnectedClients = {
-  readonly world: World;
+  readonly fixture: ClusterFixture;
   /** The name of the leader. */
   readonly node: string;
   readonly url: URL;
@@ -23,9 +23,9 @@ type ConnectedClients = {
 
 /** Creates a gRPC client and an HTTP client, and sends one request with each to open its connection. */
 async function connectClients(runtime: (typeof runtimes)[number]): Promise<ConnectedClients> {
-  const fixture = await World.share({ ...usual(runtime), enableV3: true });
+  const fixture = await ClusterFixture.acquire({ ...fastRestartOptions(runtime), enableV3: true });
   onTestFinished(() => fixture[Symbol.asyncDispose]());
-  const node = (await fixture.leader()).name;
+  const node = (await fixture.waitForLeader()).name;
   const [address = ''] = await fixture.cluster.endpoints();
   const url = new URL(address);
   const grpcClient = new Client(url.host, credentials.createInsecure(), {
@@ -60,14 +60,14 @@ async function connectClients(runtime: (typeof runtimes)[number]): Promise<Conne
       httpRequest.end();
     });
   expect([await put(), await get()]).toEqual(['ok', 'ok']);
-  return { world: fixture, node, url, put, get };
+  return { fixture, node, url, put, get };
 }
 
 const passThrough = (bytes: Buffer): Buffer => bytes;
 
 describe.each(runtimes)('host clients of a cluster on the %s runtime', (runtime) => {
   it('block during a partition and resume without errors once it heals', async () => {
-    const { world: fixture, node, url, put, get } = await connectClients(runtime);
+    const { fixture, node, url, put, get } = await connectClients(runtime);
 
     await fixture.cluster.partition('client', node);
     const pendingRequests = Promise.all([put(), get()]);
@@ -88,20 +88,20 @@ describe.each(runtimes)('host clients of a cluster on the %s runtime', (runtime)
   });
 
   it('lose open connections on a reset and can reconnect', async () => {
-    const { world: fixture, node, url, put, get } = await connectClients(runtime);
+    const { fixture, node, url, put, get } = await connectClients(runtime);
     const watch = openWatch(url);
-    await watch.isOpen;
+    await watch.opened;
     const longPoll = get('/v2/keys/nothing?wait=true');
 
     await fixture.cluster.resetConnections('client', node);
 
-    expect([await watch.end, await longPoll]).toEqual(['UNAVAILABLE', 'ECONNRESET']);
+    expect([await watch.closeStatus, await longPoll]).toEqual(['UNAVAILABLE', 'ECONNRESET']);
     expect(await get()).toBe('ok');
     await expect.poll(put, { timeout: 10_000 }).toBe('ok');
   });
 
   it('get connection refused until the refuse fault is healed', async () => {
-    const { world: fixture, node, get, put } = await connectClients(runtime);
+    const { fixture, node, get, put } = await connectClients(runtime);
 
     await fixture.cluster.refuse('client', 'leader');
     const results = [await get(), await put()];
@@ -112,7 +112,7 @@ describe.each(runtimes)('host clients of a cluster on the %s runtime', (runtime)
   });
 
   it('see the sum of the delays in both directions', async () => {
-    const { world: fixture, get, put } = await connectClients(runtime);
+    const { fixture, get, put } = await connectClients(runtime);
 
     await fixture.cluster.slow('client', 'leader', { delayMs: 300 });
     await fixture.cluster.slow('leader', 'client', { delayMs: 200 });
@@ -128,13 +128,13 @@ describe.each(runtimes)('host clients of a cluster on the %s runtime', (runtime)
   it.runIf(runtime === 'docker')(
     'complete a request by retransmission after packet loss is healed',
     async () => {
-      const { world: fixture, node, get } = await connectClients(runtime);
+      const { fixture, node, get } = await connectClients(runtime);
 
       await fixture.cluster.drop('client', node, { lossRatio: 1 });
       const pendingRequest = get();
       const firstToSettle = await Promise.race([
         pendingRequest,
-        fixture.run(node, ['echo', 'silent']),
+        fixture.exec(node, ['echo', 'silent']),
       ]);
       await fixture.cluster.heal();
 
@@ -146,7 +146,7 @@ describe.each(runtimes)('host clients of a cluster on the %s runtime', (runtime)
   it.runIf(runtime === 'process')(
     'get the same endpoints from /v2/machines as from Corral',
     async () => {
-      const { world: fixture, url } = await connectClients(runtime);
+      const { fixture, url } = await connectClients(runtime);
 
       const text = await (await fetch(new URL('/v2/machines', url))).text();
 
@@ -159,7 +159,10 @@ describe.each(runtimes)('host clients of a cluster on the %s runtime', (runtime)
  * Opens a v3 watch stream. `opened` resolves on its first response, and `closeStatus` resolves with
  * the gRPC status that ends it.
  */
-function openWatch(url: URL): { readonly isOpen: Promise<unknown>; readonly end: Promise<string> } {
+function openWatch(url: URL): {
+  readonly opened: Promise<unknown>;
+  readonly closeStatus: Promise<string>;
+} {
   const client = new Client(url.host, credentials.createInsecure());
   const { path, request: requestCodec } = rpcs.watch;
   const stream: ClientDuplexStream<Buffer, Buffer> = client.makeBidiStreamRequest(
@@ -173,8 +176,8 @@ function openWatch(url: URL): { readonly isOpen: Promise<unknown>; readonly end:
   });
   stream.write(requestCodec.encode({ createRequest: { key: 'a' } }));
   return {
-    isOpen: once(stream, 'data'),
-    end: new Promise((resolve) => {
+    opened: once(stream, 'data'),
+    closeStatus: new Promise((resolve) => {
       stream.on('error', (error: ServiceError) => resolve(status[error.code]));
     }),
   };

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { Cluster, readCloudConfig } from '@corral/cluster';
 import type { CloudConfigFile } from '@corral/cluster';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { World, runtimes } from '../../support/world.js';
+import { ClusterFixture, runtimes } from '../../support/world.js';
 
 const urlSettings = [
   '    advertise-client-urls: http://$private_ipv4:2379',
@@ -24,10 +24,10 @@ function writeCloudConfig(...lines: readonly string[]): CloudConfigFile {
   return readCloudConfig(path);
 }
 
-async function expectWritable(fixture: World): Promise<void> {
-  const client = await fixture.client();
+async function expectWritable(fixture: ClusterFixture): Promise<void> {
+  const client = await fixture.createClient();
   await client.keys.set('/a', 'b');
-  await fixture.everywhere('/a', 'b');
+  await fixture.waitForReplication('/a', 'b');
 }
 
 describe('a three-node cluster', () => {
@@ -37,7 +37,7 @@ describe('a three-node cluster', () => {
   ])('boots when the discovery URL %s', async (_, line) => {
     const central = writeCloudConfig('  etcd2:', line, ...urlSettings);
 
-    await using fixture = await World.boot({ workers: 0, cloudConfigs: { central } });
+    await using fixture = await ClusterFixture.boot({ workers: 0, cloudConfigs: { central } });
 
     await expectWritable(fixture);
     expect(readFileSync(central.path ?? '', 'utf8')).toBe(central.text);
@@ -50,7 +50,7 @@ describe('a three-node cluster', () => {
       '      command: start',
     );
 
-    await using fixture = await World.boot({ workers: 0, cloudConfigs: { central } });
+    await using fixture = await ClusterFixture.boot({ workers: 0, cloudConfigs: { central } });
 
     await expectWritable(fixture);
   });
@@ -85,7 +85,7 @@ describe.each(runtimes)('cloud-configs on the %s runtime', (runtime) => {
     );
     const options = { runtime, central: 1, workers: 1, cloudConfigs: { central, worker } };
 
-    await using fixture = await World.boot(options);
+    await using fixture = await ClusterFixture.boot(options);
 
     const [node] = (await fixture.cluster.status()).nodes;
     expect(node?.peerUrls[0]).toMatch(/:7001$/);
@@ -94,23 +94,23 @@ describe.each(runtimes)('cloud-configs on the %s runtime', (runtime) => {
       'active',
       'active',
     ]);
-    await fixture.everywhere('/announced', 'yes');
-    await (await fixture.client(['w1'])).keys.set('/through', 'w1');
-    await fixture.everywhere('/through', 'w1');
+    await fixture.waitForReplication('/announced', 'yes');
+    await (await fixture.createClient(['w1'])).keys.set('/through', 'w1');
+    await fixture.waitForReplication('/through', 'w1');
   });
 
   it('applies an edited config on restart, ignores an invalid one and keeps the data', async () => {
     const central = writeCloudConfig('  etcd2:', ...urlSettings);
     const path = central.path ?? '';
     const options = { runtime, central: 1, workers: 0, cloudConfigs: { central } };
-    await using fixture = await World.boot(options);
+    await using fixture = await ClusterFixture.boot(options);
     await expectWritable(fixture);
     const { home, cluster, spec } = fixture;
     const addedConfig = 'write_files: [{path: /etc/added, content: now}]\n';
 
     writeFileSync(path, `${central.text}${addedConfig}`);
     await cluster.act('n1', 'restart');
-    const addedFile = await fixture.run('n1', ['cat', 'etc/added']);
+    const addedFile = await fixture.exec('n1', ['cat', 'etc/added']);
     writeFileSync(path, `${central.text}write_files: [\n`);
     const { nodes } = await cluster.act('n1', 'restart');
 
@@ -118,7 +118,7 @@ describe.each(runtimes)('cloud-configs on the %s runtime', (runtime) => {
     expect(nodes[0]?.warnings?.join()).toMatch(
       /a\.yaml:\d+:\d+ .*n1 keeps its previous cloud-config/,
     );
-    await fixture.everywhere('/a', 'b');
+    await fixture.waitForReplication('/a', 'b');
 
     const otherConfig = writeCloudConfig('  etcd2:', '    heartbeat-interval: 50', ...urlSettings);
     const ensureOptions = { home, spec: { ...spec, cloudConfigs: { central: otherConfig } } };
@@ -136,6 +136,6 @@ describe.each(runtimes)('cloud-configs on the %s runtime', (runtime) => {
     });
     expect(previousState).toBe('stopped');
     expect(cluster.plan.nodes[0]?.cloudConfig.text).toBe(otherConfig.text);
-    await fixture.everywhere('/a', 'b');
+    await fixture.waitForReplication('/a', 'b');
   });
 });

@@ -2,22 +2,22 @@
 // that was removed externally.
 import { poll, systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
-import { docker, killKeeper } from '../../support/on-engine.js';
-import { World, usual } from '../../support/world.js';
+import { docker, killDaemon } from '../../support/on-engine.js';
+import { ClusterFixture, fastRestartOptions } from '../../support/world.js';
 
-export function containerLife(): void {
+export function defineContainerLifecycleTests(): void {
   it("keeps a node's data, member ID and addresses across a reboot", async () => {
-    await using fixture = await World.share(usual('docker'));
-    const nodeBefore = await fixture.leader();
-    const client = await fixture.client();
+    await using fixture = await ClusterFixture.acquire(fastRestartOptions('docker'));
+    const nodeBefore = await fixture.waitForLeader();
+    const client = await fixture.createClient();
     await client.keys.set('/kept', 'over a reboot');
-    const bootTime = await fixture.run(nodeBefore.name, ['stat', '-c', '%Y', '/proc/1']);
+    const bootTime = await fixture.exec(nodeBefore.name, ['stat', '-c', '%Y', '/proc/1']);
 
-    await fixture.run(nodeBefore.name, ['systemctl', 'reboot']).catch(() => undefined);
+    await fixture.exec(nodeBefore.name, ['systemctl', 'reboot']).catch(() => undefined);
     await poll(
       async () => {
         const currentBootTime = await fixture
-          .run(nodeBefore.name, ['stat', '-c', '%Y', '/proc/1'])
+          .exec(nodeBefore.name, ['stat', '-c', '%Y', '/proc/1'])
           .catch(() => undefined);
         return currentBootTime?.code === 0 && currentBootTime.stdout !== bootTime.stdout
           ? true
@@ -25,10 +25,10 @@ export function containerLife(): void {
       },
       { clock: systemClock, what: 'the node to come back', timeoutMs: 60_000 },
     );
-    await fixture.healthy(60_000);
+    await fixture.waitForHealthy(60_000);
     const { nodes } = await fixture.cluster.status();
     const nodeAfter = nodes.find((node) => node.name === nodeBefore.name);
-    await fixture.everywhere('/kept', 'over a reboot');
+    await fixture.waitForReplication('/kept', 'over a reboot');
 
     expect(nodeAfter).toMatchObject({
       memberId: nodeBefore.memberId,
@@ -39,18 +39,18 @@ export function containerLife(): void {
   });
 
   it('refuses to restart a node whose container is gone, but lets it be replaced', async () => {
-    await using fixture = await World.share(usual('docker'));
+    await using fixture = await ClusterFixture.acquire(fastRestartOptions('docker'));
     const { nodes } = await fixture.cluster.status();
-    const client = await fixture.client(['n1', 'n2']);
+    const client = await fixture.createClient(['n1', 'n2']);
     docker('rm', '-f', nodes.find(({ name }) => name === 'n3')?.container ?? '');
 
     const startError = await fixture.cluster.act('n3', 'start').catch((error: unknown) => error);
     // The next daemon adopts the running containers, and its boot fails with the same error.
-    await killKeeper(fixture.home);
+    await killDaemon(fixture.home);
     const adoptionError = await fixture.cluster.start().catch((error: unknown) => error);
     const status = await fixture.cluster.status();
     await client.keys.set('/kept', 'by two');
-    await fixture.everywhere('/kept', 'by two');
+    await fixture.waitForReplication('/kept', 'by two');
     await fixture.cluster.removeNode('n3');
     const addedNode = await fixture.cluster.addNode('central');
 
@@ -69,6 +69,6 @@ export function containerLife(): void {
       ['w1', 'running'],
     ]);
     expect(addedNode).toBe('n3');
-    await fixture.everywhere('/kept', 'by two');
+    await fixture.waitForReplication('/kept', 'by two');
   });
 }

@@ -1,8 +1,8 @@
 // Docker-only tests of link faults, which the kernel enforces. The effects are measured by programs
 // inside the nodes.
 import { expect, it } from 'vitest';
-import { killKeeper } from '../../support/on-engine.js';
-import { World, centralNames, usual } from '../../support/world.js';
+import { killDaemon } from '../../support/on-engine.js';
+import { ClusterFixture, centralNodeNames, fastRestartOptions } from '../../support/world.js';
 
 /** With 50% packet loss, the chance of losing all of these datagrams or none is below one in a million. */
 const datagramCount = 100;
@@ -29,37 +29,41 @@ require('dns').lookup(process.argv[1], 4, (error, address) => {
 });`;
 
 /** Sends `datagramCount` UDP datagrams from one node to another, and returns how many arrive. */
-async function countDeliveredDatagrams(fixture: World, from: string, to: string): Promise<number> {
+async function countDeliveredDatagrams(
+  fixture: ClusterFixture,
+  from: string,
+  to: string,
+): Promise<number> {
   const startReceiver = `rm -f /tmp/receives /tmp/count; (node -e "$0" >/tmp/count 2>&1 </dev/null &)
     until [ -e /tmp/receives ]; do sleep 0.05; done`;
-  await fixture.run(to, ['sh', '-c', startReceiver, receiverScript]);
-  await fixture.run(from, ['node', '-e', senderScript, to]);
+  await fixture.exec(to, ['sh', '-c', startReceiver, receiverScript]);
+  await fixture.exec(from, ['node', '-e', senderScript, to]);
   const readCount = 'until [ -s /tmp/count ]; do sleep 0.05; done; cat /tmp/count';
-  return Number((await fixture.run(to, ['sh', '-c', readCount])).stdout);
+  return Number((await fixture.exec(to, ['sh', '-c', readCount])).stdout);
 }
 
 /**
  * Requests /version from one node to another. Returns curl's exit code, which is 0 on success and
  * 28 on a timeout.
  */
-async function curlVersion(fixture: World, from: string, to: string): Promise<number> {
+async function curlVersion(fixture: ClusterFixture, from: string, to: string): Promise<number> {
   const url = `http://${to}:2379/version`;
-  return (await fixture.run(from, ['curl', '-s', '-o', '/dev/null', '--max-time', '1', url])).code;
+  return (await fixture.exec(from, ['curl', '-s', '-o', '/dev/null', '--max-time', '1', url])).code;
 }
 
-export function containerLinks(): void {
+export function defineContainerLinkTests(): void {
   it('applies packet loss and a bandwidth limit to one link, and removes both on heal', async () => {
-    await using fixture = await World.share(usual('docker'));
-    const [leader = '', clientNode = '', serverNode = ''] = centralNames(
+    await using fixture = await ClusterFixture.acquire(fastRestartOptions('docker'));
+    const [leader = '', clientNode = '', serverNode = ''] = centralNodeNames(
       await fixture.cluster.status(),
     );
-    const client = await fixture.client([leader]);
+    const client = await fixture.createClient([leader]);
     await client.keys.set('/large', 'x'.repeat(400_000));
-    await fixture.everywhere('/large', 'x'.repeat(400_000));
+    await fixture.waitForReplication('/large', 'x'.repeat(400_000));
     const timeDownload = async (): Promise<number> => {
       const curlArgs = ['curl', '-s', '-o', '/dev/null', '-w', '%{time_total} %{size_download}'];
       const url = `http://${serverNode}:2379/v2/keys/large`;
-      const [time, size] = (await fixture.run(clientNode, [...curlArgs, url])).stdout
+      const [time, size] = (await fixture.exec(clientNode, [...curlArgs, url])).stdout
         .split(' ')
         .map(Number);
       expect(size).toBeGreaterThan(400_000);
@@ -87,7 +91,7 @@ export function containerLinks(): void {
     });
     const throttledSeconds = await timeDownload();
     await fixture.cluster.heal();
-    const remainingRules = await fixture.run(serverNode, [
+    const remainingRules = await fixture.exec(serverNode, [
       'sh',
       '-c',
       'tc qdisc show dev eth0; iptables -S CORRAL',
@@ -103,8 +107,8 @@ export function containerLinks(): void {
   });
 
   it('enforces a partition that was injected while the node was paused', async () => {
-    await using fixture = await World.share(usual('docker'));
-    const [leader = '', follower = '', otherFollower = ''] = centralNames(
+    await using fixture = await ClusterFixture.acquire(fastRestartOptions('docker'));
+    const [leader = '', follower = '', otherFollower = ''] = centralNodeNames(
       await fixture.cluster.status(),
     );
 
@@ -120,17 +124,17 @@ export function containerLinks(): void {
   });
 
   it('clears the faults of a killed daemon when the next daemon starts', async () => {
-    await using fixture = await World.share(usual('docker'));
-    const [leader = '', follower = ''] = centralNames(await fixture.cluster.status());
+    await using fixture = await ClusterFixture.acquire(fastRestartOptions('docker'));
+    const [leader = '', follower = ''] = centralNodeNames(await fixture.cluster.status());
     await fixture.cluster.partition([follower], [leader]);
     const partitionedCode = await curlVersion(fixture, follower, leader);
 
-    await killKeeper(fixture.home);
+    await killDaemon(fixture.home);
     const faults = await fixture.cluster.faults();
 
     expect(partitionedCode).toBe(28);
     expect(faults).toEqual([]);
     expect(await curlVersion(fixture, follower, leader)).toBe(0);
-    await fixture.healthy();
+    await fixture.waitForHealthy();
   });
 }

@@ -10,9 +10,9 @@ import { join } from 'node:path';
 import { Cluster, collectGarbage, recoverClusters } from '@corral/cluster';
 import { errorMessage, poll, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { docker, keeperOf, killKeeper, onEngine } from '../../support/on-engine.js';
-import { articleFile } from '../../support/article.js';
-import { World, runtimes } from '../../support/world.js';
+import { docker, findDaemonPid, killDaemon, listDockerResources } from '../../support/on-engine.js';
+import { readArticleConfig } from '../../support/article.js';
+import { ClusterFixture, runtimes } from '../../support/world.js';
 
 const runtime = 'docker';
 const corralBin = join(import.meta.dirname, '../../../packages/cli/bin/corral.js');
@@ -33,9 +33,14 @@ function httpGet(url: string): Promise<string> {
 
 describe.runIf(runtimes.includes('docker'))('nodes on the Docker runtime', () => {
   it("boots the article's core-01.yaml with Docker running inside the node", async () => {
-    const cloudConfigs = { central: articleFile('core-01.yaml') };
-    await using fixture = await World.boot({ runtime, central: 1, workers: 0, cloudConfigs });
-    const sh = (script: string) => fixture.run('core-01', ['sh', '-c', script]);
+    const cloudConfigs = { central: readArticleConfig('core-01.yaml') };
+    await using fixture = await ClusterFixture.boot({
+      runtime,
+      central: 1,
+      workers: 0,
+      cloudConfigs,
+    });
+    const sh = (script: string) => fixture.exec('core-01', ['sh', '-c', script]);
 
     const [node] = (await fixture.cluster.status()).nodes;
     const hostname = await sh('hostname');
@@ -137,12 +142,17 @@ coreos:
     };
     const cloudConfigs = { central };
 
-    await using fixture = await World.boot({ runtime, central: 1, workers: 0, cloudConfigs });
+    await using fixture = await ClusterFixture.boot({
+      runtime,
+      central: 1,
+      workers: 0,
+      cloudConfigs,
+    });
 
     const { plan } = fixture.cluster;
     const port = plan.nodes[0]?.published?.['7777'] ?? 0;
     expect(await httpGet(`http://127.0.0.1:${port}/`)).toBe('heard');
-    const client = await fixture.client();
+    const client = await fixture.createClient();
     const waitFor = <T>(description: string, check: () => Promise<T | undefined>): Promise<T> =>
       poll(check, { clock: systemClock, what: description, timeoutMs: 20_000 });
     const oneshotValue = await waitFor('the oneshot', () =>
@@ -152,7 +162,7 @@ coreos:
       ),
     );
     const timerOutput = await waitFor('the timer', async () => {
-      const { code, stdout } = await fixture.run('n1', ['cat', '/var/lib/ticked']);
+      const { code, stdout } = await fixture.exec('n1', ['cat', '/var/lib/ticked']);
       return code === 0 ? stdout : undefined;
     });
     expect(oneshotValue).toBe('n1');
@@ -160,7 +170,7 @@ coreos:
   });
 
   it('keeps clusters with the same name separate in two CORRAL_HOME directories', async () => {
-    await using firstFixture = await World.share({ runtime, central: 1, workers: 0 });
+    await using firstFixture = await ClusterFixture.acquire({ runtime, central: 1, workers: 0 });
     const home = mkdtempSync(join(tmpdir(), 'corral-e2e-'));
     onTestFinished(() => rmSync(home, { recursive: true, force: true }));
     const secondCluster = await Cluster.up({
@@ -169,7 +179,7 @@ coreos:
       environment: process.env,
     });
     onTestFinished(() => secondCluster.down());
-    const client = await firstFixture.client();
+    const client = await firstFixture.createClient();
     await client.keys.set('/mine', 'alone');
     const secondClient = await secondCluster.client();
     const readError = await secondClient.keys.get('/mine').catch((error: unknown) => error);
@@ -178,13 +188,13 @@ coreos:
     await secondCluster.down();
 
     expect(readError).toMatchObject({ errorCode: 100 });
-    expect(onEngine(home)).toEqual([]);
-    await firstFixture.everywhere('/mine', 'alone');
+    expect(listDockerResources(home)).toEqual([]);
+    await firstFixture.waitForReplication('/mine', 'alone');
   });
 
   it('reports a port that was taken while the cluster was stopped, and keeps the data', async () => {
-    await using fixture = await World.share({ runtime, central: 1, workers: 0 });
-    const client = await fixture.client();
+    await using fixture = await ClusterFixture.acquire({ runtime, central: 1, workers: 0 });
+    const client = await fixture.createClient();
     await client.keys.set('/kept', 'over a taken port');
     const [node] = (await fixture.cluster.status()).nodes;
     const port = Number(new URL(node?.clientUrls[0] ?? '').port);
@@ -200,13 +210,13 @@ coreos:
       code: 'E_PORT_TAKEN',
       message: expect.stringContaining(String(port)) as unknown,
     });
-    await fixture.everywhere('/kept', 'over a taken port');
+    await fixture.waitForReplication('/kept', 'over a taken port');
   });
 
   it('recovers a cluster whose state directory was deleted, and removes it completely', async () => {
-    await using fixture = await World.share({ runtime, central: 1, workers: 0 });
-    const { address } = await fixture.leader();
-    const client = await fixture.client();
+    await using fixture = await ClusterFixture.acquire({ runtime, central: 1, workers: 0 });
+    const { address } = await fixture.waitForLeader();
+    const client = await fixture.createClient();
     await client.keys.set('/kept', 'without a folder');
 
     rmSync(fixture.cluster.folder, { recursive: true });
@@ -215,7 +225,7 @@ coreos:
       (error: unknown) => error,
     );
     const recovered = await recoverClusters(home, process.env);
-    const leaderAfter = await fixture.leader();
+    const leaderAfter = await fixture.waitForLeader();
 
     expect(upError).toMatchObject({
       code: 'E_CLUSTER_EXISTS',
@@ -224,11 +234,11 @@ coreos:
     });
     expect(recovered).toEqual([fixture.cluster.name]);
     expect(leaderAfter.address).toBe(address);
-    await fixture.everywhere('/kept', 'without a folder');
+    await fixture.waitForReplication('/kept', 'without a folder');
     const mergedDirTemplate = '{{.GraphDriver.Data.MergedDir}}';
     const mergedDir = docker('inspect', '-f', mergedDirTemplate, leaderAfter.container ?? '');
     await fixture.cluster.down();
-    expect(onEngine(fixture.home)).toEqual([]);
+    expect(listDockerResources(fixture.home)).toEqual([]);
     expect(readFileSync('/proc/self/mounts', 'utf8')).not.toContain(mergedDir);
   });
 
@@ -245,18 +255,18 @@ coreos:
         timeoutMs: 30_000,
       });
 
-    await waitFor('the daemon to start', () => keeperOf(home));
-    await waitFor('a container', () => (onEngine(home).length > 1 ? true : undefined));
+    await waitFor('the daemon to start', () => findDaemonPid(home));
+    await waitFor('a container', () => (listDockerResources(home).length > 1 ? true : undefined));
     up.kill('SIGKILL');
-    await killKeeper(home);
+    await killDaemon(home);
     await waitFor('corral up to exit', () => (up.signalCode === null ? undefined : true));
     const dryRunReport = await collectGarbage(home, { dryRun: true, environment: process.env });
-    const remainingResources = onEngine(home);
+    const remainingResources = listDockerResources(home);
     const report = await collectGarbage(home, { dryRun: false, environment: process.env });
 
     expect(dryRunReport.clusters).toEqual(['cut-short']);
     expect(remainingResources.length).toBeGreaterThan(0);
     expect(report.onEngine).toBeGreaterThan(0);
-    expect(onEngine(home)).toEqual([]);
+    expect(listDockerResources(home)).toEqual([]);
   });
 });

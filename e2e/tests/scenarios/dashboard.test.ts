@@ -4,7 +4,7 @@ import { browserOptions, hasBrowserFor } from '@corral/kit/testing';
 import { chromium } from 'playwright-core';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { World, runtimes } from '../../support/world.js';
+import { ClusterFixture, runtimes } from '../../support/world.js';
 
 describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboard', () => {
   let browser: Browser;
@@ -20,7 +20,7 @@ describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboar
   it.each(runtimes)(
     'kills the leader of %s nodes on a click and keeps the events across a reload',
     async (runtime) => {
-      await using fixture = await World.share({ runtime });
+      await using fixture = await ClusterFixture.acquire({ runtime });
       const { cluster } = fixture;
       const page = await browser.newPage();
       const requestOrigins: string[] = [];
@@ -28,7 +28,7 @@ describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboar
       await page.goto(cluster.pageUrl!);
       await statusBanner(page, 'Healthy').waitFor();
       const { leader } = await cluster.status();
-      const workload = await fixture.load();
+      const workload = await fixture.startWorkload();
 
       await page.getByRole('button', { name: 'Kill the leader' }).click();
       // Reload while the failover is in progress.
@@ -47,21 +47,21 @@ describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboar
 
       await page.getByRole('button', { name: 'Heal all' }).click();
       await statusBanner(page, 'Healthy').waitFor();
-      await fixture.expectNothingLost(workload);
+      await fixture.expectNoDataLoss(workload);
       expect([...new Set(requestOrigins)]).toEqual([new URL(cluster.pageUrl!).origin]);
       await page.close();
     },
   );
 
   it("reports a write rate that matches the members' own counters", async () => {
-    await using fixture = await World.share();
+    await using fixture = await ClusterFixture.acquire();
     const { cluster } = fixture;
     const { nodes } = await cluster.status();
     const fetchSetCount = async (): Promise<number> => {
       const response = await fetch(`${nodes[0]!.clientUrls[0]!}/v2/stats/store`);
       return ((await response.json()) as { readonly setsSuccess: number }).setsSuccess;
     };
-    const client = await fixture.client();
+    const client = await fixture.createClient();
 
     let setsBefore = 0;
     let previousSampleAt: number | undefined;

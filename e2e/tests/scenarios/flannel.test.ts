@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { World, runtimes } from '../../support/world.js';
+import { ClusterFixture, runtimes } from '../../support/world.js';
 
 const file = 'examples/flannel/node.yaml';
 const text = readFileSync(join(import.meta.dirname, '../../..', file), 'utf8');
@@ -17,7 +17,11 @@ tar -chf - -C / usr/bin/socat $(ldd /usr/bin/socat | grep -o '/[^ ]*' | cut -c 2
 docker run -d --name echo --restart always --stop-signal KILL socat /usr/bin/socat -d -d TCP-LISTEN:7,fork,reuseaddr PIPE`;
 
 /** Waits until flanneld.service on a node matches `expected`, which is tested against "state: reason". */
-async function waitForFlanneld(fixture: World, node: string, expected: RegExp): Promise<void> {
+async function waitForFlanneld(
+  fixture: ClusterFixture,
+  node: string,
+  expected: RegExp,
+): Promise<void> {
   const check = async (): Promise<true | undefined> => {
     const { units } = await fixture.cluster.resolve(node);
     const unit = units.find(({ name }) => name === 'flanneld.service');
@@ -28,10 +32,10 @@ async function waitForFlanneld(fixture: World, node: string, expected: RegExp): 
 }
 
 describe.runIf(runtimes.includes('docker'))('containers on two nodes with flannel', () => {
-  let fixture: World;
+  let fixture: ClusterFixture;
 
   async function sh(node: string, script: string): Promise<string> {
-    const { code, stdout, stderr } = await fixture.run(node, ['sh', '-c', script]);
+    const { code, stdout, stderr } = await fixture.exec(node, ['sh', '-c', script]);
     if (code !== 0) throw new Error(`${node}: ${script} exited with ${code}: ${stdout}${stderr}`);
     return stdout.trim();
   }
@@ -43,7 +47,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
   async function canReachEcho(): Promise<boolean> {
     const target = `TCP:${await fetchEchoAddress('w1')}:7,connect-timeout=1`;
     const script = `echo across | docker run --rm -i socat /usr/bin/socat -t 5 - ${target}`;
-    return (await fixture.run('n1', ['sh', '-c', script])).stdout === 'across\n';
+    return (await fixture.exec('n1', ['sh', '-c', script])).stdout === 'across\n';
   }
 
   /** Polls, because flanneld adds a route shortly after the subnet's lease appears. */
@@ -63,11 +67,16 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
 
   beforeAll(async () => {
     const cloudConfigs = { central: { file, text }, worker: { file, text } };
-    fixture = await World.boot({ runtime: 'docker', central: 1, workers: 1, cloudConfigs });
+    fixture = await ClusterFixture.boot({
+      runtime: 'docker',
+      central: 1,
+      workers: 1,
+      cloudConfigs,
+    });
     await Promise.all(['n1', 'w1'].map((node) => sh(node, startEchoServer)));
   }, 180_000);
 
-  afterAll(() => fixture.end());
+  afterAll(() => fixture.destroy());
 
   it("see each other's container addresses, without NAT", async () => {
     await waitUntilReachable();
@@ -103,7 +112,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     // Once enabled, docker.service starts before the cloud-config is applied.
     await sh('w1', 'systemctl enable docker.service');
 
-    await fixture.run('w1', ['systemctl', 'reboot']).catch(() => undefined);
+    await fixture.exec('w1', ['systemctl', 'reboot']).catch(() => undefined);
     await poll(
       async () => {
         // The boot ID changes before the Docker socket accepts connections, so check both.
@@ -120,7 +129,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
   });
 
   it('move to a new subnet and to vxlan when a missing network config appears', async () => {
-    const client = await fixture.client(['n1']);
+    const client = await fixture.createClient(['n1']);
     const oldSubnet = (await fetchEchoAddress('w1')).split('.', 3).join('.');
     await client.keys.delete(networkConfigKey);
     await Promise.all(
@@ -171,13 +180,13 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
 it("flanneld on a process node leases a subnet but refuses to change the host's routes", async () => {
   const central = { file, text: text.replace('host-gw', 'alloc') };
   const options = { runtime: 'process', central: 1, workers: 0 } as const;
-  await using fixture = await World.boot({ ...options, cloudConfigs: { central } });
+  await using fixture = await ClusterFixture.boot({ ...options, cloudConfigs: { central } });
   await waitForFlanneld(fixture, 'n1', /^active/);
-  const { stdout: subnet } = await fixture.run('n1', ['cat', '/run/flannel/subnet.env']);
-  const client = await fixture.client();
+  const { stdout: subnet } = await fixture.exec('n1', ['cat', '/run/flannel/subnet.env']);
+  const client = await fixture.createClient();
   await client.keys.set(networkConfigKey, '{"Network":"10.1.0.0/16","Backend":{"Type":"host-gw"}}');
   const restartScript = `rm ${dropInPath} && systemctl --no-block restart flanneld.service`;
-  await fixture.run('n1', ['sh', '-c', restartScript]);
+  await fixture.exec('n1', ['sh', '-c', restartScript]);
 
   expect(subnet).toMatch(/^FLANNEL_SUBNET=10\.1\.\d+\.1\/24$/m);
   await waitForFlanneld(fixture, 'n1', /^active: .*this node shares the network of the host/);

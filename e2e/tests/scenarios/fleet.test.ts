@@ -3,7 +3,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import { World, runtimes } from '../../support/world.js';
+import { ClusterFixture, runtimes } from '../../support/world.js';
 
 const makeCloudConfig = (metadata: string): string => `#cloud-config
 coreos:
@@ -45,11 +45,11 @@ describe.each(runtimes)('fleet on %s nodes', (runtime) => {
     // fleet handles a leader change in the same way on both runtimes, and containers boot slowly,
     // so Docker gets only one member.
     const central = runtime === 'docker' ? 1 : 3;
-    await using fixture = await World.boot({ runtime, central, workers: 2, cloudConfigs });
+    await using fixture = await ClusterFixture.boot({ runtime, central, workers: 2, cloudConfigs });
     const { nodes, leader } = await fixture.cluster.status();
     const clientNode = central === 1 ? 'n1' : (['n1', 'n2'].find((name) => name !== leader) ?? '');
     const fleetctl = async (args: string): Promise<string> => {
-      const { code, stdout, stderr } = await fixture.run(clientNode, [
+      const { code, stdout, stderr } = await fixture.exec(clientNode, [
         'sh',
         '-c',
         `fleetctl ${args}`,
@@ -73,7 +73,7 @@ describe.each(runtimes)('fleet on %s nodes', (runtime) => {
       new Set(['disk=hdd,role=central', 'disk=ssd,role=worker']),
     );
 
-    await fixture.run(clientNode, ['sh', '-c', `cat >/tmp/a.service <<'EOF'\n${unitFile}EOF`]);
+    await fixture.exec(clientNode, ['sh', '-c', `cat >/tmp/a.service <<'EOF'\n${unitFile}EOF`]);
     const startOutput = await fleetctl('start /tmp/a.service');
     expect(startOutput).toMatch(/^Unit a.service launched on /m);
     const firstWorker = ['w1', 'w2'].find((name) => startOutput.includes(addressOf(name))) ?? '';
@@ -85,7 +85,7 @@ describe.each(runtimes)('fleet on %s nodes', (runtime) => {
 
     if (central > 1) {
       await fixture.cluster.kill(leader ?? '');
-      await fixture.leader({ not: leader ?? '' });
+      await fixture.waitForLeader({ not: leader ?? '' });
       await waitFor('fleet to respond under the new leader', async () => {
         return (await fleetctl('status a')).includes('Active: active');
       });
@@ -100,7 +100,7 @@ describe.each(runtimes)('fleet on %s nodes', (runtime) => {
     if (runtime === 'process') expect(countProcesses(sleepCommand)).toBe(1);
 
     await fixture.cluster.heal();
-    const statusOnFirstWorker = await fixture.run(firstWorker, [
+    const statusOnFirstWorker = await fixture.exec(firstWorker, [
       'systemctl',
       'status',
       'a.service',

@@ -7,9 +7,9 @@ import type { IncomingMessage } from 'node:http';
 import { text as readText } from 'node:stream/consumers';
 import { createContainer, createNetwork } from '@corral/images/engine';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { engineForImages, filesOf, useImages } from '../../support/images.js';
+import { findEngineOrReport, listImageFiles, useImages } from '../../support/images.js';
 
-const engine = await engineForImages();
+const engine = await findEngineOrReport();
 
 /**
  * Files that every image may contain. Docker adds some to each container, and the rest are Node and
@@ -77,7 +77,7 @@ describe.runIf(engine !== undefined)('the component images', () => {
     'the $target image contains only its own program and entry point',
     async (expected) => {
       const { Config: config } = await engine!.docker.getImage(imageRef(expected.target)).inspect();
-      const files = await filesOf(engine!, imageRef(expected.target), (path) =>
+      const files = await listImageFiles(engine!, imageRef(expected.target), (path) =>
         /\.[cm]js$/.test(path),
       );
 
@@ -111,8 +111,8 @@ describe.runIf(engine !== undefined)('the component images', () => {
   it('form a cluster through discovery that keeps a write when its leader is killed', async () => {
     const startService = await createServiceNetwork();
     const discovery = await startService('discovery', imageRef('discovery-service'), 8087, {});
-    await expect.poll(() => discovery.text('/health')).toContain('OK');
-    const token = new URL(await discovery.text('/new?size=3')).pathname;
+    await expect.poll(() => discovery.requestText('/health')).toContain('OK');
+    const token = new URL(await discovery.requestText('/new?size=3')).pathname;
     const Env = [`ETCD_DISCOVERY=http://discovery:8087${token}`];
     const [proxy, ...members] = await Promise.all([
       startService('proxy', imageRef('proxy'), 2379, { Env }),
@@ -131,9 +131,11 @@ describe.runIf(engine !== undefined)('the component images', () => {
     ]);
     // The proxy must learn all members before the leader is killed.
     for (const { name } of members) {
-      await expect.poll(() => proxy.text('/v2/config/local/proxy')).toContain(`//${name}:2379`);
+      await expect
+        .poll(() => proxy.requestText('/v2/config/local/proxy'))
+        .toContain(`//${name}:2379`);
     }
-    await expect.poll(() => proxy.text('/health')).toContain('true');
+    await expect.poll(() => proxy.requestText('/health')).toContain('true');
 
     expect(await proxy.put('before', 'one')).toBe('one');
     const leader = await waitForLeader(members);
@@ -230,7 +232,7 @@ class Service {
    * Returns the body of a GET, or of a PUT if `form` is given. It avoids fetch(), whose first
    * request hangs if Docker accepts and closes the connection before the server listens.
    */
-  async text(path: string, form?: string): Promise<string> {
+  async requestText(path: string, form?: string): Promise<string> {
     const httpRequest = request(this.#url + path, {
       method: form === undefined ? 'GET' : 'PUT',
       headers: { 'Content-Type': 'application/x-www-form-urlencoded' },
@@ -252,7 +254,7 @@ class Service {
 
   /** Returns the key's value, or the complete response body if it contains no value. */
   async #requestValue(key: string, form?: string): Promise<string> {
-    const text = await this.text(`/v2/keys/${key}`, form);
+    const text = await this.requestText(`/v2/keys/${key}`, form);
     return /"value":"(\w+)"/.exec(text)?.[1] ?? text;
   }
 
@@ -270,7 +272,9 @@ async function waitForLeader(members: readonly Service[]): Promise<Service> {
   let leaders: readonly Service[] = [];
   await expect
     .poll(async () => {
-      const stats = await Promise.all(members.map((member) => member.text('/v2/stats/self')));
+      const stats = await Promise.all(
+        members.map((member) => member.requestText('/v2/stats/self')),
+      );
       leaders = members.filter((_, i) => stats[i]?.includes('"state":"StateLeader"'));
       return leaders.length;
     })

@@ -3,62 +3,65 @@
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { longestGapMs } from '../../tools/matrix/rows/latency.js';
-import { readOptions, usageError } from '../../tools/matrix/options.js';
-import type { Row } from '../../tools/matrix/rows/row.js';
-import { chooseRows, rows } from '../../tools/matrix/rows/all.js';
-import { runRow } from '../../tools/matrix/runs/runner.js';
+import { parseOptions, formatUsageError } from '../../tools/matrix/options.js';
+import type { Scenario } from '../../tools/matrix/rows/row.js';
+import { selectScenarios, allScenarios } from '../../tools/matrix/rows/all.js';
+import { runScenario } from '../../tools/matrix/runs/runner.js';
 import type { RunResult } from '../../tools/matrix/runs/runner.js';
-import { summarise } from '../../tools/matrix/runs/summary.js';
+import { summarize } from '../../tools/matrix/runs/summary.js';
 import { renderMarkdown } from '../../tools/matrix/runs/table.js';
-import { isWithin, onBusyMachine } from '../../tools/matrix/stage/figure.js';
+import { isWithinLimits, scaleTimeLimit } from '../../tools/matrix/stage/figure.js';
 
 const seed = 1;
 
 describe('the fault matrix', () => {
-  for (const scenario of rows.filter(({ short }) => short === true)) {
-    const skipReason = scenario.missing?.('process');
+  for (const scenario of allScenarios.filter(({ isShort }) => isShort === true)) {
+    const skipReason = scenario.skipReason?.('process');
     if (skipReason !== undefined)
       console.log(`${scenario.id}, ${scenario.fault}, is not tested here: ${skipReason}`);
     it.runIf(skipReason === undefined)(
-      `${scenario.id}: ${scenario.fault}: ${scenario.promise}`,
+      `${scenario.id}: ${scenario.fault}: ${scenario.guarantee}`,
       async () => {
-        const { verdict, reasons, injected } = await runRow(scenario, { runtime: 'process', seed });
+        const { verdict, violations, injected } = await runScenario(scenario, {
+          runtime: 'process',
+          seed,
+        });
 
         if (verdict === 'not judged')
-          console.log(`${scenario.id} not judged: ${reasons.join('; ')}`);
-        else expect(reasons).toEqual([]);
+          console.log(`${scenario.id} not judged: ${violations.join('; ')}`);
+        else expect(violations).toEqual([]);
         expect(injected).not.toEqual([]);
       },
     );
   }
 
   it('detects a lost write and a metric that exceeds its limit', async () => {
-    const scenario: Row = {
+    const scenario: Scenario = {
       ...stubScenario,
       run: async (context) => {
         // Use a new key for every write, so that no later write hides the loss of an earlier one.
-        const workload = await context.load({ keys: 'fresh' });
-        const client = await context.world.client();
+        const workload = await context.startWorkload({ keys: 'fresh' });
+        const client = await context.fixture.createClient();
         await client.keys.delete(workload.directory, { recursive: true });
         await workload.progress(20);
-        context.saw('requests failed', 7, '', { most: 5 });
+        context.recordMetric('requests failed', 7, '', { max: 5 });
       },
     };
 
-    const { verdict, reasons } = await runRow(scenario, { runtime: 'process', seed });
+    const { verdict, violations } = await runScenario(scenario, { runtime: 'process', seed });
 
     expect(verdict).toBe('broken');
-    expect(reasons).toContain('requests failed: 7, expected at most 5');
-    expect(reasons).toContainEqual(expect.stringContaining('not linearizable'));
+    expect(violations).toContain('requests failed: 7, expected at most 5');
+    expect(violations).toContainEqual(expect.stringContaining('not linearizable'));
   });
 
   it('detects a v3 lock that is deleted while a client holds it', async () => {
     const target = { api: 'v3', store: 'corral' } as const;
-    const scenario: Row = {
+    const scenario: Scenario = {
       ...stubScenario,
       run: async (context) => {
-        await context.load();
-        const [, lockWorkload] = context.loads;
+        await context.startWorkload();
+        const [, lockWorkload] = context.workloads;
         await using client = await context.cluster.etcd3();
         const deleteHeldLock = async (): Promise<true | undefined> => {
           const { deleted } = await client.delete({
@@ -74,10 +77,10 @@ describe('the fault matrix', () => {
       },
     };
 
-    const { reasons } = await runRow(scenario, { runtime: 'process', subject: target, seed });
+    const { violations } = await runScenario(scenario, { runtime: 'process', target, seed });
 
-    expect(reasons).toHaveLength(1);
-    expect(reasons[0]).toMatch(/locks\/\d: client \d+ lost its lease \d+ ms after a renewal/);
+    expect(violations).toHaveLength(1);
+    expect(violations[0]).toMatch(/locks\/\d: client \d+ lost its lease \d+ ms after a renewal/);
   });
 });
 
@@ -91,45 +94,44 @@ describe('measurements and cleanup of a matrix scenario', () => {
   });
 
   it('relaxes time limits on a busy host, but not count limits', () => {
-    const durationMetric = { what: 'no write for', value: 5_000, unit: 'ms', most: 3_000 };
-    const countMetric = { what: 'requests failed', value: 2, unit: '', most: 1 };
+    const durationMetric = { name: 'no write for', value: 5_000, unit: 'ms', max: 3_000 };
+    const countMetric = { name: 'requests failed', value: 2, unit: '', max: 1 };
 
-    expect([1, 2].map((slowdown) => isWithin(onBusyMachine(durationMetric, slowdown)))).toEqual([
-      false,
-      true,
-    ]);
-    expect(isWithin(onBusyMachine(countMetric, 10))).toBe(false);
+    expect(
+      [1, 2].map((slowdown) => isWithinLimits(scaleTimeLimit(durationMetric, slowdown))),
+    ).toEqual([false, true]);
+    expect(isWithinLimits(scaleTimeLimit(countMetric, 10))).toBe(false);
   });
 
   it('runs every cleanup step and fails the scenario if one throws', async () => {
     const cleanedUp: string[] = [];
-    const scenario: Row = {
+    const scenario: Scenario = {
       ...stubScenario,
       cluster: { central: 1 },
       run: (context) => {
-        context.undo(() => Promise.resolve(cleanedUp.push('first')));
-        context.undo(() => Promise.reject(new Error('the disk is busy')));
+        context.defer(() => Promise.resolve(cleanedUp.push('first')));
+        context.defer(() => Promise.reject(new Error('the disk is busy')));
         return Promise.resolve();
       },
     };
 
-    const { reasons } = await runRow(scenario, { runtime: 'process', seed });
+    const { violations } = await runScenario(scenario, { runtime: 'process', seed });
 
     expect(cleanedUp).toEqual(['first']);
-    expect(reasons).toEqual(['cleanup failed: the disk is busy']);
+    expect(violations).toEqual(['cleanup failed: the disk is busy']);
   });
 });
 
-const stubScenario: Row = {
+const stubScenario: Scenario = {
   id: 'E99',
   fault: 'none | at all',
-  promise: 'all is well',
+  guarantee: 'all is well',
   run: () => Promise.resolve(),
 };
 
 describe('the fault matrix command', () => {
   const selectIds = (...args: string[]): string[] | undefined =>
-    chooseRows(args)?.map((scenario) => scenario.id);
+    selectScenarios(args)?.map((scenario) => scenario.id);
 
   it('selects scenarios by ID or range, and long ones only by exact ID', () => {
     expect(selectIds('E12')).toEqual(['E12', 'E12b']);
@@ -151,9 +153,9 @@ describe('the fault matrix command', () => {
   ])('rejects the arguments %j with a clear error', (args, expectedError) => {
     const parseOrFormatError = (): string => {
       try {
-        return JSON.stringify(readOptions(args, 1));
+        return JSON.stringify(parseOptions(args, 1));
       } catch (error) {
-        return usageError(error);
+        return formatUsageError(error);
       }
     };
 
@@ -162,18 +164,18 @@ describe('the fault matrix command', () => {
 
   it('merges the runs of a scenario into one table row and lists the failing seeds', () => {
     const makeRun = (runSeed: number, reasons: readonly string[]): RunResult => ({
-      row: stubScenario,
+      scenario: stubScenario,
       runtime: 'process',
       seed: runSeed,
       verdict: reasons.length === 0 ? 'held' : 'broken',
       injected: ['kill'],
-      figures: [{ what: 'no write for', value: runSeed * 10, unit: 'ms' }],
+      metrics: [{ name: 'no write for', value: runSeed * 10, unit: 'ms' }],
       notes: [],
-      reasons,
-      ms: 1,
+      violations: reasons,
+      durationMs: 1,
     });
 
-    const table = renderMarkdown([summarise([makeRun(1, []), makeRun(2, ['it lied'])])], {
+    const table = renderMarkdown([summarize([makeRun(1, []), makeRun(2, ['it lied'])])], {
       runtime: 'process',
       seed: 1,
       host: 'here',

@@ -5,13 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findNewestEtcd } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
-import { compare, tableOf } from '../../tools/outages/alike.js';
-import type { Outcome, Sightings } from '../../tools/outages/outage.js';
+import { compareObservations, formatTable } from '../../tools/outages/alike.js';
+import type { Outcome, Observations } from '../../tools/outages/outage.js';
 
-const timedOut: Outcome = { what: '14 etcdserver: request timed out', ms: 7_000 };
-const ok: Outcome = { what: 'ok', ms: 1_200 };
+const timedOut: Outcome = { result: '14 etcdserver: request timed out', ms: 7_000 };
+const ok: Outcome = { result: 'ok', ms: 1_200 };
 
-function makeObservations(...outcomes: readonly Outcome[]): Sightings {
+function makeObservations(...outcomes: readonly Outcome[]): Observations {
   return new Map([['kill: v3 put at a follower', outcomes]]);
 }
 
@@ -33,15 +33,18 @@ it.each([
   ['does not match an outcome that arrives much sooner', [ok, ok], [{ ...ok, ms: 100 }], false],
   ['matches an outcome that arrives slightly sooner', [ok, ok], [{ ...ok, ms: 700 }], true],
 ])('%s', (_title, firstOutcomes, secondOutcomes, expectedMatch) => {
-  const [row] = compare(makeObservations(...firstOutcomes), makeObservations(...secondOutcomes));
+  const [row] = compareObservations(
+    makeObservations(...firstOutcomes),
+    makeObservations(...secondOutcomes),
+  );
 
-  expect(row?.isAlike).toBe(expectedMatch);
+  expect(row?.isSimilar).toBe(expectedMatch);
 });
 
 it('formats a table with the common outcomes and their durations', () => {
-  const rows = compare(makeObservations(timedOut, ok), makeObservations(ok));
+  const rows = compareObservations(makeObservations(timedOut, ok), makeObservations(ok));
 
-  expect(tableOf(rows, ['etcd', 'corral'])).toBe(`| outage: client | etcd | corral | alike |
+  expect(formatTable(rows, ['etcd', 'corral'])).toBe(`| outage: client | etcd | corral | alike |
 | --- | --- | --- | --- |
 | kill: v3 put at a follower | 50 % request timed out after 7.0 s; 50 % ok after 1.2 s | ok after 1.2 s | yes |
 `);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { docker } from '../../support/on-engine.js';
-import { World, runtimes } from '../../support/world.js';
+import { ClusterFixture, runtimes } from '../../support/world.js';
 
 const exampleDir = join(import.meta.dirname, '../../../examples/production');
 const readExample = (file: string): string => readFileSync(join(exampleDir, file), 'utf8');
@@ -31,10 +31,10 @@ describe.runIf(runtimes.includes('docker'))(
       const worker = { file: 'worker.yaml', text: readExample('worker.yaml') };
       // One central node is enough, because other tests cover the loss of one of three members.
       const options = { runtime: 'docker', preset: 'production', central: 1 } as const;
-      await using fixture = await World.boot({ ...options, cloudConfigs: { worker } });
+      await using fixture = await ClusterFixture.boot({ ...options, cloudConfigs: { worker } });
       const fleet = fixture.cluster.fleet();
       const readGreeting = async (visitorNode: string): Promise<string | undefined> => {
-        const { stdout } = await fixture.run(visitorNode, [
+        const { stdout } = await fixture.exec(visitorNode, [
           'docker',
           'logs',
           '--tail',

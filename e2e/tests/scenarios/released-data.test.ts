@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { member, serve } from '../../support/serve.js';
+import { startMember, startServer } from '../../support/serve.js';
 
 const repoRoot = join(import.meta.dirname, '../../..');
 const releases = ['697853d', '1d3751a6', 'd0acffe8', '745b3ee7', 'f94488f1'] as const;
@@ -51,7 +51,7 @@ async function fetchText(url: string, credentials?: string): Promise<string> {
 
 describe.each(releases)('data stored by release %s', (release) => {
   it('starts a member with its keys, expiration times and users', async () => {
-    const url = await member(extractReleasedData(release, 'solo'));
+    const url = await startMember(extractReleasedData(release, 'solo'));
 
     const keys = await fetchText(`${url}/v2/keys/?recursive=true&sorted=true`);
     expect(parseWithoutTtl(keys)).toEqual(readRecordedResponse(release, 'keys'));
@@ -68,7 +68,7 @@ describe.each(releases)('data stored by release %s', (release) => {
   });
 
   it('starts a new cluster from a backup with the same keys', async () => {
-    const url = await member(extractReleasedData(release, 'backup'), '--force-new-cluster');
+    const url = await startMember(extractReleasedData(release, 'backup'), '--force-new-cluster');
 
     const keys = await fetchText(`${url}/v2/keys/?recursive=true&sorted=true`);
     expect(parseWithoutTtl(keys)).toEqual(readRecordedResponse(release, 'keys'));
@@ -83,7 +83,7 @@ describe.each(releases)('data stored by release %s', (release) => {
       '--addr',
       `127.0.0.1:${port}`,
     ];
-    await serve('discovery-service/bin/discovery-service.js', args, `${url}/health`);
+    await startServer('discovery-service/bin/discovery-service.js', args, `${url}/health`);
 
     const token = /registry\/(\w+)/.exec(
       JSON.stringify(readRecordedResponse(release, 'token')),
@@ -136,7 +136,7 @@ describe.each([
     parseKvs(readFileSync(join(repoRoot, `e2e/corpus/released/${release}-${name}.json`), 'utf8'));
 
   it('starts a member with its keys, their history, a lease and its users', async () => {
-    const url = await member(extractReleasedData(release, 'v3'), '--enable-v3');
+    const url = await startMember(extractReleasedData(release, 'v3'), '--enable-v3');
 
     const asRoot = (...args: string[]): Promise<string> =>
       etcdctl(url, '--user', 'root:pw-root', ...args);
@@ -158,7 +158,7 @@ describe.each([
   ['f94488f1', /^500 .*(not enough started members|unhealthy cluster)/m],
 ] as const)('v2 and v3 data stored by release %s', (release, memberAddResponses) => {
   it('starts a member that still has its v2 keys', async () => {
-    const url = await member(extractReleasedData(release, 'v3'), '--enable-v3');
+    const url = await startMember(extractReleasedData(release, 'v3'), '--enable-v3');
 
     const keys = await fetchText(`${url}/v2/keys/?recursive=true&sorted=true`);
     expect(parseWithoutTtl(keys)).toEqual(readRecordedResponse(release, 'v3-v2'));

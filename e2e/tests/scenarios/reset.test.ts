@@ -1,15 +1,15 @@
 // Tests `Cluster.reset()`, which removes a test's faults and data so that the next test can reuse
 // the cluster without a boot.
 import { describe, expect, it } from 'vitest';
-import { World, centralNames, runtimes } from '../../support/world.js';
+import { ClusterFixture, centralNodeNames, runtimes } from '../../support/world.js';
 
 describe.each(runtimes)('reset on %s nodes', (runtime) => {
   it('heals all faults, deletes all data and keeps the addresses', async () => {
-    await using fixture = await World.boot({ runtime, workers: 1, enableV3: true });
+    await using fixture = await ClusterFixture.boot({ runtime, workers: 1, enableV3: true });
     const { cluster } = fixture;
     const statusBefore = await cluster.status({ units: false });
-    const [leader = '', ...followers] = centralNames(statusBefore);
-    const v2 = await fixture.client();
+    const [leader = '', ...followers] = centralNodeNames(statusBefore);
+    const v2 = await fixture.createClient();
     await v2.keys.set('/folder/key', 'x');
     await v2.keys.set('/with space', 'x');
     await using v3 = await cluster.etcd3();
@@ -35,7 +35,7 @@ describe.each(runtimes)('reset on %s nodes', (runtime) => {
 
   it('clears the quota alarm of a full store, even if it was already compacted', async () => {
     const settings = { 'quota-backend-bytes': 2_000_000 };
-    await using fixture = await World.boot({ runtime, workers: 0, set: settings });
+    await using fixture = await ClusterFixture.boot({ runtime, workers: 0, set: settings });
     const { cluster } = fixture;
     await using v3 = await cluster.etcd3();
     const fillStore = async (): Promise<void> => {
@@ -52,7 +52,7 @@ describe.each(runtimes)('reset on %s nodes', (runtime) => {
   });
 
   it('fails and reports the error if authentication is enabled', async () => {
-    await using fixture = await World.boot({ runtime, workers: 0, central: 1 });
+    await using fixture = await ClusterFixture.boot({ runtime, workers: 0, central: 1 });
     const { cluster } = fixture;
     await using v3 = await cluster.etcd3();
     await v3.put('key', 'x');
@@ -66,7 +66,7 @@ describe.each(runtimes)('reset on %s nodes', (runtime) => {
   });
 
   it('starts a cluster that is stopped', async () => {
-    await using fixture = await World.boot({ runtime, workers: 0, central: 1 });
+    await using fixture = await ClusterFixture.boot({ runtime, workers: 0, central: 1 });
     await fixture.cluster.stop();
 
     expect((await fixture.cluster.reset()).state).toBe('healthy');

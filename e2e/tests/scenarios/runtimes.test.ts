@@ -6,48 +6,53 @@ import { join } from 'node:path';
 import { buildComponent, findComponent } from '@corral/cluster/dev';
 import { EtcdClient } from '@corral/etcd-client';
 import { describe, expect, it } from 'vitest';
-import { putStore, versions } from '../../support/other-code.js';
-import { member } from '../../support/serve.js';
+import { deployStore, fetchVersions } from '../../support/other-code.js';
+import { startMember } from '../../support/serve.js';
 import { TreeCopy } from '../../support/tree-copy.js';
-import { World, centralNames, runtimes, usual } from '../../support/world.js';
-import { containerLife } from './container-life.js';
-import { containerLinks } from './container-links.js';
+import {
+  ClusterFixture,
+  centralNodeNames,
+  runtimes,
+  fastRestartOptions,
+} from '../../support/world.js';
+import { defineContainerLifecycleTests } from './container-life.js';
+import { defineContainerLinkTests } from './container-links.js';
 
 describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
-  describe.runIf(runtime === 'docker')('link faults', containerLinks);
-  describe.runIf(runtime === 'docker')('container lifecycle', containerLife);
+  describe.runIf(runtime === 'docker')('link faults', defineContainerLinkTests);
+  describe.runIf(runtime === 'docker')('container lifecycle', defineContainerLifecycleTests);
 
   it('loses no write when the leader is killed, and keeps its member ID', async () => {
-    await using fixture = await World.share(usual(runtime));
-    const { memberId } = await fixture.leader();
-    const [leader = '', ...followers] = centralNames(await fixture.cluster.status());
-    const workload = await fixture.load([...followers, 'w1']);
+    await using fixture = await ClusterFixture.acquire(fastRestartOptions(runtime));
+    const { memberId } = await fixture.waitForLeader();
+    const [leader = '', ...followers] = centralNodeNames(await fixture.cluster.status());
+    const workload = await fixture.startWorkload([...followers, 'w1']);
     await workload.progress(50, 10_000);
 
     await fixture.cluster.kill(leader);
     await workload.progress(100, 10_000);
-    const newLeader = await fixture.leader({ not: leader });
+    const newLeader = await fixture.waitForLeader({ not: leader });
     await fixture.cluster.heal();
-    await fixture.healthy();
+    await fixture.waitForHealthy();
     await workload.progress(20, 10_000);
     await workload.halt();
 
     expect(newLeader.name).not.toBe(leader);
     expect((await fixture.cluster.resolve(leader)).memberId).toBe(memberId);
-    await fixture.expectNothingLost(workload);
+    await fixture.expectNoDataLoss(workload);
   });
 
   it("keeps serving and restarts etcd when the leader's etcd process is killed", async () => {
-    await using fixture = await World.share(usual(runtime));
-    const { name } = await fixture.leader();
-    const [, ...followers] = centralNames(await fixture.cluster.status());
-    const workload = await fixture.load(followers);
+    await using fixture = await ClusterFixture.acquire(fastRestartOptions(runtime));
+    const { name } = await fixture.waitForLeader();
+    const [, ...followers] = centralNodeNames(await fixture.cluster.status());
+    const workload = await fixture.startWorkload(followers);
     await workload.progress(30, 10_000);
 
-    await fixture.killStore(name);
+    await fixture.killMember(name);
     await workload.progress(60, 10_000);
-    const newLeader = await fixture.leader({ not: name });
-    await fixture.until(
+    const newLeader = await fixture.waitForLeader({ not: name });
+    await fixture.waitUntil(
       (status) => status.nodes.find((node) => node.name === name && node.raft !== null),
       'etcd to restart',
       30_000,
@@ -55,71 +60,71 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
     await workload.halt();
 
     expect(newLeader.name).not.toBe(name);
-    await fixture.expectNothingLost(workload);
+    await fixture.expectNoDataLoss(workload);
   });
 
   it('keeps serving while an isolated leader steps down and rejects writes', async () => {
-    await using fixture = await World.share(usual(runtime));
-    const [leader = '', ...followers] = centralNames(await fixture.cluster.status());
-    const workload = await fixture.load(followers);
+    await using fixture = await ClusterFixture.acquire(fastRestartOptions(runtime));
+    const [leader = '', ...followers] = centralNodeNames(await fixture.cluster.status());
+    const workload = await fixture.startWorkload(followers);
     await workload.progress(30, 10_000);
 
     await fixture.cluster.isolate(leader);
     await workload.progress(60, 10_000);
-    await fixture.until(
+    await fixture.waitUntil(
       (status) =>
         status.nodes.find((node) => node.name === leader)?.raft?.role === 'leader'
           ? undefined
           : true,
       'the old leader to step down',
     );
-    const isolatedClient = await fixture.client([leader], 1_500);
+    const isolatedClient = await fixture.createClient([leader], 1_500);
     const writeError = await isolatedClient.keys
       .set('/alone', 'x')
       .catch((error: unknown) => error);
     await fixture.cluster.heal();
-    await fixture.healthy();
+    await fixture.waitForHealthy();
     await workload.halt();
 
     expect(writeError).toBeInstanceOf(Error);
-    await fixture.expectNothingLost(workload);
+    await fixture.expectNoDataLoss(workload);
   });
 
   it('restarts the leader and a worker without discovery and without failed requests', async () => {
-    await using fixture = await World.share(usual(runtime));
-    const { name: leader } = await fixture.leader();
-    const workload = await fixture.load();
+    await using fixture = await ClusterFixture.acquire(fastRestartOptions(runtime));
+    const { name: leader } = await fixture.waitForLeader();
+    const workload = await fixture.startWorkload();
     await workload.progress(50, 10_000);
 
     await fixture.cluster.inject({ kind: 'discovery' });
     const { discovery } = await fixture.cluster.status();
     for (const name of [leader, 'w1']) {
       await fixture.cluster.act(name, 'restart');
-      await fixture.healthy();
+      await fixture.waitForHealthy();
       await workload.progress(30, 10_000);
     }
     await workload.halt();
-    const workerClient = await fixture.client(['w1']);
+    const workerClient = await fixture.createClient(['w1']);
     await workerClient.keys.set('/through', 'w1');
 
     expect(discovery).toBeNull();
-    await fixture.everywhere('/through', 'w1');
-    const counts = await fixture.expectNothingLost(workload);
+    await fixture.waitForReplication('/through', 'w1');
+    const counts = await fixture.expectNoDataLoss(workload);
     expect(counts.unknown + counts.notTaken, workload.failures.join('; ')).toBe(0);
   });
 
   it('exports its data under load, and a new member can start from the export', async () => {
-    await using fixture = await World.share(usual(runtime));
-    const sourceClient = await fixture.client();
+    await using fixture = await ClusterFixture.acquire(fastRestartOptions(runtime));
+    const sourceClient = await fixture.createClient();
     await sourceClient.keys.set('/kept/_hidden', 'too', { ttl: 3_000 });
-    const workload = await fixture.load();
+    const workload = await fixture.startWorkload();
     await workload.progress(50, 10_000);
     const lastIndex = (await sourceClient.keys.set('/kept/last', runtime)).node.modifiedIndex;
     const exportDir = join(fixture.home, `data-${runtime}`);
 
     await fixture.cluster.exportData({ folder: exportDir, store: 'corral' }, process.env);
     await workload.halt();
-    const url = await member(
+    const url = await startMember(
       join(fixture.home, `new-${runtime}`),
       '--initial-data',
       exportDir,
@@ -139,30 +144,30 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
   });
 
   it('adds and removes a worker under load', async () => {
-    await using fixture = await World.share(usual(runtime));
-    const workload = await fixture.load(['n1', 'w1']);
+    await using fixture = await ClusterFixture.acquire(fastRestartOptions(runtime));
+    const workload = await fixture.startWorkload(['n1', 'w1']);
 
     const newWorker = await fixture.cluster.addNode('worker');
-    const workerClient = await fixture.client([newWorker]);
+    const workerClient = await fixture.createClient([newWorker]);
     await workerClient.keys.set('/through', newWorker);
     await fixture.cluster.removeNode(newWorker);
     await workload.progress(50, 10_000);
     await workload.halt();
 
-    await fixture.everywhere('/through', newWorker);
-    await fixture.expectNothingLost(workload);
+    await fixture.waitForReplication('/through', newWorker);
+    await fixture.expectNoDataLoss(workload);
   });
 
   // packages/cluster/test/nodes/process/dev-code.slow.test.ts covers the process runtime.
   it.runIf(runtime === 'docker')(
     'deploys a modified discovery service and reverts it',
     async () => {
-      await using fixture = await World.share(usual(runtime));
+      await using fixture = await ClusterFixture.acquire(fastRestartOptions(runtime));
       using tree = new TreeCopy();
       const component = findComponent('discovery-service');
       const file = 'packages/discovery-service/src/routes.ts';
       tree.edit(file, "healthy ? 'OK'", "healthy ? 'changed'");
-      const { text } = await buildComponent(component, tree.folder);
+      const { text } = await buildComponent(component, tree.dir);
       const fetchHealth = async (): Promise<string> => {
         const { discovery } = await fixture.cluster.status();
         return (await fetch(`${discovery?.url ?? ''}/health`)).text();
@@ -182,26 +187,26 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
   );
 
   it('rolls out a modified store without failing a client request', async () => {
-    await using fixture = await World.share(usual(runtime));
+    await using fixture = await ClusterFixture.acquire(fastRestartOptions(runtime));
     using tree = new TreeCopy();
-    const originalLeader = await fixture.leader();
+    const originalLeader = await fixture.waitForLeader();
     // Each client of this workload knows all members.
-    const workload = await fixture.load();
+    const workload = await fixture.startWorkload();
     await workload.progress(30, 10_000);
     tree.edit('packages/kv-raft/src/config/version.ts', `'3.6.14'`, `'3.6.77'`);
 
-    const { nodes, hash } = await putStore(fixture, tree);
+    const { nodes, hash } = await deployStore(fixture, tree);
     await workload.progress(30, 10_000);
     await workload.halt();
 
     expect(nodes.at(-1)?.node).toBe(originalLeader.name);
-    expect(await versions(fixture)).toEqual(
+    expect(await fetchVersions(fixture)).toEqual(
       Object.fromEntries(['n1', 'n2', 'n3', 'w1'].map((name) => [name, '3.6.77'])),
     );
     const status = await fixture.cluster.status();
     expect(status.state).toBe('healthy');
     expect(status.nodes.map(({ dev }) => dev)).toEqual(Array(4).fill({ etcd2: hash }));
-    const counts = await fixture.expectNothingLost(workload);
+    const counts = await fixture.expectNoDataLoss(workload);
     expect([counts.notTaken, counts.unknown], workload.failures.join('\n')).toEqual([0, 0]);
   });
 });

@@ -6,17 +6,17 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { temporaryFolder } from './support/shipped.js';
+import { createTempDir } from './support/shipped.js';
 
 const run = promisify(execFile);
 const releaseScript = join(import.meta.dirname, '../../../tools/release.js');
 const skipPrefix = 'the archive for machines without Node is not tested';
 
-let tempDir: Awaited<ReturnType<typeof temporaryFolder>>;
-let build: { readonly archive: string; readonly said: string } | undefined;
+let tempDir: Awaited<ReturnType<typeof createTempDir>>;
+let build: { readonly archive: string; readonly output: string } | undefined;
 
 beforeAll(async () => {
-  tempDir = await temporaryFolder();
+  tempDir = await createTempDir();
   build = await buildArchive(tempDir.path);
 }, 300_000);
 afterAll(() => tempDir[Symbol.asyncDispose]());
@@ -24,7 +24,7 @@ afterAll(() => tempDir[Symbol.asyncDispose]());
 it('prints each build step and produces an archive below 45 MB', async ({ skip }) => {
   if (build === undefined) return skip();
 
-  expect(build.said.split('\n')).toEqual([
+  expect(build.output.split('\n')).toEqual([
     'Packing Corral',
     expect.stringMatching(/^Fetching Node [\d.]+ for \w+ from npm$/),
     expect.stringMatching(/^Compressing corral-\S+\.tar\.xz$/),
@@ -85,7 +85,7 @@ async function buildArchive(outDir: string): Promise<typeof build> {
   try {
     const { stdout } = await run(process.execPath, [releaseScript, outDir, process.arch], { env });
     const [name = ''] = await readdir(outDir);
-    return { archive: join(outDir, name), said: stdout };
+    return { archive: join(outDir, name), output: stdout };
   } catch (error) {
     const { code, stderr } = error as { readonly code: number; readonly stderr: string };
     if (code !== 5) throw error;

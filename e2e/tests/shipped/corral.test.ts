@@ -2,12 +2,12 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { allInstalled, allShipped, temporaryFolder } from './support/shipped.js';
+import { installedDistributions, useDistributions, createTempDir } from './support/shipped.js';
 
-it.each(allShipped('coreos-cloudinit'))(
+it.each(useDistributions('coreos-cloudinit'))(
   '%s: coreos-cloudinit validates and applies a cloud-config',
   async (_name, distribution) => {
-    await using tempDir = await temporaryFolder();
+    await using tempDir = await createTempDir();
     const file = join(tempDir.path, 'cloud-config.yaml');
     const root = join(tempDir.path, 'root');
     await mkdir(root);
@@ -30,9 +30,9 @@ it.each(allShipped('coreos-cloudinit'))(
   },
 );
 
-describe.each(allInstalled())('%s', { concurrent: true }, (_name, distribution) => {
+describe.each(installedDistributions())('%s', { concurrent: true }, (_name, distribution) => {
   it('corral boots a cluster, reports its status and removes it', async () => {
-    await using tempDir = await temporaryFolder();
+    await using tempDir = await createTempDir();
     const env = { CORRAL_HOME: tempDir.path };
     const run = (...args: string[]) => distribution.run('corral', args, env);
     const clusterFlags = ['--runtime', 'process', '--central', '1', '--workers', '1'];

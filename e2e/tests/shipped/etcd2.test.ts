@@ -5,17 +5,17 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePort, createTestAuthority, hasOpenssl, startDns } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { cluster, planMembers } from './support/plan.js';
-import { allShipped, temporaryFolder } from './support/shipped.js';
+import { initialClusterFlag, planMembers } from './support/plan.js';
+import { useDistributions, createTempDir } from './support/shipped.js';
 
 const readyMessage = 'ready to serve client requests';
 
-const distributions = allShipped('etcd2', 'etcdctl', 'discovery-service');
+const distributions = useDistributions('etcd2', 'etcdctl', 'discovery-service');
 describe.each(distributions)('%s', { concurrent: true }, (_name, distribution) => {
   it.runIf(hasOpenssl)(
     'forms a TLS cluster through HTTPS discovery, where the extra node becomes a proxy',
     async () => {
-      await using tempDir = await temporaryFolder();
+      await using tempDir = await createTempDir();
       const ca = createTestAuthority(tempDir.path);
       const { cert, key } = ca.issue('node');
       const tlsFlags = (prefix: string): string[] => [
@@ -44,12 +44,12 @@ describe.each(distributions)('%s', { concurrent: true }, (_name, distribution) =
         '--key-file',
         key,
       ]);
-      await service.says('discovery service is ready');
-      await using memberA = distribution.start('etcd2', [...plans[0]!.words, ...args], trustEnv);
-      await using memberB = distribution.start('etcd2', [...plans[1]!.words, ...args], trustEnv);
-      await Promise.all([memberA.says(readyMessage), memberB.says(readyMessage)]);
-      await using proxy = distribution.start('etcd2', [...plans[2]!.words, ...args], trustEnv);
-      await proxy.says('proxy: listening');
+      await service.waitForStderr('discovery service is ready');
+      await using memberA = distribution.start('etcd2', [...plans[0]!.args, ...args], trustEnv);
+      await using memberB = distribution.start('etcd2', [...plans[1]!.args, ...args], trustEnv);
+      await Promise.all([memberA.waitForStderr(readyMessage), memberB.waitForStderr(readyMessage)]);
+      await using proxy = distribution.start('etcd2', [...plans[2]!.args, ...args], trustEnv);
+      await proxy.waitForStderr('proxy: listening');
       const clientTlsFlags = ['--cert-file', cert, '--key-file', key, '--ca-file', ca.cert];
       const proxyFlags = [...clientTlsFlags, '--no-sync', '--endpoints', plans[2]!.url];
 
@@ -64,23 +64,23 @@ describe.each(distributions)('%s', { concurrent: true }, (_name, distribution) =
 // These tests use no Node features beyond those of the test above, so one distribution is enough.
 describe.each(distributions.slice(-1))('%s', { concurrent: true }, (_name, distribution) => {
   it('keeps data and users across a restart, and grows a cluster restored from a backup', async () => {
-    await using tempDir = await temporaryFolder();
+    await using tempDir = await createTempDir();
     const [original, restored, joiner] = await planMembers(tempDir.path, ['one', 'copy', 'joiner']);
     const rootFlags = ['--username', 'root:secret'];
     const firstRun = distribution.start('etcd2', [
-      ...original!.words,
-      ...cluster(original!),
+      ...original!.args,
+      ...initialClusterFlag(original!),
       '--enable-pprof',
     ]);
-    await firstRun.says('set the initial cluster version');
+    await firstRun.waitForStderr('set the initial cluster version');
     const endpointFlags = ['--endpoints', original!.url];
     await distribution.etcdctl([...endpointFlags, 'user', 'add', 'root:secret']);
     await distribution.etcdctl([...endpointFlags, 'auth', 'enable']);
     await distribution.etcdctl([...endpointFlags, ...rootFlags, 'set', '/kept', 'safe']);
     await firstRun.stop();
 
-    await using secondRun = distribution.start('etcd2', original!.words);
-    await secondRun.says(readyMessage);
+    await using secondRun = distribution.start('etcd2', original!.args);
+    await secondRun.waitForStderr(readyMessage);
     const wrongPasswordResult = await distribution.run('etcdctl', [
       ...endpointFlags,
       '--username',
@@ -96,10 +96,10 @@ describe.each(distributions.slice(-1))('%s', { concurrent: true }, (_name, distr
     ];
     await distribution.run('etcd2', ['backup', ...backupFlags]);
     await using restoredMember = distribution.start('etcd2', [
-      ...restored!.words,
+      ...restored!.args,
       '--force-new-cluster',
     ]);
-    await restoredMember.says(readyMessage);
+    await restoredMember.waitForStderr(readyMessage);
     await distribution.etcdctl([
       '--endpoints',
       restored!.url,
@@ -110,12 +110,12 @@ describe.each(distributions.slice(-1))('%s', { concurrent: true }, (_name, distr
       joiner!.peerUrl,
     ]);
     await using joinedMember = distribution.start('etcd2', [
-      ...joiner!.words,
+      ...joiner!.args,
       '--initial-cluster-state',
       'existing',
-      ...cluster(restored!, joiner!),
+      ...initialClusterFlag(restored!, joiner!),
     ]);
-    await joinedMember.says(readyMessage);
+    await joinedMember.waitForStderr(readyMessage);
 
     expect(wrongPasswordResult.code).not.toBe(0);
     expect(
@@ -131,7 +131,7 @@ describe.each(distributions.slice(-1))('%s', { concurrent: true }, (_name, distr
   });
 
   it('bootstraps from DNS SRV records and serves a proxy and a discovery service', async () => {
-    await using tempDir = await temporaryFolder();
+    await using tempDir = await createTempDir();
     const [memberPlan, proxyPlan] = await planMembers(tempDir.path, ['one', 'proxy']);
     const srvRecord = { name: '127.0.0.1', port: Number(new URL(memberPlan!.peerUrl).port) };
     await using dns = await startDns({ srv: { '_etcd-server._tcp.corral.test': [srvRecord] } });
@@ -139,19 +139,19 @@ describe.each(distributions.slice(-1))('%s', { concurrent: true }, (_name, distr
 
     await using member = distribution.start(
       'etcd2',
-      [...memberPlan!.words, '--discovery-srv', 'corral.test'],
+      [...memberPlan!.args, '--discovery-srv', 'corral.test'],
       await useDnsServer(dns.server, tempDir.path),
     );
-    await member.says(readyMessage);
+    await member.waitForStderr(readyMessage);
     await using proxyProcess = distribution.start('etcd2', [
-      ...proxyPlan!.words,
-      ...cluster(memberPlan!),
+      ...proxyPlan!.args,
+      ...initialClusterFlag(memberPlan!),
       '--proxy=on',
     ]);
-    await proxyProcess.says('proxy: listening');
+    await proxyProcess.waitForStderr('proxy: listening');
     const args = ['--addr', discoveryAddress, '--etcd', proxyPlan!.url, '--token', 't=1'];
     await using discoveryService = distribution.start('discovery-service', args);
-    await discoveryService.says('discovery service is ready');
+    await discoveryService.waitForStderr('discovery service is ready');
     const response = await fetch(`http://${discoveryAddress}/t/_config/size`);
 
     expect(await response.json()).toMatchObject({ node: { value: '1' } });

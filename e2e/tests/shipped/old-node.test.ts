@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { programNamesIn } from '@corral/kit/own-programs';
 import { expect, it } from 'vitest';
 import { runOnOldNodes } from './support/old-nodes.js';
-import { temporaryFolder } from './support/shipped.js';
+import { createTempDir } from './support/shipped.js';
 
 const binDir = join(import.meta.dirname, '../../../node_modules/.bin');
 
@@ -18,17 +18,17 @@ it.each([
 
   const results = await runOnOldNodes(join(binDir, name), args);
 
-  for (const { code, stdout, stderr, right } of results) {
+  for (const { code, stdout, stderr, expectedStderr } of results) {
     expect({ code, stdout, stderr }).toEqual({
       code: name === 'corral' ? 5 : 1,
       stdout: '',
-      stderr: right,
+      stderr: expectedStderr,
     });
   }
 });
 
 it('corral reports that Node is not on PATH', async () => {
-  await using emptyDir = await temporaryFolder();
+  await using emptyDir = await createTempDir();
 
   const { status, stderr } = spawnSync('/bin/sh', [join(binDir, 'corral'), 'status'], {
     env: { PATH: emptyDir.path },

@@ -10,7 +10,7 @@ import { buildImages, connectEngine } from '@corral/images';
 import { poll, systemClock } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { temporaryFolder } from './support/shipped.js';
+import { createTempDir } from './support/shipped.js';
 
 const run = promisify(execFile);
 const repoRoot = join(import.meta.dirname, '../../..');
@@ -21,7 +21,7 @@ const goPath = '/usr/share/gocode';
 type Language = {
   readonly command: readonly [string, ...string[]];
   /** A path that must exist for the example to run, and the command that installs it. */
-  readonly needs: { readonly path: string; readonly by: string };
+  readonly prerequisite: { readonly path: string; readonly installCommand: string };
   readonly environment?: Readonly<Record<string, string>>;
   readonly prepare?: (dir: string) => void;
 };
@@ -29,9 +29,9 @@ type Language = {
 const languages: Readonly<Record<string, Language>> = {
   go: {
     command: ['go', 'test', '.'],
-    needs: {
+    prerequisite: {
       path: `${goPath}/src/go.etcd.io/etcd/clientv3`,
-      by: 'apt-get install golang-go golang-etcd-server-dev',
+      installCommand: 'apt-get install golang-go golang-etcd-server-dev',
     },
     environment: {
       GO111MODULE: 'off',
@@ -47,14 +47,14 @@ const languages: Readonly<Record<string, Language>> = {
   },
   python: {
     command: ['/usr/bin/python3', '-m', 'unittest', 'test_failover'],
-    needs: {
+    prerequisite: {
       path: '/usr/lib/python3/dist-packages/etcd3',
-      by: 'apt-get install python3-etcd3',
+      installCommand: 'apt-get install python3-etcd3',
     },
   },
   node: {
     command: [process.execPath, '--test', 'failover.test.js'],
-    needs: { path: join(repoRoot, 'node_modules/testcontainers'), by: 'npm ci' },
+    prerequisite: { path: join(repoRoot, 'node_modules/testcontainers'), installCommand: 'npm ci' },
     // Disable Ryuk, the testcontainers helper that cleans up after a killed test, because its image
     // must be pulled from a registry.
     environment: { TESTCONTAINERS_RYUK_DISABLED: 'true' },
@@ -95,14 +95,14 @@ describe.runIf(skipReason === undefined)(
     }, 300_000);
 
     it.each(Object.keys(languages))('passes the %s failover example', async (language) => {
-      const { command, needs: prerequisite, environment, prepare } = languages[language]!;
+      const { command, prerequisite, environment, prepare } = languages[language]!;
       if (!existsSync(prerequisite.path)) {
         reportNotTested(
-          `the cluster in one container is not tested with ${language}: ${prerequisite.by}`,
+          `the cluster in one container is not tested with ${language}: ${prerequisite.installCommand}`,
         );
         return;
       }
-      await using tempDir = await temporaryFolder();
+      await using tempDir = await createTempDir();
       cpSync(join(examplesDir, language), tempDir.path, { recursive: true });
       prepare?.(tempDir.path);
       const env = { ...process.env, ...environment };

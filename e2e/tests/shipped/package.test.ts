@@ -7,9 +7,9 @@ import { promisify } from 'node:util';
 import { chooseRuntime } from '@corral/cluster';
 import { reportNotTested } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { ownPrograms } from './support/own-programs.js';
+import { generateServiceVariants } from './support/own-programs.js';
 import { runOnOldNodes } from './support/old-nodes.js';
-import { temporaryFolder } from './support/shipped.js';
+import { createTempDir } from './support/shipped.js';
 
 const repoRoot = join(import.meta.dirname, '../../..');
 const run = promisify(execFile);
@@ -18,7 +18,7 @@ if (runtime !== 'docker')
   reportNotTested(`containers of the package are not tested here: ${reason}`);
 
 it('the installed package supports vitest tests, strict type checking and its commands', async () => {
-  await using tempDir = await temporaryFolder();
+  await using tempDir = await createTempDir();
   const { npm: npmInstall, project } = await installPackage(tempDir.path);
   const execOptions = {
     cwd: project,
@@ -37,7 +37,11 @@ it('the installed package supports vitest tests, strict type checking and its co
   const libraryDocs = await readPackageFile('docs/test-library.md');
   const service = await readPackageFile('examples/service/notes.js');
   const serviceTest = await readPackageFile('examples/service/notes.test.ts');
-  const { services, load: workloadTest } = ownPrograms(libraryDocs, service, serviceTest);
+  const { services, load: workloadTest } = generateServiceVariants(
+    libraryDocs,
+    service,
+    serviceTest,
+  );
   const files = {
     ...services,
     'load.test.ts': workloadTest,
@@ -93,7 +97,8 @@ it('the installed package supports vitest tests, strict type checking and its co
     stderr: expect.stringContaining(`fix     cp -rn ${packageDir}/examples .\n`) as string,
   });
   expect(oldNodeResults.length).toBeGreaterThan(10);
-  for (const { stderr, right } of oldNodeResults.flat()) expect(stderr).toBe(right);
+  for (const { stderr, expectedStderr } of oldNodeResults.flat())
+    expect(stderr).toBe(expectedStderr);
   expect(testOutcomes).toEqual({
     'load.test.ts': 'passed',
     'good.test.ts': 'passed',

@@ -6,24 +6,24 @@
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
-import { Player, noAnswer } from './player.js';
+import { ScriptClient, noResponse } from './player.js';
 import { readScript } from './script.js';
-import type { Line } from './script.js';
-import { ourServers } from './servers.js';
+import type { ScriptLine } from './script.js';
+import { corralServers } from './servers.js';
 import type { Server } from './servers.js';
 
-export type Played = Line & {
+export type Comparison = ScriptLine & {
   /** The real etcd's response. */
-  readonly real: string;
+  readonly reference: string;
   /** Corral's response. */
-  readonly ours: string;
+  readonly corral: string;
   /**
    * The response that Corral must give. It is `reference` without the CORS header if the Corral
    * server does not send that header.
    */
   readonly expected: string;
   /** The known.txt entry that allows the responses to differ. */
-  readonly known: KnownDifference | undefined;
+  readonly knownDifference: KnownDifference | undefined;
 };
 
 export type KnownDifference = {
@@ -44,9 +44,9 @@ const corsHeader = '\naccess-control-allow-origin: *';
 
 export type CompareOptions = {
   /** The real etcd to compare with. Defaults to the recorded responses. */
-  readonly real?: Server | undefined;
-  readonly ours: Server;
-  readonly realVersion: string;
+  readonly reference?: Server | undefined;
+  readonly corral: Server;
+  readonly referenceVersion: string;
   /** Sends only the requests in this file. Defaults to all files. */
   readonly only?: string | undefined;
 };
@@ -58,28 +58,30 @@ export type CompareOptions = {
 export const isComparable = (version: string): boolean => /^3\.([5-9]|\d\d)\./.test(version);
 
 /** Sends every request to both servers and pairs their responses. `toolDir` is this file's source directory. */
-export async function playAll(
+export async function compareResponses(
   toolDir: string,
   options: CompareOptions,
-): Promise<readonly Played[]> {
+): Promise<readonly Comparison[]> {
   const knownDifferences = readKnownDifferences(toolDir, options);
   const files = readdirSync(join(toolDir, 'requests')).sort();
   const selectedFiles = options.only === undefined ? files : [options.only];
-  const comparisons: Played[] = [];
+  const comparisons: Comparison[] = [];
   for (const file of selectedFiles) {
     const lines = readScript(join(toolDir, 'requests'), file);
     const [reference, corral] = await Promise.all([
-      options.real === undefined
+      options.reference === undefined
         ? readRecordedResponses(toolDir, file, lines)
-        : collectResponses(options.real, lines),
-      collectResponses(options.ours, lines),
+        : collectResponses(options.reference, lines),
+      collectResponses(options.corral, lines),
     ]);
     lines.forEach((line, index) => {
-      const responses = { real: reference[index] ?? '', ours: corral[index] ?? '' };
+      const responses = { reference: reference[index] ?? '', corral: corral[index] ?? '' };
       const knownDifference = knownDifferences.find(({ pattern }) => matchesPattern(line, pattern));
-      const isCluster = options.ours === ourServers.cluster;
-      const expected = isCluster ? responses.real.replace(corsHeader, '') : responses.real;
-      comparisons.push({ ...line, ...responses, expected, known: knownDifference });
+      const isCluster = options.corral === corralServers.cluster;
+      const expected = isCluster
+        ? responses.reference.replace(corsHeader, '')
+        : responses.reference;
+      comparisons.push({ ...line, ...responses, expected, knownDifference });
     });
   }
   return comparisons;
@@ -89,36 +91,36 @@ export async function playAll(
  * Returns true if Corral gave the expected response. Two missing responses prove nothing, so they
  * do not count as a match.
  */
-export const isAlike = ({ expected, ours: corral }: Played): boolean =>
-  expected === corral && corral !== noAnswer;
+export const isMatch = ({ expected, corral }: Comparison): boolean =>
+  expected === corral && corral !== noResponse;
 
 /**
  * Describes the differences that known.txt does not explain, and the known.txt entries that no
  * difference needs anymore.
  */
-export function faultsOf(comparisons: readonly Played[]): readonly string[] {
-  const differing = comparisons.filter((comparison) => !isAlike(comparison));
-  const usedEntries = new Set(differing.map(({ known: knownDifference }) => knownDifference));
+export function findProblems(comparisons: readonly Comparison[]): readonly string[] {
+  const differing = comparisons.filter((comparison) => !isMatch(comparison));
+  const usedEntries = new Set(differing.map(({ knownDifference }) => knownDifference));
   const staleEntries = new Set(
     comparisons
-      .flatMap(({ known: knownDifference }) => knownDifference ?? [])
+      .flatMap(({ knownDifference }) => knownDifference ?? [])
       .filter((entry) => !usedEntries.has(entry) && !entry.isOptional),
   );
   return [
     ...differing
-      .filter(({ known: knownDifference }) => knownDifference === undefined)
-      .map(describe),
+      .filter(({ knownDifference }) => knownDifference === undefined)
+      .map(formatComparison),
     ...[...staleEntries].map(({ pattern }) => `known.txt: ${pattern}\n  no longer differs`),
   ];
 }
 
-export function describe({
-  place: location,
+export function formatComparison({
+  location,
   text,
-  real: reference,
-  ours: corral,
-  known: knownDifference,
-}: Played): string {
+  reference,
+  corral,
+  knownDifference,
+}: Comparison): string {
   const indent = (response: string): string => response.replaceAll('\n', '\n         ');
   const reasonLine = knownDifference === undefined ? '' : `\n  known: ${knownDifference.reason}`;
   return `${location}  ${text}\n  etcd   ${indent(reference)}\n  Corral ${indent(corral)}${reasonLine}`;
@@ -128,11 +130,11 @@ export function describe({
 const recordingPath = (toolDir: string, file: string): string => join(toolDir, 'recorded', file);
 
 /** Saves the real etcd's responses as the new recording. */
-export function record(toolDir: string, comparisons: readonly Played[]): void {
+export function saveRecording(toolDir: string, comparisons: readonly Comparison[]): void {
   for (const file of new Set(comparisons.map(fileNameOf))) {
     const responses = comparisons.filter((comparison) => fileNameOf(comparison) === file);
     const text = responses
-      .map((comparison) => `> ${comparison.text}\n${comparison.real}\n`)
+      .map((comparison) => `> ${comparison.text}\n${comparison.reference}\n`)
       .join('');
     writeFileSync(recordingPath(toolDir, file), text);
   }
@@ -141,10 +143,10 @@ export function record(toolDir: string, comparisons: readonly Played[]): void {
 function readRecordedResponses(
   toolDir: string,
   file: string,
-  lines: readonly Line[],
+  lines: readonly ScriptLine[],
 ): readonly string[] {
   const responses = readFileSync(recordingPath(toolDir, file), 'utf8').split(/^> /m).slice(1);
-  return lines.map(({ place: location, text }, index) => {
+  return lines.map(({ location, text }, index) => {
     const [request, ...responseLines] = (responses[index] ?? '').trimEnd().split('\n');
     if (request !== text)
       throw new Error(
@@ -156,14 +158,14 @@ function readRecordedResponses(
 
 async function collectResponses(
   server: Server,
-  lines: readonly Line[],
+  lines: readonly ScriptLine[],
 ): Promise<readonly string[]> {
   await using instance = await server.start(lines);
-  using client = new Player(instance.url);
+  using client = new ScriptClient(instance.url);
   const responses: string[] = [];
-  for (const { place: location, text } of lines) {
+  for (const { location, text } of lines) {
     try {
-      responses.push(await client.play(text));
+      responses.push(await client.send(text));
     } catch (error) {
       throw new Error(`${server.name}, ${location} ${text}: ${errorMessage(error)}`, {
         cause: error,
@@ -175,17 +177,17 @@ async function collectResponses(
 
 function readKnownDifferences(
   toolDir: string,
-  { realVersion, ours: corral }: CompareOptions,
+  { referenceVersion, corral }: CompareOptions,
 ): readonly KnownDifference[] {
   const text = readFileSync(join(toolDir, 'known.txt'), 'utf8').replace(/^#.*\n/gm, '');
   const entries = [...text.matchAll(/((?:^\S.*\n)+)((?:^ .*\n?)+)/gm)];
   return entries.flatMap(([, patterns = '', reasonLines = '']) => {
     const reason = reasonLines.trim().replace(/\s+/g, ' ');
     const version = /^etcd ([\d.]+):/.exec(reason)?.[1];
-    if (version !== undefined && !realVersion.startsWith(`${version}.`)) return [];
+    if (version !== undefined && !referenceVersion.startsWith(`${version}.`)) return [];
     const isClusterOnly = reason.startsWith('default cluster:');
-    if (isClusterOnly && corral !== ourServers.cluster) return [];
-    const isOptional = !isClusterOnly && corral === ourServers.cluster;
+    if (isClusterOnly && corral !== corralServers.cluster) return [];
+    const isOptional = !isClusterOnly && corral === corralServers.cluster;
     return patterns
       .trimEnd()
       .split('\n')
@@ -193,9 +195,9 @@ function readKnownDifferences(
   });
 }
 
-const fileNameOf = ({ place: location }: Line): string => location.replace(/:.*/, '');
+const fileNameOf = ({ location }: ScriptLine): string => location.replace(/:.*/, '');
 
-function matchesPattern(line: Line, pattern: string): boolean {
+function matchesPattern(line: ScriptLine, pattern: string): boolean {
   const parts = pattern.split('*').map((part) => part.replace(/[.+?^${}()|[\]\\]/g, '\\$&'));
   return new RegExp(`^${parts.join('.*')}$`).test(`${fileNameOf(line)} ${line.text}`);
 }

@@ -4,10 +4,17 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage } from '@corral/kit';
 import { findNewestEtcd } from '@corral/kit/testing';
-import { oneOf } from '../../support/options.js';
-import { describe, faultsOf, isAlike, isComparable, playAll, record } from './compare.js';
-import type { Played } from './compare.js';
-import { ourServers, realEtcd } from './servers.js';
+import { parseChoice } from '../../support/options.js';
+import {
+  formatComparison,
+  findProblems,
+  isMatch,
+  isComparable,
+  compareResponses,
+  saveRecording,
+} from './compare.js';
+import type { Comparison } from './compare.js';
+import { corralServers, realEtcd } from './servers.js';
 
 const usage = `npm run answers -- [options]
 
@@ -39,7 +46,9 @@ async function main(): Promise<number> {
   }
   const serverNames = ['etcd', 'cluster'] as const;
   const selectedNames =
-    values.server === undefined ? serverNames : [oneOf('--server', values.server, serverNames)];
+    values.server === undefined
+      ? serverNames
+      : [parseChoice('--server', values.server, serverNames)];
   const { version, path } = findNewestEtcd(process.env['PATH']);
   if (!isComparable(version)) {
     const remedy = 'tools/newer-etcd.sh DIRECTORY unpacks a newer one below DIRECTORY/usr/bin';
@@ -49,14 +58,14 @@ async function main(): Promise<number> {
   const reference = realEtcd(join(path.split(':')[0] ?? '', 'etcd'));
   let problemCount = 0;
   for (const name of selectedNames) {
-    const corral = ourServers[name];
-    const comparisons = await playAll(toolDir, {
-      real: reference,
-      ours: corral,
-      realVersion: version,
+    const corral = corralServers[name];
+    const comparisons = await compareResponses(toolDir, {
+      reference,
+      corral,
+      referenceVersion: version,
       only: values.only,
     });
-    if (values.record) record(toolDir, comparisons);
+    if (values.record) saveRecording(toolDir, comparisons);
     problemCount += printReport(comparisons, `${corral.name} and etcd ${version}`, values.all);
   }
   return problemCount > 0 ? 1 : 0;
@@ -64,21 +73,22 @@ async function main(): Promise<number> {
 
 /** Prints the comparison with one server, and returns the number of problems. */
 function printReport(
-  comparisons: readonly Played[],
+  comparisons: readonly Comparison[],
   heading: string,
   shouldListKnown: boolean,
 ): number {
-  const problems = faultsOf(comparisons);
+  const problems = findProblems(comparisons);
   const knownDifferences = comparisons.filter(
-    (comparison) => !isAlike(comparison) && comparison.known !== undefined,
+    (comparison) => !isMatch(comparison) && comparison.knownDifference !== undefined,
   );
-  for (const text of [...(shouldListKnown ? knownDifferences.map(describe) : []), ...problems]) {
+  for (const text of [
+    ...(shouldListKnown ? knownDifferences.map(formatComparison) : []),
+    ...problems,
+  ]) {
     process.stdout.write(`${text}\n\n`);
   }
-  const matches = comparisons.filter(isAlike);
-  const corsOnlyCount = matches.filter(
-    ({ real: reference, ours: corral }) => reference !== corral,
-  ).length;
+  const matches = comparisons.filter(isMatch);
+  const corsOnlyCount = matches.filter(({ reference, corral }) => reference !== corral).length;
   const counts = [
     `${matches.length - corsOnlyCount} of ${comparisons.length} responses are the same`,
     ...(corsOnlyCount === 0 ? [] : [`${corsOnlyCount} only lack the CORS header`]),

@@ -5,7 +5,7 @@ import { protoNameOf } from '@corral/etcd3';
 import { parse } from 'yaml';
 
 /** Throws if the text contains a field that the message type does not have. */
-export function readMessage(table: MessageTable, text: string): object {
+export function parseMessage(table: MessageTable, text: string): object {
   return toMessage(table, parse(text, { intAsBigInt: true }));
 }
 
@@ -45,7 +45,7 @@ function toFieldValue(field: Field, value: unknown): unknown {
 }
 
 /** Omits fields that have their zero value. */
-export function writeMessage(table: MessageTable, message: object): string {
+export function formatMessage(table: MessageTable, message: object): string {
   const values = message as Readonly<Record<string, unknown>>;
   const formattedFields = Object.entries(table.fields).flatMap(([name, field]) => {
     const value = values[name] ?? field.zero;
@@ -63,7 +63,7 @@ export function writeMessage(table: MessageTable, message: object): string {
 function formatFieldValue(field: Field, value: unknown): string {
   switch (field.kind) {
     case 'message':
-      return writeMessage((field.message as () => MessageTable)(), value as object);
+      return formatMessage((field.message as () => MessageTable)(), value as object);
     case 'enum':
       return field.names?.[value as number] ?? String(value);
     case 'bytes':

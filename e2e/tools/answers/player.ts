@@ -7,7 +7,7 @@ import type { RpcName } from '@corral/etcd3';
 import { rpcs } from '@corral/etcd3';
 import { CallFailure, V3Client, sendRawRequest, openRawRequest } from '@corral/etcd-client/testing';
 import type { V3Stream } from '@corral/etcd-client/testing';
-import { readMessage, writeMessage } from './message-text.js';
+import { parseMessage, formatMessage } from './message-text.js';
 
 type OpenStream = { readonly name: RpcName; readonly stream: V3Stream<object, object> };
 
@@ -23,9 +23,9 @@ const comparedHeaders = [
 ];
 /** Responses normally arrive immediately. The timeout is long only because the host may be busy. */
 const responseTimeoutMs = 5_000;
-export const noAnswer = `nothing within ${responseTimeoutMs} ms`;
+export const noResponse = `nothing within ${responseTimeoutMs} ms`;
 
-export class Player implements Disposable {
+export class ScriptClient implements Disposable {
   readonly #url: string;
   readonly #session: ClientHttp2Session;
   readonly #client: V3Client;
@@ -50,7 +50,7 @@ export class Player implements Disposable {
   }
 
   /** Executes one line of a script, and returns the masked response. */
-  async play(line: string): Promise<string> {
+  async send(line: string): Promise<string> {
     if (this.#memberId === '') await this.#loadIdentity();
     const [, user, requestText = ''] = /^(?:([\w.-]+)> )?(.*)$/.exec(line) ?? [];
     const text = requestText
@@ -91,7 +91,7 @@ export class Player implements Disposable {
 
   async #call(name: RpcName, text: string, metadata: Record<string, string>): Promise<string> {
     const openStream = this.#open(name, metadata);
-    const request = readMessage(rpcs[name].request, text);
+    const request = parseMessage(rpcs[name].request, text);
     openStream.stream.send(request);
     openStream.stream.end();
     const response = (await this.#readToEnd(openStream)).replace(/\nend$/, '');
@@ -133,7 +133,7 @@ export class Player implements Disposable {
     }
     const [, message = '', count = '1'] = /^(\{.*\})? ?(\d+)?$/.exec(args) ?? [];
     const request = rpcs[name].request;
-    if (message !== '') openStream.stream.send(readMessage(request, message));
+    if (message !== '') openStream.stream.send(parseMessage(request, message));
     if (rpcs[name].streams !== 'both') openStream.stream.end();
     const responses: string[] = [];
     while (responses.length < Number(count)) responses.push(await this.#readNext(openStream));
@@ -153,7 +153,7 @@ export class Player implements Disposable {
   async #readNext({ name, stream }: OpenStream): Promise<string> {
     try {
       const response = await stream.next();
-      return response === undefined ? 'end' : writeMessage(rpcs[name].response, response);
+      return response === undefined ? 'end' : formatMessage(rpcs[name].response, response);
     } catch (error) {
       if (error instanceof CallFailure) return `${error.code} ${error.message}`;
       throw error;
@@ -276,7 +276,7 @@ const masks: readonly (readonly [pattern: RegExp, mask: string])[] = [
 async function withTimeout(response: Promise<string>): Promise<string> {
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise<string>((resolve) => {
-    timer = setTimeout(() => resolve(noAnswer), responseTimeoutMs);
+    timer = setTimeout(() => resolve(noResponse), responseTimeoutMs);
   });
   try {
     return await Promise.race([response, timeout]);

@@ -17,18 +17,18 @@
 // added member. $LONG(n) expands to n letters, and $REPEAT(n){…} to n list elements.
 import { readFileSync } from 'node:fs';
 
-export type Line = {
+export type ScriptLine = {
   /** The file and line number, such as `keys.txt:12`. */
-  readonly place: string;
+  readonly location: string;
   readonly text: string;
 };
 
-export function readScript(dir: string, file: string): readonly Line[] {
+export function readScript(dir: string, file: string): readonly ScriptLine[] {
   return readFileSync(`${dir}/${file}`, 'utf8')
     .split('\n')
     .flatMap((line, index) => {
       if (/^\s*(#|$)/.test(line)) return [];
-      return expandAlternatives(line).map((text) => ({ place: `${file}:${index + 1}`, text }));
+      return expandAlternatives(line).map((text) => ({ location: `${file}:${index + 1}`, text }));
     });
 }
 

@@ -9,15 +9,15 @@ import { join } from 'node:path';
 import { sendRawRequest } from '@corral/etcd-client/testing';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
-import { DefaultCluster, bins } from '../../support/default-cluster.js';
-import type { Line } from './script.js';
+import { DefaultCluster, binDir } from '../../support/default-cluster.js';
+import type { ScriptLine } from './script.js';
 
 type RunningServer = AsyncDisposable & { readonly url: string };
 
 export type Server = {
   readonly name: string;
   /** Starts an empty server that is ready to handle the given script. */
-  readonly start: (lines: readonly Line[]) => Promise<RunningServer>;
+  readonly start: (lines: readonly ScriptLine[]) => Promise<RunningServer>;
 };
 
 export const realEtcd = (binary: string): Server => ({
@@ -25,8 +25,8 @@ export const realEtcd = (binary: string): Server => ({
   start: () => startMember(binary),
 });
 
-export const ourServers = {
-  etcd: { name: "Corral's etcd", start: () => startMember(join(bins, 'etcd')) },
+export const corralServers = {
+  etcd: { name: "Corral's etcd", start: () => startMember(join(binDir, 'etcd')) },
   cluster: { name: 'default cluster', start: startCluster },
 } as const satisfies Readonly<Record<string, Server>>;
 
@@ -34,7 +34,7 @@ export const ourServers = {
  * Starts the default cluster and returns the leader's client URL, because the single member that it
  * is compared with is a leader too.
  */
-async function startCluster(lines: readonly Line[]): Promise<RunningServer> {
+async function startCluster(lines: readonly ScriptLine[]): Promise<RunningServer> {
   const cluster = await DefaultCluster.up();
   try {
     const { nodes, leader } = await cluster.status();

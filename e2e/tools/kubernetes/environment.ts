@@ -23,9 +23,9 @@ type Options = {
   readonly flags?: Flags;
 };
 
-export const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+export const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 
-export class Environment implements AsyncDisposable {
+export class FakeEnvtest implements AsyncDisposable {
   readonly etcdUrl: string;
   readonly #options: Options;
   readonly #port: number;
@@ -49,9 +49,9 @@ export class Environment implements AsyncDisposable {
     writeFileSync(join(this.#dir, 'sa.key'), privateKey.export({ type: 'sec1', format: 'pem' }));
   }
 
-  static async start(options: Options): Promise<Environment> {
+  static async start(options: Options): Promise<FakeEnvtest> {
     const [etcdPort = 0, peerPort = 0, port = 0] = await freePorts(3);
-    const environment = new Environment(options, etcdPort, port);
+    const environment = new FakeEnvtest(options, etcdPort, port);
     const { etcdUrl } = environment;
     environment.#spawn('TEST_ASSET_ETCD', {
       'advertise-client-urls': etcdUrl,
@@ -59,7 +59,7 @@ export class Environment implements AsyncDisposable {
       'listen-client-urls': etcdUrl,
       'listen-peer-urls': `http://127.0.0.1:${peerPort}`,
     });
-    await until(async () => (await fetch(`${etcdUrl}/health`)).ok);
+    await waitUntil(async () => (await fetch(`${etcdUrl}/health`)).ok);
     await environment.#startServer();
     return environment;
   }
@@ -70,26 +70,26 @@ export class Environment implements AsyncDisposable {
   }
 
   /** Creates or updates a CRD and waits until it is served, as envtest does on startup. */
-  async install(crd: { readonly metadata: { readonly name: string } }): Promise<void> {
-    const path = `${crds}/${crd.metadata.name}`;
-    const existing = await this.ask('GET', path);
-    if (existing.status === 404) await this.ask('POST', crds, crd);
+  async installCrd(crd: { readonly metadata: { readonly name: string } }): Promise<void> {
+    const path = `${crdsPath}/${crd.metadata.name}`;
+    const existing = await this.request('GET', path);
+    if (existing.status === 404) await this.request('POST', crdsPath, crd);
     else {
       const { resourceVersion } = (JSON.parse(existing.body) as { metadata: Flags }).metadata;
-      await this.ask('PUT', path, { ...crd, metadata: { ...crd.metadata, resourceVersion } });
+      await this.request('PUT', path, { ...crd, metadata: { ...crd.metadata, resourceVersion } });
     }
-    await this.discover(crd.metadata.name);
+    await this.waitForDiscovery(crd.metadata.name);
   }
 
   /** Waits until API discovery lists the named CRD in version v1. */
-  async discover(name: string): Promise<void> {
+  async waitForDiscovery(name: string): Promise<void> {
     const [plural = '', ...group] = name.split('.');
-    await until(async () =>
-      (await this.ask('GET', `/apis/${group.join('.')}/v1`)).body.includes(`"${plural}"`),
+    await waitUntil(async () =>
+      (await this.request('GET', `/apis/${group.join('.')}/v1`)).body.includes(`"${plural}"`),
     );
   }
 
-  async ask(
+  async request(
     method: string,
     path: string,
     object?: object,
@@ -141,8 +141,10 @@ export class Environment implements AsyncDisposable {
       'service-cluster-ip-range': '10.0.0.0/24',
       ...this.#options.flags,
     });
-    await until(async () => (await this.ask('GET', '/healthz')).status === 200);
-    await until(async () => (await this.ask('GET', '/api/v1/namespaces/default')).status === 200);
+    await waitUntil(async () => (await this.request('GET', '/healthz')).status === 200);
+    await waitUntil(
+      async () => (await this.request('GET', '/api/v1/namespaces/default')).status === 200,
+    );
   }
 
   #spawn(variable: string, flags: Flags): void {
@@ -159,7 +161,7 @@ async function stopProcesses(
   for (const child of processes) if (child.kill(signal)) await once(child, 'exit');
 }
 
-export async function until(condition: () => Promise<boolean>): Promise<void> {
+export async function waitUntil(condition: () => Promise<boolean>): Promise<void> {
   const check = async (): Promise<true | undefined> =>
     (await condition().catch(() => false)) || undefined;
   await poll(check, { clock: systemClock, what: 'the API server', timeoutMs: 60_000 });

@@ -13,7 +13,7 @@ const schema = {
 };
 const v1Version = { name: 'v1', served: true, storage: true, schema };
 
-export function crdOf(kind: string, group = 'shop.test'): Crd {
+export function makeCrd(kind: string, group = 'shop.test'): Crd {
   const plural = `${kind.toLowerCase()}s`;
   return {
     metadata: { name: `${plural}.${group}` },
@@ -25,7 +25,7 @@ export function crdOf(kind: string, group = 'shop.test'): Crd {
  * Starts a conversion webhook that adds `note` to every object that it converts. Returns a CRD with
  * versions v1 and v2 that uses the webhook.
  */
-export async function convertedCrd(
+export async function startConversionWebhook(
   kind: string,
   note: string,
 ): Promise<AsyncDisposable & { crd: Crd }> {
@@ -35,7 +35,7 @@ export async function convertedCrd(
       convertedObjects: objects.map((object) => ({ ...object, apiVersion, note })),
     }),
   );
-  const { metadata, spec } = crdOf(kind);
+  const { metadata, spec } = makeCrd(kind);
   const versions = [v1Version, { ...v1Version, name: 'v2', storage: false }];
   const conversion = {
     strategy: 'Webhook',
@@ -45,7 +45,7 @@ export async function convertedCrd(
 }
 
 /** Starts an admission webhook that denies the creation of ConfigMaps, and returns its configuration. */
-export async function denyingWebhook(): Promise<AsyncDisposable & { configuration: object }> {
+export async function startDenyingWebhook(): Promise<AsyncDisposable & { configuration: object }> {
   const { clientConfig, ...server } = await startWebhookServer(() => ({ allowed: false }));
   const webhook = {
     name: 'deny.shop.test',

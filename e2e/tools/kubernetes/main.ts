@@ -2,9 +2,9 @@
 import { parseArgs } from 'node:util';
 import { ClusterError, parseArgsErrorMessage, errorMessage } from '@corral/kit';
 import { findNewestEtcd } from '@corral/kit/testing';
-import { oneOf, positive } from '../../support/options.js';
+import { parseChoice, parsePositive } from '../../support/options.js';
 import { outageKinds } from './outage.js';
-import { findPrograms } from '@corral/kubernetes';
+import { findBinaries } from '@corral/kubernetes';
 import { runTrial } from './trial.js';
 
 const usage = `npm run trial:kubernetes -- [options]
@@ -27,9 +27,9 @@ async function main(): Promise<void> {
     process.stdout.write(usage);
     return;
   }
-  const store = oneOf('--store', values.store, ['corral', 'etcd'] as const);
-  const objects = positive('--objects', values.objects);
-  const programs = findPrograms(process.env, { hasControllers: true });
+  const store = parseChoice('--store', values.store, ['corral', 'etcd'] as const);
+  const objects = parsePositive('--objects', values.objects);
+  const programs = findBinaries(process.env, { hasControllers: true });
   if (store === 'etcd') process.env['PATH'] = findNewestEtcd(process.env['PATH']).path;
   const interruption = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
@@ -44,7 +44,7 @@ async function main(): Promise<void> {
     store,
     outages: outageKinds,
     objects,
-    say: log,
+    log,
     signal,
   }).then(
     () => false,

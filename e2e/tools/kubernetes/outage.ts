@@ -8,18 +8,18 @@ import type { ControlPlane } from '@corral/kubernetes';
 export type OutageKind = 'kill' | 'pause' | 'cut';
 export const outageKinds: readonly OutageKind[] = ['kill', 'pause', 'cut'];
 
-export type Sighting = {
+export type OutageResult = {
   readonly kind: OutageKind;
   readonly names: readonly string[];
   /** The time until all objects were created. */
-  readonly ms: number;
+  readonly durationMs: number;
   readonly longestMs: number;
-  readonly refused: number;
+  readonly failedAttempts: number;
   /** The number of objects that were created by a request that had returned an error. */
-  readonly refusedYetWritten: number;
+  readonly failedButWritten: number;
 };
 
-type WriteStats = { longestMs: number; refused: number; refusedYetWritten: number };
+type WriteStats = { longestMs: number; failedAttempts: number; failedButWritten: number };
 
 const writerCount = 16;
 /** How long the fault on the leader lasts. */
@@ -27,21 +27,21 @@ const outageMs = 10_000;
 /** The delay before a failed write is retried. Retries stop after `retryTimeoutMs`. */
 const retryDelayMs = 100;
 const retryTimeoutMs = 60_000;
-export const configMaps = '/api/v1/namespaces/default/configmaps';
+export const configMapsPath = '/api/v1/namespaces/default/configmaps';
 
 /**
  * Creates objects in three equal batches. The fault is injected during the second batch, and the
  * third batch starts only after that. Resolves when all objects exist and the cluster is healthy
  * again.
  */
-export async function writeInOutage(
+export async function writeDuringOutage(
   cluster: Cluster,
   controlPlane: ControlPlane,
   { kind, objects: objectCount }: { readonly kind: OutageKind; readonly objects: number },
-): Promise<Sighting> {
+): Promise<OutageResult> {
   const names = Array.from({ length: objectCount }, (_, i) => `${kind}-${i + 1}`);
   const third = Math.ceil(objectCount / 3);
-  const stats: WriteStats = { longestMs: 0, refused: 0, refusedYetWritten: 0 };
+  const stats: WriteStats = { longestMs: 0, failedAttempts: 0, failedButWritten: 0 };
   const finished = new AbortController();
   const write = (from: number, to: number): Promise<unknown> => {
     const pendingNames = names.slice(from, to).values();
@@ -62,7 +62,7 @@ export async function writeInOutage(
     };
     const healed = faultInjected.then((leader) => healAfterOutage(cluster, leader));
     const [durationMs] = await Promise.all([writeRemaining(), healed]);
-    return { kind, names, ms: durationMs, ...stats };
+    return { kind, names, durationMs, ...stats };
   } finally {
     finished.abort(new Error('the trial is over'));
   }
@@ -78,12 +78,12 @@ async function createWithRetry(
   for (let attempt = 0; ; attempt += 1) {
     signal.throwIfAborted();
     try {
-      await controlPlane.api.ask('POST', configMaps, { metadata: { name }, data: { name } });
+      await controlPlane.api.ask('POST', configMapsPath, { metadata: { name }, data: { name } });
       break;
     } catch (error) {
       // No other writer uses this name, so a conflict means that an earlier attempt succeeded.
       if (attempt > 0 && error instanceof Refusal && error.status === 409) {
-        stats.refusedYetWritten += 1;
+        stats.failedButWritten += 1;
         break;
       }
       if (error instanceof Refusal && error.status < 429) throw error;
@@ -92,7 +92,7 @@ async function createWithRetry(
         const message = `${name} could not be written for a minute: ${errorMessage(error)}`;
         throw new Error(message, { cause: error });
       }
-      stats.refused += 1;
+      stats.failedAttempts += 1;
       await systemClock.sleep(retryDelayMs);
     }
   }

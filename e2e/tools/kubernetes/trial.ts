@@ -7,20 +7,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
-import { World } from '../../support/world.js';
+import { ClusterFixture } from '../../support/world.js';
 import type { KubernetesApi, KubernetesObject } from '@corral/kubernetes';
 import { ControlPlane } from '@corral/kubernetes';
-import { configMaps, writeInOutage } from './outage.js';
-import type { OutageKind, Sighting } from './outage.js';
-import type { Programs } from '@corral/kubernetes';
+import { configMapsPath, writeDuringOutage } from './outage.js';
+import type { OutageKind, OutageResult } from './outage.js';
+import type { KubernetesBinaries } from '@corral/kubernetes';
 
 export type TrialOptions = {
-  readonly programs: Programs;
+  readonly programs: KubernetesBinaries;
   readonly store: 'corral' | 'etcd';
   /** The outages to run in turn. Each one gets an equal share of the objects. */
   readonly outages: readonly OutageKind[];
   readonly objects: number;
-  readonly say: (line: string) => void;
+  readonly log: (line: string) => void;
   /** If this signal aborts, the trial stops everything that it started and then rejects. */
   readonly signal: AbortSignal;
 };
@@ -38,7 +38,7 @@ const controllerTimeoutMs = 90_000;
 export async function runTrial(options: TrialOptions): Promise<void> {
   const dir = mkdtempSync(join(tmpdir(), 'corral-kubernetes-'));
   const snapshot = join(dir, 'snapshot.db');
-  const { store, say: log } = options;
+  const { store, log } = options;
   try {
     const objects = await withKubernetes(
       options,
@@ -50,13 +50,13 @@ export async function runTrial(options: TrialOptions): Promise<void> {
       options,
       { store, from: snapshot },
       join(dir, 'restored'),
-      async ({ plane: controlPlane }) => {
+      async ({ controlPlane }) => {
         assert.deepEqual(
           await listStableObjects(controlPlane.api),
           objects,
           'the snapshot lacks objects',
         );
-        await controlPlane.api.ask('DELETE', `${configMaps}/${options.outages[0]}-1`);
+        await controlPlane.api.ask('DELETE', `${configMapsPath}/${options.outages[0]}-1`);
         log(`a new cluster has all ${objects.length} objects of its snapshot`);
       },
     );
@@ -66,8 +66,8 @@ export async function runTrial(options: TrialOptions): Promise<void> {
 }
 
 type TrialEnvironment = {
-  readonly world: World;
-  readonly plane: ControlPlane;
+  readonly fixture: ClusterFixture;
+  readonly controlPlane: ControlPlane;
   readonly signal: AbortSignal;
 };
 
@@ -76,12 +76,15 @@ type TrialEnvironment = {
  * the trial is interrupted.
  */
 async function withKubernetes<T>(
-  { programs, say: log, signal: interruptSignal }: TrialOptions,
-  clusterOptions: Parameters<typeof World.boot>[0],
+  { programs, log, signal: interruptSignal }: TrialOptions,
+  clusterOptions: Parameters<typeof ClusterFixture.boot>[0],
   dir: string,
   work: (environment: TrialEnvironment) => Promise<T>,
 ): Promise<T> {
-  await using fixture = await World.boot({ workers: 0, ...clusterOptions }, interruptSignal);
+  await using fixture = await ClusterFixture.boot(
+    { workers: 0, ...clusterOptions },
+    interruptSignal,
+  );
   const startMs = systemClock.now();
   const etcdServers = await fixture.cluster.endpoints();
   await using controlPlane = await ControlPlane.start({ programs, etcdServers, folder: dir });
@@ -94,7 +97,7 @@ async function withKubernetes<T>(
   });
   try {
     return await Promise.race([
-      work({ world: fixture, plane: controlPlane, signal: finished.signal }),
+      work({ fixture, controlPlane, signal: finished.signal }),
       interruption,
     ]);
   } finally {
@@ -107,8 +110,8 @@ async function withKubernetes<T>(
  * the snapshot should contain.
  */
 async function runOutages(
-  { outages, objects, say: log }: TrialOptions,
-  { world: { cluster }, plane: controlPlane, signal }: TrialEnvironment,
+  { outages, objects, log }: TrialOptions,
+  { fixture: { cluster }, controlPlane, signal }: TrialEnvironment,
   snapshot: string,
 ): Promise<readonly string[]> {
   const { api } = controlPlane;
@@ -117,14 +120,17 @@ async function runOutages(
   const watchEvents: string[] = [];
   const onChange = ({ type, object }: { type: string; object: KubernetesObject }): number =>
     watchEvents.push(`${type} ${object.metadata.name}`);
-  void api.follow(configMaps, onChange, { signal });
+  void api.follow(configMapsPath, onChange, { signal });
 
   const written: string[] = [];
   for (const [i, kind] of outages.entries()) {
     const replicas = (i + 2) * replicasPerStep;
     await api.ask('PATCH', `${deploymentsPath}/web`, { spec: { replicas } });
     const objectsPerOutage = Math.ceil(objects / outages.length);
-    const result = await writeInOutage(cluster, controlPlane, { kind, objects: objectsPerOutage });
+    const result = await writeDuringOutage(cluster, controlPlane, {
+      kind,
+      objects: objectsPerOutage,
+    });
     written.push(...result.names);
     log(formatOutageResult(result));
     await waitForReadyPods(api, replicas);
@@ -219,14 +225,14 @@ function makeDeployment(replicas: number): object {
   };
 }
 
-function formatOutageResult(result: Sighting): string {
+function formatOutageResult(result: OutageResult): string {
   const {
     kind,
     names: { length },
-    ms: durationMs,
+    durationMs,
     longestMs,
-    refused: failedAttempts,
-    refusedYetWritten: failedButWritten,
+    failedAttempts,
+    failedButWritten,
   } = result;
   const summary = `${length} objects in ${formatSeconds(durationMs)}, the slowest in ${formatSeconds(longestMs)}`;
   return `leader ${outageVerbs[kind]}: ${summary}; failed requests: ${failedAttempts}, of which applied anyway: ${failedButWritten}`;

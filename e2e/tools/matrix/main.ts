@@ -3,13 +3,13 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { cpus, release } from 'node:os';
 import { join } from 'node:path';
 import { randomPrng } from '@corral/kit';
-import { readOptions, usage, usageError } from './options.js';
+import { parseOptions, usage, formatUsageError } from './options.js';
 import type { MatrixOptions } from './options.js';
-import { runRow } from './runs/runner.js';
+import { runScenario } from './runs/runner.js';
 import type { RunResult } from './runs/runner.js';
-import { summarise } from './runs/summary.js';
+import { summarize } from './runs/summary.js';
 import type { Summary } from './runs/summary.js';
-import { renderMarkdown, renderTable, runLine } from './runs/table.js';
+import { renderMarkdown, renderTable, formatRunLine } from './runs/table.js';
 
 const { stdout, stderr } = process;
 
@@ -17,44 +17,44 @@ async function runScenarios(
   options: MatrixOptions,
   signal: AbortSignal,
 ): Promise<readonly Summary[]> {
-  const { rows: scenarios, runtime, subject: target, repeat, seed, minutes } = options;
+  const { scenarios, runtime, target, repeat, seed, minutes } = options;
   const summaries: Summary[] = [];
   for (const scenario of scenarios) {
     const runs: RunResult[] = [];
     for (let i = 0; i < repeat; i += 1) {
       const log = (text: string): boolean => stderr.write(`${scenario.id.padEnd(4)} ${text}\n`);
-      const run = await runRow(scenario, {
+      const run = await runScenario(scenario, {
         runtime,
-        subject: target,
+        target,
         seed: seed + i,
         minutes,
-        say: log,
+        log,
         signal,
       });
       if (signal.aborted) return summaries;
-      stderr.write(`${runLine(run)}\n`);
+      stderr.write(`${formatRunLine(run)}\n`);
       runs.push(run);
       if (run.verdict === 'not here') break;
     }
     const [firstRun, ...laterRuns] = runs;
-    if (firstRun !== undefined) summaries.push(summarise([firstRun, ...laterRuns]));
+    if (firstRun !== undefined) summaries.push(summarize([firstRun, ...laterRuns]));
   }
   return summaries;
 }
 
 function writeMarkdown(dir: string, options: MatrixOptions, summaries: readonly Summary[]): void {
-  const { runtime, subject: target, seed } = options;
+  const { runtime, target, seed } = options;
   const host = `Node ${process.version}, Linux ${release()}, ${cpus().length} cores`;
   mkdirSync(dir, { recursive: true });
   const { api, store } = target;
   const fileSuffix = api === 'v2' ? '' : `-${store}-${api}`;
   const path = join(dir, `matrix-${runtime}${fileSuffix}.md`);
-  writeFileSync(path, renderMarkdown(summaries, { runtime, subject: target, seed, host }));
+  writeFileSync(path, renderMarkdown(summaries, { runtime, target, seed, host }));
   stderr.write(`written to ${path}\n`);
 }
 
 async function main(options: MatrixOptions): Promise<number> {
-  const { json, runtime, subject: target, seed } = options;
+  const { json, runtime, target, seed } = options;
   const interruption = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     // The handler runs only once, so a second signal of the same kind kills the process without
@@ -66,27 +66,27 @@ async function main(options: MatrixOptions): Promise<number> {
   }
   const summaries = await runScenarios(options, interruption.signal);
   if (json) {
-    const jsonRows = summaries.map(({ row: { id, fault, promise }, ...rest }) => ({
+    const jsonRows = summaries.map(({ scenario: { id, fault, guarantee }, ...rest }) => ({
       id,
       fault,
-      promise,
+      promise: guarantee,
       ...rest,
     }));
     stdout.write(
       `${JSON.stringify({ schema: 1, runtime, ...target, seed, rows: jsonRows }, undefined, 2)}\n`,
     );
   } else stdout.write(`\n${renderTable(summaries, stdout.columns || 120)}`);
-  if (options.write !== undefined) writeMarkdown(options.write, options, summaries);
+  if (options.markdownDir !== undefined) writeMarkdown(options.markdownDir, options, summaries);
   // Exit explicitly, because an interrupted scenario may still have pending waits.
   if (interruption.signal.aborted) process.exit(130);
   return summaries.some(({ verdict }) => verdict === 'broken') ? 9 : 0;
 }
 
 try {
-  const options = readOptions(process.argv.slice(2), randomPrng().below(1_000_000) + 1);
+  const options = parseOptions(process.argv.slice(2), randomPrng().below(1_000_000) + 1);
   if (options === 'help') stdout.write(usage);
   else process.exitCode = await main(options);
 } catch (error) {
-  stderr.write(usageError(error));
+  stderr.write(formatUsageError(error));
   process.exitCode = 2;
 }

@@ -3,29 +3,29 @@ import { parseArgs } from 'node:util';
 import type { RuntimeKind } from '@corral/cluster';
 import { apiNames } from '@corral/cluster';
 import { parseArgsErrorMessage } from '@corral/kit';
-import { oneOf, positive } from '../../support/options.js';
-import { chooseRows, rows } from './rows/all.js';
-import type { Row } from './rows/row.js';
-import type { Subject } from './runs/runner.js';
+import { parseChoice, parsePositive } from '../../support/options.js';
+import { selectScenarios, allScenarios } from './rows/all.js';
+import type { Scenario } from './rows/row.js';
+import type { Target } from './runs/runner.js';
 
 export type MatrixOptions = {
-  readonly rows: readonly Row[];
+  readonly scenarios: readonly Scenario[];
   readonly runtime: RuntimeKind;
-  readonly subject: Subject;
+  readonly target: Target;
   readonly repeat: number;
   readonly seed: number;
   readonly minutes: number | undefined;
   readonly json: boolean;
   /** The directory in which to save the table as Markdown. */
-  readonly write: string | undefined;
+  readonly markdownDir: string | undefined;
 };
 
 export const usage = `npm run matrix -- [ROW...] [options]
 
 Runs the scenarios of the fault matrix, and prints the expected and the observed behavior of each.
 ROW is a number (E5), one variant (E5b) or a range (E7-E12); the default is all rows except these long ones:
-${rows
-  .filter((scenario) => scenario.onlyNamed === true)
+${allScenarios
+  .filter((scenario) => scenario.isOptIn === true)
   .map((scenario) => `  ${scenario.id.padEnd(8)} ${scenario.fault}`)
   .join('\n')}
 
@@ -42,7 +42,7 @@ Exit codes: 0 every row that could run passed, 2 usage error, 9 a guarantee was 
 `;
 
 /** Throws a user-facing error if the arguments are invalid. */
-export function readOptions(args: readonly string[], defaultSeed: number): MatrixOptions | 'help' {
+export function parseOptions(args: readonly string[], defaultSeed: number): MatrixOptions | 'help' {
   const { values, positionals } = parseArgs({
     args: [...args],
     allowPositionals: true,
@@ -59,33 +59,33 @@ export function readOptions(args: readonly string[], defaultSeed: number): Matri
     },
   });
   if (values.help) return 'help';
-  const runtime = oneOf('--runtime', values.runtime, ['process', 'docker']);
-  const output = oneOf('-o', values.output, ['table', 'json']);
-  const selected = chooseRows(positionals);
+  const runtime = parseChoice('--runtime', values.runtime, ['process', 'docker']);
+  const output = parseChoice('-o', values.output, ['table', 'json']);
+  const selected = selectScenarios(positionals);
   if (selected === undefined) {
-    const allIds = rows.map((scenario) => scenario.id).join(' ');
+    const allIds = allScenarios.map((scenario) => scenario.id).join(' ');
     throw new Error(`no such row: ${positionals.join(' ')}. There are: ${allIds}`);
   }
   return {
-    rows: selected,
+    scenarios: selected,
     runtime,
-    subject: parseTarget(values.store, values.api),
-    repeat: positive('--repeat', values.repeat),
-    seed: positive('--seed', values.seed),
-    minutes: values.minutes === undefined ? undefined : positive('--minutes', values.minutes),
+    target: parseTarget(values.store, values.api),
+    repeat: parsePositive('--repeat', values.repeat),
+    seed: parsePositive('--seed', values.seed),
+    minutes: values.minutes === undefined ? undefined : parsePositive('--minutes', values.minutes),
     json: output === 'json',
-    write: values.write,
+    markdownDir: values.write,
   };
 }
 
-function parseTarget(storeName: string, apiName: string | undefined): Subject {
-  const store = oneOf('--store', storeName, ['corral', 'etcd']);
-  const api = oneOf('--api', apiName ?? (store === 'etcd' ? 'v3' : 'v2'), apiNames);
+function parseTarget(storeName: string, apiName: string | undefined): Target {
+  const store = parseChoice('--store', storeName, ['corral', 'etcd']);
+  const api = parseChoice('--api', apiName ?? (store === 'etcd' ? 'v3' : 'v2'), apiNames);
   if (store === 'etcd' && api === 'v2') throw new Error('--store etcd supports only the v3 API');
   return { api, store };
 }
 
 /** Formats an argument error, followed by a pointer to `--help`. */
-export function usageError(error: unknown): string {
+export function formatUsageError(error: unknown): string {
   return `${parseArgsErrorMessage(error)}\nSee npm run matrix -- --help\n`;
 }

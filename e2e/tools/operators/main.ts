@@ -25,7 +25,7 @@ process.exitCode = await runSeries({
   placeholder: 'NAME',
   programs: operators,
   flags: ['--kubernetes'],
-  obstacle: apiServer === undefined ? missingApiServerMessage : undefined,
-  missedMax: { ofAll: 0, ofNamed: 0 },
+  skipReason: apiServer === undefined ? missingApiServerMessage : undefined,
+  missedMax: { whenAll: 0, whenNamed: 0 },
   failureCode: 1,
 });

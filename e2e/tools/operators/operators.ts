@@ -1,48 +1,48 @@
 // Sample Kubernetes controllers with the kinds of bugs that Sieve and Acto report. Each has a
 // directory with the controller, its test, a `mended.diff` that fixes only that bug, and a symlink
 // to the client in examples/operator/node.
-import type { Program } from '../programs/programs.js';
+import type { SampleProgram } from '../programs/programs.js';
 
-export const operators: readonly Program[] = [
+export const operators: readonly SampleProgram[] = [
   {
     name: 'runners',
-    mistake: 'creates a second pod when it is unaware of the first',
+    bug: 'creates a second pod when it is unaware of the first',
     exposedBy: ['answer-lost', 'refused', 'restarted'],
   },
   {
     name: 'reloader',
-    mistake: 'writes back a stale object without its resourceVersion',
+    bug: 'writes back a stale object without its resourceVersion',
     exposedBy: ['overtaken', 'throttled'],
   },
   {
     name: 'ports',
-    mistake: 'allocates ports based on its cache',
+    bug: 'allocates ports based on its cache',
     exposedBy: ['stale-cache', 'watch-ended', 'watch-expired', 'throttled', 'restarted'],
   },
   {
     name: 'databases',
-    mistake: 'keeps its finalizer when the object to delete is already gone',
+    bug: 'keeps its finalizer when the object to delete is already gone',
     exposedBy: ['answer-lost', 'refused', 'conflict', 'restarted'],
   },
   {
     name: 'websites',
-    mistake: 'relies on an event that it filters out to retry a status conflict',
+    bug: 'relies on an event that it filters out to retry a status conflict',
     exposedBy: ['conflict'],
   },
   {
     name: 'accounts',
-    mistake: 'cleans up only after deletions that it has seen',
+    bug: 'cleans up only after deletions that it has seen',
     exposedBy: ['killed-before', 'killed-after'],
     kill: 'accounts.js',
   },
   {
     name: 'addresses',
-    mistake: 'misses a deletion that only a relist reveals',
+    bug: 'misses a deletion that only a relist reveals',
     exposedBy: ['watch-expired'],
   },
   {
     name: 'copies',
-    mistake: 'restarts its watch after an error, but not after a clean close',
+    bug: 'restarts its watch after an error, but not after a clean close',
     exposedBy: ['watch-ended', 'watch-expired'],
   },
 ];

@@ -1,15 +1,15 @@
 // Decides whether the clients of two stores observed the same behavior. An outage varies between
 // runs even with one store, so shares of clients are compared with a wide tolerance, and times
 // within a factor of two.
-import type { Outcome, Sightings } from './outage.js';
+import type { Outcome, Observations } from './outage.js';
 
 /** One kind of outcome, with the share of clients that observed it and their median time. */
-export type OutcomeShare = { readonly what: string; readonly share: number; readonly ms: number };
+export type OutcomeShare = { readonly result: string; readonly share: number; readonly ms: number };
 
 export type ComparisonRow = {
-  readonly row: string;
+  readonly label: string;
   readonly sides: readonly [readonly OutcomeShare[], readonly OutcomeShare[]];
-  readonly isAlike: boolean;
+  readonly isSimilar: boolean;
 };
 
 const shareTolerance = 0.5;
@@ -19,25 +19,28 @@ const timeFactorMax = 2;
 /** A busy host alone causes time differences of this size. */
 const timeToleranceMs = 150;
 
-export function compare(first: Sightings, second: Sightings): readonly ComparisonRow[] {
+export function compareObservations(
+  first: Observations,
+  second: Observations,
+): readonly ComparisonRow[] {
   return [...first.keys()].map((label) => {
     const sides = [
       computeShares(first.get(label) ?? []),
       computeShares(second.get(label) ?? []),
     ] as const;
-    return { row: label, sides, isAlike: areSharesSimilar(...sides) };
+    return { label, sides, isSimilar: areSharesSimilar(...sides) };
   });
 }
 
 /** Groups outcomes by their result, with the most frequent first. */
 export function computeShares(outcomes: readonly Outcome[]): readonly OutcomeShare[] {
-  const kinds = [...new Set(outcomes.map(({ what: result }) => result))];
+  const kinds = [...new Set(outcomes.map(({ result }) => result))];
   return kinds
     .map((result) => {
-      const times = outcomes.filter((outcome) => outcome.what === result).map(({ ms }) => ms);
+      const times = outcomes.filter((outcome) => outcome.result === result).map(({ ms }) => ms);
       times.sort((a, b) => a - b);
       const ms = times[Math.floor(times.length / 2)] ?? 0;
-      return { what: result, share: times.length / outcomes.length, ms };
+      return { result, share: times.length / outcomes.length, ms };
     })
     .sort((a, b) => b.share - a.share);
 }
@@ -46,10 +49,10 @@ function areSharesSimilar(
   first: readonly OutcomeShare[],
   second: readonly OutcomeShare[],
 ): boolean {
-  const kinds = new Set([...first, ...second].map(({ what: result }) => result));
+  const kinds = new Set([...first, ...second].map(({ result }) => result));
   return [...kinds].every((result) => {
     const [firstEntry, secondEntry] = [first, second].map((side) =>
-      side.find((share) => share.what === result),
+      side.find((share) => share.result === result),
     );
     const [firstShare, secondShare] = [firstEntry?.share ?? 0, secondEntry?.share ?? 0];
     if (Math.max(firstShare, secondShare) < shareMin) return true;
@@ -68,8 +71,11 @@ function areTimesClose(aMs: number, bMs: number): boolean {
 }
 
 /** Formats the comparison as a Markdown table. */
-export function tableOf(rows: readonly ComparisonRow[], stores: readonly [string, string]): string {
-  const lines = rows.map(({ row: label, sides, isAlike: isSimilar }) => {
+export function formatTable(
+  rows: readonly ComparisonRow[],
+  stores: readonly [string, string],
+): string {
+  const lines = rows.map(({ label, sides, isSimilar }) => {
     const cells = [label, ...sides.map(formatShares), isSimilar ? 'yes' : '**no**'];
     return `| ${cells.join(' | ')} |`;
   });
@@ -89,7 +95,7 @@ export function tableOf(rows: readonly ComparisonRow[], stores: readonly [string
 function formatShares(shares: readonly OutcomeShare[]): string {
   return shares
     .filter(({ share }) => share >= shareMin)
-    .map(({ what: result, share, ms }) => {
+    .map(({ result, share, ms }) => {
       const percentage = share > 0.99 ? '' : `${Math.round(share * 100)} % `;
       const message = result.replace(/^\d+ (etcdserver: )?/, '');
       return `${percentage}${message}${ms < 1 ? '' : ` after ${(ms / 1000).toFixed(1)} s`}`;

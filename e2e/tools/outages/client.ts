@@ -7,8 +7,8 @@ import { rpcs } from '@corral/etcd3';
 import { systemClock } from '@corral/kit';
 
 /** The outcome of one request. `result` is `ok` or an error text, and `from` and `to` are `systemClock` times. */
-export type Answer = {
-  readonly what: string;
+export type RequestResult = {
+  readonly result: string;
   readonly from: number;
   readonly to: number;
   /** The key that the request tried to write. It is set only for v3 puts. */
@@ -18,9 +18,9 @@ export type Answer = {
 export type Operation = 'put' | 'read';
 
 /** A client with its own connection. */
-export interface Asker {
+export interface ProbeClient {
   /** Sends one request. Only v3 clients support `key`, which overrides the default key. */
-  ask(key?: string): Promise<Answer>;
+  send(key?: string): Promise<RequestResult>;
   close(): void;
 }
 
@@ -28,14 +28,14 @@ export interface Asker {
 const requestTimeoutMs = 20_000;
 const passThrough = (bytes: Buffer): Buffer => bytes;
 
-export function openV3(url: string, operation: Operation, defaultKey: string): Asker {
+export function createV3Client(url: string, operation: Operation, defaultKey: string): ProbeClient {
   const client = connect(url);
   const send = (key: string): Promise<ServiceError | undefined> =>
     operation === 'put'
       ? call(client, rpcs.put.path, rpcs.put.request.encode({ key, value: 'v' }))
       : call(client, rpcs.range.path, rpcs.range.request.encode({ key }));
   return {
-    ask: async (key = defaultKey) => {
+    send: async (key = defaultKey) => {
       const response = await timed(async () => {
         const error = await send(key);
         return error === undefined ? 'ok' : formatGrpcStatus(error);
@@ -47,7 +47,7 @@ export function openV3(url: string, operation: Operation, defaultKey: string): A
 }
 
 /** Creates a v2 client. It uses quorum reads, to match the linearizable reads of the v3 API. */
-export function openV2(url: string, operation: Operation, key: string): Asker {
+export function createV2Client(url: string, operation: Operation, key: string): ProbeClient {
   const agent = new Agent({ keepAlive: true });
   const isPut = operation === 'put';
   const target = `${url}/v2/keys/${key}${isPut ? '' : '?quorum=true'}`;
@@ -73,22 +73,19 @@ export function openV2(url: string, operation: Operation, key: string): Asker {
       });
       httpRequest.end(isPut ? 'value=v' : undefined);
     });
-  return { ask: () => timed(send), close: () => agent.destroy() };
+  return { send: () => timed(send), close: () => agent.destroy() };
 }
 
 /** Watches a key that never changes, until the stream ends or `signal` aborts. */
-export function watchSilently(
+export function watchIdleKey(
   url: string,
-  {
-    asksForLeader: requiresLeader,
-    signal,
-  }: { readonly asksForLeader: boolean; readonly signal: AbortSignal },
-): Promise<Answer> {
+  { requiresLeader, signal }: { readonly requiresLeader: boolean; readonly signal: AbortSignal },
+): Promise<RequestResult> {
   const metadata = new Metadata();
   if (requiresLeader) metadata.set('hasleader', 'true');
   const firstMessage = rpcs.watch.request.encode({ createRequest: { key: 'silent' } });
   return timed(() =>
-    inStream(url, { path: rpcs.watch.path, first: firstMessage, metadata, signal }, () => false),
+    runStream(url, { path: rpcs.watch.path, firstMessage, metadata, signal }, () => false),
   );
 }
 
@@ -109,7 +106,7 @@ export async function grantLease(url: string, ttlSeconds: number, key: string): 
  * Returns false if the key does not exist or the request fails. Unless `isLinearizable` is set, the
  * member reads its local state, which works without a leader.
  */
-export async function holdsKey(url: string, key: string, isLinearizable = false): Promise<boolean> {
+export async function hasKey(url: string, key: string, isLinearizable = false): Promise<boolean> {
   const { path, request, response } = rpcs.range;
   const client = connect(url);
   const message = request.encode({ key, serializable: !isLinearizable });
@@ -121,12 +118,12 @@ export async function holdsKey(url: string, key: string, isLinearizable = false)
 }
 
 /** Sends one keep-alive over a stream, as etcd's clients do. */
-export function renewLease(url: string, id: bigint, signal: AbortSignal): Promise<Answer> {
+export function renewLease(url: string, id: bigint, signal: AbortSignal): Promise<RequestResult> {
   const { path, request, response } = rpcs.leaseKeepAlive;
-  const options = { path, first: request.encode({ id }), metadata: new Metadata(), signal };
+  const options = { path, firstMessage: request.encode({ id }), metadata: new Metadata(), signal };
   return timed(async () => {
     let ttl = 0;
-    const streamResult = await inStream(url, options, (message) => {
+    const streamResult = await runStream(url, options, (message) => {
       ttl = response.decode(message).ttl;
       return true;
     });
@@ -136,7 +133,7 @@ export function renewLease(url: string, id: bigint, signal: AbortSignal): Promis
 
 type StreamOptions = {
   readonly path: string;
-  readonly first: Buffer;
+  readonly firstMessage: Buffer;
   readonly metadata: Metadata;
   readonly signal: AbortSignal;
 };
@@ -145,9 +142,9 @@ type StreamOptions = {
  * Opens a stream and sends one message. Returns `ok` once `isDone` accepts a response, `silent` if
  * `signal` aborts first, or else the status that ended the stream.
  */
-export function inStream(
+export function runStream(
   url: string,
-  { path, first: firstMessage, metadata, signal }: StreamOptions,
+  { path, firstMessage, metadata, signal }: StreamOptions,
   isDone: (message: Buffer) => boolean,
 ): Promise<string> {
   const client = connect(url);
@@ -188,9 +185,9 @@ function connect(url: string): Client {
   });
 }
 
-async function timed(run: () => Promise<string>): Promise<Answer> {
+async function timed(run: () => Promise<string>): Promise<RequestResult> {
   const from = systemClock.now();
-  return { what: await run(), from, to: systemClock.now() };
+  return { result: await run(), from, to: systemClock.now() };
 }
 
 function formatGrpcStatus({ code, details }: Pick<StatusObject, 'code' | 'details'>): string {

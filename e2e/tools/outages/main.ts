@@ -4,11 +4,11 @@ import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage } from '@corral/kit';
 import { findNewestEtcd } from '@corral/kit/testing';
-import { oneOf, positive } from '../../support/options.js';
-import { World } from '../../support/world.js';
-import { compare, tableOf } from './alike.js';
-import { outageKinds, playOutage } from './outage.js';
-import type { Outcome, OutageKind, Sightings } from './outage.js';
+import { parseChoice, parsePositive } from '../../support/options.js';
+import { ClusterFixture } from '../../support/world.js';
+import { compareObservations, formatTable } from './alike.js';
+import { outageKinds, runOutage } from './outage.js';
+import type { Outcome, OutageKind, Observations } from './outage.js';
 
 const storeKinds = ['etcd', 'corral'] as const;
 type StoreKind = (typeof storeKinds)[number];
@@ -17,7 +17,7 @@ type Options = {
   readonly stores: readonly [StoreKind, StoreKind];
   readonly outages: readonly OutageKind[];
   readonly rounds: number;
-  readonly write: string | undefined;
+  readonly outputFile: string | undefined;
 };
 
 const usage = `npm run outages -- [options]
@@ -46,10 +46,13 @@ function parseOptions(): Options | 'help' {
   if (values.help) return 'help';
   const [firstStore = '', secondStore = ''] = values.stores.split(',');
   return {
-    stores: [oneOf('--stores', firstStore, storeKinds), oneOf('--stores', secondStore, storeKinds)],
-    outages: values.only.split(',').map((kind) => oneOf('--only', kind, outageKinds)),
-    rounds: positive('--rounds', values.rounds),
-    write: values.write,
+    stores: [
+      parseChoice('--stores', firstStore, storeKinds),
+      parseChoice('--stores', secondStore, storeKinds),
+    ],
+    outages: values.only.split(',').map((kind) => parseChoice('--only', kind, outageKinds)),
+    rounds: parsePositive('--rounds', values.rounds),
+    outputFile: values.write,
   };
 }
 
@@ -57,13 +60,18 @@ async function collectObservations(
   store: StoreKind,
   { outages, rounds }: Options,
   hasV2: boolean,
-): Promise<Sightings> {
-  await using fixture = await World.boot({ workers: 0, store, enableV3: true, failover: 'etcd' });
+): Promise<Observations> {
+  await using fixture = await ClusterFixture.boot({
+    workers: 0,
+    store,
+    enableV3: true,
+    failover: 'etcd',
+  });
   const observations = new Map<string, Outcome[]>();
   for (const kind of outages) {
     for (let round = 1; round <= rounds; round += 1) {
       process.stderr.write(`${store}: ${kind} ${round}\n`);
-      for (const [clientKind, outcomes] of await playOutage(fixture.cluster, kind, { hasV2 })) {
+      for (const [clientKind, outcomes] of await runOutage(fixture.cluster, kind, { hasV2 })) {
         const label = `${kind}: ${clientKind}`;
         observations.set(label, [...(observations.get(label) ?? []), ...outcomes]);
       }
@@ -77,16 +85,16 @@ async function main(options: Options): Promise<void> {
   const etcd = options.stores.includes('etcd') ? findNewestEtcd(process.env['PATH']) : undefined;
   if (etcd !== undefined) process.env['PATH'] = etcd.path;
   const hasV2 = etcd?.hasV2 ?? true;
-  const rows = compare(
+  const rows = compareObservations(
     await collectObservations(firstStore, options, hasV2),
     await collectObservations(secondStore, options, hasV2),
   );
   const formatStoreName = (store: StoreKind): string =>
     store === 'etcd' ? `etcd ${etcd?.version ?? ''}` : store;
-  const similarCount = rows.filter(({ isAlike: isSimilar }) => isSimilar).length;
-  const text = `${tableOf(rows, [formatStoreName(firstStore), formatStoreName(secondStore)])}\n${similarCount} of ${rows.length} rows are alike.\n`;
+  const similarCount = rows.filter(({ isSimilar }) => isSimilar).length;
+  const text = `${formatTable(rows, [formatStoreName(firstStore), formatStoreName(secondStore)])}\n${similarCount} of ${rows.length} rows are alike.\n`;
   process.stdout.write(text);
-  if (options.write !== undefined) writeFileSync(options.write, text);
+  if (options.outputFile !== undefined) writeFileSync(options.outputFile, text);
 }
 
 try {

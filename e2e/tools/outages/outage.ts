@@ -3,16 +3,23 @@
 import { randomUUID } from 'node:crypto';
 import type { Cluster } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
-import { grantLease, holdsKey, openV2, openV3, renewLease, watchSilently } from './client.js';
-import type { Answer, Asker } from './client.js';
+import {
+  grantLease,
+  hasKey,
+  createV2Client,
+  createV3Client,
+  renewLease,
+  watchIdleKey,
+} from './client.js';
+import type { RequestResult, ProbeClient } from './client.js';
 
 export type OutageKind = 'pause' | 'kill' | 'cut' | 'stop' | 'no-leader';
 export const outageKinds: readonly OutageKind[] = ['pause', 'kill', 'cut', 'stop', 'no-leader'];
 
 /** How a request ended, and how long that took from the start of the outage. */
-export type Outcome = { readonly what: string; readonly ms: number };
+export type Outcome = { readonly result: string; readonly ms: number };
 /** Outcomes by kind of client, such as "v3 put at a follower". */
-export type Sightings = ReadonlyMap<string, readonly Outcome[]>;
+export type Observations = ReadonlyMap<string, readonly Outcome[]>;
 
 const clientsPerKind = 6;
 /** The pause between a client's requests. */
@@ -34,16 +41,19 @@ const outageMs = 10_000;
 const leaderlessMs = 5_000;
 
 type ClientOutcome = Outcome & { readonly key?: string | undefined };
-const unaffected: ClientOutcome = { what: 'ok', ms: 0 };
+const unaffected: ClientOutcome = { result: 'ok', ms: 0 };
 
-type RunningClient = { readonly what: string; readonly answers: Promise<readonly Answer[]> };
+type RunningClient = {
+  readonly label: string;
+  readonly results: Promise<readonly RequestResult[]>;
+};
 
 /** Runs one outage. With `hasV2`, v2 clients run alongside the v3 clients. */
-export async function playOutage(
+export async function runOutage(
   cluster: Cluster,
   kind: OutageKind,
   { hasV2 }: { readonly hasV2: boolean },
-): Promise<Sightings> {
+): Promise<Observations> {
   const leader = await cluster.waitFor.leader();
   const { nodes } = await cluster.status({ units: false });
   const followerUrls = nodes
@@ -62,7 +72,7 @@ export async function playOutage(
   ];
   const successTimes = writeAtFixedRate(followerUrl, signal);
   const watches = [false, true].map((requiresLeader) =>
-    watchSilently(leaderUrl, { asksForLeader: requiresLeader, signal }),
+    watchIdleKey(leaderUrl, { requiresLeader, signal }),
   );
   await systemClock.sleep(warmUpMs);
 
@@ -78,23 +88,20 @@ export async function playOutage(
   await cluster.act(leader.name, 'start');
   await cluster.waitFor.healthy({ within: '60s' });
 
-  const sinceOutageStart = ({ what: result, to }: Answer): Outcome => ({
-    what: result,
+  const sinceOutageStart = ({ result, to }: RequestResult): Outcome => ({
+    result,
     ms: Math.max(0, to - outageStartMs),
   });
-  const toDuration = ({ what: result, from, to }: Answer): Outcome => ({
-    what: result,
-    ms: to - from,
-  });
+  const toDuration = ({ result, from, to }: RequestResult): Outcome => ({ result, ms: to - from });
   const [plainWatch, requireLeaderWatch] = await Promise.all(watches);
   const observations = new Map<string, Outcome[]>();
-  for (const { what: label, answers: results } of clients) {
+  for (const { label, results } of clients) {
     const worst = findWorstOutcome(await results, outageStartMs);
     const { key } = worst;
     // Every request has completed or timed out by now, so this read shows whether a failed write
     // was applied.
-    const isWritten = worst.what !== 'ok' && key && (await holdsKey(followerUrl, key, true));
-    const outcome = { what: `${worst.what}${isWritten ? ', yet written' : ''}`, ms: worst.ms };
+    const isWritten = worst.result !== 'ok' && key && (await hasKey(followerUrl, key, true));
+    const outcome = { result: `${worst.result}${isWritten ? ', yet written' : ''}`, ms: worst.ms };
     observations.set(label, [...(observations.get(label) ?? []), outcome]);
   }
   return new Map<string, readonly Outcome[]>([
@@ -117,22 +124,25 @@ function startClients(
   { hasV2, signal }: { readonly hasV2: boolean; readonly signal: AbortSignal },
 ): readonly RunningClient[] {
   return (['put', 'read'] as const).flatMap((operation) =>
-    (hasV2 ? [openV3, openV2] : [openV3]).flatMap((createClient) =>
+    (hasV2 ? [createV3Client, createV2Client] : [createV3Client]).flatMap((createClient) =>
       Array.from({ length: clientsPerKind }, (_, i) => ({
-        what: `${createClient === openV3 ? 'v3' : 'v2'} ${operation} ${location}`,
-        answers: runClient(createClient(url, operation, `${operation}-${i}`), signal),
+        label: `${createClient === createV3Client ? 'v3' : 'v2'} ${operation} ${location}`,
+        results: runClient(createClient(url, operation, `${operation}-${i}`), signal),
       })),
     ),
   );
 }
 
 /** Sends requests in sequence until `signal` aborts, and returns those that failed or were slow. */
-async function runClient(client: Asker, signal: AbortSignal): Promise<readonly Answer[]> {
-  const results: Answer[] = [];
+async function runClient(
+  client: ProbeClient,
+  signal: AbortSignal,
+): Promise<readonly RequestResult[]> {
+  const results: RequestResult[] = [];
   while (!signal.aborted) {
     // Use a unique key, so that a later read can tell whether this write was applied.
-    const response = await client.ask(randomUUID());
-    if (response.what !== 'ok' || response.to - response.from > slowThresholdMs)
+    const response = await client.send(randomUUID());
+    if (response.result !== 'ok' || response.to - response.from > slowThresholdMs)
       results.push(response);
     await systemClock.sleep(requestIntervalMs);
   }
@@ -141,19 +151,15 @@ async function runClient(client: Asker, signal: AbortSignal): Promise<readonly A
 }
 
 /** Returns the first request that failed during the outage, or else the slowest one. */
-function findWorstOutcome(results: readonly Answer[], outageStartMs: number): ClientOutcome {
+function findWorstOutcome(results: readonly RequestResult[], outageStartMs: number): ClientOutcome {
   const outcomes: readonly ClientOutcome[] = results
     .filter(({ to }) => to > outageStartMs)
-    .map(({ what: result, from, to, key }) => ({
-      what: result,
-      ms: to - Math.max(outageStartMs, from),
-      key,
-    }));
+    .map(({ result, from, to, key }) => ({ result, ms: to - Math.max(outageStartMs, from), key }));
   const longest = outcomes.reduce(
     (slowest, outcome) => (outcome.ms > slowest.ms ? outcome : slowest),
     unaffected,
   );
-  return outcomes.find(({ what: result }) => result !== 'ok') ?? longest;
+  return outcomes.find(({ result }) => result !== 'ok') ?? longest;
 }
 
 /**
@@ -161,10 +167,10 @@ function findWorstOutcome(results: readonly Answer[], outageStartMs: number): Cl
  * writes succeeded.
  */
 async function writeAtFixedRate(url: string, signal: AbortSignal): Promise<readonly number[]> {
-  const client = openV3(url, 'put', 'steady');
+  const client = createV3Client(url, 'put', 'steady');
   const successTimes: number[] = [];
   while (!signal.aborted) {
-    void client.ask().then(({ what: result, to }) => {
+    void client.send().then(({ result, to }) => {
       if (result === 'ok') successTimes.push(to);
     });
     await systemClock.sleep(50);
@@ -176,12 +182,14 @@ async function writeAtFixedRate(url: string, signal: AbortSignal): Promise<reado
 function findLongestGap(successTimes: readonly number[], outageStartMs: number): Outcome {
   const times = [outageStartMs, ...successTimes.filter((time) => time > outageStartMs)];
   const gaps = times.slice(1).map((time, i) => time - (times[i] ?? time));
-  return gaps.length === 0 ? { what: 'none', ms: outageMs } : { what: 'ok', ms: Math.max(...gaps) };
+  return gaps.length === 0
+    ? { result: 'none', ms: outageMs }
+    : { result: 'ok', ms: Math.max(...gaps) };
 }
 
-async function waitForExpiry(url: string, key: string): Promise<Answer> {
+async function waitForExpiry(url: string, key: string): Promise<RequestResult> {
   const from = systemClock.now();
-  const expired = poll(async () => ((await holdsKey(url, key)) ? undefined : true), {
+  const expired = poll(async () => ((await hasKey(url, key)) ? undefined : true), {
     clock: systemClock,
     what: 'the lease to expire',
     timeoutMs: outageMs,
@@ -190,7 +198,7 @@ async function waitForExpiry(url: string, key: string): Promise<Answer> {
     () => 'ends',
     () => 'stays',
   );
-  return { what: result, from, to: systemClock.now() };
+  return { result, from, to: systemClock.now() };
 }
 
 async function injectOutage(cluster: Cluster, node: string, kind: OutageKind): Promise<void> {

@@ -1,25 +1,25 @@
 // Evaluates the two searches of a sample program (buggy and fixed), and the results of a whole
 // series of programs.
-import type { Program } from './programs.js';
+import type { SampleProgram } from './programs.js';
 import type { Trial } from './trial.js';
 
 /**
  * `alarm` means that the fixed program has a finding. `unproven` means that it has none, but the
  * search did not show that it survives the faults.
  */
-export type Result = 'found' | 'missed' | 'alarm' | 'unproven' | 'broke off' | 'not tried';
+export type TrialResult = 'found' | 'missed' | 'alarm' | 'unproven' | 'broke off' | 'not tried';
 
-export function judge(
-  { exposedBy }: Pick<Program, 'exposedBy'>,
+export function evaluateTrials(
+  { exposedBy }: Pick<SampleProgram, 'exposedBy'>,
   buggy: Trial,
   fixed: Trial,
-): Result {
-  if (fixed.found.length > 0) return 'alarm';
+): TrialResult {
+  if (fixed.findingIds.length > 0) return 'alarm';
   if (fixed.exitCode !== 0 || fixed.survived === 0) return 'unproven';
-  return buggy.foundKinds.some((kind) => exposedBy.includes(kind)) ? 'found' : 'missed';
+  return buggy.findingKinds.some((kind) => exposedBy.includes(kind)) ? 'found' : 'missed';
 }
 
-export function isSuccess(results: readonly Result[], missedMax: number): boolean {
+export function isSuccess(results: readonly TrialResult[], missedMax: number): boolean {
   const evaluated = results.filter((result) => result !== 'not tried');
   const missed = evaluated.filter((result) => result === 'missed');
   const isConclusive = evaluated.every((result) => result === 'found' || result === 'missed');
@@ -27,16 +27,8 @@ export function isSuccess(results: readonly Result[], missedMax: number): boolea
 }
 
 /** Formats a trial as one table cell. */
-export function textOf(trial: Trial): string {
-  const {
-    found: findingIds,
-    survived,
-    toReview,
-    passedUp: propagated,
-    open: inconclusive,
-    verdict,
-    exitCode,
-  } = trial;
+export function formatTrial(trial: Trial): string {
+  const { findingIds, survived, toReview, propagated, inconclusive, verdict, exitCode } = trial;
   return [
     ...findingIds,
     `${survived} survived`,

@@ -18,6 +18,6 @@ process.exitCode = await runSeries({
   placeholder: 'PROGRAM',
   programs,
   flags: [],
-  missedMax: { ofAll: 0, ofNamed: 0 },
+  missedMax: { whenAll: 0, whenNamed: 0 },
   failureCode: 9,
 });

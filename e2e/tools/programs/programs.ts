@@ -2,10 +2,10 @@
 // clients, and links to a report of that bug in a real project. Its directory contains the program,
 // its test, and a `mended.diff` that fixes only that bug.
 
-export type Program = {
+export type SampleProgram = {
   /** The name of the program's directory. */
   readonly name: string;
-  readonly mistake: string;
+  readonly bug: string;
   /** The fault kinds that expose the bug. A finding of any other kind does not count. */
   readonly exposedBy: readonly string[];
   /**
@@ -23,130 +23,130 @@ const watchFaults = ['watch-ended', 'watch-compacted', 'leader-killed'];
 const delayFaults = ['overtaken', ...outageFaults];
 const killFaults = ['killed-before', 'killed-after'];
 
-export const programs: readonly (Program & { readonly thread: string })[] = [
+export const programs: readonly (SampleProgram & { readonly reportUrl: string })[] = [
   {
     name: 'invoices',
-    mistake: "mistakes the result of its own first attempt for another client's write",
+    bug: "mistakes the result of its own first attempt for another client's write",
     exposedBy: ['answer-lost', 'leader-killed'],
-    thread: `${github}/etcd-io/etcd/issues/8998`,
+    reportUrl: `${github}/etcd-io/etcd/issues/8998`,
   },
   {
     name: 'seats',
-    mistake: 'writes under a lock that it no longer holds',
+    bug: 'writes under a lock that it no longer holds',
     exposedBy: ['lease-expired'],
-    thread: `${github}/etcd-io/etcd/issues/10811`,
+    reportUrl: `${github}/etcd-io/etcd/issues/10811`,
   },
   {
     name: 'leader',
-    mistake: 'keeps leading after its session has expired',
+    bug: 'keeps leading after its session has expired',
     exposedBy: ['lease-expired', 'renewal-lost', ...outageFaults],
-    thread: `${github}/IBM/etcd-java/issues/49`,
+    reportUrl: `${github}/IBM/etcd-java/issues/49`,
   },
   {
     name: 'registration',
-    mistake: 'never registers again after its lease is gone',
+    bug: 'never registers again after its lease is gone',
     exposedBy: ['lease-expired', 'renewal-lost', ...outageFaults],
-    thread: `${github}/moleculerjs/moleculer/pull/918`,
+    reportUrl: `${github}/moleculerjs/moleculer/pull/918`,
   },
   {
     name: 'presence',
-    mistake: 'stops renewing its lease after one error',
+    bug: 'stops renewing its lease after one error',
     exposedBy: ['renewal-lost', ...outageFaults],
-    thread: `${github}/pytorch/pytorch/issues/194870`,
+    reportUrl: `${github}/pytorch/pytorch/issues/194870`,
   },
   {
     name: 'chat',
-    mistake: 'resumes its watch from the current revision instead of the last event',
+    bug: 'resumes its watch from the current revision instead of the last event',
     exposedBy: watchFaults,
-    thread: `${github}/lytics/metafora/issues/26`,
+    reportUrl: `${github}/lytics/metafora/issues/26`,
   },
   {
     name: 'hosts',
-    mistake: 'misses what happens between its list and its watch',
+    bug: 'misses what happens between its list and its watch',
     exposedBy: outageFaults,
-    thread: `${github}/abronan/libkv/issues/15`,
+    reportUrl: `${github}/abronan/libkv/issues/15`,
   },
   {
     name: 'prices',
-    mistake: 'keeps keys that were deleted while its watch was down',
+    bug: 'keeps keys that were deleted while its watch was down',
     exposedBy: watchFaults,
-    thread: `${github}/cilium/cilium/issues/24740`,
+    reportUrl: `${github}/cilium/cilium/issues/24740`,
   },
   {
     name: 'settings',
-    mistake: 'treats the error that ends its watch as a change',
+    bug: 'treats the error that ends its watch as a change',
     exposedBy: watchFaults,
-    thread: `${github}/marieai/marie-ai/issues/152`,
+    reportUrl: `${github}/marieai/marie-ai/issues/152`,
   },
   {
     name: 'notes',
-    mistake: 'connects to only one member',
+    bug: 'connects to only one member',
     exposedBy: ['leader-killed'],
-    thread: `${github}/kubernetes/kubernetes/issues/6559`,
+    reportUrl: `${github}/kubernetes/kubernetes/issues/6559`,
   },
   {
     name: 'results',
-    mistake: "overwrites other clients' additions with a stale value",
+    bug: "overwrites other clients' additions with a stale value",
     exposedBy: delayFaults,
-    thread: `${github}/etcd-io/etcd/issues/8058`,
+    reportUrl: `${github}/etcd-io/etcd/issues/8058`,
   },
   {
     name: 'tickets',
-    mistake: 'increments a counter without a compare-and-swap',
+    bug: 'increments a counter without a compare-and-swap',
     exposedBy: delayFaults,
-    thread: `${github}/jplana/python-etcd/issues/85`,
+    reportUrl: `${github}/jplana/python-etcd/issues/85`,
   },
   {
     name: 'rooms',
-    mistake: 'checks and books a room in two separate requests',
+    bug: 'checks and books a room in two separate requests',
     exposedBy: delayFaults,
-    thread: `${github}/ai-dynamo/dynamo/pull/2044`,
+    reportUrl: `${github}/ai-dynamo/dynamo/pull/2044`,
   },
   {
     name: 'screen',
-    mistake: 'releases a lock that another client now holds',
+    bug: 'releases a lock that another client now holds',
     exposedBy: delayFaults,
-    thread: `${github}/lytics/metafora/issues/25`,
+    reportUrl: `${github}/lytics/metafora/issues/25`,
   },
   {
     name: 'kitchen',
-    mistake: 'waits for an event that happened before its watch started',
+    bug: 'waits for an event that happened before its watch started',
     exposedBy: outageFaults,
-    thread: `${github}/etcd-io/etcd/pull/2154`,
+    reportUrl: `${github}/etcd-io/etcd/pull/2154`,
   },
   {
     name: 'digest',
-    mistake: 'locks without a lease',
+    bug: 'locks without a lease',
     exposedBy: killFaults,
-    thread: `${github}/hashicorp/vault/pull/2526`,
+    reportUrl: `${github}/hashicorp/vault/pull/2526`,
     kill: 'digest.js',
   },
   {
     name: 'pictures',
-    mistake: 'never finishes work that it started before a crash',
+    bug: 'never finishes work that it started before a crash',
     exposedBy: killFaults,
-    thread: `${github}/GeorgeMac/adagio/issues/28`,
+    reportUrl: `${github}/GeorgeMac/adagio/issues/28`,
     kill: 'pictures.py',
   },
   {
     name: 'songs',
-    mistake: 'writes a record without its entry in an index',
+    bug: 'writes a record without its entry in an index',
     exposedBy: killFaults,
-    thread: `${github}/criticalstack/e2d/issues/5`,
+    reportUrl: `${github}/criticalstack/e2d/issues/5`,
     kill: 'songs.js',
   },
   {
     name: 'pages',
-    mistake: 'deletes the old name of a page before it writes the new one',
+    bug: 'deletes the old name of a page before it writes the new one',
     exposedBy: killFaults,
-    thread: `${github}/sensu/sensu-go/issues/540`,
+    reportUrl: `${github}/sensu/sensu-go/issues/540`,
     kill: 'rename',
   },
   {
     name: 'lockers',
-    mistake: 'leaks a reservation when it crashes',
+    bug: 'leaks a reservation when it crashes',
     exposedBy: killFaults,
-    thread: `${github}/dotmesh-io/dotmesh/issues/62`,
+    reportUrl: `${github}/dotmesh-io/dotmesh/issues/62`,
     kill: 'lockers.js',
   },
 ];

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage, errorMessage } from '@corral/kit';
-import { oneOf } from '../../support/options.js';
-import { isSuccess, judge, textOf } from './judge.js';
-import type { Result } from './judge.js';
-import type { Program } from './programs.js';
-import { missingFor, tryProgram } from './trial.js';
+import { parseChoice } from '../../support/options.js';
+import { isSuccess, evaluateTrials, formatTrial } from './judge.js';
+import type { TrialResult } from './judge.js';
+import type { SampleProgram } from './programs.js';
+import { findMissingPackages, tryProgram } from './trial.js';
 import type { Trial } from './trial.js';
 
 export type Series = {
@@ -18,13 +18,13 @@ export type Series = {
   readonly usage: string;
   /** The placeholder for a program name in `usage`. */
   readonly placeholder: string;
-  readonly programs: readonly Program[];
+  readonly programs: readonly SampleProgram[];
   /** Extra flags for `corral try`. */
   readonly flags: readonly string[];
   /** The reason why the series cannot run on this host, if any. */
-  readonly obstacle?: string | undefined;
+  readonly skipReason?: string | undefined;
   /** How many bugs may be missed when running all programs, and when running those named on the command line. */
-  readonly missedMax: { readonly ofAll: number; readonly ofNamed: number };
+  readonly missedMax: { readonly whenAll: number; readonly whenNamed: number };
   /**
    * The exit code if too many bugs are missed, a fixed program does not pass, a search aborts, or
    * no program could run.
@@ -55,19 +55,19 @@ function parseProgramNames({ placeholder, programs }: Series): readonly string[]
   });
   if (values.help) return 'help';
   const names = programs.map(({ name }) => name);
-  return positionals.map((arg) => oneOf(placeholder, arg, names));
+  return positionals.map((arg) => parseChoice(placeholder, arg, names));
 }
 
 /** Runs the named programs, or all of them if `names` is empty, and returns the exit code. */
 async function runPrograms(series: Series, names: readonly string[]): Promise<number> {
-  if (series.obstacle !== undefined) {
-    process.stderr.write(`${series.obstacle}\n`);
+  if (series.skipReason !== undefined) {
+    process.stderr.write(`${series.skipReason}\n`);
     return series.failureCode;
   }
   const isAll = names.length === 0;
   const selected = series.programs.filter(({ name }) => isAll || names.includes(name));
   const scratchDir = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
-  const results: Result[] = [];
+  const results: TrialResult[] = [];
   try {
     process.stdout.write('| program | bug | faults that expose it | time |\n');
     process.stdout.write('| --- | --- | --- | --- |\n');
@@ -75,40 +75,36 @@ async function runPrograms(series: Series, names: readonly string[]): Promise<nu
   } finally {
     rmSync(scratchDir, { recursive: true, force: true });
   }
-  const count = (expected: Result): number =>
+  const count = (expected: TrialResult): number =>
     results.filter((result) => result === expected).length;
   const triedCount = results.length - count('not tried');
   process.stdout.write(
     `\n${count('found')} of ${triedCount} bugs found, ${count('alarm')} false alarms, ` +
       `${count('unproven')} fixed programs not shown to survive\n`,
   );
-  const missedMax = isAll ? series.missedMax.ofAll : series.missedMax.ofNamed;
+  const missedMax = isAll ? series.missedMax.whenAll : series.missedMax.whenNamed;
   return isSuccess(results, missedMax) ? 0 : series.failureCode;
 }
 
 /** Tests the buggy and the fixed version of a program, and prints a table row for each. */
 async function runProgram(
-  { name, mistake: bug, exposedBy, kill }: Program,
+  { name, bug, exposedBy, kill }: SampleProgram,
   series: Series,
   scratchDir: string,
-): Promise<Result> {
+): Promise<TrialResult> {
   const programDir = join(repoRoot, 'e2e/corpus', series.name, name);
   const printRow = (...cells: readonly string[]): void => {
     process.stdout.write(`| ${[name, ...cells].join(' | ')} |\n`);
   };
-  const missingPackages = missingFor(programDir);
+  const missingPackages = findMissingPackages(programDir);
   if (missingPackages !== undefined) {
     printRow(bug, `not tried: apt-get install ${missingPackages}`, '');
     return 'not tried';
   }
   const runVersion = (isFixed: boolean): Promise<Trial | string> =>
-    tryProgram(programDir, {
-      isMended: isFixed,
-      root: repoRoot,
-      scratch: scratchDir,
-      kill,
-      flags: series.flags,
-    }).catch(errorMessage);
+    tryProgram(programDir, { isFixed, repoRoot, scratchDir, kill, flags: series.flags }).catch(
+      errorMessage,
+    );
   // Run both concurrently, because they spend most of their time waiting.
   const [buggy, fixed] = await Promise.all([runVersion(false), runVersion(true)]);
   if (typeof buggy === 'string' || typeof fixed === 'string') {
@@ -117,11 +113,11 @@ async function runProgram(
     printRow(bug, 'no result', '');
     return 'broke off';
   }
-  const result = judge({ exposedBy }, buggy, fixed);
+  const result = evaluateTrials({ exposedBy }, buggy, fixed);
   const missedNote =
     result === 'missed' ? `**missed**: no finding with ${exposedBy.join(', ')}; ` : '';
   const fixedNote = result === 'alarm' || result === 'unproven' ? `**${result}**: ` : '';
-  printRow(bug, `${missedNote}${textOf(buggy)}`, buggy.time);
-  printRow('none', `${fixedNote}${textOf(fixed)}`, fixed.time);
+  printRow(bug, `${missedNote}${formatTrial(buggy)}`, buggy.time);
+  printRow('none', `${fixedNote}${formatTrial(fixed)}`, fixed.time);
   return result;
 }

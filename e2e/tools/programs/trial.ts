@@ -11,31 +11,31 @@ const goPath = '/usr/share/gocode';
 
 type Language = {
   /** Matches the file name of the program's test. */
-  readonly test: RegExp;
+  readonly testFilePattern: RegExp;
   /** A build command that runs once, before the search runs `command` many times. */
   readonly build?: readonly string[];
   readonly command: (testFile: string) => readonly string[];
   /** Returns the Debian packages to install, or undefined if nothing is missing. */
-  readonly missing: () => string | undefined;
+  readonly findMissingPackages: () => string | undefined;
 };
 
 const languages: readonly Language[] = [
   {
-    test: /\.test\.js$/,
+    testFilePattern: /\.test\.js$/,
     command: (testFile) => ['node', '--test-force-exit', testFile],
-    missing: () => undefined,
+    findMissingPackages: () => undefined,
   },
   {
-    test: /^test_.*\.py$/,
+    testFilePattern: /^test_.*\.py$/,
     command: (testFile) => ['/usr/bin/python3', '-m', 'unittest', basename(testFile, '.py')],
-    missing: () =>
+    findMissingPackages: () =>
       existsSync('/usr/lib/python3/dist-packages/etcd3') ? undefined : 'python3-etcd3',
   },
   {
-    test: /_test\.go$/,
+    testFilePattern: /_test\.go$/,
     build: ['go', 'test', '-c', '-o', 'program.test', '.'],
     command: () => ['./program.test'],
-    missing: () =>
+    findMissingPackages: () =>
       existsSync(`${goPath}/src/go.etcd.io/etcd/clientv3`)
         ? undefined
         : 'golang-go golang-etcd-server-dev',
@@ -44,34 +44,34 @@ const languages: readonly Language[] = [
 
 function detectLanguage(programDir: string): {
   readonly language: Language;
-  readonly test: string;
+  readonly testFile: string;
 } {
   for (const language of languages) {
-    const testFile = readdirSync(programDir).find((name) => language.test.test(name));
-    if (testFile !== undefined) return { language, test: testFile };
+    const testFile = readdirSync(programDir).find((name) => language.testFilePattern.test(name));
+    if (testFile !== undefined) return { language, testFile };
   }
   throw new Error(`${programDir} has no test`);
 }
 
 /** Returns the Debian packages that a program needs, or undefined if they are installed. */
-export function missingFor(programDir: string): string | undefined {
-  return detectLanguage(programDir).language.missing();
+export function findMissingPackages(programDir: string): string | undefined {
+  return detectLanguage(programDir).language.findMissingPackages();
 }
 
 export type Trial = {
   /** The IDs of the faults that break the program. */
-  readonly found: readonly string[];
+  readonly findingIds: readonly string[];
   /** The fault kind of each entry in `findingIds`. */
-  readonly foundKinds: readonly string[];
+  readonly findingKinds: readonly string[];
   /** The number of faults that the program survived. */
   readonly survived: number;
   readonly toReview: number;
-  readonly passedUp: number;
+  readonly propagated: number;
   readonly verdict: string;
   /** Null if `corral try` was killed by a signal. */
   readonly exitCode: number | null;
   /** The IDs of the faults without a conclusive result. */
-  readonly open: readonly string[];
+  readonly inconclusive: readonly string[];
   readonly time: string;
 };
 
@@ -93,18 +93,18 @@ export type Report = {
 export async function tryProgram(
   programDir: string,
   options: {
-    readonly isMended: boolean;
-    readonly root: string;
+    readonly isFixed: boolean;
+    readonly repoRoot: string;
     /** A temporary directory, which the caller must remove. */
-    readonly scratch: string;
+    readonly scratchDir: string;
     /** The value for `corral try --kill`. */
     readonly kill?: string | undefined;
     /** Extra flags for `corral try`. */
     readonly flags?: readonly string[];
   },
 ): Promise<Trial> {
-  const { isMended: isFixed, root: repoRoot, scratch: scratchDir, kill, flags = [] } = options;
-  const { language, test: testFile } = detectLanguage(programDir);
+  const { isFixed, repoRoot, scratchDir, kill, flags = [] } = options;
+  const { language, testFile } = detectLanguage(programDir);
   const workDir = join(scratchDir, `${basename(programDir)}${isFixed ? '-fixed' : ''}`);
   cpSync(programDir, workDir, { recursive: true });
   if (isFixed) execFileSync('patch', ['-p0', '-i', 'mended.diff'], { cwd: workDir });
@@ -135,10 +135,10 @@ export async function tryProgram(
   type JsonOutput = Report | { readonly findings?: undefined };
   const report = stdout === '' ? undefined : (JSON.parse(stdout) as JsonOutput);
   if (report?.findings === undefined) throw new Error(`${basename(workDir)}: ${stderr}${stdout}`);
-  return trialOf(report, child.exitCode, `${((systemClock.now() - startMs) / 1000).toFixed(0)} s`);
+  return toTrial(report, child.exitCode, `${((systemClock.now() - startMs) / 1000).toFixed(0)} s`);
 }
 
-export function trialOf(report: Report, exitCode: number | null, time: string): Trial {
+export function toTrial(report: Report, exitCode: number | null, time: string): Trial {
   const {
     verdict,
     findings,
@@ -151,14 +151,14 @@ export function trialOf(report: Report, exitCode: number | null, time: string): 
   } = report;
   const faults = findings.flatMap((finding) => [finding, ...finding.alike]);
   return {
-    found: faults.map(({ id }) => id),
-    foundKinds: faults.map(({ kind }) => kind),
+    findingIds: faults.map(({ id }) => id),
+    findingKinds: faults.map(({ kind }) => kind),
     survived: survived.length,
     toReview: toReview.length,
-    passedUp: passedUp.length,
+    propagated: passedUp.length,
     verdict,
     exitCode,
-    open: [...[...unclear, ...missed].map(({ id }) => id), ...untried],
+    inconclusive: [...[...unclear, ...missed].map(({ id }) => id), ...untried],
     time,
   };
 }

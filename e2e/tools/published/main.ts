@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage, errorMessage } from '@corral/kit';
 import { tryProgram } from '../programs/trial.js';
-import { oneOf } from '../../support/options.js';
-import { installed, published, surprisesIn } from './published.js';
-import type { Published } from './published.js';
+import { parseChoice } from '../../support/options.js';
+import { checkInstallation, publishedPrograms, findDeviations } from './published.js';
+import type { PublishedProgram } from './published.js';
 
-const names = published.map(({ name }) => name);
+const names = publishedPrograms.map(({ name }) => name);
 const usage = `npm run trial:published -- [--store etcd] [PROGRAM...]
 
 Runs \`corral try\` on published applications and recipes for locks and elections.
@@ -22,7 +22,10 @@ aborted; 2 usage error.
 `;
 const repoRoot = join(import.meta.dirname, '../../../..');
 
-type Options = { readonly programs: readonly Published[]; readonly flags: readonly string[] };
+type Options = {
+  readonly programs: readonly PublishedProgram[];
+  readonly flags: readonly string[];
+};
 
 function parseOptions(): Options | 'help' {
   const { values, positionals } = parseArgs({
@@ -36,10 +39,10 @@ function parseOptions(): Options | 'help' {
   const storeFlags =
     values.store === undefined
       ? []
-      : ['--store', oneOf('--store', values.store, ['etcd', 'corral'])];
-  const selectedNames = positionals.map((arg) => oneOf('PROGRAM', arg, names));
+      : ['--store', parseChoice('--store', values.store, ['etcd', 'corral'])];
+  const selectedNames = positionals.map((arg) => parseChoice('PROGRAM', arg, names));
   return {
-    programs: published.filter(
+    programs: publishedPrograms.filter(
       ({ name }) => selectedNames.length === 0 || selectedNames.includes(name),
     ),
     flags: ['--strict', '--time', '30m', ...storeFlags],
@@ -55,17 +58,17 @@ function printRow(...cells: readonly string[]): void {
  * or if the search produced no report.
  */
 async function runProgram(
-  program: Published,
+  program: PublishedProgram,
   flags: readonly string[],
   scratchDir: string,
 ): Promise<boolean> {
   const { name } = program;
-  const installation = installed(program);
+  const installation = checkInstallation(program);
   if ('missing' in installation) {
     printRow(name, '', `not tried: apt-get install ${installation.missing}`, '', '');
     return true;
   }
-  const options = { isMended: false, root: repoRoot, scratch: scratchDir, flags };
+  const options = { isFixed: false, repoRoot, scratchDir, flags };
   const trial = await tryProgram(join(repoRoot, 'e2e/corpus/published', name), options).catch(
     errorMessage,
   );
@@ -74,8 +77,8 @@ async function runProgram(
     printRow(name, installation.version, 'no result', '', '');
     return false;
   }
-  const deviations = surprisesIn(program, trial);
-  const entries = [...trial.found, ...deviations.map((deviation) => `**${deviation}**`)];
+  const deviations = findDeviations(program, trial);
+  const entries = [...trial.findingIds, ...deviations.map((deviation) => `**${deviation}**`)];
   printRow(
     name,
     installation.version,

@@ -4,70 +4,72 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import type { Trial } from '../programs/trial.js';
 
-export type Published = {
+export type PublishedProgram = {
   /** The name of the program's directory. */
   readonly name: string;
   /**
    * The Debian packages that the test needs, starting with the program's own. If empty, the program
    * is npm's `etcd3`.
    */
-  readonly debian: readonly string[];
+  readonly debianPackages: readonly string[];
   /**
    * The faults that reliably break the program, in the format of `corral try --only`. If empty, it
    * must survive all faults.
    */
-  readonly breaks: readonly string[];
+  readonly breakingFaults: readonly string[];
 };
 
 const goPackages = ['golang-etcd-server-dev', 'golang-go'];
 
-export const published: readonly Published[] = [
+export const publishedPrograms: readonly PublishedProgram[] = [
   {
     name: 'patroni',
-    debian: ['patroni', 'postgresql'],
-    breaks: [
+    debianPackages: ['patroni', 'postgresql'],
+    breakingFaults: [
       'Txn: if /service/shop/initialize does not exist: put /service/shop/initialize#1=answer-lost',
     ],
   },
   {
     name: 'go-mutex',
-    debian: goPackages,
-    breaks: ['Get all below report/#1=lease-expired'],
+    debianPackages: goPackages,
+    breakingFaults: ['Get all below report/#1=lease-expired'],
   },
   {
     name: 'go-election',
-    debian: goPackages,
-    breaks: ['Get all below printer/#1=lease-expired'],
+    debianPackages: goPackages,
+    breakingFaults: ['Get all below printer/#1=lease-expired'],
   },
   {
     name: 'go-queue',
-    debian: goPackages,
-    breaks: [
+    debianPackages: goPackages,
+    breakingFaults: [
       'Txn: if orders/* does not exist: put orders/*#1=answer-lost',
       'Txn: if orders/* is unchanged: delete orders/*#1=answer-lost',
     ],
   },
   {
     name: 'node-lock',
-    debian: [],
-    breaks: [],
+    debianPackages: [],
+    breakingFaults: [],
   },
   {
     name: 'node-election',
-    debian: [],
-    breaks: ['Watch election/printer/{lease}: delete election/printer/{lease}#1=watch-compacted'],
+    debianPackages: [],
+    breakingFaults: [
+      'Watch election/printer/{lease}: delete election/printer/{lease}#1=watch-compacted',
+    ],
   },
   {
     name: 'python-lock',
-    debian: ['python3-etcd3'],
-    breaks: [
+    debianPackages: ['python3-etcd3'],
+    breakingFaults: [
       'Txn: if /locks/report does not exist: put /locks/report; else get /locks/report#1=lease-expired',
     ],
   },
   {
     name: 'tooz-lock',
-    debian: ['python3-tooz'],
-    breaks: [
+    debianPackages: ['python3-tooz'],
+    breakingFaults: [
       'PUT /v2/keys/cmVwb3J0 if it does not exist#1=answer-lost',
       'PUT /v2/keys/cmVwb3J0 if it does not exist#1=refused',
       'DELETE /v2/keys/cmVwb3J0 if it is unchanged#1=answer-lost',
@@ -79,9 +81,9 @@ export const published: readonly Published[] = [
  * Describes how a trial differs from the known result. That is either a known fault that no longer
  * breaks the program, or a failure of a program that should survive.
  */
-export function surprisesIn(
-  { breaks: breakingFaults }: Pick<Published, 'breaks'>,
-  { found: findingIds, survived }: Pick<Trial, 'found' | 'survived'>,
+export function findDeviations(
+  { breakingFaults }: Pick<PublishedProgram, 'breakingFaults'>,
+  { findingIds, survived }: Pick<Trial, 'findingIds' | 'survived'>,
 ): readonly string[] {
   const notReproduced = breakingFaults.filter((id) => !findingIds.includes(id));
   if (breakingFaults.length > 0) return notReproduced.map((id) => `no longer ${id}`);
@@ -89,9 +91,9 @@ export function surprisesIn(
 }
 
 /** Returns the program's package and version, or the packages that are missing. */
-export function installed({
-  debian: debianPackages,
-}: Published): { readonly version: string } | { readonly missing: string } {
+export function checkInstallation({
+  debianPackages,
+}: PublishedProgram): { readonly version: string } | { readonly missing: string } {
   if (debianPackages.length === 0) {
     const file = new URL('../../../../node_modules/etcd3/package.json', import.meta.url);
     const { version } = JSON.parse(readFileSync(file, 'utf8')) as { readonly version: string };

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { removeTempDir } from '@corral/cluster';
 import { errorMessage, poll, systemClock } from '@corral/kit';
-import { Steps } from './steps.js';
+import { ShellSession } from './steps.js';
 
 /** The exit code of `corral check` when it finds a lost write or an incorrect response. */
 const violationExitCode = 9;
@@ -32,7 +32,7 @@ coreos:
 ${dockerUnit}`;
 
 /** Exports a cluster as stack.yaml and returns the file's content. */
-async function exportStack(shell: Steps, dir: string): Promise<string> {
+async function exportStack(shell: ShellSession, dir: string): Promise<string> {
   await shell.run('corral up default --runtime process --central 3 --workers 0 --enable-v3');
   await shell.run('corral export swarm default --out .');
   await shell.run('corral down default');
@@ -43,7 +43,7 @@ async function exportStack(shell: Steps, dir: string): Promise<string> {
  * Forms a swarm from the Docker daemons inside the nodes, and returns the etcd endpoint that each
  * machine will have.
  */
-async function createSwarm(shell: Steps, dir: string): Promise<ReadonlyMap<string, string>> {
+async function createSwarm(shell: ShellSession, dir: string): Promise<ReadonlyMap<string, string>> {
   writeFileSync(join(dir, 'manager.yaml'), managerConfig);
   writeFileSync(join(dir, 'machine.yaml'), `#cloud-config\ncoreos:\n${dockerUnit}`);
   await shell.run(
@@ -67,7 +67,7 @@ async function createSwarm(shell: Steps, dir: string): Promise<ReadonlyMap<strin
 }
 
 /** Deploys the stack by following the instructions in its comments. */
-async function deploy(shell: Steps, stack: string): Promise<void> {
+async function deploy(shell: ShellSession, stack: string): Promise<void> {
   const [, image = ''] = /^ {2}image: (\S+)$/m.exec(stack) ?? [];
   for (const machine of machines) {
     await shell.run(`docker save ${image} | corral exec ${machine} -- docker load`);
@@ -113,7 +113,7 @@ esac
   chmodSync(path, 0o755);
 }
 
-async function runTrial(shell: Steps, dir: string): Promise<void> {
+async function runTrial(shell: ShellSession, dir: string): Promise<void> {
   await shell.run('corral image build node etcd2');
   const stack = await exportStack(shell, dir);
   const endpoints = await createSwarm(shell, dir);
@@ -143,7 +143,7 @@ if (process.argv.length > 2) {
 // If this run is killed, the e2e tests later clean up any directory with this name pattern.
 const dir = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
 const binDir = join(import.meta.dirname, '../../../../packages/cli/bin');
-const shell = new Steps(dir, {
+const shell = new ShellSession(dir, {
   ...process.env,
   PATH: `${binDir}${delimiter}${process.env['PATH'] ?? ''}`,
   CORRAL_HOME: join(dir, 'home'),
@@ -160,7 +160,7 @@ try {
   process.stderr.write(`${errorMessage(error)}\n`);
   if (shell.exitCode === violationExitCode) saveReport(dir);
 } finally {
-  await shell.last('corral down --all');
+  await shell.runCleanup('corral down --all');
   await removeTempDir(dir);
   process.exitCode = shell.exitCode;
 }

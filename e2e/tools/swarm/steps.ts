@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 
-export class Steps {
+export class ShellSession {
   /** The exit code of the command that failed, or 0. */
   exitCode = 0;
   readonly #cwd: string;
@@ -27,7 +27,7 @@ export class Steps {
   }
 
   /** Runs a command even after a failure or an interruption. */
-  async last(command: string): Promise<void> {
+  async runCleanup(command: string): Promise<void> {
     const { code } = await this.#spawn(command);
     if (code !== 0) this.exitCode ||= code;
   }

@@ -1,7 +1,7 @@
 // Connects the CLI to the Node process: its streams, terminal, signals and exit code.
 import { errorMessage, readRawArgs } from '@corral/kit';
 import { stateHome } from './context/context.js';
-import { Endings } from './context/endings.js';
+import { InterruptHandler } from './context/endings.js';
 import { runCommand } from './program.js';
 import { describeTerminal, isCi } from './context/terminal.js';
 
@@ -14,7 +14,7 @@ const [stdinTty, stdoutTty, stderrTty]: readonly MaybeTerminal[] = [stdin, stdou
 // `bin/corral` sets this variable if it was started with SIGHUP ignored, as by nohup.
 const ignoresHangUp = env['CORRAL_HANGUP'] === 'ignored';
 delete env['CORRAL_HANGUP'];
-const interrupts = new Endings({ process, ignoresHangUp });
+const interrupts = new InterruptHandler({ process, ignoresHangUp });
 
 async function prompt(question: string, { isSecret = false } = {}): Promise<string> {
   const { createInterface } = await import('node:readline/promises');
@@ -53,13 +53,13 @@ async function main(): Promise<void> {
       stderrIsTty: stderrTty?.isTTY === true,
       columns: stdoutTty?.columns ?? stderrTty?.columns,
     }),
-    ends: { stdin, stdout, stderr, onSignal: interrupts.onForeign },
+    ends: { stdin, stdout, stderr, onSignal: interrupts.forwardSignals },
     folder: process.cwd(),
     environment: env,
     home: stateHome(env),
     signal: interrupts.signal,
     ask: stdinTty?.isTTY === true && !isCi(env) ? prompt : undefined,
-    onLeave: interrupts.onLeave,
+    onLeave: interrupts.setNotice,
     hideWords: () => void (process.title = 'corral'),
   });
   interrupts.finish(exitCode);

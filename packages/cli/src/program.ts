@@ -3,27 +3,27 @@
 // quickly.
 import { ClusterError, systemErrorCode } from '@corral/kit';
 import { Command, CommanderError } from 'commander';
-import { show, tell } from './context/context.js';
+import { printOut, printErr } from './context/context.js';
 import type { Context } from './context/context.js';
 import { withSuggestion } from './words/near.js';
 import type { ErrorStyle } from './render/error.js';
-import { addAccess } from './tree/access.js';
-import { addCheck } from './tree/check.js';
-import { addCloudConfigs } from './tree/cloud-config.js';
-import { addDev } from './tree/dev.js';
-import { addRun } from './tree/run.js';
-import { addTry } from './tree/try.js';
-import { addUpgrade } from './tree/upgrade.js';
-import { addExport } from './tree/export.js';
-import { addFaults } from './tree/fault.js';
-import { delimitForeignWords } from './words/foreign-words.js';
-import { addImages } from './tree/image.js';
-import { addInspect } from './tree/inspect.js';
-import { addLifecycle } from './tree/lifecycle.js';
-import { addNodes } from './tree/nodes.js';
-import { about, overview } from './tree/overview.js';
-import { gatherSshOptions } from './words/ssh-words.js';
-import { commandNamed, sortWords } from './words/typed-words.js';
+import { addAccessCommands } from './tree/access.js';
+import { addCheckCommands } from './tree/check.js';
+import { addCloudConfigCommands } from './tree/cloud-config.js';
+import { addDevCommand } from './tree/dev.js';
+import { addRunCommand } from './tree/run.js';
+import { addTryCommand } from './tree/try.js';
+import { addUpgradeCommand } from './tree/upgrade.js';
+import { addExportCommand } from './tree/export.js';
+import { addFaultCommands } from './tree/fault.js';
+import { delimitChildArgs } from './words/foreign-words.js';
+import { addImageCommands } from './tree/image.js';
+import { addInspectCommands } from './tree/inspect.js';
+import { addLifecycleCommands } from './tree/lifecycle.js';
+import { addNodeCommands } from './tree/nodes.js';
+import { programDescription, helpFooter } from './tree/overview.js';
+import { wrapSshOptions } from './words/ssh-words.js';
+import { findSubcommand, normalizeArgs } from './words/typed-words.js';
 
 /** Runs one command line and returns the exit code. */
 export async function runCommand(rawArgs: readonly string[], context: Context): Promise<number> {
@@ -31,44 +31,44 @@ export async function runCommand(rawArgs: readonly string[], context: Context): 
   let commanderMessage = '';
   const { width } = context.terminal;
   const program = new Command('corral')
-    .description(about)
+    .description(programDescription)
     .enablePositionalOptions()
     .helpCommand(false)
     // near.ts makes better suggestions than commander.
     .showSuggestionAfterError(false)
     .exitOverride()
     .configureOutput({
-      writeOut: (text) => show(context, text),
-      writeErr: (text) => tell(context, text),
+      writeOut: (text) => printOut(context, text),
+      writeErr: (text) => printErr(context, text),
       // Capture the message. `handleError` prints it later, with an error ID or as JSON.
       outputError: (text) => (commanderMessage += text),
       getOutHelpWidth: () => width,
       getErrHelpWidth: () => width,
     })
-    .addHelpText('after', overview);
+    .addHelpText('after', helpFooter);
   const exit = (code: number): void => {
     exitCode = code;
   };
-  addLifecycle(program, context, exit);
-  addFaults(program, context);
-  addNodes(program, context);
-  addImages(program, context);
-  addInspect(program, context, exit);
-  addAccess(program, context, exit);
-  addRun(program, context, exit, runCommand);
-  addTry(program, context, exit);
-  addDev(program, context, exit);
-  addUpgrade(program, context);
-  addExport(program, context);
-  addCheck(program, context, exit);
-  addCloudConfigs(program, context, exit);
-  const normalizedArgs = sortWords(program, rawArgs);
-  const args = delimitForeignWords(program, gatherSshOptions(normalizedArgs));
+  addLifecycleCommands(program, context, exit);
+  addFaultCommands(program, context);
+  addNodeCommands(program, context);
+  addImageCommands(program, context);
+  addInspectCommands(program, context, exit);
+  addAccessCommands(program, context, exit);
+  addRunCommand(program, context, exit, runCommand);
+  addTryCommand(program, context, exit);
+  addDevCommand(program, context, exit);
+  addUpgradeCommand(program, context);
+  addExportCommand(program, context);
+  addCheckCommands(program, context, exit);
+  addCloudConfigCommands(program, context, exit);
+  const normalizedArgs = normalizeArgs(program, rawArgs);
+  const args = delimitChildArgs(program, wrapSshOptions(normalizedArgs));
   const { command, path } = findCommand(program, args);
-  let style = { ...guessErrorStyle(args), help: path };
+  let style = { ...guessErrorStyle(args), helpTopic: path };
   program.hook('preAction', (_program, actionCommand) => {
     const { output, verbose } = actionCommand.opts<{ output?: string; verbose?: boolean }>();
-    style = { form: output, verbose: verbose === true, help: path };
+    style = { format: output, verbose: verbose === true, helpTopic: path };
   });
   try {
     await program.parseAsync([...args], { from: 'user' });
@@ -93,7 +93,7 @@ function findCommand(
   let command = program;
   const path: string[] = [];
   for (const arg of args.filter((arg) => !arg.startsWith('-'))) {
-    const next = commandNamed(command, arg);
+    const next = findSubcommand(command, arg);
     if (next === undefined) break;
     command = next;
     path.push(next.name());
@@ -108,8 +108,8 @@ async function addClusterSuggestions(
   rawArgs: readonly string[],
 ): Promise<unknown> {
   if (!(error instanceof ClusterError) || error.code !== 'E_UNKNOWN_CLUSTER') return error;
-  const { withMeantCluster } = await import('./words/meant-cluster.js');
-  return withMeantCluster(error, path, rawArgs);
+  const { withClusterSuggestions } = await import('./words/meant-cluster.js');
+  return withClusterSuggestions(error, path, rawArgs);
 }
 
 /**
@@ -118,8 +118,8 @@ async function addClusterSuggestions(
  */
 async function translateSystemError(error: unknown, { home }: Context): Promise<unknown> {
   if (systemErrorCode(error) === undefined || error instanceof CommanderError) return error;
-  const { asUnfitFolder } = await import('@corral/cluster');
-  return asUnfitFolder(error, home);
+  const { explainDirError } = await import('@corral/cluster');
+  return explainDirError(error, home);
 }
 
 async function handleError(
@@ -132,13 +132,13 @@ async function handleError(
   if (error instanceof CommanderError && (error.exitCode === 0 || commanderMessage === '')) {
     return error.exitCode === 0 ? 0 : 2;
   }
-  const { UsageError, exitCodeOf, reportError } = await import('./render/error.js');
+  const { UsageError, errorExitCode, reportError } = await import('./render/error.js');
   const reportedError =
     error instanceof CommanderError
       ? new UsageError(commanderMessage, { code: error.code })
       : await translateSystemError(error, context);
   await reportError(reportedError, context, style);
-  return exitCodeOf(reportedError);
+  return errorExitCode(reportedError);
 }
 
 /**
@@ -153,7 +153,7 @@ function guessErrorStyle(args: readonly string[]): ErrorStyle {
     return /^(?:-o=?|--output=)(.+)$/.exec(arg)?.[1];
   });
   return {
-    form: formats.find((format) => format !== undefined),
+    format: formats.find((format) => format !== undefined),
     verbose: corralArgs.includes('-v'),
   };
 }

@@ -4,15 +4,15 @@ import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { asProcess, hasEngine, inProcess, newHome } from './run.js';
-import type { Ran } from './run.js';
+import { runAsSubprocess, hasDocker, runInProcess, createTempHome } from './run.js';
+import type { RunResult } from './run.js';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 120_000 });
 
-const hasContainers = await hasEngine();
+const hasContainers = await hasDocker();
 
-const home = newHome(afterAll);
-const corral = (...args: readonly string[]): Promise<Ran> => asProcess(args, { home });
+const home = createTempHome(afterAll);
+const corral = (...args: readonly string[]): Promise<RunResult> => runAsSubprocess(args, { home });
 const name = `cli-${process.pid}`;
 const config = `#cloud-config
 coreos:
@@ -68,7 +68,7 @@ describe.runIf(hasContainers)('access to a container node', () => {
 
   it('reads shell commands from stdin without a terminal', async () => {
     const stdin = Buffer.from('echo $CORRAL_NODE_NAME in $PWD; exit 5\n');
-    const result = await inProcess(['shell', 'n1', '-n', name], { home, stdin });
+    const result = await runInProcess(['shell', 'n1', '-n', name], { home, stdin });
 
     expect([result.code, result.stdout]).toEqual([5, 'n1 in /root\n']);
   });
@@ -89,7 +89,7 @@ describe.runIf(hasContainers)('access to a container node', () => {
     const forward = ['-o', 'ExitOnForwardFailure=yes', '-L', `127.0.0.1:${port}:127.0.0.1:2379`];
     let versionBody: Promise<string> | undefined;
     const args = ['ssh', ...forward, 'n1', '-T', '-n', name, 'echo there; exec sleep 60'];
-    const result = await asProcess(args, {
+    const result = await runAsSubprocess(args, {
       home,
       onOutput: (text, kill) => {
         if (!text.includes('there')) return;
@@ -105,7 +105,7 @@ describe.runIf(hasContainers)('access to a container node', () => {
 
   it('exits with 127 if ssh is not installed on the host', async () => {
     const environment = { PATH: '/nowhere' };
-    const result = await inProcess(['ssh', 'n1', '-n', name], { home, environment });
+    const result = await runInProcess(['ssh', 'n1', '-n', name], { home, environment });
 
     expect(result.code).toBe(127);
     expect(result.stderr).toMatch(
@@ -125,7 +125,7 @@ describe.runIf(hasContainers)('access to a container node', () => {
   it('unsets DOCKER_HOST for a node without a reachable Docker daemon', async () => {
     const nodeDockerHost = 'tcp://127.0.0.1:23308';
     const environment = { DOCKER_HOST: nodeDockerHost, CORRAL_NODE_ENGINE: nodeDockerHost };
-    const result = await inProcess(['env', 'w1', '-n', name], { home, environment });
+    const result = await runInProcess(['env', 'w1', '-n', name], { home, environment });
 
     expect(result.code, result.stderr).toBe(0);
     const [workerUrl] = /(?<=^export ETCDCTL_ENDPOINTS=)[^,]+(?=,)/.exec(result.stdout) ?? [];
@@ -159,7 +159,7 @@ describe.runIf(hasContainers)('access to a container node', () => {
   });
 
   it('follows the log until Ctrl-C', async () => {
-    const result = await asProcess(['logs', '-f', '-n', name, 'n1'], {
+    const result = await runAsSubprocess(['logs', '-f', '-n', name, 'n1'], {
       home,
       onOutput: (text, kill) => {
         if (text.includes('ready to serve')) kill('SIGINT');

@@ -6,15 +6,16 @@ import { join } from 'node:path';
 import { urlsForClients } from '@corral/cluster';
 import type { ClusterStatus } from '@corral/cluster';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { readPlace } from '../src/commands/copy.js';
-import { asProcess, inProcess, launcher, newHome } from './run.js';
-import type { Ran } from './run.js';
+import { parseCopyOperand } from '../src/commands/copy.js';
+import { runAsSubprocess, runInProcess, launcher, createTempHome } from './run.js';
+import type { RunResult } from './run.js';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
-const home = newHome(afterAll);
+const home = createTempHome(afterAll);
 const environment = { HOME: home };
-const corral = (...args: readonly string[]): Promise<Ran> => inProcess(args, { home, environment });
+const corral = (...args: readonly string[]): Promise<RunResult> =>
+  runInProcess(args, { home, environment });
 const root = join(home, 'clusters', 'acc', 'nodes', 'n1', 'root');
 
 let upOutput = '';
@@ -59,7 +60,7 @@ describe('exec', () => {
 
   it('forwards a signal to the program and returns its exit code', async () => {
     const script = 'trap "echo stopped; exit 9" TERM; echo ready; while :; do sleep 0.05; done';
-    const result = await asProcess(['exec', 'n1', '--', 'sh', '-c', script], {
+    const result = await runAsSubprocess(['exec', 'n1', '--', 'sh', '-c', script], {
       home,
       onOutput: (text, kill) => {
         if (text === 'ready\n') kill('SIGTERM');
@@ -77,7 +78,7 @@ it('does not start the program if a signal arrives first', async () => {
     ['etcdctl', 'ls'],
   ];
   for (const args of lines) {
-    const result = await inProcess(args, { home, environment, signal });
+    const result = await runInProcess(args, { home, environment, signal });
 
     expect([result.code, result.stdout]).toEqual([130, '']);
   }
@@ -86,7 +87,7 @@ it('does not start the program if a signal arrives first', async () => {
 describe('shell', () => {
   it('reads commands from stdin without a terminal', async () => {
     const stdin = Buffer.from('echo $CORRAL_NODE_NAME; exit 5\n');
-    const result = await inProcess(['shell', 'n1', '-n', 'acc'], { home, environment, stdin });
+    const result = await runInProcess(['shell', 'n1', '-n', 'acc'], { home, environment, stdin });
 
     expect([result.code, result.stdout]).toEqual([5, 'n1\n']);
   });
@@ -149,8 +150,8 @@ describe('env', () => {
     };
     const pythonScript =
       'import os, urllib.request as u; print(u.urlopen(os.environ["CORRAL_URL"] + "/version").status)';
-    const corralWithProxy = (...args: readonly string[]): Promise<Ran> =>
-      inProcess(args, { home, environment: proxyEnvironment });
+    const corralWithProxy = (...args: readonly string[]): Promise<RunResult> =>
+      runInProcess(args, { home, environment: proxyEnvironment });
 
     const { stdout: variables } = await corralWithProxy('env');
     const up = await corralWithProxy('up', 'acc');
@@ -179,7 +180,7 @@ describe('env', () => {
     };
     const userEnvironment = { DOCKER_HOST: 'tcp://h:1', CORRAL_NODE_ENGINE: nodeDockerHost };
     const unset = async (environment: Record<string, string>): Promise<string> =>
-      (await inProcess(['env', '--unset'], { home, environment })).stdout;
+      (await runInProcess(['env', '--unset'], { home, environment })).stdout;
     const unsetAll = `unset ${names} DOCKER_HOST CORRAL_NODE_ENGINE CORRAL_OUTER_ENGINE\n`;
 
     expect(await unset({})).toBe(`unset ${names}\n`);
@@ -192,8 +193,8 @@ describe('env', () => {
 });
 
 describe('etcdctl', () => {
-  const corralV3 = (...args: readonly string[]): Promise<Ran> =>
-    inProcess(args, { home, environment: { ...environment, ETCDCTL_API: '3' } });
+  const corralV3 = (...args: readonly string[]): Promise<RunResult> =>
+    runInProcess(args, { home, environment: { ...environment, ETCDCTL_API: '3' } });
 
   it('infers the API from the command, even if ETCDCTL_API is set', async () => {
     const lines = ['set /both/a 1', 'put both/b 2', 'ls /both', 'get both/b', 'get --prefix both/'];
@@ -234,16 +235,16 @@ describe('etcdctl', () => {
 
   it('suggests the v2 command after an empty v3 result on a terminal', async () => {
     await corral('etcdctl', 'set', '/old/key', 'here');
-    const etcdctl = (live: boolean, ...args: readonly string[]): Promise<Ran> => {
+    const etcdctl = (live: boolean, ...args: readonly string[]): Promise<RunResult> => {
       const options = {
         home,
         environment: { ...environment, ETCDCTL_API: '3' },
         terminal: { live },
       };
-      return inProcess(['etcdctl', ...args], options);
+      return runInProcess(['etcdctl', ...args], options);
     };
 
-    const expectedHint = (line: string): Ran => {
+    const expectedHint = (line: string): RunResult => {
       const stderr = `corral: that key exists in the v2 API: ETCDCTL_API=2 corral etcdctl -n acc ${line}\n`;
       return { code: 0, stdout: '', stderr };
     };
@@ -251,7 +252,7 @@ describe('etcdctl', () => {
     expect(await etcdctl(true, 'get', '--prefix', '/old/')).toEqual(expectedHint('ls /old'));
     expect(await etcdctl(false, 'get', '/old/key')).toEqual({ code: 0, stdout: '', stderr: '' });
     expect(await etcdctl(true, 'get', 'nowhere')).toEqual({ code: 0, stdout: '', stderr: '' });
-    const v2Result = await inProcess(['etcdctl', 'get', '/old/key'], {
+    const v2Result = await runInProcess(['etcdctl', 'get', '/old/key'], {
       home,
       environment: { ...environment, ETCDCTL_API: '2' },
     });
@@ -292,9 +293,9 @@ describe('cp', () => {
     mkdirSync(join(root, 'to'), { recursive: true });
     writeFileSync(join(root, 'from', 'a'), 'a\n');
 
-    const packed = await asProcess(['cp', 'n1:/from', '-', '-n', 'acc'], { home });
+    const packed = await runAsSubprocess(['cp', 'n1:/from', '-', '-n', 'acc'], { home });
     const stdin = Buffer.from(packed.stdout, 'latin1');
-    const unpacked = await inProcess(['cp', '-', 'n1:/to'], { home, environment, stdin });
+    const unpacked = await runInProcess(['cp', '-', 'n1:/to'], { home, environment, stdin });
 
     const names = spawnSync('tar', ['-t'], { input: stdin, encoding: 'utf8' }).stdout;
     expect(names).toBe('from/\nfrom/a\n');
@@ -323,7 +324,7 @@ describe('cp', () => {
     ['a/b:c', { node: undefined, path: 'a/b:c' }],
     ['plain', { node: undefined, path: 'plain' }],
   ])('parses %s as %j', (text, operand) => {
-    expect(readPlace(text)).toEqual(operand);
+    expect(parseCopyOperand(text)).toEqual(operand);
   });
 });
 
@@ -343,8 +344,8 @@ it('rejects exec on a killed node, but still allows cp and logs', async () => {
 });
 
 it('lets a node stop its own cluster, but not remove it', async () => {
-  const runOnNode = (command: string): Promise<Ran> =>
-    asProcess(['exec', 'w1', '--', launcher, command], { home });
+  const runOnNode = (command: string): Promise<RunResult> =>
+    runAsSubprocess(['exec', 'w1', '--', launcher, command], { home });
 
   const removed = await runOnNode('down');
   const execResult = await corral('exec', 'w1', '--', 'true');

@@ -4,13 +4,13 @@ import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import type { ClusterStatus } from '@corral/cluster';
 import { expect, it, onTestFinished } from 'vitest';
-import { environmentOf, inProcess, launcher, newHome } from './run.js';
+import { subprocessEnv, runInProcess, launcher, createTempHome } from './run.js';
 
 it('reports the NOSPACE alarm and prints commands that clear it', async () => {
-  const home = newHome(onTestFinished);
+  const home = createTempHome(onTestFinished);
   const name = `full-${process.pid}`;
   const corral = (line: string) =>
-    inProcess(line.split(' '), { home, environment: { CORRAL_NAME: name } });
+    runInProcess(line.split(' '), { home, environment: { CORRAL_NAME: name } });
   const status = async () => JSON.parse((await corral('status -o json')).stdout) as ClusterStatus;
   onTestFinished(async () => {
     await corral(`down ${name}`);
@@ -37,7 +37,7 @@ it('reports the NOSPACE alarm and prints commands that clear it', async () => {
 
   const commands = [...text.matchAll(/^ {4}(\S.*)$/gm)].map(([, line]) => line);
   const path = `${dirname(launcher)}:${process.env['PATH'] ?? ''}`;
-  const env = { ...environmentOf(home), PATH: path };
+  const env = { ...subprocessEnv(home), PATH: path };
   await promisify(execFile)('sh', ['-ec', commands.join('\n')], { env });
 
   expect((await corral('wait ready')).code).toBe(0);

@@ -3,16 +3,16 @@
 import { join } from 'node:path';
 import type { ClusterStatus } from '@corral/cluster';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
-import { hasEngine, inProcess, newHome } from './run.js';
-import type { Ran } from './run.js';
+import { hasDocker, runInProcess, createTempHome } from './run.js';
+import type { RunResult } from './run.js';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 
-const hasContainers = await hasEngine();
+const hasContainers = await hasDocker();
 
-const home = newHome(afterAll);
+const home = createTempHome(afterAll);
 const examplesDir = join(import.meta.dirname, '../../../examples/architectures');
-const corral = (...args: readonly string[]): Promise<Ran> => inProcess(args, { home });
+const corral = (...args: readonly string[]): Promise<RunResult> => runInProcess(args, { home });
 
 afterEach(async () => {
   await corral('down', '--all');

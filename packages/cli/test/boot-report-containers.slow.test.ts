@@ -3,16 +3,16 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it, vi } from 'vitest';
-import { asProcess, hasEngine, newHome } from './run.js';
-import type { Ran } from './run.js';
+import { runAsSubprocess, hasDocker, createTempHome } from './run.js';
+import type { RunResult } from './run.js';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
-const hasContainers = await hasEngine();
+const hasContainers = await hasDocker();
 
-const home = newHome(afterAll);
+const home = createTempHome(afterAll);
 const name = `report-${process.pid}`;
-const corral = (...args: readonly string[]): Promise<Ran> => asProcess(args, { home });
+const corral = (...args: readonly string[]): Promise<RunResult> => runAsSubprocess(args, { home });
 const config = `#cloud-config
 users:
   - name: ada

@@ -4,16 +4,16 @@ import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { inProcess, newHome } from './run.js';
-import type { Ran } from './run.js';
+import { runInProcess, createTempHome } from './run.js';
+import type { RunResult } from './run.js';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 
-const home = newHome(afterAll);
-const corral = (...args: readonly string[]): Promise<Ran> => inProcess(args, { home });
+const home = createTempHome(afterAll);
+const corral = (...args: readonly string[]): Promise<RunResult> => runInProcess(args, { home });
 const recoveryErrorJson = '"trouble":"waited for health","troubleId":"E_TIMEOUT"';
 /** Limits the request rate to reduce the load on the members. This rate is enough for a verdict. */
-const check = (...args: readonly string[]): Promise<Ran> =>
+const check = (...args: readonly string[]): Promise<RunResult> =>
   corral('check', 'run', '--rate', '50', '--seed', '5', ...args);
 
 afterAll(async () => {
@@ -184,7 +184,7 @@ describe('check of an existing cluster', () => {
   it('stops at Ctrl-C and checks the history recorded so far', async () => {
     const interrupt = new AbortController();
     const line = 'check run --faults none --rate 50 --time 5m -n one --out short';
-    const running = inProcess(line.split(' '), { home, signal: interrupt.signal });
+    const running = runInProcess(line.split(' '), { home, signal: interrupt.signal });
     const client = await Cluster.attach(home, 'one').client();
     await vi.waitFor(() => client.keys.get('/corral-check'), { timeout: 30_000 });
     client.close();

@@ -3,18 +3,18 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
-import { inProcess, newHome } from './run.js';
-import type { Ran } from './run.js';
+import { runInProcess, createTempHome } from './run.js';
+import type { RunResult } from './run.js';
 
 /** Starts the validator, runs `whileServing` once it is ready, and then interrupts it. */
 async function serve(
   args: readonly string[],
-  { PATH = '/nowhere', meanwhile: whileServing = () => Promise.resolve() } = {},
-): Promise<Ran> {
+  { PATH = '/nowhere', whileServing = () => Promise.resolve() } = {},
+): Promise<RunResult> {
   const interrupt = new AbortController();
   let work = Promise.resolve();
-  const result = await inProcess(['cloud-config', 'serve', '--port', '0', ...args], {
-    home: newHome(onTestFinished),
+  const result = await runInProcess(['cloud-config', 'serve', '--port', '0', ...args], {
+    home: createTempHome(onTestFinished),
     environment: { PATH, DISPLAY: ':0' },
     signal: interrupt.signal,
     onStderr: (text) => {
@@ -27,7 +27,7 @@ async function serve(
 }
 
 it('opens the page in a browser and serves it until Ctrl-C', async () => {
-  const binDir = newHome(onTestFinished);
+  const binDir = createTempHome(onTestFinished);
   const urlFile = join(binDir, 'told');
   const opener = `#!/bin/sh\necho "$1" >'${urlFile}.new' && /bin/mv '${urlFile}.new' '${urlFile}'\n`;
   writeFileSync(join(binDir, 'xdg-open'), opener, { mode: 0o755 });
@@ -35,7 +35,7 @@ it('opens the page in a browser and serves it until Ctrl-C', async () => {
   let page = '';
   const { code, stdout } = await serve(['--open'], {
     PATH: binDir,
-    meanwhile: async () => {
+    whileServing: async () => {
       const read = () => (existsSync(urlFile) ? readFileSync(urlFile, 'utf8').trim() : undefined);
       url = await poll(read, {
         clock: systemClock,

@@ -1,13 +1,13 @@
 // Tests `corral cloud-config check` as a subprocess whose stdin is a real pipe.
 import { expect, it, onTestFinished } from 'vitest';
-import { asProcess, launcher, newHome } from './run.js';
+import { runAsSubprocess, launcher, createTempHome } from './run.js';
 
 it('stops reading an endless stdin at the limit, and exits normally', async () => {
   const command = ['sh', '-c', 'yes 2>/dev/null | "$@"', 'sh', launcher];
 
-  const result = await asProcess(['cloud-config', 'check', '-'], {
-    home: newHome(onTestFinished),
-    by: command,
+  const result = await runAsSubprocess(['cloud-config', 'check', '-'], {
+    home: createTempHome(onTestFinished),
+    command,
   });
 
   expect(result).toEqual({

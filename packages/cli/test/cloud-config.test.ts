@@ -3,8 +3,8 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { inProcess, newHome } from './run.js';
-import type { Ran } from './run.js';
+import { runInProcess, createTempHome } from './run.js';
+import type { RunResult } from './run.js';
 
 const validConfig = `#cloud-config
 hostname: n1
@@ -26,10 +26,10 @@ coreos:
 
 /** Writes `files` to a temporary directory, and returns a function that runs `corral cloud-config` there. */
 function createFixture(files: Readonly<Record<string, string>>) {
-  const home = newHome(onTestFinished);
+  const home = createTempHome(onTestFinished);
   for (const [name, text] of Object.entries(files)) writeFileSync(join(home, name), text);
-  const run = (...args: readonly string[]): Promise<Ran> =>
-    inProcess(['cloud-config', ...args], { home });
+  const run = (...args: readonly string[]): Promise<RunResult> =>
+    runInProcess(['cloud-config', ...args], { home });
   return { home, run };
 }
 
@@ -130,7 +130,7 @@ describe('check', () => {
     const { home, run } = createFixture({});
     mkdirSync(join(home, 'files'));
     const stdin = Buffer.from('#cloud-config\nhostname: \u00e9\n', 'latin1');
-    const piped = await inProcess(['cloud-config', 'check', '-'], { home, stdin });
+    const piped = await runInProcess(['cloud-config', 'check', '-'], { home, stdin });
     const directory = await run('check', 'files/');
     const missing = await run('check', 'gone.yaml');
 
@@ -285,7 +285,7 @@ describe('a cloud-config larger than 1 MiB', () => {
   it('is reported as a finding by check, from a file or stdin', async () => {
     const { home } = createFixture({ 'a.yaml': oversizedConfig });
 
-    const { code, stdout } = await inProcess(
+    const { code, stdout } = await runInProcess(
       ['cloud-config', 'check', '-o', 'json', 'a.yaml', '-'],
       {
         home,

@@ -3,11 +3,11 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { inProcess, newHome } from './run.js';
-import type { Ran } from './run.js';
+import { runInProcess, createTempHome } from './run.js';
+import type { RunResult } from './run.js';
 
-const home = newHome(afterAll);
-const corral = (...args: readonly string[]): Promise<Ran> => inProcess(args, { home });
+const home = createTempHome(afterAll);
+const corral = (...args: readonly string[]): Promise<RunResult> => runInProcess(args, { home });
 const file = join(home, 'a.yaml');
 const text = `#cloud-config
 coreos:
@@ -24,14 +24,14 @@ afterAll(async () => {
 
 it('lists skipped units, and suggests a restart when the file has changed', async () => {
   const args = ['up', 'c', '--central', '1', '--workers', '0', '--cloud-config'];
-  const up = (): Promise<Ran> => corral(...args, `central=${file}`);
+  const up = (): Promise<RunResult> => corral(...args, `central=${file}`);
   // Use a byte order mark and CRLF, as some editors do.
   writeFileSync(file, `\ufeff${text.replaceAll('\n', '\r\n')}`);
   const first = await up();
   const log = await corral('logs', 'n1', '--unit', 'docker', '-n', 'c');
   const repeated = await up();
   writeFileSync(file, `${text}write_files: [{path: /etc/added, content: now}]\n`);
-  const bootId = (): Promise<Ran> =>
+  const bootId = (): Promise<RunResult> =>
     corral('exec', 'n1', '-n', 'c', '--', 'cat', '/proc/sys/kernel/random/boot_id');
   const before = await bootId();
   const rebooted = await corral('node', 'reboot', 'n1', '-n', 'c');

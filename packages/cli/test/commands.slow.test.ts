@@ -4,8 +4,8 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { asProcess, inProcess, newHome } from './run.js';
-import type { Ran } from './run.js';
+import { runAsSubprocess, runInProcess, createTempHome } from './run.js';
+import type { RunResult } from './run.js';
 
 type Status = {
   readonly schema: number;
@@ -22,16 +22,18 @@ type Status = {
   }[];
 };
 
-const home = newHome(afterAll);
+const home = createTempHome(afterAll);
 const environment = { HOME: home };
-const corral = (...args: readonly string[]): Promise<Ran> => inProcess(args, { home, environment });
-const corralBinary = (...args: readonly string[]): Promise<Ran> => asProcess(args, { home });
+const corral = (...args: readonly string[]): Promise<RunResult> =>
+  runInProcess(args, { home, environment });
+const corralBinary = (...args: readonly string[]): Promise<RunResult> =>
+  runAsSubprocess(args, { home });
 const corralJson = async (...args: readonly string[]): Promise<Status> => {
   const result = await corral(...args, '-o', 'json');
   expect(result.code, result.stderr).toBe(0);
   return JSON.parse(result.stdout) as Status;
 };
-let up: Ran;
+let up: RunResult;
 
 beforeAll(async () => {
   up = await corralBinary('up', '--central', '3', '--workers', '1', '--failover', 'quick');
@@ -315,7 +317,7 @@ describe('injecting and healing faults', () => {
 
   it('cuts a link in one direction for a limited time', async () => {
     const args = ['fault', 'cut', 'n1:w1', '--for', '10m'];
-    const cut = await inProcess(args, { home, environment, terminal: { live: true } });
+    const cut = await runInProcess(args, { home, environment, terminal: { live: true } });
     const faultList = await corral('fault', 'ls');
     await corral('fault', 'heal', '--all');
 

@@ -3,18 +3,21 @@
 // cluster, and each leaves it healthy.
 import type { ClusterStatus } from '@corral/cluster';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { inProcess, newHome } from './run.js';
-import type { Ran } from './run.js';
+import { runInProcess, createTempHome } from './run.js';
+import type { RunResult } from './run.js';
 
-const home = newHome(afterAll);
+const home = createTempHome(afterAll);
 const name = `safe-${process.pid}`;
 const unreachableUrl = 'http://127.0.0.1:9';
 /** The client URLs that `corral env` prints. */
 let urls: readonly string[] = [];
 let workerUrl = '';
 
-function corral(line: string, environment: Record<string, string> = {}): Promise<Ran> {
-  return inProcess(line.split(' '), { home, environment: { CORRAL_NAME: name, ...environment } });
+function corral(line: string, environment: Record<string, string> = {}): Promise<RunResult> {
+  return runInProcess(line.split(' '), {
+    home,
+    environment: { CORRAL_NAME: name, ...environment },
+  });
 }
 
 async function corralOk(line: string, environment?: Record<string, string>): Promise<string> {

@@ -5,16 +5,16 @@ import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { packageNames } from '@corral/kit';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { asProcess, inProcess, newHome } from './run.js';
-import type { Ran } from './run.js';
+import { runAsSubprocess, runInProcess, createTempHome } from './run.js';
+import type { RunResult } from './run.js';
 
 // A type check takes about ten seconds, and longer on a shared machine.
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 120_000 });
 
 const repository = join(import.meta.dirname, '..', '..', '..');
-const home = newHome(afterAll);
-const tree = join(newHome(afterAll), 'tree');
-const corral = (...args: readonly string[]): Promise<Ran> => inProcess(args, { home });
+const home = createTempHome(afterAll);
+const tree = join(createTempHome(afterAll), 'tree');
+const corral = (...args: readonly string[]): Promise<RunResult> => runInProcess(args, { home });
 /** The client URL of each node, by name. */
 const urlsByNode = new Map<string, string>();
 
@@ -153,7 +153,7 @@ describe('corral dev', () => {
     setVersion('etcdctl', '2.3.54');
     const interrupt = new AbortController();
 
-    const { code, stdout, stderr } = await inProcess(
+    const { code, stdout, stderr } = await runInProcess(
       ['dev', 'etcdctl', 'w1', '--check', '--from', tree],
       {
         home,
@@ -258,7 +258,7 @@ describe('corral dev', () => {
 
   it('installs etcdctl for exec without restarting anything', async () => {
     const before = (await corral('status', '-o', 'json')).stdout;
-    const which = (): Promise<Ran> => corral('exec', 'n1', '--', 'which', 'etcdctl');
+    const which = (): Promise<RunResult> => corral('exec', 'n1', '--', 'which', 'etcdctl');
     setVersion('etcdctl', '2.3.58');
 
     const { stdout } = await corral('dev', 'etcdctl', '--from', tree);
@@ -314,7 +314,7 @@ describe('corral dev --watch', () => {
     let deployCount = 0;
     setVersion('etcdctl', '2.3.60');
 
-    const { code, stdout, stderr } = await asProcess([...args, '-n', 'hack'], {
+    const { code, stdout, stderr } = await runAsSubprocess([...args, '-n', 'hack'], {
       home,
       onOutput: (text, kill) => {
         const isDeployed = /is installed on n1/.test(text);

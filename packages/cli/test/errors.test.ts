@@ -5,10 +5,10 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { inProcess, newHome } from './run.js';
+import { runInProcess, createTempHome } from './run.js';
 
-const run = (...args: readonly string[]): ReturnType<typeof inProcess> =>
-  inProcess(args, { home: newHome(onTestFinished) });
+const run = (...args: readonly string[]): ReturnType<typeof runInProcess> =>
+  runInProcess(args, { home: createTempHome(onTestFinished) });
 
 describe('an invalid command line', () => {
   it.each([
@@ -74,10 +74,10 @@ describe('an invalid command line', () => {
   });
 
   it('gets a suggestion even if the clusters cannot be listed', async () => {
-    const home = newHome(onTestFinished);
+    const home = createTempHome(onTestFinished);
     writeFileSync(join(home, 'clusters'), '');
 
-    expect((await inProcess(['rm', 'n1'], { home })).stderr).toContain('corral node rm n1\n');
+    expect((await runInProcess(['rm', 'n1'], { home })).stderr).toContain('corral node rm n1\n');
   });
 
   it('prints --help to stdout and exits with 0', async () => {
@@ -109,7 +109,7 @@ describe('a missing resource', () => {
     const script = 'set -e; eval "$("$0" "$1" env -n nowhere)"; echo went on';
     const corral = join(import.meta.dirname, '../bin/corral.js');
     const args = ['-c', script, process.execPath, corral];
-    const env = { ...process.env, CORRAL_HOME: newHome(onTestFinished) };
+    const env = { ...process.env, CORRAL_HOME: createTempHome(onTestFinished) };
     const result = spawnSync('sh', args, { env, encoding: 'utf8' });
 
     expect(result).toMatchObject({ status: 1, stdout: '' });
@@ -119,7 +119,10 @@ describe('a missing resource', () => {
   it('reports an unreachable Docker daemon', async () => {
     const environment = { DOCKER_HOST: 'unix:///nowhere/docker.sock' };
     const args = ['up', '--runtime', 'docker'];
-    const { code, stderr } = await inProcess(args, { home: newHome(onTestFinished), environment });
+    const { code, stderr } = await runInProcess(args, {
+      home: createTempHome(onTestFinished),
+      environment,
+    });
 
     expect(code).toBe(5);
     expect(stderr).toMatch(/E_NO_DOCKER \(5\) {2}cannot connect to a Docker daemon/);
@@ -128,7 +131,7 @@ describe('a missing resource', () => {
   });
 
   it('reports an unusable state directory in up and run', async () => {
-    const file = join(newHome(onTestFinished), 'file');
+    const file = join(createTempHome(onTestFinished), 'file');
     writeFileSync(file, '');
     const home = join(file, 'home');
     const environment = { CORRAL_RUNTIME: 'process' };
@@ -138,7 +141,7 @@ describe('a missing resource', () => {
       ['up', '--dry-run'],
       ['run', 'true'],
     ]) {
-      const { code, stderr } = await inProcess(args, { home, folder: '/', environment });
+      const { code, stderr } = await runInProcess(args, { home, cwd: '/', environment });
 
       expect(code, args.join(' ')).toBe(5);
       expect(stderr).toContain(
@@ -158,14 +161,14 @@ describe('a missing resource', () => {
 
 describe('a cluster with a corrupt plan', () => {
   it('is reported by ls and can be removed by down', async () => {
-    const home = newHome(onTestFinished);
+    const home = createTempHome(onTestFinished);
     const clusterDir = join(home, 'clusters', 'torn');
     mkdirSync(clusterDir, { recursive: true });
     writeFileSync(join(clusterDir, 'plan.json'), '');
 
-    const list = await inProcess(['ls'], { home });
-    const status = await inProcess(['status'], { home });
-    const down = await inProcess(['down'], { home });
+    const list = await runInProcess(['ls'], { home });
+    const status = await runInProcess(['status'], { home });
+    const down = await runInProcess(['down'], { home });
 
     expect([list.code, status.code, down.code]).toEqual([0, 8, 0]);
     expect(list.stderr).toContain('torn: the plan of cluster "torn" cannot be read');
@@ -174,13 +177,13 @@ describe('a cluster with a corrupt plan', () => {
   });
 
   it('must be named in down if there are several clusters', async () => {
-    const home = newHome(onTestFinished);
+    const home = createTempHome(onTestFinished);
     for (const name of ['a', 'b']) {
       mkdirSync(join(home, 'clusters', name), { recursive: true });
       writeFileSync(join(home, 'clusters', name, 'plan.json'), '');
     }
 
-    const { code, stderr } = await inProcess(['down'], { home });
+    const { code, stderr } = await runInProcess(['down'], { home });
 
     expect(code).toBe(2);
     expect(stderr).toContain('there are several clusters (a, b): specify one, or use --all');
@@ -190,9 +193,9 @@ describe('a cluster with a corrupt plan', () => {
 
 describe('up with invalid input', () => {
   it('rejects an invalid name or node count, and creates nothing', async () => {
-    const home = newHome(onTestFinished);
-    const badName = await inProcess(['up', 'My Cluster'], { home });
-    const badCount = await inProcess(['up', '--central', '0'], { home });
+    const home = createTempHome(onTestFinished);
+    const badName = await runInProcess(['up', 'My Cluster'], { home });
+    const badCount = await runInProcess(['up', '--central', '0'], { home });
 
     expect([badName.code, badCount.code]).toEqual([8, 8]);
     expect(badName.stderr).toContain('"My Cluster" is not a valid cluster name');
@@ -201,14 +204,16 @@ describe('up with invalid input', () => {
   });
 
   it('shows an unknown cloud-config key with its location and a suggestion', async () => {
-    const home = newHome(onTestFinished);
+    const home = createTempHome(onTestFinished);
     const file = join(home, 'central.yaml');
     writeFileSync(
       file,
       '#cloud-config\n\ncoreos:\n  etcd2:\n    advertise-client-url: http://$private_ipv4:2379\n',
     );
 
-    const { code, stderr } = await inProcess(['up', '--cloud-config', `central=${file}`], { home });
+    const { code, stderr } = await runInProcess(['up', '--cloud-config', `central=${file}`], {
+      home,
+    });
 
     expect(code).toBe(8);
     expect(stderr).toContain(`E_CLOUD_CONFIG (8)  ${file}:5:5`);
@@ -219,23 +224,25 @@ describe('up with invalid input', () => {
   });
 
   it('shows a message for each error in a cloud-config', async () => {
-    const home = newHome(onTestFinished);
+    const home = createTempHome(onTestFinished);
     const file = join(home, 'central.yaml');
     writeFileSync(file, '#cloud-config\nhostnam: a\ncoreos:\n  unit: []\n');
 
-    const { stderr } = await inProcess(['up', '--cloud-config', `central=${file}`], { home });
+    const { stderr } = await runInProcess(['up', '--cloud-config', `central=${file}`], { home });
 
     expect(stderr).toMatch(/unrecognized key "hostnam"; did you mean hostname\?.*and 1 more/);
     expect(stderr).toContain('  |   ^ unrecognized key "unit"; did you mean units?\n');
   });
 
   it('shows the first 20 errors of a cloud-config and counts the rest', async () => {
-    const home = newHome(onTestFinished);
+    const home = createTempHome(onTestFinished);
     const file = join(home, 'central.yaml');
     const keys = Array.from({ length: 200 }, (_, i) => `key${i}: 1`);
     writeFileSync(file, `#cloud-config\n{${keys.join(', ')}}\n`);
 
-    const { code, stderr } = await inProcess(['up', '--cloud-config', `central=${file}`], { home });
+    const { code, stderr } = await runInProcess(['up', '--cloud-config', `central=${file}`], {
+      home,
+    });
 
     expect(stderr.match(/^ {2}2 \| /gm)).toHaveLength(20);
     expect(stderr).toContain(
@@ -245,12 +252,12 @@ describe('up with invalid input', () => {
   });
 
   it('rejects a central cloud-config without etcd settings', async () => {
-    const home = newHome(onTestFinished);
+    const home = createTempHome(onTestFinished);
     const file = join(home, 'central.yaml');
     writeFileSync(file, '#cloud-config\nhostname: alone\n');
     const args = ['up', '--central', '1', '--cloud-config', `central=${file}`];
 
-    const { code, stderr } = await inProcess(args, { home });
+    const { code, stderr } = await runInProcess(args, { home });
 
     expect(code).toBe(8);
     expect(stderr).toContain(
@@ -260,11 +267,13 @@ describe('up with invalid input', () => {
   });
 
   it('rejects a cloud-config that is not valid YAML', async () => {
-    const home = newHome(onTestFinished);
+    const home = createTempHome(onTestFinished);
     const file = join(home, 'central.yaml');
     writeFileSync(file, '#cloud-config\ncoreos:\n  etcd2: [1, 2\n');
 
-    const { code, stderr } = await inProcess(['up', '--cloud-config', `central=${file}`], { home });
+    const { code, stderr } = await runInProcess(['up', '--cloud-config', `central=${file}`], {
+      home,
+    });
 
     expect(code).toBe(8);
     expect(stderr).toMatch(new RegExp(`${file}:\\d+:\\d+ `));
@@ -288,7 +297,7 @@ describe('up with invalid input', () => {
   });
 
   it('reports a port that another program holds on all addresses', async () => {
-    const home = newHome(onTestFinished);
+    const home = createTempHome(onTestFinished);
     const file = join(home, 'central.yaml');
     const server = createServer();
     server.listen({ host: '0.0.0.0', port: 0 });
@@ -301,7 +310,7 @@ describe('up with invalid input', () => {
     );
 
     const args = ['up', '--cloud-config', `central=${file}`, '--central', '1', '--workers', '0'];
-    const { code, stderr } = await inProcess(args, { home });
+    const { code, stderr } = await runInProcess(args, { home });
 
     expect(code).toBe(5);
     expect(stderr).toMatch(

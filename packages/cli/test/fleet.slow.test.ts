@@ -2,21 +2,21 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { inProcess, newHome } from './run.js';
-import type { Ran } from './run.js';
+import { runInProcess, createTempHome } from './run.js';
+import type { RunResult } from './run.js';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 120_000 });
 
-const home = newHome(afterAll);
+const home = createTempHome(afterAll);
 /** Corral must ignore the fleetctl settings in the user's environment. */
 const environment = {
   FLEETCTL_ENDPOINT: `unix://${home}/none.sock`,
   FLEETCTL_TUNNEL: '127.0.0.1',
   FLEETCTL_DRIVER: 'API',
 };
-const corral = (...args: readonly string[]): Promise<Ran> =>
-  inProcess(args, { home, environment, stdin: Buffer.alloc(0) });
-const fleetctl = (line: string): Promise<Ran> =>
+const corral = (...args: readonly string[]): Promise<RunResult> =>
+  runInProcess(args, { home, environment, stdin: Buffer.alloc(0) });
+const fleetctl = (line: string): Promise<RunResult> =>
   corral('fleetctl', ...line.split(' ').map((arg) => arg.replace(/^\.\//, `${home}/`)));
 
 const config = `#cloud-config

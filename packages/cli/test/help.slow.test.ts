@@ -3,11 +3,11 @@
 import { exitCodes } from '@corral/cluster';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { explanations } from '../src/commands/help/explanations.js';
-import { near } from '../src/words/near.js';
-import { inProcess, newHome } from './run.js';
+import { findSimilar } from '../src/words/near.js';
+import { runInProcess, createTempHome } from './run.js';
 
-const run = (...args: readonly string[]): ReturnType<typeof inProcess> =>
-  inProcess(args, { home: newHome(onTestFinished) });
+const run = (...args: readonly string[]): ReturnType<typeof runInProcess> =>
+  runInProcess(args, { home: createTempHome(onTestFinished) });
 
 describe('corral help', () => {
   it.each([...Object.entries(exitCodes), ['E_BUG', 10] as const])(
@@ -142,10 +142,10 @@ it.each([
   ['xy', []],
   ['wholly-other', []],
 ])('matches %s to %j by prefix or by edit distance', (input, expected) => {
-  expect(near(input, commands)).toEqual(expected);
+  expect(findSimilar(input, commands)).toEqual(expected);
 });
 
 it('returns at most three suggestions and ignores leading dashes', () => {
-  expect(near('a', ['ab', 'ac', 'ad', 'ae'])).toEqual(['ab', 'ac', 'ad']);
-  expect(near('--cnetral', ['--central', '--workers', '--help'])).toEqual(['--central']);
+  expect(findSimilar('a', ['ab', 'ac', 'ad', 'ae'])).toEqual(['ab', 'ac', 'ad']);
+  expect(findSimilar('--cnetral', ['--central', '--workers', '--help'])).toEqual(['--central']);
 });

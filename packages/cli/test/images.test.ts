@@ -6,15 +6,15 @@ import { join } from 'node:path';
 import { writeFileSync } from 'node:fs';
 import { imageTargets } from '@corral/cluster/images';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { inProcess, newHome } from './run.js';
-import type { Ran } from './run.js';
+import { runInProcess, createTempHome } from './run.js';
+import type { RunResult } from './run.js';
 
 const noDockerEnvironment = { DOCKER_HOST: 'unix:///nowhere/docker.sock' };
 
 const run = (
   args: readonly string[],
   environment: Record<string, string> = noDockerEnvironment,
-): Promise<Ran> => inProcess(args, { home: newHome(onTestFinished), environment });
+): Promise<RunResult> => runInProcess(args, { home: createTempHome(onTestFinished), environment });
 
 /**
  * Starts a fake Docker daemon that serves `responses` by path. Returns its `DOCKER_HOST` and the
@@ -22,7 +22,7 @@ const run = (
  */
 async function startFakeDocker(responses: Readonly<Record<string, unknown>>): Promise<{
   readonly environment: Record<string, string>;
-  readonly asked: readonly string[];
+  readonly requests: readonly string[];
 }> {
   const requests: string[] = [];
   const routes: Readonly<Record<string, unknown>> = {
@@ -47,7 +47,7 @@ async function startFakeDocker(responses: Readonly<Record<string, unknown>>): Pr
   });
   const address = server.address();
   const port = typeof address === 'object' ? address?.port : undefined;
-  return { environment: { DOCKER_HOST: `tcp://127.0.0.1:${String(port)}` }, asked: requests };
+  return { environment: { DOCKER_HOST: `tcp://127.0.0.1:${String(port)}` }, requests };
 }
 
 const images = [
@@ -94,7 +94,7 @@ describe('image command errors', () => {
   });
 
   it('rejects a directory before contacting Docker', async () => {
-    const directory = newHome(onTestFinished);
+    const directory = createTempHome(onTestFinished);
 
     const { code, stderr } = await run(['image', 'load', directory]);
 
@@ -113,7 +113,7 @@ describe('image command errors', () => {
   );
 
   it('reports a missing base image without pulling it', async () => {
-    const { environment, asked: requests } = await startFakeDocker({});
+    const { environment, requests } = await startFakeDocker({});
 
     const { code, stderr } = await run(['image', 'build', '--base', 'mine:1'], environment);
 
@@ -136,14 +136,14 @@ describe('image command errors', () => {
 });
 
 it('checks the cloud-configs and the disk space before up builds the node image', async () => {
-  const { environment, asked: requests } = await startFakeDocker({
+  const { environment, requests } = await startFakeDocker({
     '/info': { CgroupVersion: '1', DockerRootDir: '/proc' },
     '/networks': [],
     '/containers/json': [],
     '/volumes': { Volumes: [] },
   });
 
-  const dir = newHome(onTestFinished);
+  const dir = createTempHome(onTestFinished);
   const file = join(dir, 'central.yaml');
   writeFileSync(file, '#cloud-config\nhostnam: a\n');
   // A fake mmdebstrap, so that the test does not depend on the host's tools. It is never run.
@@ -206,7 +206,7 @@ describe('image ls', () => {
 
 describe('image rm and image load', () => {
   it('prints the removed references', async () => {
-    const { environment, asked: requests } = await startFakeDocker({
+    const { environment, requests } = await startFakeDocker({
       '/images/json': images,
       '/images/corral/etcd2:aaa': [],
       '/images/corral/etcd2:latest': [],
@@ -223,7 +223,7 @@ describe('image rm and image load', () => {
     const { environment } = await startFakeDocker({
       '/images/load': { stream: 'Loaded image: corral/node:old\n' },
     });
-    const file = join(newHome(onTestFinished), 'node.tar');
+    const file = join(createTempHome(onTestFinished), 'node.tar');
     writeFileSync(file, 'tar');
 
     const { code, stdout, stderr } = await run(['image', 'load', file], environment);

@@ -6,9 +6,9 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { garbageText } from '../src/commands/down.js';
-import { asProcess, inProcess, launcher, newHome } from './run.js';
-import type { Ran } from './run.js';
+import { describeGarbage } from '../src/commands/down.js';
+import { runAsSubprocess, runInProcess, launcher, createTempHome } from './run.js';
+import type { RunResult } from './run.js';
 
 // Most tests boot and remove a cluster of several processes, possibly on a loaded machine.
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
@@ -17,8 +17,8 @@ const smallCluster = ['--central', '1', '--workers', '1'];
 /** Commands that the test does not kill run in this process, which is faster. */
 const createCorral =
   (home: string) =>
-  (...args: readonly string[]): Promise<Ran> =>
-    inProcess(args, { home });
+  (...args: readonly string[]): Promise<RunResult> =>
+    runInProcess(args, { home });
 
 /**
  * Returns the PIDs of all processes of the clusters in `home`. Nodes are identified by
@@ -114,7 +114,7 @@ async function fetchClientUrls(home: string): Promise<string[]> {
 }
 
 function createHomeWithCleanup(): string {
-  const home = newHome(onTestFinished);
+  const home = createTempHome(onTestFinished);
   onTestFinished(async () => {
     await createCorral(home)('down', '--all');
   });
@@ -127,7 +127,7 @@ describe('killing up midway', () => {
     async (step) => {
       const home = createHomeWithCleanup();
       let killed = false;
-      await asProcess(['up', ...smallCluster], {
+      await runAsSubprocess(['up', ...smallCluster], {
         home,
         onOutput: (text, kill) => {
           if (killed || !text.includes(`ok ${step}`)) return;
@@ -159,7 +159,7 @@ describe('killing up midway', () => {
   it('undoes the boot on SIGTERM and reports that', async () => {
     const home = createHomeWithCleanup();
     let isSignaled = false;
-    const { code, stderr } = await asProcess(['up', ...smallCluster], {
+    const { code, stderr } = await runAsSubprocess(['up', ...smallCluster], {
       home,
       onOutput: (text, kill) => {
         if (isSignaled || !text.includes('ok discovery')) return;
@@ -177,7 +177,7 @@ describe('killing up midway', () => {
 
 describe('a running cluster', () => {
   const cleanups: (() => void)[] = [];
-  const home = newHome((cleanup) => cleanups.push(cleanup));
+  const home = createTempHome((cleanup) => cleanups.push(cleanup));
   const corral = createCorral(home);
   const file = join(home, 'units.yaml');
   const upArgs = ['up', ...smallCluster, '--cloud-config', `central=${file}`];
@@ -195,7 +195,10 @@ describe('a running cluster', () => {
   });
 
   it('is created by two concurrent up commands, which both succeed', async () => {
-    const ups = await Promise.all([asProcess(upArgs, { home }), asProcess(upArgs, { home })]);
+    const ups = await Promise.all([
+      runAsSubprocess(upArgs, { home }),
+      runAsSubprocess(upArgs, { home }),
+    ]);
 
     for (const { code, stderr } of ups) expect(code, stderr).toBe(0);
     expect((await corral('status')).stdout).toMatch(/^HEALTHY/);
@@ -208,7 +211,7 @@ describe('a running cluster', () => {
   ] as const)('can be watched with status -w until %s', async (signal, exitCode) => {
     await ensureUp();
 
-    const { code } = await asProcess(['status', '-w'], {
+    const { code } = await runAsSubprocess(['status', '-w'], {
       home,
       onOutput: (text, kill) => {
         if (text.includes('HEALTHY')) kill(signal);
@@ -224,9 +227,9 @@ describe('a running cluster', () => {
   ])('keeps status -w running on SIGHUP %s', async (_label, command, environment) => {
     await ensureUp();
 
-    const { code, stderr } = await asProcess(['status', '-w'], {
+    const { code, stderr } = await runAsSubprocess(['status', '-w'], {
       home,
-      by: command,
+      command,
       environment,
       onOutput: (text, kill) => {
         if (!text.includes('HEALTHY')) return;
@@ -313,7 +316,7 @@ it('lists the clusters that gc skips because they are already shutting down', ()
     folders: [],
   };
 
-  expect(garbageText(garbage, false)).toBe(
+  expect(describeGarbage(garbage, false)).toBe(
     'killed 0 processes; removed 2 Docker resources; no partly created clusters\n' +
       'skipped, because their cluster daemons are already shutting them down: dying other\n',
   );

@@ -1,6 +1,6 @@
 // Tests `--tail` on logs that are read in chunks.
 import { expect, it } from 'vitest';
-import { showKnown } from '../src/commands/logs/known-lines.js';
+import { printBacklog } from '../src/commands/logs/known-lines.js';
 
 const line = (time: number) => ({ node: 'n1', text: `${time}`, time: `${time}` });
 
@@ -15,10 +15,10 @@ it.each([
   const logs = { next: () => Promise.resolve(chunks.shift() ?? []), remainder: () => [line(9)] };
   const printed: string[] = [];
 
-  const options = { logs, fits: () => true, events: [], tail, isFollowed: false };
-  const result = await showKnown(options, (entry) =>
+  const options = { logs, matches: () => true, events: [], tail, isFollowing: false };
+  const result = await printBacklog(options, (entry) =>
     printed.push('text' in entry ? entry.text : ''),
   );
 
-  expect([printed.join(''), result]).toEqual([expected, { isNothing: false, isCut: isTruncated }]);
+  expect([printed.join(''), result]).toEqual([expected, { isEmpty: false, isTruncated }]);
 });

@@ -14,6 +14,6 @@ it('returns each event once, even if IDs and times are in different orders', asy
   };
   const events = new LogEvents(cluster as Cluster);
 
-  expect(await events.past()).toHaveLength(2);
-  expect(await events.past()).toEqual([]);
+  expect(await events.readPast()).toHaveLength(2);
+  expect(await events.readPast()).toEqual([]);
 });

@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { inProcess, newHome } from './run.js';
+import { runInProcess, createTempHome } from './run.js';
 
 const config = `#cloud-config
 users:
@@ -25,11 +25,11 @@ coreos:
 `;
 
 it('counts failed cloud-config parts in the headline, and fails with --strict', async () => {
-  const home = newHome(onTestFinished);
+  const home = createTempHome(onTestFinished);
   const file = join(home, 'central.yaml');
   writeFileSync(file, config);
   const environment = { CORRAL_RUNTIME: 'process' };
-  const corral = (...args: readonly string[]) => inProcess(args, { home, environment });
+  const corral = (...args: readonly string[]) => runInProcess(args, { home, environment });
 
   const clusterArgs = ['--central', '1', '--workers', '0', '--cloud-config', `central=${file}`];
   const up = await corral('up', 'part', ...clusterArgs);

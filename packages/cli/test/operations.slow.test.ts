@@ -13,13 +13,13 @@ import {
 import { dirname, join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { asProcess, inProcess, newHome } from './run.js';
-import type { Ran } from './run.js';
+import { runAsSubprocess, runInProcess, createTempHome } from './run.js';
+import type { RunResult } from './run.js';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
-const home = newHome(afterAll);
-const corral = (...args: readonly string[]): Promise<Ran> => inProcess(args, { home });
+const home = createTempHome(afterAll);
+const corral = (...args: readonly string[]): Promise<RunResult> => runInProcess(args, { home });
 const smallCluster = ['--central', '1', '--workers', '1'];
 const planFile = join(home, 'clusters', 'ops', 'plan.json');
 const logFile = join(home, 'clusters', 'ops', 'nodes', 'n1', 'log', 'etcd2.service.log');
@@ -64,8 +64,8 @@ describe('output formats', () => {
 
   it('truncates table rows on a narrow ASCII terminal, but not JSON', async () => {
     const terminal = { screen: true, width: 20, unicode: false };
-    const { stdout } = await inProcess(['status'], { home, terminal });
-    const json = await inProcess(['status', '-o', 'json'], { home, terminal });
+    const { stdout } = await runInProcess(['status'], { home, terminal });
+    const json = await runInProcess(['status', '-o', 'json'], { home, terminal });
 
     const table = stdout.split('\n').filter((line) => /^(NODE|n1|w1)/.test(line));
     expect(table.map((line) => line.length)).toEqual([22, 22, 22]);
@@ -147,7 +147,7 @@ it.each(['corral', 'etcd'])(
 
 it('leaves no data behind when an export is interrupted', async () => {
   const args = ['export', 'compose', 'ops', '--data', join(home, 'cut')];
-  const { code, stdout } = await inProcess(args, { home, signal: AbortSignal.abort() });
+  const { code, stdout } = await runInProcess(args, { home, signal: AbortSignal.abort() });
 
   expect([code, stdout]).toEqual([130, '']);
   expect(readdirSync(home).filter((name) => name.startsWith('cut'))).toEqual([]);
@@ -159,7 +159,7 @@ describe('cluster selection', () => {
     const explicit = await corral('status', '-n', 'ops');
     const quiet = await corral('status', '-q');
     const environment = { CORRAL_NAME: 'ops' };
-    const fromEnvironment = await inProcess(['status'], { home, environment });
+    const fromEnvironment = await runInProcess(['status'], { home, environment });
 
     expect(implicit.stderr).toBe('cluster "ops" (the only one)\n');
     expect(fromEnvironment.stderr).toBe('cluster "ops" (CORRAL_NAME)\n');
@@ -236,7 +236,7 @@ describe('destructive commands', () => {
       return Promise.resolve('');
     };
 
-    const { code, stderr } = await inProcess(['up', 'ops', '--recreate', ...smallCluster], {
+    const { code, stderr } = await runInProcess(['up', 'ops', '--recreate', ...smallCluster], {
       home,
       ask: prompt,
     });
@@ -281,12 +281,12 @@ describe('timeouts and long-running commands', () => {
   });
 
   it('exits status -w and logs -f with 130 on Ctrl-C', async () => {
-    const runUntilOutput = (args: readonly string[], expected: string): Promise<Ran> => {
+    const runUntilOutput = (args: readonly string[], expected: string): Promise<RunResult> => {
       const interrupt = new AbortController();
       const onStdout = (text: string): void => {
         if (text.includes(expected)) interrupt.abort();
       };
-      return inProcess([...args, '-n', 'ops'], { home, signal: interrupt.signal, onStdout });
+      return runInProcess([...args, '-n', 'ops'], { home, signal: interrupt.signal, onStdout });
     };
     const watched = await runUntilOutput(['status', '-w'], 'HEALTHY');
     const followed = await runUntilOutput(['logs', '-f'], '{"time"');
@@ -299,7 +299,7 @@ describe('timeouts and long-running commands', () => {
   it('follows the log of a unit that does not exist yet', async () => {
     const lateLog = join(dirname(logFile), 'late.service.log');
     let output = '';
-    const result = await asProcess(['logs', '-f', 'n1', '--unit', 'late', '-n', 'ops'], {
+    const result = await runAsSubprocess(['logs', '-f', 'n1', '--unit', 'late', '-n', 'ops'], {
       home,
       onOutput: (text, kill) => {
         output += text;
@@ -315,13 +315,13 @@ describe('timeouts and long-running commands', () => {
 
   it('shows events in logs -f on a terminal or with --events', async () => {
     const interrupt = new AbortController();
-    const output = { screen: '', pipe: '', asked: '' };
+    const output = { screen: '', pipe: '', withEvents: '' };
     const follow = (
       target: keyof typeof output,
       screen: boolean,
       ...extraArgs: string[]
-    ): Promise<Ran> =>
-      inProcess(['logs', '-f', '-n', 'ops', ...extraArgs], {
+    ): Promise<RunResult> =>
+      runInProcess(['logs', '-f', '-n', 'ops', ...extraArgs], {
         home,
         signal: interrupt.signal,
         terminal: { screen },
@@ -335,7 +335,7 @@ describe('timeouts and long-running commands', () => {
     // Wait until the commands have started following.
     await vi.waitFor(() => {
       expect(output.screen).toMatch(/^-- .*n1 became leader/m);
-      expect(output.asked).toContain('n1 became leader');
+      expect(output.withEvents).toContain('n1 became leader');
     }, 30_000);
 
     await corral('fault', 'kill', 'w1', '-n', 'ops');
@@ -343,13 +343,13 @@ describe('timeouts and long-running commands', () => {
     await corral('start', 'ops');
     await vi.waitFor(() => {
       expect(output.screen).toMatch(/w1 was killed[^]+\n-- \S+ {2}n1 became leader, term \d+ --\n/);
-      expect(output.asked).toMatch(/"msg":"n1 became leader[^]+"msg":"n1 became leader/);
+      expect(output.withEvents).toMatch(/"msg":"n1 became leader[^]+"msg":"n1 became leader/);
     }, 30_000);
     interrupt.abort();
     await Promise.all(following);
 
     expect(output.screen).toMatch(/^-- [\d:.]+ {2}fault #1: w1 was killed --$/m);
-    const events = output.asked
+    const events = output.withEvents
       .trimEnd()
       .split('\n')
       .map((line) => JSON.parse(line.replace(/^-- {2}/, '')) as { readonly msg: string });
@@ -370,8 +370,8 @@ describe('timeouts and long-running commands', () => {
     writeFileSync(browser, `#!/bin/sh\necho "$@" >'${argsFile}'\n`, { mode: 0o700 });
     const environment = { BROWSER: browser };
     const terminal = { screen: true };
-    const { stdout } = await inProcess(['open', 'ops'], { home, environment, terminal });
-    const noBrowser = await inProcess(['open', 'ops'], { home, terminal });
+    const { stdout } = await runInProcess(['open', 'ops'], { home, environment, terminal });
+    const noBrowser = await runInProcess(['open', 'ops'], { home, terminal });
     const file = await vi.waitFor(() => {
       const content = readFileSync(argsFile, 'utf8');
       expect(content).toMatch(/\n$/);

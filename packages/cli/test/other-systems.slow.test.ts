@@ -3,8 +3,8 @@
 import { chooseRuntime } from '@corral/cluster';
 import { reportNotTested } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
-import { asProcess, launcher, newHome } from './run.js';
-import type { Ran } from './run.js';
+import { runAsSubprocess, launcher, createTempHome } from './run.js';
+import type { RunResult } from './run.js';
 
 const { runtime, why: runtimeReason } = await chooseRuntime(process.env);
 const skipReason =
@@ -21,11 +21,11 @@ const hideLinuxScript = [
 it.runIf(skipReason === '')(
   'boots, breaks, heals and removes a container cluster without /proc',
   async () => {
-    const home = newHome(onTestFinished);
+    const home = createTempHome(onTestFinished);
     const name = `bare-${process.pid}`;
     const command = ['unshare', '-m', 'sh', '-c', hideLinuxScript, 'sh', launcher];
-    const corral = (...args: readonly string[]): Promise<Ran> =>
-      asProcess([...args, '-n', name], { home, by: command });
+    const corral = (...args: readonly string[]): Promise<RunResult> =>
+      runAsSubprocess([...args, '-n', name], { home, command });
 
     const up = await corral('up', '--runtime', 'docker', '--central', '1', '--workers', '0');
     const set = await corral('exec', 'n1', '--', 'etcdctl', 'set', '/a', 'b');

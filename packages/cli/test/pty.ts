@@ -5,31 +5,31 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
-import { environmentOf, launcher } from './run.js';
+import { subprocessEnv, launcher } from './run.js';
 
-export const hasTerminals = String(spawnSync('script', ['--version']).stdout).includes(
+export const hasPtySupport = String(spawnSync('script', ['--version']).stdout).includes(
   'util-linux',
 );
 
 export type PtySession = {
   /** Waits until the output matches `pattern`, and returns all of it. */
-  readonly shows: (pattern: RegExp) => Promise<string>;
+  readonly waitForOutput: (pattern: RegExp) => Promise<string>;
   readonly close: () => void;
   /** Returns the exit status as a shell reports it, which is 128 plus the signal number after a signal. */
-  readonly ended: () => Promise<number>;
+  readonly waitForExit: () => Promise<number>;
 };
 
 /** The wrapping shell outlives the terminal and sends no SIGHUP, so the CLI sees only failing writes. */
-export function inTerminal(
+export function runInPty(
   args: readonly string[],
-  options: { readonly home: string; readonly onEnd: (cleanup: () => void) => void },
+  options: { readonly home: string; readonly onCleanup: (cleanup: () => void) => void },
 ): PtySession {
   const dir = mkdtempSync(join(tmpdir(), 'corral-pty-'));
   const exitCodeFile = join(dir, 'code');
   const script = `trap : HUP; '${launcher}' ${args.join(' ')}; echo $? >'${exitCodeFile}.new'; mv '${exitCodeFile}.new' '${exitCodeFile}'`;
-  const env = { ...environmentOf(options.home), CI: '', TERM: 'xterm', SHELL: '/bin/sh' };
+  const env = { ...subprocessEnv(options.home), CI: '', TERM: 'xterm', SHELL: '/bin/sh' };
   const child = spawn('script', ['-qfc', script, '/dev/null'], { env, stdio: 'pipe' });
-  options.onEnd(() => {
+  options.onCleanup(() => {
     child.kill('SIGKILL');
     rmSync(dir, { recursive: true, force: true });
   });
@@ -42,12 +42,12 @@ export function inTerminal(
       timeoutMs: 30_000,
     });
   return {
-    shows: (pattern) =>
+    waitForOutput: (pattern) =>
       waitFor(`${String(pattern)} on the terminal`, () =>
         pattern.test(output) ? output : undefined,
       ),
     close: () => void child.kill('SIGKILL'),
-    ended: () =>
+    waitForExit: () =>
       waitFor('the program to exit', () =>
         existsSync(exitCodeFile) ? Number(readFileSync(exitCodeFile, 'utf8')) : undefined,
       ),

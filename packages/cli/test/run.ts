@@ -7,17 +7,17 @@ import { Readable, Writable } from 'node:stream';
 import { chooseRuntime } from '@corral/cluster';
 import { reportNotTested } from '@corral/kit/testing';
 import { runCommand } from '../src/program.js';
-import type { Leave } from '../src/context/context.js';
+import type { InterruptNotice } from '../src/context/context.js';
 import type { Terminal } from '../src/context/terminal.js';
 
-export type Ran = {
+export type RunResult = {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
 };
 
 /** Not a TTY, but with a UTF-8 locale. */
-export const plainTerminal: Terminal = {
+export const nonInteractiveTerminal: Terminal = {
   live: false,
   screen: false,
   colour: { stdout: false, stderr: false },
@@ -26,37 +26,37 @@ export const plainTerminal: Terminal = {
 };
 
 /** Reports whether container nodes are available. If not, records that they were not tested. */
-export async function hasEngine(): Promise<boolean> {
+export async function hasDocker(): Promise<boolean> {
   const { runtime, why: reason } = await chooseRuntime(process.env);
   if (runtime !== 'docker') reportNotTested(`containers are not tested here: ${reason}`);
   return runtime === 'docker';
 }
 
 /** Creates a temporary `CORRAL_HOME`. Pass `onTestFinished` or `afterAll` to choose when it is removed. */
-export function newHome(onCleanup: (cleanup: () => void) => void): string {
+export function createTempHome(onCleanup: (cleanup: () => void) => void): string {
   const home = mkdtempSync(join(tmpdir(), 'corral-cli-'));
   onCleanup(() => rmSync(home, { recursive: true, force: true }));
   return home;
 }
 
-export async function inProcess(
+export async function runInProcess(
   args: readonly string[],
   options: {
     readonly home: string;
     /** The working directory. Defaults to `home`. */
-    readonly folder?: string;
+    readonly cwd?: string;
     readonly environment?: Record<string, string>;
     readonly terminal?: Partial<Terminal>;
     readonly ask?: (question: string) => Promise<string>;
     readonly signal?: AbortSignal;
     readonly stdin?: Buffer;
-    readonly onLeave?: (notice: Leave | undefined) => void;
+    readonly onLeave?: (notice: InterruptNotice | undefined) => void;
     /** Called with each chunk that Corral prints to stdout. */
     readonly onStdout?: (text: string) => void;
     /** Called with each chunk that Corral prints to stderr. */
     readonly onStderr?: (text: string) => void;
   },
-): Promise<Ran> {
+): Promise<RunResult> {
   let stdout = '';
   let stderr = '';
   const collect = (append: (text: string) => void): Writable =>
@@ -72,7 +72,7 @@ export async function inProcess(
       stdout: collect((text) => (stdout += text)),
       stderr: collect((text) => (stderr += text)),
     },
-    folder: options.folder ?? options.home,
+    folder: options.cwd ?? options.home,
     streams: {
       stdout: (text) => {
         stdout += text;
@@ -83,7 +83,7 @@ export async function inProcess(
         options.onStderr?.(text);
       },
     },
-    terminal: { ...plainTerminal, ...options.terminal },
+    terminal: { ...nonInteractiveTerminal, ...options.terminal },
     ask: options.ask,
     onLeave: options.onLeave ?? (() => undefined),
     environment: {
@@ -105,7 +105,7 @@ export const launcher = join(import.meta.dirname, '../bin/corral');
  * Returns the environment for a subprocess, without the variables that the developer may have set
  * for their own clusters.
  */
-export function environmentOf(home: string): NodeJS.ProcessEnv {
+export function subprocessEnv(home: string): NodeJS.ProcessEnv {
   const excludedPattern = /^(npm_|CORRAL_|GITHUB_ACTIONS$|FORCE_COLOR$)/;
   const inherited = Object.entries(process.env).filter(([name]) => !excludedPattern.test(name));
   return {
@@ -121,19 +121,19 @@ export function environmentOf(home: string): NodeJS.ProcessEnv {
  * Runs the built CLI, or `options.command` if given, with `args` appended. `onOutput` receives
  * stdout and stderr as they arrive, and can signal the process.
  */
-export function asProcess(
+export function runAsSubprocess(
   args: readonly string[],
   options: {
     readonly home: string;
     /** The working directory. Defaults to `home`. */
-    readonly folder?: string;
+    readonly cwd?: string;
     readonly environment?: Record<string, string>;
-    readonly by?: readonly string[];
+    readonly command?: readonly string[];
     readonly onOutput?: (text: string, kill: (signal: NodeJS.Signals) => void) => void;
   },
-): Promise<Ran> {
-  const env = { ...environmentOf(options.home), ...options.environment };
-  const [file = '', ...leadingArgs] = options.by ?? [process.execPath, bin];
+): Promise<RunResult> {
+  const env = { ...subprocessEnv(options.home), ...options.environment };
+  const [file = '', ...leadingArgs] = options.command ?? [process.execPath, bin];
   const child = spawn(file, [...leadingArgs, ...args], {
     env,
     stdio: ['ignore', 'pipe', 'pipe'],

@@ -2,9 +2,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { inProcess, newHome } from './run.js';
+import { runInProcess, createTempHome } from './run.js';
 
-const home = newHome(afterAll);
+const home = createTempHome(afterAll);
 
 function writeStoppedCluster(home: string, name: string): string {
   const clusterDir = join(home, 'clusters', name);
@@ -26,7 +26,7 @@ beforeAll(() => {
 /** Runs `corral logs` with `args`, and interrupts it as soon as it starts waiting for more lines. */
 async function logs(args: string, screen = false) {
   const interrupt = new AbortController();
-  const { code, stdout, stderr } = await inProcess(
+  const { code, stdout, stderr } = await runInProcess(
     ['logs', 'n1', '-n', 'idle', ...args.split(' ')],
     {
       home,
@@ -37,7 +37,7 @@ async function logs(args: string, screen = false) {
       },
     },
   );
-  return { code, stderr, shown: stdout.match(/\d+/g)?.map(Number) ?? [] };
+  return { code, stderr, lineNumbers: stdout.match(/\d+/g)?.map(Number) ?? [] };
 }
 
 const waitingMessage = '"idle" is stopped; waiting for it to start\n';
@@ -56,7 +56,7 @@ it.each([
 ])(
   'logs %s (terminal: %s) shows the last %i lines',
   async (args, screen, count, expectedStderr) => {
-    const { code, shown: lineNumbers, stderr } = await logs(args, screen);
+    const { code, lineNumbers, stderr } = await logs(args, screen);
 
     expect(stderr).toBe(expectedStderr);
     expect(lineNumbers).toHaveLength(count);
@@ -78,10 +78,10 @@ it.each([
   ['etcdctl ls /', 'corral etcdctl -n one ls /'],
   ['down', undefined],
 ])('with several clusters and no name, "%s" suggests %s', async (args, remedy) => {
-  const multiClusterHome = newHome(onTestFinished);
+  const multiClusterHome = createTempHome(onTestFinished);
   for (const name of ['one', 'two']) writeStoppedCluster(multiClusterHome, name);
 
-  const { stderr } = await inProcess(args.split(' '), { home: multiClusterHome });
+  const { stderr } = await runInProcess(args.split(' '), { home: multiClusterHome });
 
   const [, firstRemedy] = /^.*fix +(corral .* -n .*)$/m.exec(stderr) ?? [];
   expect(firstRemedy).toBe(remedy);

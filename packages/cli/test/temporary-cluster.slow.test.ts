@@ -5,20 +5,20 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Cluster } from '@corral/cluster';
 import { readPlannedFault } from '../src/commands/run/planned-fault.js';
-import { wasMet } from '../src/commands/run/run.js';
-import { inProcess, newHome } from './run.js';
-import type { Ran } from './run.js';
+import { wasFaultInjected } from '../src/commands/run/run.js';
+import { runInProcess, createTempHome } from './run.js';
+import type { RunResult } from './run.js';
 import { RecordedOutput } from '../src/temporary-cluster/recorded-output.js';
-import { storyOf } from '../src/commands/run/story.js';
+import { renderTimeline } from '../src/commands/run/story.js';
 import type { ClusterEvent } from '@corral/cluster';
 
-const home = newHome(afterAll);
+const home = createTempHome(afterAll);
 const environment = { PATH: process.env['PATH'] ?? '' };
 const corralCommand = `CORRAL_HOME=${home} ${join(import.meta.dirname, '../bin/corral')}`;
 const runSmall = ['run', '--central', '1'];
 
-function corral(...args: readonly string[]): Promise<Ran> {
-  return inProcess(args, { home, environment });
+function corral(...args: readonly string[]): Promise<RunResult> {
+  return runInProcess(args, { home, environment });
 }
 
 describe('corral run', () => {
@@ -36,7 +36,7 @@ describe('corral run', () => {
   });
 
   describe('a command that fails after a fault', () => {
-    let result: Ran;
+    let result: RunResult;
     beforeAll(async () => {
       // The script exits when the store becomes unreachable, which only the fault causes.
       const script =
@@ -163,7 +163,7 @@ describe('corral run', () => {
     const script = 'etcdctl --endpoints "$ETCD_ENDPOINTS" put a 1 && etcdctl put a 1';
     const PATH = `${join(home, 'bin')}:${environment.PATH}`;
 
-    const { code, stderr } = await inProcess([...runSmall, '--', 'sh', '-c', script], {
+    const { code, stderr } = await runInProcess([...runSmall, '--', 'sh', '-c', script], {
       home,
       environment: { PATH },
     });
@@ -202,14 +202,20 @@ describe('the timeline of a failed run', () => {
   it('includes the output lines around an event', () => {
     const lastLine = { at: 9_000, text: 'Traceback' };
 
-    expect(storyOf({ from: 0, events: [killed], output: [...outputLines, lastLine] })).toBe(
+    expect(
+      renderTimeline({ startWallTime: 0, events: [killed], output: [...outputLines, lastLine] }),
+    ).toBe(
       '        …\n   1.00 s  | c\n   1.50 s  | d\n   1.75 s  n1 was killed\n   2.00 s  | e\n   2.50 s  | f\n',
     );
   });
 
   it('includes the output at both the start and the end of a slow fault', () => {
     const output = 'abcdefghi'.split('').map((text, i) => ({ at: i * 100, text }));
-    const timeline = storyOf({ from: 0, events: [{ ...killed, at: 50, tookMs: 700 }], output });
+    const timeline = renderTimeline({
+      startWallTime: 0,
+      events: [{ ...killed, at: 50, tookMs: 700 }],
+      output,
+    });
 
     expect(timeline.replaceAll(/^ +(\S+ s +)?/gm, '')).toBe(
       '| a\nn1 was killed\n| b\n| c\n…\n| g\n| h\n| i\n',
@@ -217,7 +223,7 @@ describe('the timeline of a failed run', () => {
   });
 
   it('is empty if the cluster had no events', () => {
-    expect(storyOf({ from: 0, events: [], output: outputLines })).toBe('');
+    expect(renderTimeline({ startWallTime: 0, events: [], output: outputLines })).toBe('');
   });
 });
 
@@ -228,14 +234,22 @@ it.each([
   const spec = { kind: 'stop', node: 'n1' } as const;
   const events = [{ id: 1, at: 200, tookMs: 800, kind: 'fault', fault: 1, spec } as const];
   const faults = [readPlannedFault('stop n1 @200ms')];
-  const run = { from: 0, events, output: [], code: 0, faults, late: [], refused: 0 };
+  const run = {
+    startWallTime: 0,
+    events,
+    output: [],
+    code: 0,
+    faults,
+    missedFaults: [],
+    faultExitCode: 0,
+  };
 
-  expect(wasMet({ ...run, lengthMs: durationMs })).toBe(isInjected);
+  expect(wasFaultInjected({ ...run, durationMs })).toBe(isInjected);
 });
 
 it('records output as it would finally appear on a screen', () => {
   const recorded = new RecordedOutput();
-  recorded.ends.stdout.write('\u001b[31mred\u001b[0m\r\n  10 %\r  99 %\r\n\r\nlast');
+  recorded.stdio.stdout.write('\u001b[31mred\u001b[0m\r\n  10 %\r  99 %\r\n\r\nlast');
   recorded.finish();
 
   expect(recorded.lines.map(({ text }) => text)).toEqual(['red', '  99 %', 'last']);
@@ -246,7 +260,5 @@ describe('readPlannedFault', () => {
     ['kill leader @2s', ['kill', 'leader'], 2_000],
     ['pause leader --for 5s', ['pause', 'leader', '--for', '5s'], undefined],
     ['partition n1 / n2,n3 @ 250ms', ['partition', 'n1', '/', 'n2,n3'], 250],
-  ])('parses "%s"', (text, args, atMs) =>
-    expect(readPlannedFault(text)).toEqual({ words: args, atMs }),
-  );
+  ])('parses "%s"', (text, args, atMs) => expect(readPlannedFault(text)).toEqual({ args, atMs }));
 });

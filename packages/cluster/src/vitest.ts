@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { currentUserId } from '@corral/kit';
 import { test as base } from '@corral/trials/vitest';
-import { endAbandoned } from './client/leftovers.js';
+import { removeAbandonedClusters } from './client/leftovers.js';
 import { Cluster } from './client/cluster.js';
-import { architectures } from './model/plan/presets.js';
+import { presetLayouts } from './model/plan/presets.js';
 import type { ClusterSpec } from './model/plan/cluster-plan.js';
 
 /**
@@ -49,9 +49,9 @@ async function bootTestCluster(
   spec: TestSpec,
   onCleanup: (cleanup: () => Promise<void>) => void,
 ): Promise<Cluster> {
-  const { central, runtime } = architectures[spec.preset ?? 'plain'];
+  const { central, runtime } = presetLayouts[spec.preset ?? 'plain'];
   const defaultRuntime = process.env['CORRAL_RUNTIME'] === 'docker' ? 'docker' : 'process';
-  await endAbandoned(testHome);
+  await removeAbandonedClusters(testHome);
   const cluster = await Cluster.up({
     home: testHome,
     environment: process.env,

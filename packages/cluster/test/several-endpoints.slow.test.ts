@@ -3,8 +3,8 @@
 import { Etcd3 } from 'etcd3';
 import type { IOptions } from 'etcd3';
 import { systemClock } from '@corral/kit';
-import { Witness, casesOf, learn } from '@corral/witness';
-import type { Failure, Seen } from '@corral/witness';
+import { FaultProxy, selectFaults, learnVocabulary } from '@corral/witness';
+import type { RequestFault, RecordedRequest } from '@corral/witness';
 import { describe } from 'vitest';
 import { expect, sharedTest } from '../src/vitest.js';
 import type { Cluster } from '../src/client/cluster.js';
@@ -54,13 +54,13 @@ const applications: Readonly<Record<string, Application>> = {
   },
 };
 
-async function openFaultProxy(cluster: Cluster): Promise<Witness> {
+async function openFaultProxy(cluster: Cluster): Promise<FaultProxy> {
   const { nodes } = await cluster.status();
   const members = nodes.flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
-  return Witness.open({ members, clock: systemClock });
+  return FaultProxy.open({ members, clock: systemClock });
 }
 
-const formatRequests = (requests: readonly Seen[]): readonly string[] =>
+const formatRequests = (requests: readonly RecordedRequest[]): readonly string[] =>
   requests.filter(({ sort }) => sort !== 'watch').map(({ name, count }) => `${name}#${count}`);
 
 describe('fault injection with several endpoints', () => {
@@ -69,17 +69,17 @@ describe('fault injection with several endpoints', () => {
       `hits the intended request of an application that ${description}`,
       async ({ cluster }) => {
         await using proxy = await openFaultProxy(cluster);
-        const baselineRuns: (readonly Seen[])[] = [];
+        const baselineRuns: (readonly RecordedRequest[])[] = [];
         for (let run = 0; run < 3; run += 1) {
           proxy.begin();
           await application(proxy.urls);
           baselineRuns.push([...proxy.seen]);
         }
-        const vocabulary = learn(baselineRuns);
-        const cases = casesOf(baselineRuns[2]!, vocabulary).filter(
+        const vocabulary = learnVocabulary(baselineRuns);
+        const cases = selectFaults(baselineRuns[2]!, vocabulary).filter(
           ({ kind }) => kind === 'answer-lost',
         );
-        const hits: (readonly Partial<Failure>[])[] = [];
+        const hits: (readonly Partial<RequestFault>[])[] = [];
         for (const fault of cases) {
           proxy.begin({ failure: fault, vocabulary });
           await application(proxy.urls);

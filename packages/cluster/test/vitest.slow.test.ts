@@ -4,7 +4,7 @@ import { beforeAll, describe } from 'vitest';
 import { Cluster } from '../src/client/cluster.js';
 import { ClusterState } from '../src/model/home/state.js';
 import { expect, sharedTest, test, testHome } from '../src/vitest.js';
-import { planOf } from './support/plan.js';
+import { testPlan } from './support/plan.js';
 
 sharedTest.override('spec', { central: 1 });
 
@@ -12,7 +12,7 @@ describe('the per-test cluster fixture', () => {
   test.override('spec', { central: 1 });
   beforeAll(() => {
     const { pid } = spawnSync('true');
-    new ClusterState(testHome, 'left').createPlan(planOf({ name: 'left' }), pid);
+    new ClusterState(testHome, 'left').createPlan(testPlan({ name: 'left' }), pid);
   });
 
   test('boots the spec, removes stale clusters and stops workloads on down', async ({

@@ -12,24 +12,24 @@
 // again later.
 //
 // The child exits as soon as the channel closes.
-import { Cluster, pageTokenVariable } from '@corral/cluster';
+import { Cluster, dashboardTokenVariable } from '@corral/cluster';
 import { errorMessage, systemClock } from '@corral/kit';
-import { serveHandedOver } from './server/handed-over.js';
-import { dashboardServer } from './server/server.js';
+import { serveParentConnections } from './server/handed-over.js';
+import { createDashboardServer } from './server/server.js';
 
 const idleMs = 60_000;
 
 async function main([home, name]: readonly string[]): Promise<void> {
-  const { [pageTokenVariable]: token, ...environment } = process.env;
+  const { [dashboardTokenVariable]: token, ...environment } = process.env;
   if (home === undefined || name === undefined || token === undefined || !process.connected) {
     throw new Error('this program must be started by the cluster daemon, with an IPC channel');
   }
   process.once('disconnect', () => process.exit(0));
   const source = Cluster.attach(home, name);
-  const app = dashboardServer({ source, token, environment });
+  const app = createDashboardServer({ source, token, environment });
   await app.ready();
   // Node buffers IPC messages until a listener is added, so no early connection is lost.
-  serveHandedOver(app.server, process, { clock: systemClock, idleMs });
+  serveParentConnections(app.server, process, { clock: systemClock, idleMs });
 }
 
 main(process.argv.slice(2)).catch((error: unknown) => {

@@ -4,9 +4,9 @@ import { quoteUnitFileWord, shellQuote } from '@corral/kit';
 import { Scalar, YAMLMap, YAMLSeq, isMap, isSeq, parseAllDocuments } from 'yaml';
 import { copyKeysUsage, omitData } from './etcd-keys.js';
 import type { ExportedCluster, ExportedNode, Omission, Writer } from './exported-cluster.js';
-import { findMembersAnew, publicServiceIn } from './finding-members.js';
-import { heading } from './heading.js';
-import { copyCommand, dataOnMachine, dataToMount, initialDataFolder } from './initial-data.js';
+import { rewriteDiscovery, omitPublicDiscovery } from './finding-members.js';
+import { formatHeader } from './heading.js';
+import { copyCommand, machineDataDir, dataDirToMount, initialDataDir } from './initial-data.js';
 import { apiSettings, clientUrl, membersOf, proxiesOf } from './store-settings.js';
 
 const storeUnitName = 'etcd2.service';
@@ -24,22 +24,22 @@ type NodeGroup = {
  */
 type FileBody = {
   readonly text: string;
-  readonly finding: readonly string[];
-  readonly missing: readonly Omission[];
+  readonly discoveryUsage: readonly string[];
+  readonly omissions: readonly Omission[];
 };
 
-export const cloudConfig: Writer = (cluster) => {
+export const cloudConfigWriter: Writer = (cluster) => {
   const omissions: Omission[] = [...cluster.omissions, ...omitData(cluster)];
   const files = groupByCloudConfig(cluster).map((group) => {
     const body = rewriteCloudConfig(cluster, group);
-    omissions.push(...body.missing, ...publicServiceIn(body.text, group.file));
+    omissions.push(...body.omissions, ...omitPublicDiscovery(body.text, group.file));
     return { group, body };
   });
   const [first, ...others] = files.map(({ group, body }) => ({
     name: group.file,
     text: insertHeader(
       body.text,
-      heading(
+      formatHeader(
         cluster,
         'machines with coreos-cloudinit',
         usageLines(cluster, group, body),
@@ -70,11 +70,11 @@ function groupByCloudConfig(cluster: ExportedCluster): readonly NodeGroup[] {
 function usageLines(
   cluster: ExportedCluster,
   { file, nodes: [node, ...others] }: NodeGroup,
-  { text, finding: discoveryUsage }: FileBody,
+  { text, discoveryUsage }: FileBody,
 ): readonly string[] {
   const { store } = cluster;
   const isMember = node.role === 'member';
-  const dataDir = isMember ? dataToMount(cluster) : undefined;
+  const dataDir = isMember ? dataDirToMount(cluster) : undefined;
   const addressVariables = formatAddressVariables(text);
   return [
     `This file is for ${[node, ...others].map(({ name }) => name).join(' ')}. CHANGE marks the values to adapt to your machines.`,
@@ -131,8 +131,8 @@ function rewriteCloudConfig(
   const requestedSettings = Object.entries(node.asked ?? {});
   const leaveUnchanged = (reason: string): FileBody => ({
     text: node.cloudConfig,
-    finding: [],
-    missing: [
+    discoveryUsage: [],
+    omissions: [
       { what: `the store in ${file}`, why: reason, instead: 'the file is unchanged' },
       ...(requestedSettings.length === 0
         ? []
@@ -154,7 +154,7 @@ function rewriteCloudConfig(
   if (document.errors.length > 0) return leaveUnchanged('its YAML has errors');
   const section = coreos.get('etcd2');
   if (!isMap(section)) return leaveUnchanged('it has no etcd2 section');
-  const discoveryUsage = findMembersAnew(section, cluster, node);
+  const discoveryUsage = rewriteDiscovery(section, cluster, node);
   const omissions = omitUndefinedUnits(coreos, file);
   if (node.role === 'proxy' && cluster.store.kind === 'etcd' && !cluster.store.servesV2) {
     omissions.push({
@@ -172,7 +172,7 @@ function rewriteCloudConfig(
       instead: 'that unit starts etcd',
     });
   }
-  return { text: document.toString({ lineWidth: 0 }), finding: discoveryUsage, missing: omissions };
+  return { text: document.toString({ lineWidth: 0 }), discoveryUsage, omissions };
 }
 
 /**
@@ -244,7 +244,7 @@ function toBlockScalar(text: string): Scalar {
  */
 function formatStoreUnit(cluster: ExportedCluster, node: ExportedNode): string {
   const { name, store, token } = cluster;
-  const hasData = node.role === 'member' && dataToMount(cluster) !== undefined;
+  const hasData = node.role === 'member' && dataDirToMount(cluster) !== undefined;
   const tlsDirs = [node.clientTls, node.peerTls].flatMap((tls) =>
     [tls?.certificate, tls?.key, tls?.trustedCa].flatMap((path) =>
       path === undefined ? [] : [path.slice(0, path.lastIndexOf('/'))],
@@ -253,13 +253,13 @@ function formatStoreUnit(cluster: ExportedCluster, node: ExportedNode): string {
   const mounts = [
     ...(node.dataFolders ?? [defaultDataDir]).map((path) => `${path}/${token}:${path}`),
     ...[...new Set(tlsDirs)].map((path) => `${path}:${path}:ro`),
-    ...(hasData ? [`${dataOnMachine(cluster)}:${initialDataFolder}:ro`] : []),
+    ...(hasData ? [`${machineDataDir(cluster)}:${initialDataDir}:ro`] : []),
   ];
   const variables = [
     'ETCD_NAME=%m',
     `ETCD_DATA_DIR=${defaultDataDir}`,
     ...Object.entries(apiSettings(cluster)).map(([name, value]) => `${name}=${value}`),
-    ...(hasData ? [`ETCD_INITIAL_DATA=${initialDataFolder}`] : []),
+    ...(hasData ? [`ETCD_INITIAL_DATA=${initialDataDir}`] : []),
   ];
   const runArgs = [
     '--rm',

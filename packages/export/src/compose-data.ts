@@ -1,19 +1,19 @@
 // Provides the initial data to the members in a Compose file, either as a mount or as restore
 // commands for the user to run.
 import { shellQuote } from '@corral/kit';
-import { serviceName, value } from './compose-text.js';
+import { serviceName, formatValue } from './compose-text.js';
 import type { ExportedCluster, ExportedNode } from './exported-cluster.js';
-import { dataToMount, initialDataFolder, keepFolder, restoreCommand } from './initial-data.js';
-import { dataFolder, initialCluster, membersOf, peerUrl } from './store-settings.js';
+import { dataDirToMount, initialDataDir, keepDirNotice, restoreCommand } from './initial-data.js';
+import { storeDataDir, initialCluster, membersOf, peerUrl } from './store-settings.js';
 
 /**
  * Returns the `volumes` entry that mounts `dir` into a member, or an empty string. It uses the long
  * syntax because the short one cannot express a colon in a path.
  */
-export function dataMount(node: ExportedNode, dir: string | undefined): string {
+export function formatDataMount(node: ExportedNode, dir: string | undefined): string {
   if (node.role !== 'member' || dir === undefined) return '';
-  const target = `target: ${initialDataFolder}, read_only: true`;
-  return `      - { type: bind, source: ${value(dir)}, ${target} }\n`;
+  const target = `target: ${initialDataDir}, read_only: true`;
+  return `      - { type: bind, source: ${formatValue(dir)}, ${target} }\n`;
 }
 
 /**
@@ -23,16 +23,16 @@ export function dataMount(node: ExportedNode, dir: string | undefined): string {
 export function dataUsage(cluster: ExportedCluster, composeCommand: string): readonly string[] {
   const { data } = cluster;
   if (data === undefined) return [];
-  const mountedDir = dataToMount(cluster);
+  const mountedDir = dataDirToMount(cluster);
   if (mountedDir !== undefined) {
-    return ['', `The members start with the data in ${mountedDir}.`, keepFolder];
+    return ['', `The members start with the data in ${mountedDir}.`, keepDirNotice];
   }
   if (data.hasSnapshot !== true) return [];
   const dir = shellQuote(data.folder.replace(/^\.\//, ''));
   const absoluteDir = data.folder.startsWith('/') ? dir : `"$PWD"/${dir}`;
   const restoreCommands = membersOf(cluster).map((node) => {
-    const runCommand = `${composeCommand} run --rm --no-deps -v ${absoluteDir}:${initialDataFolder}:ro ${serviceName(node)}`;
-    return `${runCommand} ${restoreMember(cluster, node)}`;
+    const runCommand = `${composeCommand} run --rm --no-deps -v ${absoluteDir}:${initialDataDir}:ro ${serviceName(node)}`;
+    return `${runCommand} ${memberRestoreCommand(cluster, node)}`;
   });
   return ['', 'Before the first start, restore the data of each member:', ...restoreCommands];
 }
@@ -41,10 +41,10 @@ export function dataUsage(cluster: ExportedCluster, composeCommand: string): rea
  * Returns the command that restores a member's data. It must run in a container that mounts the
  * member's volume and the exported directory.
  */
-export function restoreMember(cluster: ExportedCluster, node: ExportedNode): string {
-  return restoreCommand(cluster, `${initialDataFolder}/snapshot.db`, {
+export function memberRestoreCommand(cluster: ExportedCluster, node: ExportedNode): string {
+  return restoreCommand(cluster, `${initialDataDir}/snapshot.db`, {
     name: node.name,
-    dataDir: dataFolder,
+    dataDir: storeDataDir,
     peerUrl: peerUrl(node, serviceName(node)),
     initialCluster: initialCluster(cluster, serviceName),
   });

@@ -3,8 +3,8 @@
 import type { ExportedCluster, ExportedNode } from './exported-cluster.js';
 import { membersOf, proxiesOf, storeCommand, storeEnvironment } from './store-settings.js';
 import type { Environment } from './store-settings.js';
-import { tlsNames } from './tls-names.js';
-import { scalar } from './yaml-text.js';
+import { tlsFileNames } from './tls-names.js';
+import { formatScalar } from './yaml-text.js';
 
 /**
  * Returns the service name of a node, which is also its host name on the network. Swarm does not
@@ -13,15 +13,15 @@ import { scalar } from './yaml-text.js';
 export const serviceName = ({ name }: ExportedNode): string => name.replaceAll('.', '-');
 
 /** Formats a YAML value for a Compose file. `$` is escaped, because Docker would substitute `$NAME`. */
-export function value(text: string): string {
-  return scalar(text.replaceAll('$', '$$$$'));
+export function formatValue(text: string): string {
+  return formatScalar(text.replaceAll('$', '$$$$'));
 }
 
-export function list(items: readonly string[]): string {
+export function formatList(items: readonly string[]): string {
   return `[${items.map((item) => JSON.stringify(item.replaceAll('$', '$$$$'))).join(', ')}]`;
 }
 
-export const logging = `  logging:
+export const loggingBlock = `  logging:
     driver: json-file
     options: { max-size: 10m, max-file: "3" }
 `;
@@ -30,15 +30,15 @@ export const logging = `  logging:
  * Returns the YAML key of a node's service and volume. It may need quotes, because a node can be
  * named "on" or "1e3".
  */
-export const serviceKey = (node: ExportedNode): string => scalar(serviceName(node));
+export const serviceKey = (node: ExportedNode): string => formatScalar(serviceName(node));
 
 /** Returns the name of a member's Docker volume on its machine. */
 export const volumeName = ({ token }: ExportedCluster, { name }: ExportedNode): string =>
   `${token}-${name}`;
 
-export function volumes(cluster: ExportedCluster): string {
+export function formatVolumes(cluster: ExportedCluster): string {
   return membersOf(cluster)
-    .map((node) => `  ${serviceKey(node)}:\n    name: ${value(volumeName(cluster, node))}\n`)
+    .map((node) => `  ${serviceKey(node)}:\n    name: ${formatValue(volumeName(cluster, node))}\n`)
     .join('');
 }
 
@@ -47,7 +47,7 @@ export function volumes(cluster: ExportedCluster): string {
  * which clients reach the machines.
  */
 export function tlsUsage(cluster: ExportedCluster, clientHostNames: string): readonly string[] {
-  const files = [...tlsNames(cluster).values()];
+  const files = [...tlsFileNames(cluster).values()];
   if (files.length === 0) return [];
   const names = cluster.nodes.map((node) => serviceName(node)).join(' ');
   return [
@@ -61,7 +61,7 @@ export function tlsUsage(cluster: ExportedCluster, clientHostNames: string): rea
  * Returns the `x-member` and `x-proxy` blocks, which hold the settings that all nodes of a role
  * share. A role with a single node has no block.
  */
-export function sharedBlocks(cluster: ExportedCluster): string {
+export function formatSharedSettings(cluster: ExportedCluster): string {
   return [membersOf(cluster), proxiesOf(cluster)]
     .map((nodes) => {
       const shared = sharedSettings(nodes, cluster);
@@ -74,7 +74,7 @@ export function sharedBlocks(cluster: ExportedCluster): string {
 }
 
 /** Returns the `entrypoint` and `environment` keys of a service. `extraSettings` apply to this node only. */
-export function storeLines(
+export function formatStoreConfig(
   cluster: ExportedCluster,
   node: ExportedNode,
   extraSettings: Environment = {},
@@ -88,7 +88,7 @@ export function storeLines(
   const mergeKey = Object.keys(shared).length === 0 ? '' : `      <<: *${node.role}\n`;
   const command = storeCommand(cluster, node, serviceName);
   return [
-    command === undefined ? '' : `    entrypoint: ${list(command)}\n`,
+    command === undefined ? '' : `    entrypoint: ${formatList(command)}\n`,
     Object.keys(allSettings).length === 0
       ? ''
       : `    environment:\n${mergeKey}${formatSettings(nodeSettings, '      ')}`,
@@ -105,6 +105,6 @@ function sharedSettings(nodes: readonly ExportedNode[], cluster: ExportedCluster
 
 function formatSettings(environment: Environment, indent: string): string {
   return Object.entries(environment)
-    .map(([name, text]) => `${indent}${name}: ${value(text)}\n`)
+    .map(([name, text]) => `${indent}${name}: ${formatValue(text)}\n`)
     .join('');
 }

@@ -1,34 +1,34 @@
 // Exports a cluster for Docker Compose. All nodes run on one machine, and each member has a volume
 // with a fixed name. The file has no `version` key, because docker-compose 1.27 and later do not
 // need it and newer releases warn about it.
-import { dataMount, dataUsage } from './compose-data.js';
+import { formatDataMount, dataUsage } from './compose-data.js';
 import {
-  list,
-  logging,
+  formatList,
+  loggingBlock,
   serviceKey,
   serviceName,
-  sharedBlocks,
-  storeLines,
+  formatSharedSettings,
+  formatStoreConfig,
   tlsUsage,
-  value,
-  volumes,
+  formatValue,
+  formatVolumes,
 } from './compose-text.js';
-import { importUsage } from './etcd-keys.js';
+import { importV2KeysUsage } from './etcd-keys.js';
 import type { ExportedCluster, ExportedNode, Writer } from './exported-cluster.js';
-import { healthCheck } from './health-check.js';
-import { heading, imageHint } from './heading.js';
-import { dataToMount } from './initial-data.js';
-import { clientPort, clientUrl, hostHere, membersOf, volumeFolder } from './store-settings.js';
+import { healthCheckCommand } from './health-check.js';
+import { formatHeader, imageHint } from './heading.js';
+import { dataDirToMount } from './initial-data.js';
+import { clientPort, clientUrl, loopbackHost, membersOf, volumeDir } from './store-settings.js';
 import type { Environment } from './store-settings.js';
-import { tlsFolder, tlsNames } from './tls-names.js';
+import { tlsDir, tlsFileNames } from './tls-names.js';
 
-export const compose: Writer = (cluster) => {
+export const composeWriter: Writer = (cluster) => {
   const omissions = [...cluster.omissions, ...cluster.machineParts];
   const text = [
-    heading(cluster, 'Docker Compose', usageLines(cluster), omissions),
-    `${formatServiceDefaults(cluster)}\n${sharedBlocks(cluster)}services:`,
+    formatHeader(cluster, 'Docker Compose', usageLines(cluster), omissions),
+    `${formatServiceDefaults(cluster)}\n${formatSharedSettings(cluster)}services:`,
     cluster.nodes.map((node) => formatService(cluster, node)).join('\n'),
-    `volumes:\n${volumes(cluster)}`,
+    `volumes:\n${formatVolumes(cluster)}`,
   ].join('\n');
   return { files: [{ name: 'compose.yaml', text }], omissions };
 };
@@ -46,20 +46,22 @@ function usageLines(cluster: ExportedCluster): readonly string[] {
     `${command} down     stops the cluster; the volumes keep the data, unless you add -v`,
     '',
     `After editing this file, update one member at a time: ${command} up -d ${first === undefined ? '' : serviceName(first)}`,
-    ...(first === undefined ? [] : importUsage(cluster, clientUrl(first, hostHere(first)))),
+    ...(first === undefined
+      ? []
+      : importV2KeysUsage(cluster, clientUrl(first, loopbackHost(first)))),
   ];
 }
 
 function formatServiceDefaults(cluster: ExportedCluster): string {
   return `x-store: &store
   # ${imageHint(cluster)}
-  image: ${value(cluster.store.image)}
+  image: ${formatValue(cluster.store.image)}
   restart: unless-stopped
   stop_grace_period: 30s
   # CHANGE: the memory limit of each node.
   mem_limit: 2g
-${logging}  healthcheck:
-    test: ${list(healthCheck(cluster, 'quorum'))}
+${loggingBlock}  healthcheck:
+    test: ${formatList(healthCheckCommand(cluster, 'quorum'))}
     interval: 15s
     timeout: 10s
     retries: 3
@@ -68,13 +70,17 @@ ${logging}  healthcheck:
 
 function formatService(cluster: ExportedCluster, node: ExportedNode): string {
   const mounts = [
-    ...(node.role === 'member' ? [`${serviceName(node)}:${volumeFolder}`] : []),
-    ...(tlsNames(cluster).size > 0 ? [`./tls:${tlsFolder}:ro`] : []),
-  ].map((mount) => `      - ${value(mount)}\n`);
-  mounts.push(dataMount(node, dataToMount(cluster)));
+    ...(node.role === 'member' ? [`${serviceName(node)}:${volumeDir}`] : []),
+    ...(tlsFileNames(cluster).size > 0 ? [`./tls:${tlsDir}:ro`] : []),
+  ].map((mount) => `      - ${formatValue(mount)}\n`);
+  mounts.push(formatDataMount(node, dataDirToMount(cluster)));
   return [
-    `  ${serviceKey(node)}:\n    <<: *store\n    hostname: ${value(node.name)}\n`,
-    storeLines(cluster, node, node.role === 'member' ? advertisedUrlSettings(cluster, node) : {}),
+    `  ${serviceKey(node)}:\n    <<: *store\n    hostname: ${formatValue(node.name)}\n`,
+    formatStoreConfig(
+      cluster,
+      node,
+      node.role === 'member' ? advertisedUrlSettings(cluster, node) : {},
+    ),
     mounts.join('') === '' ? '' : `    volumes:\n${mounts.join('')}`,
     `    ports:\n      - "127.0.0.1:${hostPort(cluster, node)}:${clientPort(node)}"\n`,
   ].join('');
@@ -86,7 +92,7 @@ function formatService(cluster: ExportedCluster, node: ExportedNode): string {
  */
 function advertisedUrlSettings(cluster: ExportedCluster, node: ExportedNode): Environment {
   const publishedNode = { ...node, clientPorts: [hostPort(cluster, node)] };
-  const urls = [clientUrl(node, serviceName(node)), clientUrl(publishedNode, hostHere(node))];
+  const urls = [clientUrl(node, serviceName(node)), clientUrl(publishedNode, loopbackHost(node))];
   return { ETCD_ADVERTISE_CLIENT_URLS: urls.join(',') };
 }
 

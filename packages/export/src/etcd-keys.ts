@@ -5,7 +5,7 @@ import type { ExportedCluster, Omission } from './exported-cluster.js';
 import { importCommand } from './initial-data.js';
 
 /** Returns the instructions for importing v2 keys, which a real etcd cannot load at startup. */
-export function importUsage(cluster: ExportedCluster, endpoint: string): readonly string[] {
+export function importV2KeysUsage(cluster: ExportedCluster, endpoint: string): readonly string[] {
   if (cluster.store.kind === 'corral') return [];
   const command = importCommand(cluster, endpoint);
   if (command === undefined) return [];
@@ -32,7 +32,10 @@ export function copyKeysUsage(cluster: ExportedCluster, endpoint: string): reado
     `(eval "$(corral env -n ${shellQuote(name)} --api v3)"; etcdctl make-mirror ${endpoint})`,
     'It prints the number of copied keys every 30 seconds. Press Ctrl-C when the number stops growing.',
   ];
-  return [...(data?.hasSnapshot === true ? mirrorUsage : []), ...importUsage(cluster, endpoint)];
+  return [
+    ...(data?.hasSnapshot === true ? mirrorUsage : []),
+    ...importV2KeysUsage(cluster, endpoint),
+  ];
 }
 
 /** Returns the omission that accompanies `copyKeysUsage`: members of a real etcd start empty. */

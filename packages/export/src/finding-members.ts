@@ -10,7 +10,7 @@ const publicDiscoveryHost = 'discovery.etcd.io';
 const discoveryPlaceholder = 'DISCOVERY:8087';
 
 /** Rewrites the `etcd2` section for new machines, and returns the instructions that the user must follow. */
-export function findMembersAnew(
+export function rewriteDiscovery(
   section: YAMLMap,
   cluster: ExportedCluster,
   node: ExportedNode,
@@ -36,7 +36,7 @@ export function findMembersAnew(
  * Returns an omission if `text` still mentions the public discovery service. The user's units and
  * files are not rewritten.
  */
-export function publicServiceIn(text: string, file: string): readonly Omission[] {
+export function omitPublicDiscovery(text: string, file: string): readonly Omission[] {
   if (!text.includes(publicDiscoveryHost)) return [];
   const instead = "use your own service instead, such as Corral's discovery-service";
   return [

@@ -1,13 +1,13 @@
 // The comment at the top of an exported file: what the file is, how to start it, and what it omits.
 import type { ExportedCluster, Omission } from './exported-cluster.js';
 import { membersOf, proxiesOf } from './store-settings.js';
-import { comment } from './yaml-text.js';
+import { formatComment } from './yaml-text.js';
 
 /**
  * Returns the header comment, ending in a newline. `targetName` is the display name of the export
  * target, and `usageLines` explain how to use the file.
  */
-export function heading(
+export function formatHeader(
   cluster: ExportedCluster,
   targetName: string,
   usageLines: readonly string[],
@@ -25,7 +25,7 @@ export function heading(
     ...(omissions.length === 0 ? [] : ['', 'Not carried over:']),
     ...omissions.map((omission) => `- ${describeOmission(omission)}`),
   ];
-  return `${comment(headerLines.join('\n'))}\n`;
+  return `${formatComment(headerLines.join('\n'))}\n`;
 }
 
 function describeDataReuse({ data }: ExportedCluster): string {

@@ -3,14 +3,14 @@
 import { memberProbePath } from '@corral/kit';
 import type { ExportedCluster } from './exported-cluster.js';
 import { clientPort, membersOf } from './store-settings.js';
-import { tlsFolder, tlsNames } from './tls-names.js';
+import { tlsDir, tlsFileNames } from './tls-names.js';
 
 /**
  * Returns the health check command. The `quorum` check passes if the node can write. The `process`
  * check passes if it responds at all, and is the one to use with an orchestrator that kills
  * unhealthy containers.
  */
-export function healthCheck(
+export function healthCheckCommand(
   cluster: ExportedCluster,
   kind: 'quorum' | 'process',
 ): readonly string[] {
@@ -22,8 +22,8 @@ export function healthCheck(
   const [first] = membersOf(cluster);
   if (first === undefined) return ['NONE'];
   const { clientTls } = first;
-  const names = tlsNames(cluster);
-  const tlsPath = (path = ''): string => `${tlsFolder}/${names.get(path) ?? ''}`;
+  const names = tlsFileNames(cluster);
+  const tlsPath = (path = ''): string => `${tlsDir}/${names.get(path) ?? ''}`;
   return [
     'CMD',
     '/usr/local/bin/etcdctl',

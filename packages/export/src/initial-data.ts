@@ -5,24 +5,24 @@ import { shellQuote } from '@corral/kit';
 import type { ExportedCluster, ExportedStore } from './exported-cluster.js';
 
 /** The directory in the container where Corral's store finds the initial data. */
-export const initialDataFolder = '/initial-data';
+export const initialDataDir = '/initial-data';
 
 /** A notice for targets that refuse to start a container whose mounted directory is missing. */
-export const keepFolder =
+export const keepDirNotice =
   'Keep that directory: no member starts without it. Before you delete it, remove the lines in this file that mount it.';
 
 /** Returns the directory to mount if the store loads initial data at startup, which only Corral's does. */
-export function dataToMount({ store, data }: ExportedCluster): string | undefined {
+export function dataDirToMount({ store, data }: ExportedCluster): string | undefined {
   return store.kind === 'corral' ? data?.folder : undefined;
 }
 
 /** Returns the directory for the initial data on a machine that runs a member. */
-export const dataOnMachine = ({ token }: ExportedCluster): string =>
+export const machineDataDir = ({ token }: ExportedCluster): string =>
   `/var/lib/${token}-initial-data`;
 
 /** Returns the command with which the user copies the data to a machine before its member starts. */
 export function copyCommand(cluster: ExportedCluster, dir: string): string {
-  return `scp -r ${shellQuote(dir)} MACHINE:${dataOnMachine(cluster)}`;
+  return `scp -r ${shellQuote(dir)} MACHINE:${machineDataDir(cluster)}`;
 }
 
 export type RestoreSettings = {

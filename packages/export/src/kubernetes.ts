@@ -3,22 +3,22 @@
 import { shellQuote } from '@corral/kit';
 import { copyKeysUsage, omitData } from './etcd-keys.js';
 import type { ExportedCluster, ExportedNode, Omission, Writer } from './exported-cluster.js';
-import { heading } from './heading.js';
-import { dataToMount, initialDataFolder } from './initial-data.js';
+import { formatHeader } from './heading.js';
+import { dataDirToMount, initialDataDir } from './initial-data.js';
 import {
   clientPort,
   clientUrl,
-  hostHere,
+  loopbackHost,
   membersOf,
   peerPort,
   proxiesOf,
   storeEnvironment,
-  volumeFolder,
+  volumeDir,
 } from './store-settings.js';
-import { tlsFolder, tlsNames } from './tls-names.js';
-import { scalar } from './yaml-text.js';
+import { tlsDir, tlsFileNames } from './tls-names.js';
+import { formatScalar } from './yaml-text.js';
 
-export const kubernetes: Writer = (cluster) => {
+export const kubernetesWriter: Writer = (cluster) => {
   const members = membersOf(cluster);
   const [first] = members;
   if (first === undefined) throw new Error(`"${cluster.name}" has no members`);
@@ -31,7 +31,7 @@ export const kubernetes: Writer = (cluster) => {
     ...omitData(cluster),
   ];
   const documents = [
-    heading(cluster, 'Kubernetes 1.21 or later', usageLines(cluster, first), omissions) +
+    formatHeader(cluster, 'Kubernetes 1.21 or later', usageLines(cluster, first), omissions) +
       formatServices(cluster, first),
     ...(members.length > 2 ? [formatDisruptionBudget(cluster.name)] : []),
     formatStatefulSet(cluster, first, members.length),
@@ -118,7 +118,7 @@ function usageLines(cluster: ExportedCluster, member: ExportedNode): readonly st
     `kubectl rollout status statefulset/${name}`,
     '',
     `Applications in the same namespace can connect to ${clientUrl(member, name)}.`,
-    ...(dataToMount(cluster) === undefined
+    ...(dataDirToMount(cluster) === undefined
       ? []
       : [
           '',
@@ -131,7 +131,7 @@ function usageLines(cluster: ExportedCluster, member: ExportedNode): readonly st
 
 /** Returns the instructions for copying the initial data into the volumes, where the pods wait for it. */
 function dataUsage(cluster: ExportedCluster, name: string): readonly string[] {
-  const dir = dataToMount(cluster);
+  const dir = dataDirToMount(cluster);
   if (dir === undefined) return [];
   const pods = membersOf(cluster).map((_, i) => `${name}-${i}`);
   return [
@@ -139,8 +139,8 @@ function dataUsage(cluster: ExportedCluster, name: string): readonly string[] {
     `The members start with the data in ${dir}, and each waits until it has a copy. When`,
     `"kubectl get pods -l app=${name}" shows Init:0/1 for all of them, run:`,
     `for pod in ${pods.join(' ')}; do`,
-    `  kubectl cp ${shellQuote(dir)} $pod:${volumeFolder}/copy -c initial-data &&`,
-    `  kubectl exec $pod -c initial-data -- mv ${volumeFolder}/copy ${volumeFolder}/initial-data`,
+    `  kubectl cp ${shellQuote(dir)} $pod:${volumeDir}/copy -c initial-data &&`,
+    `  kubectl exec $pod -c initial-data -- mv ${volumeDir}/copy ${volumeDir}/initial-data`,
     'done',
     '',
   ];
@@ -150,7 +150,7 @@ const podHostName = (name: string, ordinal: number): string => `${name}-${ordina
 
 /** Returns the instructions for creating the TLS Secret, without which the pods do not start. */
 function secretUsage(cluster: ExportedCluster, name: string): readonly string[] {
-  const fromFileFlags = [...tlsNames(cluster)].map(
+  const fromFileFlags = [...tlsFileNames(cluster)].map(
     ([path, file]) => `  --from-file=${shellQuote(`${file}=${path}`)}`,
   );
   if (fromFileFlags.length === 0) return [];
@@ -174,7 +174,7 @@ function portForwardUsage(cluster: ExportedCluster, member: ExportedNode): reado
   const port = 12_379;
   const copyUsage = copyKeysUsage(
     cluster,
-    clientUrl({ ...member, clientPorts: [port] }, hostHere(member)),
+    clientUrl({ ...member, clientPorts: [port] }, loopbackHost(member)),
   );
   if (copyUsage.length === 0) return [];
   const portForwardCommand = `kubectl port-forward service/${objectName(cluster.name)} ${port}:${clientPort(member)}`;
@@ -187,15 +187,15 @@ function portForwardUsage(cluster: ExportedCluster, member: ExportedNode): reado
 }
 
 function formatInitContainer(cluster: ExportedCluster): string {
-  if (dataToMount(cluster) === undefined) return '';
+  if (dataDirToMount(cluster) === undefined) return '';
   return `      initContainers:
         - name: initial-data
           # CHANGE: an image with sh and tar that the machines can pull.
           image: busybox:1.36
-          command: ["sh", "-c", "until [ -e ${volumeFolder}/initial-data ]; do sleep 1; done"]
+          command: ["sh", "-c", "until [ -e ${volumeDir}/initial-data ]; do sleep 1; done"]
           volumeMounts:
             - name: ${claimName(cluster)}
-              mountPath: ${volumeFolder}
+              mountPath: ${volumeDir}
 `;
 }
 
@@ -276,7 +276,7 @@ spec:
       enableServiceLinks: false
       terminationGracePeriodSeconds: 30
 ${formatPlacement(name)}${formatInitContainer(cluster)}      containers:
-${formatContainer(cluster, member, count)}${tlsNames(cluster).size === 0 ? '' : formatTlsVolume(name)}${formatVolumeClaim(cluster)}`;
+${formatContainer(cluster, member, count)}${tlsFileNames(cluster).size === 0 ? '' : formatTlsVolume(name)}${formatVolumeClaim(cluster)}`;
 }
 
 /** Schedules each member on its own machine, and in its own zone if there are enough zones. */
@@ -303,7 +303,7 @@ function formatContainer(cluster: ExportedCluster, member: ExportedNode, count: 
   const isCorralStore = cluster.store.kind === 'corral';
   return `        - name: etcd
           # CHANGE: an image that the machines can pull${isCorralStore ? `; push this one to your registry` : ''}.
-          image: ${scalar(cluster.store.image)}
+          image: ${formatScalar(cluster.store.image)}
           ports:
             - containerPort: ${clientPort(member)}
             - containerPort: ${peerPort(member)}
@@ -331,8 +331,8 @@ ${formatReadinessProbe(member)}            periodSeconds: 5
               memory: 2Gi
           volumeMounts:
             - name: ${claimName(cluster)}
-              mountPath: ${volumeFolder}
-${dataToMount(cluster) === undefined ? '' : formatDataMount(cluster)}`;
+              mountPath: ${volumeDir}
+${dataDirToMount(cluster) === undefined ? '' : formatDataMount(cluster)}`;
 }
 
 function formatVolumeClaim(cluster: ExportedCluster): string {
@@ -352,7 +352,7 @@ function formatVolumeClaim(cluster: ExportedCluster): string {
 const formatDataMount = (
   cluster: ExportedCluster,
 ): string => `            - name: ${claimName(cluster)}
-              mountPath: ${initialDataFolder}
+              mountPath: ${initialDataDir}
               subPath: initial-data
               readOnly: true
 `;
@@ -372,7 +372,7 @@ function formatEnvironment(cluster: ExportedCluster, member: ExportedNode, count
   );
   return Object.entries(variables)
     .map(([variable, value]) => {
-      return `            - name: ${variable}\n              value: ${scalar(value)}\n`;
+      return `            - name: ${variable}\n              value: ${formatScalar(value)}\n`;
     })
     .join('');
 }
@@ -380,7 +380,7 @@ function formatEnvironment(cluster: ExportedCluster, member: ExportedNode, count
 /** Returns the container's TLS volume mount, followed by the pod volume that backs it. */
 function formatTlsVolume(name: string): string {
   return `            - name: tls
-              mountPath: ${tlsFolder}
+              mountPath: ${tlsDir}
               readOnly: true
       volumes:
         - name: tls

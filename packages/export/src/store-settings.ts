@@ -1,20 +1,20 @@
 // Computes the environment variables of a node's store for targets where nodes reach each other by
 // host name. All container targets share them.
 import type { ExportedCluster, ExportedNode, TlsFiles } from './exported-cluster.js';
-import { dataToMount, initialDataFolder } from './initial-data.js';
-import { tlsFolder, tlsNames } from './tls-names.js';
+import { dataDirToMount, initialDataDir } from './initial-data.js';
+import { tlsDir, tlsFileNames } from './tls-names.js';
 
 export type Environment = Readonly<Record<string, string>>;
 
 /** Returns the host name at which others reach a node, such as `n1` or `n1.store.example`. */
 export type HostResolver = (node: ExportedNode) => string;
 
-export const volumeFolder = '/var/lib/etcd';
+export const volumeDir = '/var/lib/etcd';
 /**
  * The data directory is a subdirectory of the volume. etcd requires it to be inaccessible to other
  * users, and some volumes start out with a directory in them.
  */
-export const dataFolder = `${volumeFolder}/data`;
+export const storeDataDir = `${volumeDir}/data`;
 
 export const membersOf = ({ nodes }: ExportedCluster): readonly ExportedNode[] =>
   nodes.filter(({ role }) => role === 'member');
@@ -38,7 +38,7 @@ export function clientUrl(node: ExportedNode, host: string): string {
  * Returns the host name of the local machine. With TLS it is `localhost`, which is the name that
  * certificates list.
  */
-export function hostHere({ clientTls }: ExportedNode): string {
+export function loopbackHost({ clientTls }: ExportedNode): string {
   return clientTls === undefined ? '127.0.0.1' : 'localhost';
 }
 
@@ -75,12 +75,12 @@ export function storeEnvironment(
           ETCD_LISTEN_PEER_URLS: peerUrl(node, '0.0.0.0'),
           ETCD_INITIAL_CLUSTER_STATE: 'new',
           ETCD_INITIAL_CLUSTER_TOKEN: token,
-          ...(dataToMount(cluster) === undefined ? {} : { ETCD_INITIAL_DATA: initialDataFolder }),
+          ...(dataDirToMount(cluster) === undefined ? {} : { ETCD_INITIAL_DATA: initialDataDir }),
         }
       : { ETCD_PROXY: 'on' }),
     ETCD_INITIAL_CLUSTER: initialCluster(cluster, getHost),
     ETCD_LISTEN_CLIENT_URLS: clientUrl(node, '0.0.0.0'),
-    ETCD_DATA_DIR: dataFolder,
+    ETCD_DATA_DIR: storeDataDir,
     ...apiSettings(cluster),
     ...tlsSettings('ETCD_', cluster, node.clientTls),
     ...tlsSettings('ETCD_PEER_', cluster, node.peerTls),
@@ -100,9 +100,9 @@ function tlsSettings(
   tls: TlsFiles | undefined,
 ): Environment {
   if (tls === undefined) return {};
-  const names = tlsNames(cluster);
+  const names = tlsFileNames(cluster);
   const fileSetting = (variable: string, path: string | undefined): Environment =>
-    path === undefined ? {} : { [`${prefix}${variable}`]: `${tlsFolder}/${names.get(path) ?? ''}` };
+    path === undefined ? {} : { [`${prefix}${variable}`]: `${tlsDir}/${names.get(path) ?? ''}` };
   return {
     ...fileSetting('CERT_FILE', tls.certificate),
     ...fileSetting('KEY_FILE', tls.key),

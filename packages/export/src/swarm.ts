@@ -3,41 +3,41 @@
 // resolves a container's name only once it is healthy, so the health check must not wait for a
 // quorum.
 import { shellQuote } from '@corral/kit';
-import { dataMount, restoreMember } from './compose-data.js';
+import { formatDataMount, memberRestoreCommand } from './compose-data.js';
 import {
-  list,
-  logging,
+  formatList,
+  loggingBlock,
   serviceKey,
   serviceName,
-  sharedBlocks,
-  storeLines,
+  formatSharedSettings,
+  formatStoreConfig,
   tlsUsage,
-  value,
+  formatValue,
   volumeName,
-  volumes,
+  formatVolumes,
 } from './compose-text.js';
-import { importUsage } from './etcd-keys.js';
+import { importV2KeysUsage } from './etcd-keys.js';
 import type { ExportedCluster, ExportedNode, Writer } from './exported-cluster.js';
-import { healthCheck } from './health-check.js';
-import { heading, imageHint } from './heading.js';
+import { healthCheckCommand } from './health-check.js';
+import { formatHeader, imageHint } from './heading.js';
 import {
   copyCommand,
-  dataOnMachine,
-  dataToMount,
-  initialDataFolder,
-  keepFolder,
+  machineDataDir,
+  dataDirToMount,
+  initialDataDir,
+  keepDirNotice,
 } from './initial-data.js';
-import { clientPort, clientUrl, membersOf, proxiesOf, volumeFolder } from './store-settings.js';
-import { tlsFolder, tlsNames } from './tls-names.js';
+import { clientPort, clientUrl, membersOf, proxiesOf, volumeDir } from './store-settings.js';
+import { tlsDir, tlsFileNames } from './tls-names.js';
 
-export const swarm: Writer = (cluster) => {
+export const swarmWriter: Writer = (cluster) => {
   const omissions = [...cluster.omissions, ...cluster.machineParts];
   const text = [
-    heading(cluster, 'Docker Swarm', usageLines(cluster), omissions),
+    formatHeader(cluster, 'Docker Swarm', usageLines(cluster), omissions),
     'version: "3.8"\n',
-    `${formatServiceDefaults(cluster)}\n${sharedBlocks(cluster)}services:`,
+    `${formatServiceDefaults(cluster)}\n${formatSharedSettings(cluster)}services:`,
     cluster.nodes.map((node) => formatService(cluster, node)).join('\n'),
-    `volumes:\n${volumes(cluster)}`,
+    `volumes:\n${formatVolumes(cluster)}`,
     `# Other stacks can reach the members on this network: external: true, name: ${cluster.name}_store
 networks:
   store:
@@ -85,7 +85,7 @@ function usageLines(cluster: ExportedCluster): readonly string[] {
     'Roll out a new image or setting to one member at a time, so that the others keep quorum:',
     `  for node in ${memberServices}; do docker service update --image IMAGE ${name}_$node || break; done`,
     'Deploying an edited file restarts all changed members at once: change one, deploy, wait, then change the next.',
-    ...(first === undefined ? [] : importUsage(cluster, clientUrl(first, 'MACHINE-1'))),
+    ...(first === undefined ? [] : importV2KeysUsage(cluster, clientUrl(first, 'MACHINE-1'))),
   ];
 }
 
@@ -119,17 +119,17 @@ function warningLines({ store, nodes: [node] }: ExportedCluster): readonly strin
 function copyDataUsage(cluster: ExportedCluster): readonly string[] {
   const { store, data } = cluster;
   if (data === undefined || (store.kind === 'etcd' && data.hasSnapshot !== true)) return [];
-  const machineDir = dataOnMachine(cluster);
+  const machineDir = machineDataDir(cluster);
   const copyUsage = [
     '',
     'The members start with exported data. First copy it to each machine that runs a member:',
     `  ${copyCommand(cluster, data.folder)}`,
   ];
-  if (store.kind === 'corral') return [...copyUsage, keepFolder];
+  if (store.kind === 'corral') return [...copyUsage, keepDirNotice];
   const restoreCommands = membersOf(cluster).map((node) => {
-    const volume = `${volumeName(cluster, node)}:${volumeFolder}`;
-    const runCommand = `docker run --rm -v ${volume} -v ${machineDir}:${initialDataFolder}:ro ${shellQuote(store.image)}`;
-    return `  ${runCommand} ${restoreMember(cluster, node)}`;
+    const volume = `${volumeName(cluster, node)}:${volumeDir}`;
+    const runCommand = `docker run --rm -v ${volume} -v ${machineDir}:${initialDataDir}:ro ${shellQuote(store.image)}`;
+    return `  ${runCommand} ${memberRestoreCommand(cluster, node)}`;
   });
   return [
     ...copyUsage,
@@ -141,10 +141,10 @@ function copyDataUsage(cluster: ExportedCluster): readonly string[] {
 function formatServiceDefaults(cluster: ExportedCluster): string {
   return `x-store: &store
   # ${imageHint(cluster)}
-  image: ${value(cluster.store.image)}
+  image: ${formatValue(cluster.store.image)}
   networks: [store]
   stop_grace_period: 30s
-${logging}${formatHealthCheck(cluster)}
+${loggingBlock}${formatHealthCheck(cluster)}
 x-deploy: &deploy
   # Service names resolve directly to the containers.
   endpoint_mode: dnsrr
@@ -166,7 +166,7 @@ function formatHealthCheck(cluster: ExportedCluster): string {
     return '  # Swarm only resolves the names of healthy containers, and etcd must resolve its peers to become healthy.\n  healthcheck: { disable: true }\n';
   }
   return `  healthcheck:
-    test: ${list(healthCheck(cluster, 'process'))}
+    test: ${formatList(healthCheckCommand(cluster, 'process'))}
     interval: 10s
     timeout: 10s
     retries: 6
@@ -177,17 +177,18 @@ function formatService(cluster: ExportedCluster, node: ExportedNode): string {
   const isMember = node.role === 'member';
   const label = isMember ? memberLabel(cluster) : proxyLabel(cluster);
   const port = clientPort(node);
-  const dataDir = dataToMount(cluster) === undefined ? undefined : dataOnMachine(cluster);
-  const files = [...tlsNames(cluster).values()];
+  const dataDir = dataDirToMount(cluster) === undefined ? undefined : machineDataDir(cluster);
+  const files = [...tlsFileNames(cluster).values()];
   const secretMounts = files.map(
-    (name) => `      - { source: ${secretName(name)}, target: ${value(`${tlsFolder}/${name}`)} }\n`,
+    (name) =>
+      `      - { source: ${secretName(name)}, target: ${formatValue(`${tlsDir}/${name}`)} }\n`,
   );
   return [
-    `  ${serviceKey(node)}:\n    <<: *store\n    hostname: ${value(node.name)}\n`,
-    storeLines(cluster, node),
+    `  ${serviceKey(node)}:\n    <<: *store\n    hostname: ${formatValue(node.name)}\n`,
+    formatStoreConfig(cluster, node),
     files.length === 0 ? '' : `    secrets:\n${secretMounts.join('')}`,
-    isMember ? `    volumes:\n      - ${value(`${serviceName(node)}:${volumeFolder}`)}\n` : '',
-    dataMount(node, dataDir),
+    isMember ? `    volumes:\n      - ${formatValue(`${serviceName(node)}:${volumeDir}`)}\n` : '',
+    formatDataMount(node, dataDir),
     // Publish the port in host mode, on the member's own machine, so that clients can address each
     // member separately.
     isMember
@@ -201,10 +202,10 @@ function formatService(cluster: ExportedCluster, node: ExportedNode): string {
 const secretName = (name: string): string => name.replace(/[^\w-]/g, '-');
 
 function formatSecrets(cluster: ExportedCluster): string {
-  const files = [...tlsNames(cluster).values()];
+  const files = [...tlsFileNames(cluster).values()];
   if (files.length === 0) return '';
   const entries = files.map(
-    (name) => `  ${secretName(name)}:\n    file: ${value(`./tls/${name}`)}\n`,
+    (name) => `  ${secretName(name)}:\n    file: ${formatValue(`./tls/${name}`)}\n`,
   );
   return `\nsecrets:\n${entries.join('')}`;
 }

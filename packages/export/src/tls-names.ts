@@ -2,13 +2,13 @@
 // cloud-configs keep them.
 import type { ExportedCluster } from './exported-cluster.js';
 
-export const tlsFolder = '/etc/etcd/tls';
+export const tlsDir = '/etc/etcd/tls';
 
 /**
  * Maps the path of each TLS file on the nodes to its name in `tlsDir`. The map is empty if the
  * cluster does not use TLS.
  */
-export function tlsNames({ nodes }: ExportedCluster): ReadonlyMap<string, string> {
+export function tlsFileNames({ nodes }: ExportedCluster): ReadonlyMap<string, string> {
   const allPaths = nodes.flatMap(({ clientTls, peerTls }) =>
     [clientTls, peerTls].flatMap((tls) => [tls?.certificate, tls?.key, tls?.trustedCa]),
   );

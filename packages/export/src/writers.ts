@@ -1,13 +1,13 @@
 // The writers by target name, as in `corral export compose`.
-import { cloudConfig } from './cloud-config.js';
-import { compose } from './compose.js';
+import { cloudConfigWriter } from './cloud-config.js';
+import { composeWriter } from './compose.js';
 import type { Writer } from './exported-cluster.js';
-import { kubernetes } from './kubernetes.js';
-import { swarm } from './swarm.js';
+import { kubernetesWriter } from './kubernetes.js';
+import { swarmWriter } from './swarm.js';
 
 export const writers: Readonly<Record<string, Writer>> = {
-  compose,
-  swarm,
-  kubernetes,
-  'cloud-config': cloudConfig,
+  compose: composeWriter,
+  swarm: swarmWriter,
+  kubernetes: kubernetesWriter,
+  'cloud-config': cloudConfigWriter,
 };

@@ -6,7 +6,7 @@ import { escapeControls } from '@corral/kit';
  * Formats a string so that both YAML 1.1 and 1.2 parse it back as the same string, even if it looks
  * like another type.
  */
-export function scalar(text: string): string {
+export function formatScalar(text: string): string {
   const isPlain =
     /^[A-Za-z/](?:[\w./=-]|:(?=[\w/]))*$/.test(text) &&
     !/^(y|n|yes|no|on|off|true|false|null)$/i.test(text);
@@ -25,7 +25,7 @@ const escapeChar = (char: string): string =>
  * Formats each line of `text` as a comment at `indent`. Control characters are escaped, because
  * names in the text may contain terminal escape sequences.
  */
-export function comment(text: string, indent = ''): string {
+export function formatComment(text: string, indent = ''): string {
   return text
     .split(/\r\n|[\r\n\u0085\u2028\u2029]/)
     .map((line) => `${indent}# ${escapeControls(line)}`.trimEnd())

@@ -1,8 +1,8 @@
 import { allFindings, parseUserData } from '@corral/cloudinit';
 import { expect, test } from 'vitest';
-import { cloudConfig } from '../src/cloud-config.js';
+import { cloudConfigWriter } from '../src/cloud-config.js';
 import type { ExportedCluster } from '../src/index.js';
-import { cluster, etcd, node, withTls } from './clusters.js';
+import { createCluster, etcdStore, createNode, tlsCluster } from './clusters.js';
 
 const centralConfig = `#cloud-config
 # ours
@@ -30,20 +30,20 @@ coreos:
 `;
 
 function exportFile(exported: ExportedCluster, name = 'central.yaml'): string {
-  const exportedFile = cloudConfig(exported).files.find((file) => file.name === name);
+  const exportedFile = cloudConfigWriter(exported).files.find((file) => file.name === name);
   if (exportedFile === undefined) throw new Error(`no ${name}`);
   return exportedFile.text;
 }
 
-const demoCluster = cluster({
+const demoCluster = createCluster({
   nodes: [
-    ...['n1', 'n2', 'n3'].map((name) => node(name, { cloudConfig: centralConfig })),
-    node('w1', { cloudConfig: workerConfig }),
+    ...['n1', 'n2', 'n3'].map((name) => createNode(name, { cloudConfig: centralConfig })),
+    createNode('w1', { cloudConfig: workerConfig }),
   ],
 });
 
 test('writes one file per shared cloud-config and preserves its content', () => {
-  expect(cloudConfig(demoCluster).files.map(({ name }) => name)).toEqual([
+  expect(cloudConfigWriter(demoCluster).files.map(({ name }) => name)).toEqual([
     'central.yaml',
     'worker.yaml',
   ]);
@@ -63,7 +63,7 @@ test('writes one file per shared cloud-config and preserves its content', () => 
 });
 
 test('writes valid cloud-configs with a unit that runs the store in Docker', () => {
-  for (const { text } of cloudConfig(demoCluster).files) {
+  for (const { text } of cloudConfigWriter(demoCluster).files) {
     const errors = allFindings(parseUserData(text)).filter(({ severity }) => severity === 'error');
     expect(errors).toEqual([]);
     const data = parseUserData(text);
@@ -80,19 +80,19 @@ test('writes valid cloud-configs with a unit that runs the store in Docker', () 
 });
 
 test('mounts the certificate directory into the container', () => {
-  const nodes = withTls.nodes.map((tlsNode) => ({ ...tlsNode, cloudConfig: centralConfig }));
-  const text = exportFile({ ...withTls, nodes });
+  const nodes = tlsCluster.nodes.map((tlsNode) => ({ ...tlsNode, cloudConfig: centralConfig }));
+  const text = exportFile({ ...tlsCluster, nodes });
   expect(text).toContain('--volume /etc/ssl/etcd:/etc/ssl/etcd:ro');
   expect(text).toContain('ETCD_ENABLE_V2=true');
   expect(text).not.toContain('--pull');
 });
 
 test('mounts the configured data directories from the machine', () => {
-  const customNode = node('n1', {
+  const customNode = createNode('n1', {
     cloudConfig: centralConfig,
     dataFolders: ['/media/ssd/etcd', '/media/log'],
   });
-  const text = exportFile(cluster({ nodes: [customNode] }));
+  const text = exportFile(createCluster({ nodes: [customNode] }));
   expect(text).toContain(
     '--volume /media/ssd/etcd/try-1:/media/ssd/etcd --volume /media/log/try-1:/media/log ',
   );
@@ -100,19 +100,19 @@ test('mounts the configured data directories from the machine', () => {
 });
 
 test('uses only the first YAML document, as coreos-cloudinit does', () => {
-  const nodes = [node('n1', { cloudConfig: `${centralConfig}---\nother: file\n` })];
-  expect(exportFile(cluster({ nodes }))).toContain('ExecStart=/usr/bin/docker run');
+  const nodes = [createNode('n1', { cloudConfig: `${centralConfig}---\nother: file\n` })];
+  expect(exportFile(createCluster({ nodes }))).toContain('ExecStart=/usr/bin/docker run');
 });
 
 test('reports that etcd 3.6 cannot run a worker as a proxy', () => {
-  const etcdWithoutV2 = { ...etcd, servesV2: false };
+  const etcdWithoutV2 = { ...etcdStore, servesV2: false };
   const omittedItem = 'the proxy in worker.yaml';
-  expect(cloudConfig({ ...demoCluster, store: etcdWithoutV2 }).omissions).toContainEqual(
+  expect(cloudConfigWriter({ ...demoCluster, store: etcdWithoutV2 }).omissions).toContainEqual(
     expect.objectContaining({ what: omittedItem }),
   );
-  expect(JSON.stringify(cloudConfig({ ...demoCluster, store: etcd }).omissions)).not.toContain(
-    omittedItem,
-  );
+  expect(
+    JSON.stringify(cloudConfigWriter({ ...demoCluster, store: etcdStore }).omissions),
+  ).not.toContain(omittedItem);
 });
 
 test('marks initial-cluster for editing and reports units that it cannot provide', () => {
@@ -122,22 +122,21 @@ test('marks initial-cluster for editing and reports units that it cannot provide
       '- name: fleet.service',
       "- name: etcd2.service\n      content: 'x'\n    - name: fleet.service",
     );
-  const exported = cluster({ nodes: [node('n1', { cloudConfig: customConfig })] });
+  const exported = createCluster({ nodes: [createNode('n1', { cloudConfig: customConfig })] });
   expect(exportFile(exported)).toMatch(/initial-cluster: n1=http:.* # CHANGE/);
-  expect(cloudConfig(exported).omissions.map(({ what: omittedItem }) => omittedItem)).toEqual([
-    'fleet.service in central.yaml',
-    'the image in central.yaml',
-  ]);
+  expect(cloudConfigWriter(exported).omissions.map(({ what: omittedItem }) => omittedItem)).toEqual(
+    ['fleet.service in central.yaml', 'the image in central.yaml'],
+  );
 });
 
 test.each(['#!/bin/sh\necho\n', '#cloud-config\nhostname: a\n'])(
   'leaves the file %j unchanged because it has no etcd2 section',
   (text) => {
-    const exported = cluster({ nodes: [node('n1', { cloudConfig: text })] });
-    const [{ text: output }] = cloudConfig(exported).files;
+    const exported = createCluster({ nodes: [createNode('n1', { cloudConfig: text })] });
+    const [{ text: output }] = cloudConfigWriter(exported).files;
     const lines = output.split('\n').filter((line) => !/^#( |$)/.test(line));
     expect(lines.join('\n')).toBe(text);
-    expect(cloudConfig(exported).omissions).toHaveLength(1);
+    expect(cloudConfigWriter(exported).omissions).toHaveLength(1);
   },
 );
 
@@ -152,7 +151,7 @@ test('provides the initial data to members but not to proxies', () => {
   expect(exportFile({ ...demoCluster, data }, 'worker.yaml')).not.toContain('initial-data');
 
   const etcdData = { ...data, hasSnapshot: true, v2Keys: { hidden: [] } };
-  const etcdExport = cloudConfig({ ...demoCluster, store: etcd, data: etcdData });
+  const etcdExport = cloudConfigWriter({ ...demoCluster, store: etcdStore, data: etcdData });
   expect(etcdExport.omissions).toContainEqual(
     expect.objectContaining({ what: 'the data in ./data' }),
   );
@@ -170,7 +169,7 @@ test.each([
   ['with custom unit content', withStoreUnit('content: "[Service]"')],
 ])('adds requested settings as the last drop-in of a file %s', (_, cloudConfig) => {
   const text = exportFile(
-    cluster({ nodes: [node('n1', { cloudConfig, asked: requestedSettings })] }),
+    createCluster({ nodes: [createNode('n1', { cloudConfig, asked: requestedSettings })] }),
   );
   const data = parseUserData(text);
   if (data.kind !== 'cloud-config') throw new Error(data.kind);
@@ -194,11 +193,11 @@ function withStoreUnit(unitFields: string): string {
 }
 
 test('reports requested settings that cannot be added to a script', () => {
-  const exported = cluster({
-    nodes: [node('n1', { cloudConfig: '#!/bin/sh\n', asked: requestedSettings })],
+  const exported = createCluster({
+    nodes: [createNode('n1', { cloudConfig: '#!/bin/sh\n', asked: requestedSettings })],
   });
 
-  expect(cloudConfig(exported).omissions).toContainEqual(
+  expect(cloudConfigWriter(exported).omissions).toContainEqual(
     expect.objectContaining({ what: 'ETCD_FAILOVER ETCD_AUTH_TOKEN in central.yaml' }),
   );
 });
@@ -215,8 +214,8 @@ function createThreeMembers(
   cloudConfig: string,
   overrides: Partial<ExportedCluster> = {},
 ): ExportedCluster {
-  const nodes = ['n1', 'n2', 'n3'].map((name) => node(name, { cloudConfig }));
-  return cluster({ nodes, ...overrides });
+  const nodes = ['n1', 'n2', 'n3'].map((name) => createNode(name, { cloudConfig }));
+  return createCluster({ nodes, ...overrides });
 }
 
 function parseEtcdSettings(text: string): Readonly<Record<string, string>> {
@@ -250,12 +249,12 @@ test('reports a unit that still uses the public discovery service', () => {
     'content: "Environment=ETCD_DISCOVERY=https://discovery.etcd.io/abc"',
   );
 
-  expect(cloudConfig(createThreeMembers(customConfig)).omissions).toContainEqual(
+  expect(cloudConfigWriter(createThreeMembers(customConfig)).omissions).toContainEqual(
     expect.objectContaining({ what: 'discovery.etcd.io in central.yaml' }),
   );
 });
 
-const etcdWithoutDiscovery = { ...etcd, servesV2: false, lacksDiscovery: true };
+const etcdWithoutDiscovery = { ...etcdStore, servesV2: false, lacksDiscovery: true };
 
 test.each([
   ['private', ''],

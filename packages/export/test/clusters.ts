@@ -1,7 +1,7 @@
 // Sample clusters as input for the writers.
 import type { ExportedCluster, ExportedNode } from '../src/index.js';
 
-export function node(name: string, overrides: Partial<ExportedNode> = {}): ExportedNode {
+export function createNode(name: string, overrides: Partial<ExportedNode> = {}): ExportedNode {
   const isMember = !name.startsWith('w');
   return {
     name,
@@ -14,19 +14,19 @@ export function node(name: string, overrides: Partial<ExportedNode> = {}): Expor
   };
 }
 
-export function cluster(overrides: Partial<ExportedCluster> = {}): ExportedCluster {
+export function createCluster(overrides: Partial<ExportedCluster> = {}): ExportedCluster {
   return {
     name: 'try',
     store: { kind: 'corral', image: 'corral/etcd2:0123456789ab', servesV2: true, servesV3: false },
     token: 'try-1',
-    nodes: ['n1', 'n2', 'n3', 'w1'].map((name) => node(name)),
+    nodes: ['n1', 'n2', 'n3', 'w1'].map((name) => createNode(name)),
     machineParts: [],
     omissions: [],
     ...overrides,
   };
 }
 
-export const etcd: ExportedCluster['store'] = {
+export const etcdStore: ExportedCluster['store'] = {
   kind: 'etcd',
   image: 'quay.io/coreos/etcd:v3.5.21',
   servesV2: true,
@@ -40,10 +40,10 @@ const certificates = {
 };
 
 /** A real etcd cluster with TLS that requires client certificates, but not peer certificates. */
-export const withTls = cluster({
-  store: etcd,
+export const tlsCluster = createCluster({
+  store: etcdStore,
   nodes: ['n1', 'n2', 'n3', 'n4', 'n5'].map((name) =>
-    node(name, {
+    createNode(name, {
       clientTls: { ...certificates, checksClients: true },
       peerTls: { ...certificates, checksClients: false },
     }),

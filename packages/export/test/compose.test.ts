@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { writers } from '../src/index.js';
 import type { ExportedCluster, TlsFiles } from '../src/index.js';
-import { cluster, etcd, node, withTls } from './clusters.js';
+import { createCluster, etcdStore, createNode, tlsCluster } from './clusters.js';
 
 type ComposeFile = {
   readonly services: Record<
@@ -40,7 +40,7 @@ function expectInOrder(text: string, fragments: readonly string[]): void {
 }
 
 it('gives each member a name, a volume and a host port', () => {
-  const { services, volumes } = exportCompose(cluster()).file;
+  const { services, volumes } = exportCompose(createCluster()).file;
 
   expect(services['n2']?.environment).toMatchObject({
     ETCD_NAME: 'n2',
@@ -60,7 +60,7 @@ it('gives each member a name, a volume and a host port', () => {
 });
 
 it('runs the proxy of a real etcd as a gateway', () => {
-  const { services } = exportCompose(cluster({ store: etcd })).file;
+  const { services } = exportCompose(createCluster({ store: etcdStore })).file;
 
   expect(services['w1']?.entrypoint?.slice(1)).toEqual([
     'gateway',
@@ -72,9 +72,10 @@ it('runs the proxy of a real etcd as a gateway', () => {
 });
 
 it('mounts initial data for Corral and lists restore commands for a real etcd', () => {
-  const corralServices = exportCompose(cluster({ data: { folder: './try: data' } })).file.services;
+  const corralServices = exportCompose(createCluster({ data: { folder: './try: data' } })).file
+    .services;
   const data = { folder: './d', hasSnapshot: true, v2Keys: { hidden: ['/_a b'] } };
-  const { text, file } = exportCompose(cluster({ store: etcd, data }));
+  const { text, file } = exportCompose(createCluster({ store: etcdStore, data }));
 
   expect(corralServices['n1']?.volumes).toContainEqual({
     type: 'bind',
@@ -85,7 +86,9 @@ it('mounts initial data for Corral and lists restore commands for a real etcd', 
   expect(corralServices['n1']?.environment).toMatchObject({ ETCD_INITIAL_DATA: '/initial-data' });
   expect(corralServices['w1']?.volumes).toBeUndefined();
   // Docker does not start a container whose mounted directory is missing.
-  expect(exportCompose(cluster({ data: { folder: './d' } })).text).toContain('Keep that directory');
+  expect(exportCompose(createCluster({ data: { folder: './d' } })).text).toContain(
+    'Keep that directory',
+  );
   expect(file.services['n1']?.environment).not.toHaveProperty('ETCD_INITIAL_DATA');
   expect(text).toContain(
     'n2 etcdctl snapshot restore /initial-data/snapshot.db --data-dir /var/lib/etcd/data --name n2',
@@ -93,14 +96,14 @@ it('mounts initial data for Corral and lists restore commands for a real etcd', 
   expect(text).toContain("import --snap ./d/v2-keys.json --hidden '/_a b'\n");
   expectInOrder(text, ['snapshot restore', 'up -d ', 'import --snap']);
   // Since etcd 3.6, only etcdutl can restore a snapshot.
-  const etcd36 = { ...etcd, image: 'quay.io/coreos/etcd:v3.6.1', servesV2: false };
-  expect(exportCompose(cluster({ store: etcd36, data })).text).toContain(
+  const etcd36 = { ...etcdStore, image: 'quay.io/coreos/etcd:v3.6.1', servesV2: false };
+  expect(exportCompose(createCluster({ store: etcd36, data })).text).toContain(
     'n2 etcdutl snapshot restore',
   );
 });
 
 it('starts Swarm members with the data copied to their machines', () => {
-  const { text, file } = exportCompose(cluster({ data: { folder: './data' } }), 'swarm');
+  const { text, file } = exportCompose(createCluster({ data: { folder: './data' } }), 'swarm');
   const source = '/var/lib/try-1-initial-data';
 
   expect(file.services['n1']?.volumes).toContainEqual({
@@ -113,8 +116,8 @@ it('starts Swarm members with the data copied to their machines', () => {
   expect(text).toContain(`scp -r ./data MACHINE:${source}\n`);
 
   const etcdData = { folder: './d', hasSnapshot: true, v2Keys: { hidden: [] } };
-  const etcdText = exportCompose(cluster({ store: etcd, data: etcdData }), 'swarm').text;
-  const restoreCommand = `docker run --rm -v try-1-n2:/var/lib/etcd -v ${source}:/initial-data:ro ${etcd.image} etcdctl snapshot restore /initial-data/snapshot.db --data-dir /var/lib/etcd/data --name n2 --initial-cluster n1=http://n1:2380,`;
+  const etcdText = exportCompose(createCluster({ store: etcdStore, data: etcdData }), 'swarm').text;
+  const restoreCommand = `docker run --rm -v try-1-n2:/var/lib/etcd -v ${source}:/initial-data:ro ${etcdStore.image} etcdctl snapshot restore /initial-data/snapshot.db --data-dir /var/lib/etcd/data --name n2 --initial-cluster n1=http://n1:2380,`;
   expectInOrder(etcdText, [
     'scp -r ./d ',
     restoreCommand,
@@ -126,13 +129,15 @@ it('starts Swarm members with the data copied to their machines', () => {
 it('escapes user text that looks like YAML or variables', () => {
   const hostile = 'a: $HOME ${X} # "b"\n  - c';
   const { text, file } = exportCompose(
-    cluster({
-      nodes: [node('n1', { settings: { ETCD_CORS: hostile } })],
+    createCluster({
+      nodes: [createNode('n1', { settings: { ETCD_CORS: hostile } })],
       omissions: [{ what: 'x\nservices: {}', why: 'y' }],
     }),
   );
 
-  const { services } = exportCompose(cluster({ nodes: [node('on'), node('1e3')] })).file;
+  const { services } = exportCompose(
+    createCluster({ nodes: [createNode('on'), createNode('1e3')] }),
+  ).file;
   expect(Object.keys(services)).toEqual(['on', '1e3']);
   // Compose reads $$ as $.
   expect(file.services['n1']?.environment?.['ETCD_CORS']).toBe(hostile.replaceAll('$', '$$$$'));
@@ -140,7 +145,7 @@ it('escapes user text that looks like YAML or variables', () => {
 });
 
 it('pins Swarm members by label and uses a health check without quorum', () => {
-  const { text, file } = exportCompose(cluster(), 'swarm');
+  const { text, file } = exportCompose(createCluster(), 'swarm');
   const { services, volumes, networks } = file;
 
   expect(services['n2']).toMatchObject({
@@ -161,9 +166,11 @@ it('pins Swarm members by label and uses a health check without quorum', () => {
   // in a registry.
   const warnings = ['Port 2379 is open to anyone', 'DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1'];
   for (const warning of warnings) expect(text).toContain(warning);
-  expect(exportCompose(withTls, 'swarm').text).not.toMatch(/is open|OFFLINE/);
+  expect(exportCompose(tlsCluster, 'swarm').text).not.toMatch(/is open|OFFLINE/);
 
-  const etcdService = exportCompose(cluster({ store: etcd }), 'swarm').file.services['n2'];
+  const etcdService = exportCompose(createCluster({ store: etcdStore }), 'swarm').file.services[
+    'n2'
+  ];
   expect(etcdService?.healthcheck).toEqual({ disable: true });
 });
 
@@ -174,8 +181,8 @@ it('puts certificates from different directories into one, with unique names', (
     trustedCa: '/etc/ca.pem',
     checksClients: true,
   });
-  const tlsExport = cluster({
-    nodes: [node('a.b', { clientTls: tlsFiles('client'), peerTls: tlsFiles('peer') })],
+  const tlsExport = createCluster({
+    nodes: [createNode('a.b', { clientTls: tlsFiles('client'), peerTls: tlsFiles('peer') })],
   });
   const { text, file } = exportCompose(tlsExport);
   const { environment, volumes } = file.services['a-b'] ?? {};
@@ -199,9 +206,9 @@ it('puts certificates from different directories into one, with unique names', (
 });
 
 it('separates Swarm proxies with different values of one label', () => {
-  const nodes = ['n1', 'w1', 'w2'].map((name) => node(name));
+  const nodes = ['n1', 'w1', 'w2'].map((name) => createNode(name));
 
-  const { text, file } = exportCompose(cluster({ nodes }), 'swarm');
+  const { text, file } = exportCompose(createCluster({ nodes }), 'swarm');
 
   for (const [i, name] of ['w1', 'w2'].entries()) {
     const placement = { constraints: [`node.labels.etcd-try-1-proxy == ${name}`] };
@@ -211,5 +218,7 @@ it('separates Swarm proxies with different values of one label', () => {
   // A spread preference would not help: it counts the tasks of one service, and each node is a
   // separate service.
   expect(text).not.toContain('spread');
-  expect(exportCompose(cluster({ nodes: [node('n1')] }), 'swarm').text).not.toMatch(/prox/i);
+  expect(exportCompose(createCluster({ nodes: [createNode('n1')] }), 'swarm').text).not.toMatch(
+    /prox/i,
+  );
 });

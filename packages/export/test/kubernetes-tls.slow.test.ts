@@ -11,28 +11,28 @@ import { findTool, systemBinDirs } from '@corral/kit';
 import { createTestAuthority, hasOpenssl, reportNotTested } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { kubernetes } from '../src/kubernetes.js';
-import { cluster, etcd, node } from './clusters.js';
+import { kubernetesWriter } from '../src/kubernetes.js';
+import { createCluster, etcdStore, createNode } from './clusters.js';
 
 const certificates = { certificate: '/tls/pod.crt', key: '/tls/pod.key', trustedCa: '/tls/ca.crt' };
 const tls = { ...certificates, checksClients: true };
-const exported = cluster({
-  store: { ...etcd, servesV2: false },
-  nodes: ['n1', 'n2', 'n3'].map((name) => node(name, { clientTls: tls, peerTls: tls })),
+const exported = createCluster({
+  store: { ...etcdStore, servesV2: false },
+  nodes: ['n1', 'n2', 'n3'].map((name) => createNode(name, { clientTls: tls, peerTls: tls })),
 });
 
 /** Issues a certificate, in a temporary directory, for the names that the exported file asks for. */
 function issueRequestedCertificate() {
   const dir = mkdtempSync(join(tmpdir(), 'corral-export-'));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
-  const { text } = kubernetes(exported).files[0];
+  const { text } = kubernetesWriter(exported).files[0];
   const [, names = ''] = /^# The certificates must be valid for [^]*?:\n# (.*)$/m.exec(text) ?? [];
   const san = names
     .split(' ')
     .map((name) => `DNS:${name}`)
     .join(',');
   const authority = createTestAuthority(dir);
-  return { folder: dir, text, ca: authority.cert, pair: authority.issue('pod', { san }) };
+  return { dir, text, ca: authority.cert, keyPair: authority.issue('pod', { san }) };
 }
 
 function parsePodEnvironment(text: string): Readonly<Record<string, string>> {
@@ -51,7 +51,7 @@ const hosts = ['try-0', 'try-1', 'try-2'].map((pod) => `${pod}.try-peers`);
 it.runIf(hasOpenssl)(
   'lists names that pass the Node host name check for all members and the service',
   () => {
-    const { text, pair: keyPair } = issueRequestedCertificate();
+    const { text, keyPair } = issueRequestedCertificate();
     const certificate = new X509Certificate(readFileSync(keyPair.cert)).toLegacyObject();
 
     expect(parsePodEnvironment(text)['ETCD_INITIAL_CLUSTER']).toBe(
@@ -95,7 +95,7 @@ it.runIf(canRunEtcd)(
   'lists names with which real etcd members form a cluster',
   { timeout: 90_000 },
   () => {
-    const { folder: dir, text } = issueRequestedCertificate();
+    const { dir, text } = issueRequestedCertificate();
     const podEnvironment = parsePodEnvironment(text);
     for (const [i] of hosts.entries()) {
       const lines = Object.entries(podEnvironment).map(([name, value]) => {

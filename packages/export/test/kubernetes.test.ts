@@ -1,14 +1,14 @@
 import { pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { kubernetes } from '../src/kubernetes.js';
+import { kubernetesWriter } from '../src/kubernetes.js';
 import type { ExportedCluster } from '../src/index.js';
-import { cluster, etcd, node, withTls } from './clusters.js';
+import { createCluster, etcdStore, createNode, tlsCluster } from './clusters.js';
 
 type Fields = Readonly<Record<string, unknown>>;
 
 function exportObjects(exported: ExportedCluster): readonly Fields[] {
-  return parseAllDocuments(kubernetes(exported).files[0].text).map((document) => {
+  return parseAllDocuments(kubernetesWriter(exported).files[0].text).map((document) => {
     expect(document.errors).toEqual([]);
     return document.toJS() as Fields;
   });
@@ -36,20 +36,20 @@ function getEnvironment(exported: ExportedCluster): Fields {
   return Object.fromEntries<unknown>(variables.map(({ name, value }) => [String(name), value]));
 }
 
-const unusualCluster = cluster({
+const unusualCluster = createCluster({
   name: '3_of-them_',
   token: '3_of-them_-1',
-  nodes: [node('n1', { settings: { ETCD_CORS: 'a: b # $(POD_NAME) $$\n- c' } })],
+  nodes: [createNode('n1', { settings: { ETCD_CORS: 'a: b # $(POD_NAME) $$\n- c' } })],
   omissions: [{ what: 'a\nkind: Secret', why: 'it\u2028breaks', instead: 'nothing' }],
 });
 
 test('addresses members by their stable pod names', () => {
-  expect(getPath(getStatefulSet(cluster()), 'spec/replicas')).toBe(3);
-  const names = exportObjects(cluster())
+  expect(getPath(getStatefulSet(createCluster()), 'spec/replicas')).toBe(3);
+  const names = exportObjects(createCluster())
     .filter(({ spec }) => getPath(spec, 'clusterIP') === 'None')
     .map((service) => getPath(service, 'metadata/name'));
-  expect(names).toEqual([getPath(getStatefulSet(cluster()), 'spec/serviceName')]);
-  expect(getEnvironment(cluster())).toMatchObject({
+  expect(names).toEqual([getPath(getStatefulSet(createCluster()), 'spec/serviceName')]);
+  expect(getEnvironment(createCluster())).toMatchObject({
     ETCD_NAME: '$(POD_NAME)',
     ETCD_INITIAL_ADVERTISE_PEER_URLS: 'http://$(POD_NAME).try-peers:2380',
     ETCD_INITIAL_CLUSTER:
@@ -58,12 +58,12 @@ test('addresses members by their stable pod names', () => {
 });
 
 test('selects the member pods everywhere and allows one to be unavailable', () => {
-  const labels = getPath(getStatefulSet(cluster()), 'spec/template/metadata/labels');
-  const selectors = exportObjects(cluster()).map(
+  const labels = getPath(getStatefulSet(createCluster()), 'spec/template/metadata/labels');
+  const selectors = exportObjects(createCluster()).map(
     ({ spec }) => getPath(spec, 'selector/matchLabels') ?? getPath(spec, 'selector'),
   );
   expect(selectors).toEqual([labels, labels, labels, labels]);
-  const budget = exportObjects(cluster()).find(({ kind }) => kind === 'PodDisruptionBudget');
+  const budget = exportObjects(createCluster()).find(({ kind }) => kind === 'PodDisruptionBudget');
   expect(getPath(budget, 'spec/maxUnavailable')).toBe(1);
 });
 
@@ -73,7 +73,7 @@ test('names the volume claim after the token to avoid reusing old volumes', () =
     expect(getPath(getContainer(exported), 'volumeMounts/0/name')).toBe(claim);
     return claim;
   };
-  expect(getClaimName(cluster())).toBe('try-1');
+  expect(getClaimName(createCluster())).toBe('try-1');
   expect(getClaimName(unusualCluster)).toBe('etcd-3-of-them--1');
 });
 
@@ -89,7 +89,7 @@ test('sanitizes object names and escapes user text', () => {
     'etcd-3-of-them',
   ]);
   // The Service named "kubernetes" is how pods reach the API server.
-  expect(getPath(exportObjects(cluster({ name: 'kubernetes' }))[0], 'metadata/name')).toBe(
+  expect(getPath(exportObjects(createCluster({ name: 'kubernetes' }))[0], 'metadata/name')).toBe(
     'etcd-kubernetes',
   );
   // Kubernetes reads $$ as a single $.
@@ -99,7 +99,7 @@ test('sanitizes object names and escapes user text', () => {
 });
 
 test('mounts certificates from a Secret and uses no HTTP probe with client auth', () => {
-  const environment = getEnvironment(withTls);
+  const environment = getEnvironment(tlsCluster);
   expect(environment).toMatchObject({
     ETCD_ENABLE_V2: 'true',
     ETCD_LISTEN_CLIENT_URLS: 'https://0.0.0.0:2379',
@@ -109,17 +109,21 @@ test('mounts certificates from a Secret and uses no HTTP probe with client auth'
   });
   expect(environment).not.toHaveProperty('ETCD_PEER_CLIENT_CERT_AUTH');
   const toNames = (list: unknown): unknown => (list as readonly Fields[]).map(({ name }) => name);
-  expect(toNames(getPath(getContainer(withTls), 'volumeMounts'))).toEqual(['try-1', 'tls']);
-  expect(toNames(getPath(getStatefulSet(withTls), 'spec/template/spec/volumes'))).toEqual(['tls']);
-  expect(getPath(getContainer(withTls), 'readinessProbe')).not.toHaveProperty('httpGet');
-  expect(kubernetes(withTls).files[0].text).toMatch(
+  expect(toNames(getPath(getContainer(tlsCluster), 'volumeMounts'))).toEqual(['try-1', 'tls']);
+  expect(toNames(getPath(getStatefulSet(tlsCluster), 'spec/template/spec/volumes'))).toEqual([
+    'tls',
+  ]);
+  expect(getPath(getContainer(tlsCluster), 'readinessProbe')).not.toHaveProperty('httpGet');
+  expect(kubernetesWriter(tlsCluster).files[0].text).toMatch(
     /create secret [^]*--from-file='it is.pem=\/etc\/ssl\/etcd\/it is.pem'[^]*kubectl apply/,
   );
 });
 
 test('reports member names, proxies and per-member settings as omissions', () => {
-  const customNode = node('n2', { settings: { ETCD_HEARTBEAT_INTERVAL: '200' } });
-  const { files, omissions } = kubernetes(cluster({ nodes: [node('n1'), customNode, node('w1')] }));
+  const customNode = createNode('n2', { settings: { ETCD_HEARTBEAT_INTERVAL: '200' } });
+  const { files, omissions } = kubernetesWriter(
+    createCluster({ nodes: [createNode('n1'), customNode, createNode('w1')] }),
+  );
   expect(omissions.map(({ what }) => what)).toEqual([
     'the names n1 n2',
     'the proxies on w1',
@@ -179,8 +183,8 @@ describe.skipIf(schemaDir === '')('validation against the Kubernetes schema', ()
 
   test.each([
     ['a single-member cluster', unusualCluster],
-    ['the default cluster', cluster()],
-    ['a cluster with TLS', withTls],
+    ['the default cluster', createCluster()],
+    ['a cluster with TLS', tlsCluster],
   ])('accepts %s', async (_, exported) => {
     for (const object of exportObjects(exported)) expect(await validateObject(object)).toEqual([]);
   });
@@ -194,24 +198,26 @@ describe.skipIf(schemaDir === '')('validation against the Kubernetes schema', ()
 
 test('makes members wait for the initial data in an init container', () => {
   const data = { folder: './old data' };
-  const spec = getPath(getStatefulSet(cluster({ data })), 'spec/template/spec');
+  const spec = getPath(getStatefulSet(createCluster({ data })), 'spec/template/spec');
   const mounts = getPath(spec, 'containers/0/volumeMounts') as readonly Fields[];
 
   expect(getPath(spec, 'initContainers/0/name')).toBe('initial-data');
   expect(mounts.find(({ subPath }) => subPath === 'initial-data')?.['mountPath']).toBe(
-    getEnvironment(cluster({ data }))['ETCD_INITIAL_DATA'],
+    getEnvironment(createCluster({ data }))['ETCD_INITIAL_DATA'],
   );
   // The copy commands must come before `kubectl rollout status`, which finishes only when the
   // members have their data.
-  expect(kubernetes(cluster({ data })).files[0].text).toMatch(
+  expect(kubernetesWriter(createCluster({ data })).files[0].text).toMatch(
     /corral image build etcd2[^]*kubectl apply[^]*kubectl cp '.\/old data' \$pod:[^]*kubectl rollout/,
   );
-  expect(getPath(getStatefulSet(cluster()), 'spec/template/spec/initContainers')).toBeUndefined();
+  expect(
+    getPath(getStatefulSet(createCluster()), 'spec/template/spec/initContainers'),
+  ).toBeUndefined();
 });
 
 test('starts a real etcd empty and lists commands to copy the keys', () => {
   const data = { folder: './old data', hasSnapshot: true, v2Keys: { hidden: ['/_a'] } };
-  const { omissions, files } = kubernetes(cluster({ store: etcd, data }));
+  const { omissions, files } = kubernetesWriter(createCluster({ store: etcdStore, data }));
 
   expect(omissions).toContainEqual(expect.objectContaining({ what: 'the data in ./old data' }));
   expect(files[0].text).toMatch(

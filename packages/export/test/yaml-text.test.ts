@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { comment, scalar } from '../src/yaml-text.js';
+import { formatComment, formatScalar } from '../src/yaml-text.js';
 
 test.each(['corral/etcd2:0.2.0', 'n1', '/var/lib/etcd', 'http://n1:2379'])(
   'leaves %s unquoted',
   (text) => {
-    expect(scalar(text)).toBe(text);
+    expect(formatScalar(text)).toBe(text);
   },
 );
 
@@ -28,16 +28,16 @@ test.each([
   'a\u202eb',
   '~',
 ])('quotes %j, which YAML would otherwise misread', (text) => {
-  expect(scalar(text)).toMatch(/^"[ -~]*"$/);
-  expect(JSON.parse(scalar(text))).toBe(text);
+  expect(formatScalar(text)).toMatch(/^"[ -~]*"$/);
+  expect(JSON.parse(formatScalar(text))).toBe(text);
 });
 
 test('comments out every line, whatever the line break', () => {
-  expect(comment('one\ntwo\r\nthree\u2028four', '  ')).toBe(
+  expect(formatComment('one\ntwo\r\nthree\u2028four', '  ')).toBe(
     '  # one\n  # two\n  # three\n  # four',
   );
 });
 
 test('escapes terminal control characters in a comment', () => {
-  expect(comment('nl\u001b[31m.service\u202e')).toBe('# nl\\u001b[31m.service\\u202e');
+  expect(formatComment('nl\u001b[31m.service\u202e')).toBe('# nl\\u001b[31m.service\\u202e');
 });

@@ -4,16 +4,16 @@ import type Docker from 'dockerode';
 import { ClusterError, shellQuote } from '@corral/kit';
 import { createContainer } from './engine/create.js';
 import type { Engine } from './engine/engine.js';
-import { engineMessage, statusOf } from './engine/engine.js';
-import { followEngine } from './engine-lines.js';
-import { defaultBase, loadElsewhere } from './names.js';
-import { buildError } from './room.js';
+import { engineErrorMessage, engineStatusCode } from './engine/engine.js';
+import { followProgress } from './engine-lines.js';
+import { defaultBaseImage, loadImageRemedy } from './names.js';
+import { createBuildError } from './room.js';
 import { inspectImage } from './stored.js';
 
-export type Base = {
+export type BaseImage = {
   readonly name: string;
   readonly id: string;
-  readonly node: string;
+  readonly nodePath: string;
 };
 
 const nodePaths = ['/usr/bin/node', '/usr/local/bin/node'];
@@ -22,7 +22,7 @@ const nodePaths = ['/usr/bin/node', '/usr/local/bin/node'];
  * Finds the ID and the Node binary of a local base image. Throws ClusterError E_IMAGE_MISSING if
  * the image is absent, and E_IMAGE_BUILD if it has no Node.
  */
-export async function readBase(engine: Engine, name: string): Promise<Base> {
+export async function inspectBaseImage(engine: Engine, name: string): Promise<BaseImage> {
   const image = await inspectImage(engine, name);
   if (image === undefined) {
     throw new ClusterError('E_IMAGE_MISSING', `the base image ${name} is not on this machine`, {
@@ -35,8 +35,7 @@ export async function readBase(engine: Engine, name: string): Promise<Base> {
   const container = await createContainer(engine, { Image: name, Cmd: ['true'] });
   try {
     for (const nodePath of nodePaths) {
-      if (await existsInContainer(container, nodePath))
-        return { name, id: image.id, node: nodePath };
+      if (await existsInContainer(container, nodePath)) return { name, id: image.id, nodePath };
     }
   } finally {
     await container.remove({ force: true });
@@ -44,7 +43,7 @@ export async function readBase(engine: Engine, name: string): Promise<Base> {
   throw new ClusterError(
     'E_IMAGE_BUILD',
     `the base image ${name} does not contain Node: ${nodePaths.join(' and ')} do not exist`,
-    { remedies: [`corral image build --base ${defaultBase} --pull`] },
+    { remedies: [`corral image build --base ${defaultBaseImage} --pull`] },
   );
 }
 
@@ -52,7 +51,7 @@ export async function readBase(engine: Engine, name: string): Promise<Base> {
  * Pulls a base image. Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW with the message from the
  * registry or the Docker daemon.
  */
-export async function pullBase(
+export async function pullBaseImage(
   engine: Engine,
   name: string,
   options: {
@@ -64,15 +63,15 @@ export async function pullBase(
     const response = await engine.docker.pull(name, {
       ...(options.signal && { abortSignal: options.signal }),
     });
-    await followEngine(response, ({ status = '' }) => options.onLine?.(status));
+    await followProgress(response, ({ status = '' }) => options.onLine?.(status));
   } catch (error) {
     options.signal?.throwIfAborted();
-    const reason = engineMessage(error);
-    throw buildError(`cannot pull ${name}: ${reason}`, reason, {
+    const reason = engineErrorMessage(error);
+    throw createBuildError(`cannot pull ${name}: ${reason}`, reason, {
       cause: error,
       remedies: [
         'sudo apt-get install mmdebstrap  # on Debian or Ubuntu; builds then need no registry',
-        loadElsewhere,
+        loadImageRemedy,
         'corral up --runtime process  # needs no images',
       ],
     });
@@ -86,7 +85,7 @@ async function existsInContainer(container: Docker.Container, path: string): Pro
     response.resume();
     return true;
   } catch (error) {
-    if (statusOf(error) === 404) return false;
+    if (engineStatusCode(error) === 404) return false;
     throw error;
   }
 }

@@ -3,10 +3,15 @@
 // inside the image finds the node image of the same source tree.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { bundlers, filesBelow, isPackage, packagesOf } from './sources.js';
+import {
+  bundlerScripts,
+  readFilesRecursively,
+  isPackagedInstall,
+  listWorkspacePackages,
+} from './sources.js';
 import type { SourceFile } from './sources.js';
 
-export type Symlink = { readonly path: string; readonly to: string };
+export type Symlink = { readonly path: string; readonly target: string };
 
 type Lockfile = {
   readonly packages: Readonly<Record<string, LockfileEntry>>;
@@ -24,22 +29,22 @@ type LockfileEntry = {
 const excludedPathPattern = /\.(map|[cm]?ts|md|node|markdown)$|\/(test|tests|docs|\.github)\//;
 
 /** Returns the files and symlinks to copy, with paths relative to `installDir`. */
-export function cliTree(installDir: string): {
+export function listInstallationFiles(installDir: string): {
   readonly files: readonly SourceFile[];
   readonly links: readonly Symlink[];
 } {
-  if (isPackage(installDir)) return listPackageFiles(installDir);
+  if (isPackagedInstall(installDir)) return listPackageFiles(installDir);
   const lockfile = JSON.parse(
     readFileSync(join(installDir, 'package-lock.json'), 'utf8'),
   ) as Lockfile;
   const files: SourceFile[] = [];
-  for (const path of ['package.json', 'package-lock.json', ...bundlers, 'docker']) {
+  for (const path of ['package.json', 'package-lock.json', ...bundlerScripts, 'docker']) {
     files.push(...readIncludedFiles(installDir, path));
   }
   const links: Symlink[] = [];
-  const packages = packagesOf('cli', installDir);
+  const packages = listWorkspacePackages('cli', installDir);
   for (const name of packages) {
-    links.push({ path: `node_modules/@corral/${name}`, to: `../../packages/${name}` });
+    links.push({ path: `node_modules/@corral/${name}`, target: `../../packages/${name}` });
     for (const subpath of ['package.json', 'bin', 'dist']) {
       const path = `packages/${name}/${subpath}`;
       if (existsSync(join(installDir, path))) files.push(...readIncludedFiles(installDir, path));
@@ -47,7 +52,7 @@ export function cliTree(installDir: string): {
     const { bin = {} } = lockfile.packages[`packages/${name}`] ?? {};
     for (const [program, file] of Object.entries(bin)) {
       const target = `../../packages/${name}/${file.replace(/^\.\//, '')}`;
-      links.push({ path: `node_modules/.bin/${program}`, to: target });
+      links.push({ path: `node_modules/.bin/${program}`, target });
     }
   }
   for (const path of findDependencyDirs(packages, lockfile)) {
@@ -86,23 +91,23 @@ function findDependencyDirs(
 }
 
 /** Lists the files of the packaged `corral`, which has all of its code in `dist`. */
-function listPackageFiles(installDir: string): ReturnType<typeof cliTree> {
+function listPackageFiles(installDir: string): ReturnType<typeof listInstallationFiles> {
   const files = ['package.json', 'docker', 'dist'].flatMap((path) =>
     readIncludedFiles(installDir, path),
   );
   const links = readdirSync(join(installDir, 'dist/bin')).map((name) => ({
     path: `node_modules/.bin/${name}`,
-    to: `../../dist/bin/${name}`,
+    target: `../../dist/bin/${name}`,
   }));
   // The commands in a release archive run the bundled `node/bin/node`, so link that path to the
   // image's Node.
   const node = 'node/bin/node';
-  if (existsSync(join(installDir, node))) links.push({ path: node, to: '/usr/bin/node' });
+  if (existsSync(join(installDir, node))) links.push({ path: node, target: '/usr/bin/node' });
   return { files, links };
 }
 
 function readIncludedFiles(installDir: string, path: string): readonly SourceFile[] {
-  return filesBelow(
+  return readFilesRecursively(
     installDir,
     path,
     (filePath) => !excludedPathPattern.test(filePath.slice(path.length)),

@@ -5,13 +5,19 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { makeTempDir } from '@corral/kit/temporary';
 import type { Pack } from './tar.js';
-import { cliTree } from './cli-tree.js';
-import { hasInstallation, madeOnRoot } from './names.js';
+import { listInstallationFiles } from './cli-tree.js';
+import { includesInstallation, usesRootImage } from './names.js';
 import type { ImageTarget } from './names.js';
-import type { Base } from './base.js';
+import type { BaseImage } from './base.js';
 import type { NodeBinary } from './node-binary.js';
-import { buildError } from './room.js';
-import { contextFiles, dockerfileFor, filesBelow, isOfPrograms, isPackage } from './sources.js';
+import { createBuildError } from './room.js';
+import {
+  readContextFiles,
+  readDockerfile,
+  readFilesRecursively,
+  isProgramFile,
+  isPackagedInstall,
+} from './sources.js';
 import { startTool } from './tool.js';
 import type { Environment } from './tool.js';
 
@@ -28,7 +34,7 @@ const programsDirName = 'programs';
  * Programs bundled by tools/bundle.js, in the `programs` subdirectory of `dir`. Disposing removes
  * the directory if it was created for this build.
  */
-export type Bundles = { readonly folder: string } & Disposable;
+export type Bundles = { readonly dir: string } & Disposable;
 
 /**
  * Bundles the named programs, unless the installation ships them prebuilt. Throws ClusterError
@@ -37,24 +43,23 @@ export type Bundles = { readonly folder: string } & Disposable;
 export async function bundlePrograms(
   names: readonly string[],
   options: {
-    readonly folder: string;
+    readonly installDir: string;
     readonly environment?: Environment | undefined;
     readonly signal?: AbortSignal | undefined;
   },
 ): Promise<Bundles> {
-  if (isPackage(options.folder)) {
-    return { folder: join(options.folder, 'dist'), [Symbol.dispose]: () => undefined };
+  if (isPackagedInstall(options.installDir)) {
+    return { dir: join(options.installDir, 'dist'), [Symbol.dispose]: () => undefined };
   }
   const outDir = makeTempDir();
   const remove = (): void => rmSync(outDir, { recursive: true, force: true });
-  const bundlerPath = join(options.folder, 'tools', 'bundle.js');
+  const bundlerPath = join(options.installDir, 'tools', 'bundle.js');
   const args = [bundlerPath, '--out', join(outDir, programsDirName), ...names];
-  const { code, log } = await startTool({ ...options, program: process.execPath, words: args })
-    .ended;
-  if (code === 0) return { folder: outDir, [Symbol.dispose]: remove };
+  const { code, log } = await startTool({ ...options, program: process.execPath, args }).exited;
+  if (code === 0) return { dir: outDir, [Symbol.dispose]: remove };
   remove();
   options.signal?.throwIfAborted();
-  throw buildError(`bundling ${names.join(', ')} failed`, log.join('\n'), {
+  throw createBuildError(`bundling ${names.join(', ')} failed`, log.join('\n'), {
     details: { log },
     remedies: ['npm ci && npm run build', 'read the output above'],
   });
@@ -65,47 +70,52 @@ export async function bundlePrograms(
  * Otherwise the host's Node binary is added, along with its shared libraries for component images,
  * which are built from scratch.
  */
-export async function writeContext(
+export async function writeBuildContext(
   pack: Pack,
   options: {
     readonly target: ImageTarget;
-    readonly folder: string;
+    readonly installDir: string;
     /** The directory of the bundles, or `undefined` if the image has none. */
-    readonly bundles: string | undefined;
+    readonly bundlesDir: string | undefined;
     readonly binary: NodeBinary | undefined;
-    readonly base: Base | undefined;
+    readonly base: BaseImage | undefined;
   },
 ): Promise<void> {
-  const { target, folder: installDir, bundles: bundlesDir, binary, base } = options;
+  const { target, installDir, bundlesDir, binary, base } = options;
   // All entries get the same mtime, because the store's bundle is used only if no file next to it
   // is newer.
   const mtime = new Date();
   const addEntry = (path: string, bytes: Buffer | string, mode = 0o644): void => {
     pack.entry({ name: path, mode, mtime }, bytes as string);
   };
-  addEntry('Dockerfile', dockerfileFor(target, installDir));
+  addEntry('Dockerfile', readDockerfile(target, installDir));
   for (const name of ['libs', 'node-binary']) pack.entry({ name, type: 'directory', mode: 0o755 });
-  for (const { path, bytes, mode } of contextFiles(target, installDir)) addEntry(path, bytes, mode);
+  for (const { path, bytes, mode } of readContextFiles(target, installDir))
+    addEntry(path, bytes, mode);
   if (bundlesDir !== undefined) {
     const belongsToTarget = (path: string): boolean =>
-      isOfPrograms(target, path.slice(`${programsDirName}/`.length));
-    for (const { path, bytes } of filesBelow(bundlesDir, programsDirName, belongsToTarget))
+      isProgramFile(target, path.slice(`${programsDirName}/`.length));
+    for (const { path, bytes } of readFilesRecursively(
+      bundlesDir,
+      programsDirName,
+      belongsToTarget,
+    ))
       addEntry(path, bytes);
   }
-  if (hasInstallation(target)) {
-    const { files, links } = cliTree(installDir);
+  if (includesInstallation(target)) {
+    const { files, links } = listInstallationFiles(installDir);
     for (const { path, bytes, mode } of files) addEntry(`installation/${path}`, bytes, mode);
-    for (const { path, to: linkTarget } of links) {
+    for (const { path, target: linkTarget } of links) {
       pack.entry({ name: `installation/${path}`, type: 'symlink', linkname: linkTarget });
     }
   }
-  if (base !== undefined && base.node !== '/usr/bin/node') {
+  if (base !== undefined && base.nodePath !== '/usr/bin/node') {
     const name = 'node-binary/usr/bin/node';
-    pack.entry({ name, type: 'symlink', linkname: base.node });
+    pack.entry({ name, type: 'symlink', linkname: base.nodePath });
   }
   if (binary !== undefined) {
     await addExecutable(pack, 'node-binary/usr/bin/node', binary.path);
-    if (!madeOnRoot(target)) {
+    if (!usesRootImage(target)) {
       for (const { path, file } of binary.libraries) await addExecutable(pack, `libs${path}`, file);
       for (const [path, text] of Object.entries(minimalSystemFiles)) addEntry(`libs${path}`, text);
     }

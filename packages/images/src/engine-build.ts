@@ -3,12 +3,12 @@ import { ClusterError } from '@corral/kit';
 import { pack as newPack } from './tar.js';
 import type { Pack } from './tar.js';
 import type { Engine } from './engine/engine.js';
-import { engineMessage } from './engine/engine.js';
-import { followEngine } from './engine-lines.js';
-import { buildError } from './room.js';
-import { removeNameless } from './stored.js';
+import { engineErrorMessage } from './engine/engine.js';
+import { followProgress } from './engine-lines.js';
+import { createBuildError } from './room.js';
+import { removeIfUntagged } from './stored.js';
 
-export type EngineBuild = {
+export type EngineBuildOptions = {
   /** The Dockerfile stage to build. */
   readonly target: string;
   readonly tags: readonly string[];
@@ -26,7 +26,7 @@ const logLinesMax = 20;
  * Builds and tags an image. Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW. A failed or aborted
  * build leaves no partial image behind.
  */
-export async function buildOnEngine(engine: Engine, options: EngineBuild): Promise<void> {
+export async function buildOnEngine(engine: Engine, options: EngineBuildOptions): Promise<void> {
   const { target, tags, signal } = options;
   const [primaryTag = '', ...extraTags] = tags;
   const pack = newPack();
@@ -47,12 +47,12 @@ export async function buildOnEngine(engine: Engine, options: EngineBuild): Promi
       forcerm: true,
       ...(signal && { abortSignal: signal }),
     });
-    await followEngine(response, ({ stream = '' }) => buildLog.take(stream));
+    await followProgress(response, ({ stream = '' }) => buildLog.append(stream));
     await contextWritten;
   } catch (error) {
     pack.destroy();
     await contextWritten;
-    await buildLog.removeUnfinished(engine);
+    await buildLog.removePartialImage(engine);
     signal?.throwIfAborted();
     if (contextError instanceof ClusterError) throw contextError;
     throw toBuildError(target, contextError ?? error, buildLog.lines);
@@ -74,7 +74,7 @@ class BuildLog {
     this.#onLine = onLine;
   }
 
-  take(output: string): void {
+  append(output: string): void {
     // Strip the ANSI color codes that Docker adds to the stderr of a step.
     for (const text of output.replace(/\u001b\[[\d;]*m/g, '').split('\n')) {
       if (text.trim() === '') continue;
@@ -86,15 +86,15 @@ class BuildLog {
   }
 
   /** Removes the untagged image in which the Docker daemon keeps the layers of a failed build. */
-  async removeUnfinished(engine: Engine): Promise<void> {
-    if (this.#lastLayerId !== undefined) await removeNameless(engine, this.#lastLayerId);
+  async removePartialImage(engine: Engine): Promise<void> {
+    if (this.#lastLayerId !== undefined) await removeIfUntagged(engine, this.#lastLayerId);
   }
 }
 
 function toBuildError(target: string, error: unknown, log: readonly string[]): ClusterError {
-  const reason = engineMessage(error);
+  const reason = engineErrorMessage(error);
   const output = `${reason}\n${log.join('\n')}`;
-  return buildError(`building the ${target} image failed: ${reason}`, output, {
+  return createBuildError(`building the ${target} image failed: ${reason}`, output, {
     cause: error,
     details: { log },
     remedies: ['read the output above', 'corral image build --verbose  # shows the full output'],

@@ -13,7 +13,7 @@ export type ProgressMessage = {
  * Calls `onMessage` for each progress message. Throws an Error with the Docker daemon's message if
  * the operation failed.
  */
-export async function followEngine(
+export async function followProgress(
   response: NodeJS.ReadableStream,
   onMessage: (line: ProgressMessage) => void,
 ): Promise<void> {

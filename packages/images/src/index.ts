@@ -3,34 +3,34 @@
 import { systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import type { Engine } from './engine/engine.js';
-import { pullBase, readBase } from './base.js';
-import type { Base } from './base.js';
-import { bundlePrograms, writeContext } from './context.js';
+import { pullBaseImage, inspectBaseImage } from './base.js';
+import type { BaseImage } from './base.js';
+import { bundlePrograms, writeBuildContext } from './context.js';
 import type { Bundles } from './context.js';
 import { buildOnEngine } from './engine-build.js';
 import {
   baseLabel,
   contentLabel,
-  defaultBase,
+  defaultBaseImage,
   imageLabel,
   imageTargets,
-  madeOnRoot,
-  programsOf,
-  repositoryOf,
+  usesRootImage,
+  listImagePrograms,
+  repositoryName,
 } from './names.js';
 import type { ImageTarget } from './names.js';
-import { lacksMaker } from './lacks-maker.js';
+import { needsRegistry } from './lacks-maker.js';
 import { readNodeBinary } from './node-binary.js';
-import { checkRoom } from './room.js';
+import { checkDiskSpace } from './room.js';
 import {
-  chooseMaker,
-  installOnBase,
-  makeRootImage,
-  rootOnBaseReference,
-  rootReference,
+  findBootstrapper,
+  installPackagesOnBase,
+  buildRootImage,
+  baseRootImageReference,
+  rootImageReference,
 } from './root-system.js';
-import { contentHash, debianPackages, installationFolder } from './sources.js';
-import { inspectCurrent, inspectImage, removeNameless } from './stored.js';
+import { contentHash, readDebianPackages, findInstallDir } from './sources.js';
+import { inspectCurrentImage, inspectImage, removeIfUntagged } from './stored.js';
 import type { Environment } from './tool.js';
 
 export { connectEngine } from './engine/engine.js';
@@ -76,9 +76,9 @@ export type BuildOptions = {
 
 type BuildState = {
   readonly engine: Engine;
-  readonly folder: string;
+  readonly installDir: string;
   readonly options: BuildOptions;
-  readonly base: Base | undefined;
+  readonly base: BaseImage | undefined;
 };
 
 /**
@@ -90,7 +90,7 @@ export function nodeImageReference(): string {
 }
 
 export function imageReference(target: ImageTarget): string {
-  return `${repositoryOf(target)}:${contentHash(target, installationFolder())}`;
+  return `${repositoryName(target)}:${contentHash(target, findInstallDir())}`;
 }
 
 /**
@@ -98,9 +98,9 @@ export function imageReference(target: ImageTarget): string {
  * daemon does not have it.
  */
 export async function findNodeImage(engine: Engine): Promise<string | undefined> {
-  const hash = contentHash('node', installationFolder());
-  const existing = await inspectCurrent(engine, 'node', hash);
-  return existing === undefined ? undefined : `${repositoryOf('node')}:${hash}`;
+  const hash = contentHash('node', findInstallDir());
+  const existing = await inspectCurrentImage(engine, 'node', hash);
+  return existing === undefined ? undefined : `${repositoryName('node')}:${hash}`;
 }
 
 /**
@@ -112,11 +112,11 @@ export async function buildImages(
   options: BuildOptions = {},
 ): Promise<readonly BuiltImage[]> {
   const { targets = imageTargets, signal } = options;
-  const installDir = installationFolder();
+  const installDir = findInstallDir();
   const forcePull = options.pull === true;
   const mayPull = options.base === undefined && options.pull === undefined;
-  const needsBase = mayPull && (await lacksMaker(engine, targets, installDir, options));
-  const baseName = options.base ?? (forcePull || needsBase ? defaultBase : undefined);
+  const needsBase = mayPull && (await needsRegistry(engine, targets, installDir, options));
+  const baseName = options.base ?? (forcePull || needsBase ? defaultBaseImage : undefined);
   if (baseName !== undefined && (forcePull || needsBase)) {
     const isPresent = !forcePull && (await inspectImage(engine, baseName)) !== undefined;
     const reasonSuffix = forcePull
@@ -124,12 +124,12 @@ export async function buildImages(
       : ', because this machine has no tool to bootstrap Debian (--no-pull prevents the download)';
     if (!isPresent) {
       await runStep(options, 'pull', `${baseName}${reasonSuffix}`, () =>
-        pullBase(engine, baseName, options),
+        pullBaseImage(engine, baseName, options),
       );
     }
   }
-  const base = baseName === undefined ? undefined : await readBase(engine, baseName);
-  const state: BuildState = { engine, folder: installDir, options, base };
+  const base = baseName === undefined ? undefined : await inspectBaseImage(engine, baseName);
+  const state: BuildState = { engine, installDir, options, base };
   const built: BuiltImage[] = [];
   for (const target of targets) {
     signal?.throwIfAborted();
@@ -139,46 +139,46 @@ export async function buildImages(
 }
 
 async function buildImage(state: BuildState, target: ImageTarget): Promise<BuiltImage> {
-  const { engine, folder: installDir, options, base } = state;
+  const { engine, installDir, options, base } = state;
   const { environment, signal } = options;
   const hash = contentHash(target, installDir);
-  const reference = `${repositoryOf(target)}:${hash}`;
+  const reference = `${repositoryName(target)}:${hash}`;
   const baseName = base?.name ?? 'debian';
-  const existing = await inspectCurrent(engine, target, hash);
+  const existing = await inspectCurrentImage(engine, target, hash);
   if (existing !== undefined && (base === undefined || existing.labels[baseLabel] === baseName)) {
-    await engine.docker.getImage(reference).tag({ repo: repositoryOf(target), tag: 'latest' });
+    await engine.docker.getImage(reference).tag({ repo: repositoryName(target), tag: 'latest' });
     return { target, reference, id: existing.id, bytes: existing.bytes, cached: true };
   }
   // Check the prerequisites first, so that a build that cannot succeed creates nothing.
   const binary = base === undefined ? await readNodeBinary() : undefined;
-  const root = madeOnRoot(target) ? await planRootImage(state, target) : undefined;
-  await checkRoom(engine, { makesRoot: root?.make !== undefined });
-  const programs = programsOf(target);
+  const root = usesRootImage(target) ? await planRootImage(state, target) : undefined;
+  await checkDiskSpace(engine, { buildsRoot: root?.create !== undefined });
+  const programs = listImagePrograms(target);
   const bundle = (): Promise<Bundles> =>
-    bundlePrograms(programs, { folder: installDir, environment, signal });
+    bundlePrograms(programs, { installDir, environment, signal });
   using bundles =
     programs.length === 0
       ? undefined
       : await runStep(options, 'programs', programs.join(', '), bundle);
-  await root?.make?.();
+  await root?.create?.();
   await runStep(options, `image ${target}`, reference, () =>
     buildOnEngine(engine, {
       target,
-      tags: [reference, `${repositoryOf(target)}:latest`],
+      tags: [reference, `${repositoryName(target)}:latest`],
       labels: { [imageLabel]: target, [contentLabel]: hash, [baseLabel]: baseName },
       buildArguments: {
         ...(base === undefined ? {} : { BASE: base.name }),
         ...(root === undefined ? {} : { ROOT: root.reference }),
       },
       writeContext: (pack) =>
-        writeContext(pack, { target, folder: installDir, bundles: bundles?.folder, binary, base }),
+        writeBuildContext(pack, { target, installDir, bundlesDir: bundles?.dir, binary, base }),
       signal,
       onLine: options.onLine,
     }),
   );
   // The image was rebuilt on a different base under the same tag, which left the previous image
   // untagged.
-  if (existing !== undefined) await removeNameless(engine, existing.id);
+  if (existing !== undefined) await removeIfUntagged(engine, existing.id);
   const image = await engine.docker.getImage(reference).inspect();
   return { target, reference, id: image.Id, bytes: image.Size, cached: false };
 }
@@ -188,34 +188,38 @@ async function buildImage(state: BuildState, target: ImageTarget): Promise<Built
  * builds that image, and is `undefined` if it already exists.
  */
 async function planRootImage(
-  { engine, folder: installDir, options, base }: BuildState,
+  { engine, installDir, options, base }: BuildState,
   target: ImageTarget,
 ): Promise<{
   readonly reference: string;
-  readonly make: (() => Promise<void>) | undefined;
+  readonly create: (() => Promise<void>) | undefined;
 }> {
   const { environment, mirror, signal, onLine } = options;
-  const packages = debianPackages(target, installDir);
-  if (base !== undefined && packages.length === 0) return { reference: base.name, make: undefined };
+  const packages = readDebianPackages(target, installDir);
+  if (base !== undefined && packages.length === 0)
+    return { reference: base.name, create: undefined };
   const description =
     packages.length === 0
       ? 'a minimal system'
       : `${packages.length} packages and their dependencies`;
   const reference =
-    base === undefined ? rootReference({ packages, mirror }) : rootOnBaseReference(packages, base);
-  if ((await inspectImage(engine, reference)) !== undefined) return { reference, make: undefined };
+    base === undefined
+      ? rootImageReference({ packages, mirror })
+      : baseRootImageReference(packages, base);
+  if ((await inspectImage(engine, reference)) !== undefined)
+    return { reference, create: undefined };
   const toolOptions = { environment, signal, onLine };
   if (base !== undefined) {
     const create = (): Promise<void> =>
-      installOnBase(engine, { packages, base, reference }, toolOptions);
-    return { reference, make: () => runStep(options, 'packages', description, create) };
+      installPackagesOnBase(engine, { packages, base, reference }, toolOptions);
+    return { reference, create: () => runStep(options, 'packages', description, create) };
   }
-  const bootstrapper = chooseMaker(environment, undefined, options.systemFolders);
+  const bootstrapper = findBootstrapper(environment, undefined, options.systemFolders);
   const create = (): Promise<void> =>
-    makeRootImage(engine, { packages, mirror }, bootstrapper, toolOptions);
+    buildRootImage(engine, { packages, mirror }, bootstrapper, toolOptions);
   return {
     reference,
-    make: () => runStep(options, `debian`, `${description}, with ${bootstrapper.name}`, create),
+    create: () => runStep(options, `debian`, `${description}, with ${bootstrapper.name}`, create),
   };
 }
 

@@ -1,14 +1,14 @@
 // Decides whether a build needs a registry. It does if a requested image needs a Debian root image
 // that does not exist, and the host has no tool to bootstrap one.
 import type { Engine } from './engine/engine.js';
-import { madeOnRoot } from './names.js';
+import { usesRootImage } from './names.js';
 import type { ImageTarget } from './names.js';
-import { chooseMaker, rootReference } from './root-system.js';
-import { debianPackages } from './sources.js';
-import { inspectCurrent, inspectImage } from './stored.js';
+import { findBootstrapper, rootImageReference } from './root-system.js';
+import { readDebianPackages } from './sources.js';
+import { inspectCurrentImage, inspectImage } from './stored.js';
 import type { Environment } from './tool.js';
 
-export async function lacksMaker(
+export async function needsRegistry(
   engine: Engine,
   targets: readonly ImageTarget[],
   installDir: string,
@@ -23,17 +23,18 @@ export async function lacksMaker(
   // that the user asked for.
   if (options.mirror !== undefined) return false;
   const isRootMissing = await Promise.all(
-    targets.filter(madeOnRoot).map(async (target) => {
-      if ((await inspectCurrent(engine, target)) !== undefined) return false;
-      const packages = debianPackages(target, installDir);
+    targets.filter(usesRootImage).map(async (target) => {
+      if ((await inspectCurrentImage(engine, target)) !== undefined) return false;
+      const packages = readDebianPackages(target, installDir);
       return (
-        (await inspectImage(engine, rootReference({ packages, mirror: undefined }))) === undefined
+        (await inspectImage(engine, rootImageReference({ packages, mirror: undefined }))) ===
+        undefined
       );
     }),
   );
   if (!isRootMissing.includes(true)) return false;
   try {
-    chooseMaker(options.environment, undefined, options.systemFolders);
+    findBootstrapper(options.environment, undefined, options.systemFolders);
     return false;
   } catch {
     return true;

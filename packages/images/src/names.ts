@@ -15,16 +15,16 @@ export const contentLabel = 'io.corral.image.content';
 export const baseLabel = 'io.corral.image.base';
 
 /** The base image that `--pull` fetches if none is named. */
-export const defaultBase = 'node:24-bookworm-slim';
+export const defaultBaseImage = 'node:24-bookworm-slim';
 
 /**
  * The name of the root image, the minimal Debian that the node image is built on. It is used
  * alongside the target names.
  */
-export const rootName = 'root';
+export const rootImageName = 'root';
 
 /** Returns the programs that an image contains, each bundled as one file. */
-export function programsOf(target: ImageTarget): readonly string[] {
+export function listImagePrograms(target: ImageTarget): readonly string[] {
   if (target === 'node') return programNamesIn('everywhere');
   return builtinPrograms.flatMap(({ name, image, aloneIn }: BuiltinProgram) =>
     image === target || aloneIn === target ? [name] : [],
@@ -32,19 +32,19 @@ export function programsOf(target: ImageTarget): readonly string[] {
 }
 
 /** Whether the image contains a copy of this Corral installation. */
-export function hasInstallation(target: ImageTarget): boolean {
+export function includesInstallation(target: ImageTarget): boolean {
   return target === 'cli' || target === 'cluster';
 }
 
 /** Whether the image is built on a Debian root image. The others are built from scratch or on a base image. */
-export function madeOnRoot(target: ImageTarget): boolean {
+export function usesRootImage(target: ImageTarget): boolean {
   return target === 'node' || target === 'cli';
 }
 
-export function repositoryOf(name: ImageTarget | typeof rootName): string {
+export function repositoryName(name: ImageTarget | typeof rootImageName): string {
   return `corral/${name}`;
 }
 
 /** The remedy suggested on a host that cannot build images. */
-export const loadElsewhere =
+export const loadImageRemedy =
   'corral image load FILE.tar  # create it on another machine with: docker save -o FILE.tar corral/node:latest';

@@ -32,7 +32,7 @@ export async function readNodeBinary(binary: string = process.execPath): Promise
       }
     });
   });
-  const libraries = librariesOf(output, binary);
+  const libraries = parseLddOutput(output, binary);
   return {
     path: binary,
     libraries: libraries.map((path) => ({ path, file: realpathSync(path) })),
@@ -47,7 +47,7 @@ const baseImageRemedies = [
  * Returns the library paths in the output of ldd(1). Throws ClusterError E_IMAGE_BUILD for a
  * missing or nonstandard library.
  */
-export function librariesOf(output: string, binary: string): readonly string[] {
+export function parseLddOutput(output: string, binary: string): readonly string[] {
   const paths: string[] = [];
   const unsupported: string[] = [];
   for (const line of output.split('\n')) {

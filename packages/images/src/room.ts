@@ -16,23 +16,23 @@ const cleanupRemedies = ['corral image rm --all', 'corral gc'] as const;
  * Throws ClusterError E_DISK_LOW if there is too little space for a build. The disk of a remote
  * Docker daemon cannot be checked.
  */
-export async function checkRoom(
+export async function checkDiskSpace(
   engine: Engine,
-  { makesRoot: buildsRoot }: { readonly makesRoot: boolean },
+  { buildsRoot }: { readonly buildsRoot: boolean },
 ): Promise<void> {
-  if (buildsRoot) requireRoom(tmpdir(), await freeBytes(tmpdir()), rootBytes);
+  if (buildsRoot) requireFreeSpace(tmpdir(), await freeBytes(tmpdir()), rootBytes);
   if (!engine.isLocal) return;
   const { DockerRootDir: dir } = (await engine.docker.info()) as {
     readonly DockerRootDir: string;
   };
-  requireRoom(dir, await freeBytes(dir), imageBytes + (buildsRoot ? rootBytes : 0));
+  requireFreeSpace(dir, await freeBytes(dir), imageBytes + (buildsRoot ? rootBytes : 0));
 }
 
 /**
  * Returns an E_DISK_LOW error with cleanup remedies if `output` mentions a full disk, and otherwise
  * E_IMAGE_BUILD with `options` unchanged.
  */
-export function buildError(
+export function createBuildError(
   message: string,
   output: string,
   options: ConstructorParameters<typeof ClusterError>[2],
@@ -46,7 +46,7 @@ export function buildError(
 }
 
 /** Throws ClusterError E_DISK_LOW if the free space is known and too small. Exported for tests. */
-export function requireRoom(
+export function requireFreeSpace(
   dir: string,
   availableBytes: number | undefined,
   requiredBytes: number,

@@ -11,14 +11,14 @@ import type { Readable } from 'node:stream';
 import { ClusterError, findTool, systemBinDirs } from '@corral/kit';
 import { makeTempDir, removeTempDir } from '@corral/kit/temporary';
 import type { Engine } from './engine/engine.js';
-import { engineMessage } from './engine/engine.js';
-import type { Base } from './base.js';
+import { engineErrorMessage } from './engine/engine.js';
+import type { BaseImage } from './base.js';
 import { buildOnEngine } from './engine-build.js';
-import { followEngine } from './engine-lines.js';
-import { imageLabel, loadElsewhere, repositoryOf, rootName } from './names.js';
-import { buildError } from './room.js';
+import { followProgress } from './engine-lines.js';
+import { imageLabel, loadImageRemedy, repositoryName, rootImageName } from './names.js';
+import { createBuildError } from './room.js';
 import { startTool } from './tool.js';
-import type { Environment, RunningTool, ToolEnd, ToolRequest } from './tool.js';
+import type { Environment, RunningTool, ToolResult, ToolCommand } from './tool.js';
 
 const debianSuite = 'bookworm';
 const defaultMirror = 'http://deb.debian.org/debian';
@@ -37,24 +37,24 @@ export type BootstrapOptions = {
   readonly onLine?: ((line: string) => void) | undefined;
 };
 
-export type Maker = { readonly name: 'mmdebstrap' | 'debootstrap'; readonly path: string };
+export type Bootstrapper = { readonly name: 'mmdebstrap' | 'debootstrap'; readonly path: string };
 
 /** Returns the reference of the root image for a package list and mirror. */
-export function rootReference({ packages, mirror }: RootSystem): string {
+export function rootImageReference({ packages, mirror }: RootSystem): string {
   const hash = createHash('sha256');
   hash.update([debianSuite, process.arch, mirror ?? '', ...packages].join('\n'));
-  return `${repositoryOf(rootName)}:${hash.digest('hex').slice(0, 12)}`;
+  return `${repositoryName(rootImageName)}:${hash.digest('hex').slice(0, 12)}`;
 }
 
 /**
  * Picks the tool to bootstrap Debian with, without running it. Throws ClusterError E_IMAGE_BUILD,
  * naming the tool to install, if none is usable.
  */
-export function chooseMaker(
+export function findBootstrapper(
   environment: Environment | undefined,
   uid: number = process.getuid?.() ?? 0,
   systemDirs?: readonly string[],
-): Maker {
+): Bootstrapper {
   const mmdebstrap = findTool('mmdebstrap', environment, systemDirs);
   if (mmdebstrap !== undefined) return { name: 'mmdebstrap', path: mmdebstrap };
   const debootstrap = findTool('debootstrap', environment, systemDirs);
@@ -63,7 +63,7 @@ export function chooseMaker(
     throw new ClusterError(
       'E_IMAGE_BUILD',
       'building the node image needs mmdebstrap or debootstrap to bootstrap Debian, and neither is installed',
-      { remedies: ['sudo apt-get install mmdebstrap', pullRemedy, loadElsewhere] },
+      { remedies: ['sudo apt-get install mmdebstrap', pullRemedy, loadImageRemedy] },
     );
   }
   if (uid !== 0) {
@@ -77,17 +77,17 @@ export function chooseMaker(
 }
 
 /** Returns the reference of the root image that has `packages` installed on top of `base`. */
-export function rootOnBaseReference(packages: readonly string[], base: Base): string {
+export function baseRootImageReference(packages: readonly string[], base: BaseImage): string {
   const hash = createHash('sha256').update([base.id, ...packages].join('\n'));
-  return `${repositoryOf(rootName)}:${hash.digest('hex').slice(0, 12)}`;
+  return `${repositoryName(rootImageName)}:${hash.digest('hex').slice(0, 12)}`;
 }
 
 /** Builds a root image by installing packages on a base image. Throws ClusterError E_IMAGE_BUILD. */
-export async function installOnBase(
+export async function installPackagesOnBase(
   engine: Engine,
   image: {
     readonly packages: readonly string[];
-    readonly base: Base;
+    readonly base: BaseImage;
     readonly reference: string;
   },
   options: BootstrapOptions,
@@ -102,7 +102,7 @@ export async function installOnBase(
   await buildOnEngine(engine, {
     target: 'packages',
     tags: [reference],
-    labels: { [imageLabel]: rootName },
+    labels: { [imageLabel]: rootImageName },
     buildArguments: { BASE: base.name },
     writeContext: (pack) => {
       pack.entry({ name: 'Dockerfile' }, dockerfile);
@@ -117,10 +117,10 @@ export async function installOnBase(
  * Bootstraps a Debian system and imports it into the Docker daemon as the root image. Throws
  * ClusterError E_IMAGE_BUILD or E_DISK_LOW.
  */
-export async function makeRootImage(
+export async function buildRootImage(
   engine: Engine,
   system: RootSystem,
-  bootstrapper: Maker,
+  bootstrapper: Bootstrapper,
   options: BootstrapOptions,
 ): Promise<void> {
   const tempDir = makeTempDir();
@@ -159,7 +159,7 @@ function startMmdebstrap(
     ...(system.mirror === undefined ? [] : [system.mirror]),
   ];
   return startTool(withSystemPath(options, [`TMPDIR=${tempDir}`, program, ...args]), {
-    takeStdout: true,
+    exposeStdout: true,
   });
 }
 
@@ -171,8 +171,8 @@ function includeFlags({ packages }: RootSystem): readonly string[] {
  * Runs a command with only the system directories on PATH. Package scripts expect Debian's
  * programs, not those that the user has put ahead of them.
  */
-function withSystemPath(options: BootstrapOptions, args: readonly string[]): ToolRequest {
-  return { ...options, program: 'env', words: [`PATH=${systemBinDirs.join(':')}`, ...args] };
+function withSystemPath(options: BootstrapOptions, args: readonly string[]): ToolCommand {
+  return { ...options, program: 'env', args: [`PATH=${systemBinDirs.join(':')}`, ...args] };
 }
 
 async function startDebootstrap(
@@ -190,7 +190,7 @@ async function startDebootstrap(
     root,
     system.mirror ?? defaultMirror,
   ];
-  const result = await startTool(withSystemPath(options, [program, ...args])).ended;
+  const result = await startTool(withSystemPath(options, [program, ...args])).exited;
   if (result.code !== 0) throw createBootstrapError(result, system, options);
   const excludeFlags = excludedShareDirs.map((name) => `--exclude=./usr/share/${name}/*`);
   const excludeArchives = '--exclude=./var/cache/apt/archives/*.deb';
@@ -204,7 +204,7 @@ async function startDebootstrap(
     '-c',
     '.',
   ];
-  return startTool({ ...options, program: 'tar', words: tarArgs }, { takeStdout: true });
+  return startTool({ ...options, program: 'tar', args: tarArgs }, { exposeStdout: true });
 }
 
 /**
@@ -222,12 +222,12 @@ async function importImage(
   const body = new PassThrough();
   // If the tool produced no output, the stream has no reader to handle its error.
   body.on('error', () => undefined);
-  const exited = tool.ended.then((result) => {
+  const exited = tool.exited.then((result) => {
     if (result.code === 0) body.end();
     else body.destroy(new Error('aborted'));
     return result;
   });
-  const [repo, tag] = rootReference(system).split(':');
+  const [repo, tag] = rootImageReference(system).split(':');
   const importDone = (async () => {
     await once(stdout, 'readable');
     if (stdout.readableLength === 0) {
@@ -250,8 +250,8 @@ async function importImage(
   options.signal?.throwIfAborted();
   if (result.code !== 0) throw createBootstrapError(result, system, options);
   if (error === undefined) return;
-  const reason = engineMessage(error);
-  throw buildError(`Docker failed to import the Debian system: ${reason}`, reason, {
+  const reason = engineErrorMessage(error);
+  throw createBuildError(`Docker failed to import the Debian system: ${reason}`, reason, {
     cause: error,
     remedies: [
       'docker info  # shows the state of the Docker daemon',
@@ -265,13 +265,13 @@ async function sendImport(
   body: Readable,
   name: { readonly repo: string | undefined; readonly tag: string | undefined },
 ): Promise<void> {
-  const changes = `LABEL ${imageLabel}=${rootName}`;
+  const changes = `LABEL ${imageLabel}=${rootImageName}`;
   const response = await engine.docker.importImage(body, { ...name, changes });
-  await followEngine(response, () => undefined);
+  await followProgress(response, () => undefined);
 }
 
 function createBootstrapError(
-  result: ToolEnd,
+  result: ToolResult,
   system: RootSystem,
   options: BootstrapOptions,
 ): Error {
@@ -285,10 +285,10 @@ function createBootstrapError(
   const reason = isMirrorUnreachable
     ? `the Debian mirror ${mirror} cannot be reached`
     : `bootstrapping Debian failed (exit code ${result.code ?? 'none'})`;
-  return buildError(`cannot build the node image: ${reason}`, text, {
+  return createBuildError(`cannot build the node image: ${reason}`, text, {
     details: { log: result.log },
     remedies: isMirrorUnreachable
-      ? ['corral image build --mirror URL  # or set http_proxy', loadElsewhere]
+      ? ['corral image build --mirror URL  # or set http_proxy', loadImageRemedy]
       : ['read the output above', 'sudo corral image build  # if user namespaces are disabled'],
   });
 }

@@ -6,9 +6,9 @@ import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ClusterError, builtinPrograms, systemErrorCode } from '@corral/kit';
 import { shippedFiles, shippedUnits } from './shipped.js';
-import { hasInstallation, madeOnRoot, programsOf } from './names.js';
+import { includesInstallation, usesRootImage, listImagePrograms } from './names.js';
 import type { ImageTarget } from './names.js';
-import { stagesFor } from './stages.js';
+import { pruneStages } from './stages.js';
 
 /** A file in an image or a build context. `path` has no leading slash. */
 export type SourceFile = {
@@ -19,7 +19,7 @@ export type SourceFile = {
 };
 
 /** The scripts that bundle Corral's programs. */
-export const bundlers = ['bundle', 'bundle-plugins', 'compile-program'].map(
+export const bundlerScripts = ['bundle', 'bundle-plugins', 'compile-program'].map(
   (name) => `tools/${name}.js`,
 );
 
@@ -27,7 +27,7 @@ export const bundlers = ['bundle', 'bundle-plugins', 'compile-program'].map(
  * Returns the nearest directory at or above `startDir` that contains docker/Dockerfile. It also
  * holds the compiled code. Throws ClusterError E_IMAGE_BUILD if there is none.
  */
-export function installationFolder(startDir: string = import.meta.dirname): string {
+export function findInstallDir(startDir: string = import.meta.dirname): string {
   for (let dir = startDir; ; dir = dirname(dir)) {
     if (existsSync(join(dir, 'docker', 'Dockerfile'))) return dir;
     if (dir === dirname(dir)) {
@@ -42,31 +42,31 @@ export function installationFolder(startDir: string = import.meta.dirname): stri
 }
 
 /** Returns the Dockerfile, reduced to the stages that `target` needs. */
-export function dockerfileFor(target: ImageTarget, installDir: string): string {
-  return stagesFor(readFileSync(join(installDir, 'docker', 'Dockerfile'), 'utf8'), target);
+export function readDockerfile(target: ImageTarget, installDir: string): string {
+  return pruneStages(readFileSync(join(installDir, 'docker', 'Dockerfile'), 'utf8'), target);
 }
 
 /** Returns the files of the build context, except for the programs and the Node binary. */
-export function contextFiles(target: ImageTarget, installDir: string): readonly SourceFile[] {
+export function readContextFiles(target: ImageTarget, installDir: string): readonly SourceFile[] {
   const dockerDir = join(installDir, 'docker');
   if (target === 'node') {
     return [
-      ...filesBelow(dockerDir, 'node'),
-      ...filesBelow(dockerDir, 'setup-node'),
+      ...readFilesRecursively(dockerDir, 'node'),
+      ...readFilesRecursively(dockerDir, 'setup-node'),
       ...shippedSourceFiles().map((file) => ({ ...file, path: `units/${file.path}` })),
       {
         path: 'program-names',
-        bytes: Buffer.from(`${programsOf(target).join('\n')}\n`),
+        bytes: Buffer.from(`${listImagePrograms(target).join('\n')}\n`),
         mode: 0o644,
       },
     ];
   }
   if (target === 'cli') return [];
   if (target === 'cluster')
-    return [...filesBelow(dockerDir, 'cluster'), clusterEntrypoint(installDir)];
+    return [...readFilesRecursively(dockerDir, 'cluster'), clusterEntrypoint(installDir)];
   // cloudinit is not a server, so its image has no health check.
   if (target === 'cloudinit') return componentEntrypoints(target);
-  return [...filesBelow(dockerDir, 'component'), ...componentEntrypoints(target)];
+  return [...readFilesRecursively(dockerDir, 'component'), ...componentEntrypoints(target)];
 }
 
 /**
@@ -79,10 +79,10 @@ export function contentHash(target: ImageTarget, installDir: string): string {
     hash.update(`${name}\0${mode.toString(8)}\0${bytes.length}\0`).update(bytes);
   };
   add('node', `${process.version} ${process.arch}`);
-  add('Dockerfile', dockerfileFor(target, installDir));
-  if (madeOnRoot(target))
+  add('Dockerfile', readDockerfile(target, installDir));
+  if (usesRootImage(target))
     add('packages.txt', readFileSync(join(installDir, 'docker', 'packages.txt')));
-  for (const { path, bytes, mode } of contextFiles(target, installDir)) add(path, bytes, mode);
+  for (const { path, bytes, mode } of readContextFiles(target, installDir)) add(path, bytes, mode);
   for (const path of listCodeFiles(target, installDir))
     add(path, readFileSync(join(installDir, path)));
   return hash.digest('hex').slice(0, 12);
@@ -92,41 +92,43 @@ export function contentHash(target: ImageTarget, installDir: string): string {
  * Whether this is the packaged `corral`, which ships prebuilt bundles, as opposed to a clone, which
  * has to build them.
  */
-export function isPackage(installDir: string): boolean {
+export function isPackagedInstall(installDir: string): boolean {
   return !existsSync(join(installDir, 'tools', 'bundle.js'));
 }
 
 /** Returns the paths of the code files that determine the content of an image. */
 function listCodeFiles(target: ImageTarget, installDir: string): readonly string[] {
-  if (isPackage(installDir)) {
-    if (hasInstallation(target)) return listCompiledFiles(installDir, 'dist');
+  if (isPackagedInstall(installDir)) {
+    if (includesInstallation(target)) return listCompiledFiles(installDir, 'dist');
     return listCompiledFiles(installDir, 'dist/programs').filter((path) =>
-      isOfPrograms(target, path.slice('dist/programs/'.length)),
+      isProgramFile(target, path.slice('dist/programs/'.length)),
     );
   }
   return [
-    ...bundlers,
+    ...bundlerScripts,
     'package-lock.json',
-    ...packagesOf(target, installDir).flatMap((name) =>
+    ...listWorkspacePackages(target, installDir).flatMap((name) =>
       listCompiledFiles(installDir, `packages/${name}/dist`),
     ),
   ];
 }
 
 /** Whether `path`, relative to the directory of bundles, belongs to one of the programs of `target`. */
-export function isOfPrograms(target: ImageTarget, path: string): boolean {
-  return programsOf(target).some((name) => path === `${name}.mjs` || path.startsWith(`${name}/`));
+export function isProgramFile(target: ImageTarget, path: string): boolean {
+  return listImagePrograms(target).some(
+    (name) => path === `${name}.mjs` || path.startsWith(`${name}/`),
+  );
 }
 
 /** Returns the sorted names of the workspace packages whose code is in the image of `target`. */
-export function packagesOf(target: ImageTarget, installDir: string): readonly string[] {
-  const programs = programsOf(target);
+export function listWorkspacePackages(target: ImageTarget, installDir: string): readonly string[] {
+  const programs = listImagePrograms(target);
   // An image with the installation needs all built-in programs, because `corral` starts them on
   // process nodes.
   const includedPrograms = builtinPrograms.filter(
-    ({ name }) => hasInstallation(target) || programs.includes(name),
+    ({ name }) => includesInstallation(target) || programs.includes(name),
   );
-  const cliPackages = hasInstallation(target) ? ['cli', 'dashboard'] : [];
+  const cliPackages = includesInstallation(target) ? ['cli', 'dashboard'] : [];
   return withDependencies(
     [...cliPackages, ...includedPrograms.map((program) => program.package)],
     installDir,
@@ -152,7 +154,7 @@ function withDependencies(packages: readonly string[], installDir: string): read
  * Returns the Debian packages that `target` needs on top of a minimal system. The cli image needs
  * none, because the minimal shell and utilities are enough.
  */
-export function debianPackages(target: ImageTarget, installDir: string): readonly string[] {
+export function readDebianPackages(target: ImageTarget, installDir: string): readonly string[] {
   if (target !== 'node') return [];
   const text = readFileSync(join(installDir, 'docker', 'packages.txt'), 'utf8');
   return text.split('\n').filter((line) => line !== '');
@@ -193,7 +195,7 @@ function shippedSourceFiles(): readonly SourceFile[] {
 
 /** Returns the entrypoint script of the cluster image, which runs a whole cluster in one container. */
 function clusterEntrypoint(installDir: string): SourceFile {
-  const main = isPackage(installDir)
+  const main = isPackagedInstall(installDir)
     ? 'dist/container.js'
     : 'packages/dashboard/dist/container-main.js';
   // Print a message first, because the program takes seconds to load.
@@ -207,7 +209,7 @@ function clusterEntrypoint(installDir: string): SourceFile {
  * image has no shell.
  */
 function componentEntrypoints(target: ImageTarget): readonly SourceFile[] {
-  return programsOf(target).map((program) => ({
+  return listImagePrograms(target).map((program) => ({
     path: `entries/${program === 'etcd2' ? 'etcd' : program}`,
     bytes: Buffer.from(`#!/usr/bin/node\nimport('/usr/lib/corral/${program}.mjs');\n`),
     mode: 0o755,
@@ -215,7 +217,7 @@ function componentEntrypoints(target: ImageTarget): readonly SourceFile[] {
 }
 
 /** Reads the files at or below `path`, in sorted order. The tree is expected to contain no symlinks. */
-export function filesBelow(
+export function readFilesRecursively(
   rootDir: string,
   path: string,
   filter: (path: string) => boolean = () => true,
@@ -229,5 +231,5 @@ export function filesBelow(
     return [{ path, bytes: readFileSync(fullPath), mode }];
   }
   const names = readdirSync(fullPath).sort();
-  return names.flatMap((name) => filesBelow(rootDir, `${path}/${name}`, filter));
+  return names.flatMap((name) => readFilesRecursively(rootDir, `${path}/${name}`, filter));
 }

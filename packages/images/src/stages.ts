@@ -3,15 +3,15 @@
 // reference at docs.docker.com.
 
 /** Returns the text before the first stage, followed by `target` and the stages that it depends on. */
-export function stagesFor(dockerfile: string, target: string): string {
+export function pruneStages(dockerfile: string, target: string): string {
   const [preamble = '', ...stageTexts] = dockerfile.split(/^(?=FROM )/m);
   const stages = stageTexts.map((text) => {
     const [, from = '', name = ''] = /^FROM\s+(\S+)(?:\s+AS\s+(\S+))?/i.exec(text) ?? [];
     const copySources = [...text.matchAll(/--from=(\S+)/g)].map(([, source = '']) => source);
-    return { name, text, needs: [from, ...copySources] };
+    return { name, text, dependencies: [from, ...copySources] };
   });
   const requiredStages = new Set([target]);
-  for (const { name, needs: dependencies } of [...stages].reverse()) {
+  for (const { name, dependencies } of [...stages].reverse()) {
     if (requiredStages.has(name))
       for (const dependency of dependencies) requiredStages.add(dependency);
   }

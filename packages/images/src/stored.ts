@@ -4,11 +4,11 @@
 import type { Readable } from 'node:stream';
 import { ClusterError } from '@corral/kit';
 import type { Engine } from './engine/engine.js';
-import { engineMessage, statusOf } from './engine/engine.js';
-import { followEngine } from './engine-lines.js';
-import { contentLabel, imageLabel, imageTargets, repositoryOf, rootName } from './names.js';
+import { engineErrorMessage, engineStatusCode } from './engine/engine.js';
+import { followProgress } from './engine-lines.js';
+import { contentLabel, imageLabel, imageTargets, repositoryName, rootImageName } from './names.js';
 import type { ImageTarget } from './names.js';
-import { contentHash, installationFolder } from './sources.js';
+import { contentHash, findInstallDir } from './sources.js';
 
 export type StoredImage = {
   /** The image target, or "root" for the minimal Debian that node images are built on. */
@@ -46,7 +46,7 @@ export async function inspectImage(
     const config = info.Config as { readonly Labels?: Record<string, string> | null } | null;
     return { id: info.Id, bytes: info.Size, labels: config?.Labels ?? {} };
   } catch (error) {
-    if (statusOf(error) === 404) return undefined;
+    if (engineStatusCode(error) === 404) return undefined;
     throw error;
   }
 }
@@ -56,12 +56,12 @@ export async function inspectImage(
  * `docker save corral/NAME:latest` has lost its content hash tag but not its label, so this
  * function restores the tag.
  */
-export async function inspectCurrent(
+export async function inspectCurrentImage(
   engine: Engine,
   target: ImageTarget,
-  tag = contentHash(target, installationFolder()),
+  tag = contentHash(target, findInstallDir()),
 ): Promise<InspectedImage | undefined> {
-  const repo = repositoryOf(target);
+  const repo = repositoryName(target);
   const tagged = await inspectImage(engine, `${repo}:${tag}`);
   if (tagged !== undefined) return tagged;
   const latest = await inspectImage(engine, `${repo}:latest`);
@@ -71,7 +71,7 @@ export async function inspectCurrent(
 }
 
 /** Removes an image if it has no tags and nothing uses it. */
-export async function removeNameless(engine: Engine, id: string): Promise<void> {
+export async function removeIfUntagged(engine: Engine, id: string): Promise<void> {
   try {
     const image = engine.docker.getImage(id);
     const { RepoTags: tags } = await image.inspect();
@@ -134,8 +134,8 @@ export async function removeImages(
     (image) => names === undefined || names.some((name) => matchesName(image, name)),
   );
   const ordered = [
-    ...selected.filter(({ name }) => name !== rootName),
-    ...selected.filter(({ name }) => name === rootName),
+    ...selected.filter(({ name }) => name !== rootImageName),
+    ...selected.filter(({ name }) => name === rootImageName),
   ];
   const removed: RemovedImage[] = [];
   for (const image of ordered) {
@@ -153,12 +153,12 @@ export async function loadImage(
   const references: string[] = [];
   try {
     const response = await engine.docker.loadImage(archive);
-    await followEngine(response, ({ stream = '' }) => {
+    await followProgress(response, ({ stream = '' }) => {
       const reference = /^Loaded image: (\S+)/.exec(stream)?.[1];
       if (reference !== undefined) references.push(reference);
     });
   } catch (error) {
-    throw createLoadError(engineMessage(error), error);
+    throw createLoadError(engineErrorMessage(error), error);
   }
   if (references.length === 0) throw createLoadError('it contains no tagged image', undefined);
   const loaded: LoadedImage[] = [];
@@ -179,7 +179,7 @@ async function isCurrentImage(engine: Engine, reference: string): Promise<boolea
   if (target === undefined || hash === undefined) return false;
   if (tag === hash) return true;
   if ((await inspectImage(engine, reference))?.labels[contentLabel] !== hash) return false;
-  return (await inspectCurrent(engine, target)) !== undefined;
+  return (await inspectCurrentImage(engine, target)) !== undefined;
 }
 
 function createLoadError(reason: string, cause: unknown): ClusterError {
@@ -202,7 +202,7 @@ function currentContentHash(name: string): string | undefined {
   const target = imageTargets.find((candidate) => candidate === name);
   if (target === undefined) return undefined;
   try {
-    return contentHash(target, installationFolder());
+    return contentHash(target, findInstallDir());
   } catch (error) {
     if (error instanceof ClusterError) return undefined;
     throw error;
@@ -213,9 +213,9 @@ async function removeTag(engine: Engine, reference: string): Promise<void> {
   try {
     await engine.docker.getImage(reference).remove();
   } catch (error) {
-    if (statusOf(error) === 404) return;
-    if (statusOf(error) !== 409) throw error;
-    throw new ClusterError('E_FAILED', `cannot remove ${reference}: ${engineMessage(error)}`, {
+    if (engineStatusCode(error) === 404) return;
+    if (engineStatusCode(error) !== 409) throw error;
+    throw new ClusterError('E_FAILED', `cannot remove ${reference}: ${engineErrorMessage(error)}`, {
       cause: error,
       remedies: [
         'corral ls  # shows the clusters',

@@ -6,9 +6,9 @@ import { systemClock } from '@corral/kit';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-export type ToolRequest = {
+export type ToolCommand = {
   readonly program: string;
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   /** Defaults to `process.env`. */
   readonly environment?: Environment | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -16,14 +16,14 @@ export type ToolRequest = {
   readonly onLine?: ((line: string) => void) | undefined;
 };
 
-export type ToolEnd = {
+export type ToolResult = {
   /** The exit code, or `null` if the tool could not be started or was killed by a signal. */
   readonly code: number | null;
   /** The last lines of output. */
   readonly log: readonly string[];
 };
 
-export type RunningTool = { readonly stdout: Readable; readonly ended: Promise<ToolEnd> };
+export type RunningTool = { readonly stdout: Readable; readonly exited: Promise<ToolResult> };
 
 const logLinesMax = 20;
 const killAfterMs = 5_000;
@@ -33,13 +33,13 @@ const killAfterMs = 5_000;
  * and otherwise it goes into the log.
  */
 export function startTool(
-  command: ToolRequest,
-  options: { readonly takeStdout: boolean } = { takeStdout: false },
+  command: ToolCommand,
+  options: { readonly exposeStdout: boolean } = { exposeStdout: false },
 ): RunningTool {
   const log: string[] = [];
   // Use a separate process group. These tools start child processes, and Ctrl-C must reach them
   // only through this process.
-  const child = spawn(command.program, [...command.words], {
+  const child = spawn(command.program, [...command.args], {
     ...(command.environment && { env: { ...command.environment } }),
     stdio: ['ignore', 'pipe', 'pipe'],
     detached: true,
@@ -71,8 +71,8 @@ export function startTool(
     });
   };
   captureLines(child.stderr);
-  if (!options.takeStdout) captureLines(child.stdout);
-  const exited = new Promise<ToolEnd>((resolve) => {
+  if (!options.exposeStdout) captureLines(child.stdout);
+  const exited = new Promise<ToolResult>((resolve) => {
     child.once('error', (error) => resolve({ code: null, log: [...log, error.message] }));
     child.once('close', (code) => {
       command.signal?.removeEventListener('abort', abort);
@@ -82,5 +82,5 @@ export function startTool(
   });
   if (command.signal?.aborted === true) abort();
   else command.signal?.addEventListener('abort', abort, { once: true });
-  return { stdout: child.stdout, ended: exited };
+  return { stdout: child.stdout, exited };
 }

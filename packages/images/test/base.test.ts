@@ -1,8 +1,8 @@
 import { globalAgent } from 'node:http';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import { pullBase, readBase } from '../src/base.js';
-import { clusterErrorOf } from './errors.js';
+import { pullBaseImage, inspectBaseImage } from '../src/base.js';
+import { catchClusterError } from './errors.js';
 import { FakeEngine } from './fake-engine.js';
 
 const containerRoutes = {
@@ -25,22 +25,22 @@ describe('inspecting a base image', () => {
   it('reports a missing image without pulling it', async () => {
     await using fake = await FakeEngine.start({});
 
-    const error = await clusterErrorOf(() => readBase(fake.engine, 'mine:1'));
+    const error = await catchClusterError(() => inspectBaseImage(fake.engine, 'mine:1'));
 
     expect(error).toMatchObject({ code: 'E_IMAGE_MISSING', exitCode: 5 });
     expect(error.message).toContain('the base image mine:1 is not on this machine');
     expect(error.remedies).toContain('corral image build --base mine:1 --pull');
-    expect(fake.words).toEqual(['GET /images/mine:1/json']);
+    expect(fake.routes).toEqual(['GET /images/mine:1/json']);
   });
 
   it('rejects an image without Node and removes the probe container', async () => {
     await using fake = await FakeEngine.start(containerRoutes);
 
-    const error = await clusterErrorOf(() => readBase(fake.engine, 'mine:1'));
+    const error = await catchClusterError(() => inspectBaseImage(fake.engine, 'mine:1'));
 
     expect(error.code).toBe('E_IMAGE_BUILD');
     expect(error.message).toContain('mine:1 does not contain Node');
-    expect(fake.words.at(-1)).toBe('DELETE /containers/c1');
+    expect(fake.routes.at(-1)).toBe('DELETE /containers/c1');
   });
 
   it('finds Node at the path used by the official images', async () => {
@@ -49,10 +49,10 @@ describe('inspecting a base image', () => {
       'HEAD /containers/c1/archive?path=/usr/local/bin/node': { json: undefined },
     });
 
-    const base = await readBase(fake.engine, 'mine:1');
+    const base = await inspectBaseImage(fake.engine, 'mine:1');
 
-    expect(base).toEqual({ name: 'mine:1', id: 'sha256:b', node: '/usr/local/bin/node' });
-    expect(fake.words.at(-1)).toBe('DELETE /containers/c1');
+    expect(base).toEqual({ name: 'mine:1', id: 'sha256:b', nodePath: '/usr/local/bin/node' });
+    expect(fake.routes.at(-1)).toBe('DELETE /containers/c1');
     // An unread response would keep its connection open, and with it the process.
     await poll(() => (countBusyConnections(fake) === 0 ? true : undefined), {
       clock: systemClock,
@@ -69,9 +69,9 @@ describe('pulling a base image', () => {
     });
     const lines: string[] = [];
 
-    await pullBase(fake.engine, 'registry:5000/mine', { onLine: (line) => lines.push(line) });
+    await pullBaseImage(fake.engine, 'registry:5000/mine', { onLine: (line) => lines.push(line) });
 
-    expect(fake.asked[0]!.query).toEqual({
+    expect(fake.requests[0]!.query).toEqual({
       fromImage: 'registry:5000/mine',
       tag: 'latest',
     });
@@ -84,7 +84,7 @@ describe('pulling a base image', () => {
   ])('reports the cause and a remedy without a registry for %j', async (response) => {
     await using fake = await FakeEngine.start({ 'POST /images/create': response });
 
-    const error = await clusterErrorOf(() => pullBase(fake.engine, 'node:20', {}));
+    const error = await catchClusterError(() => pullBaseImage(fake.engine, 'node:20', {}));
 
     expect(error.code).toBe('E_IMAGE_BUILD');
     expect(error.message).toBe('cannot pull node:20: dial tcp: no such host');

@@ -3,13 +3,13 @@ import { readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { expect, it } from 'vitest';
-import { cliTree } from '../src/cli-tree.js';
-import { smallInstallation } from './installation.js';
+import { listInstallationFiles } from '../src/cli-tree.js';
+import { createTestInstallation } from './installation.js';
 
 const repoRoot = join(import.meta.dirname, '../../..');
 
 it('includes the main file of every included library', () => {
-  const { files } = cliTree(repoRoot);
+  const { files } = listInstallationFiles(repoRoot);
   const includedPaths = new Set(files.map(({ path }) => path));
   const manifestPaths = [...includedPaths].filter((path) =>
     /node_modules\/(@[^/]+\/)?[^/]+\/package\.json$/.test(path),
@@ -31,13 +31,13 @@ it('includes the main file of every included library', () => {
 });
 
 it('links the bundled Node of a release archive to that of the image', () => {
-  using archive = smallInstallation();
-  rmSync(join(archive.folder, 'tools'), { recursive: true });
-  archive.put('dist/bin/corral', '#!/bin/sh\n');
-  archive.put('node/bin/node', 'binary');
+  using archive = createTestInstallation();
+  rmSync(join(archive.dir, 'tools'), { recursive: true });
+  archive.writeFile('dist/bin/corral', '#!/bin/sh\n');
+  archive.writeFile('node/bin/node', 'binary');
 
-  const { files, links } = cliTree(archive.folder);
+  const { files, links } = listInstallationFiles(archive.dir);
 
-  expect(links).toContainEqual({ path: 'node/bin/node', to: '/usr/bin/node' });
+  expect(links).toContainEqual({ path: 'node/bin/node', target: '/usr/bin/node' });
   expect(files.map(({ path }) => path)).not.toContain('node/bin/node');
 });

@@ -2,21 +2,21 @@ import { writeFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { extract, pack as newPack } from 'tar-stream';
 import { describe, expect, it } from 'vitest';
-import type { Base } from '../src/base.js';
-import { bundlePrograms, writeContext } from '../src/context.js';
+import type { BaseImage } from '../src/base.js';
+import { bundlePrograms, writeBuildContext } from '../src/context.js';
 import type { ImageTarget } from '../src/names.js';
 import type { NodeBinary } from '../src/node-binary.js';
-import { clusterErrorOf } from './errors.js';
-import { smallInstallation } from './installation.js';
+import { catchClusterError } from './errors.js';
+import { createTestInstallation } from './installation.js';
 
 type TarEntry = { readonly mode: number; readonly text: string };
 
 async function readBuildContext(options: {
   readonly target: ImageTarget;
-  readonly folder: string;
-  readonly base?: Base;
+  readonly installDir: string;
+  readonly base?: BaseImage;
 }): Promise<ReadonlyMap<string, TarEntry>> {
-  const { target, folder: installDir, base } = options;
+  const { target, installDir, base } = options;
   const bundlesDir = join(installDir, 'bundles');
   mkdirSync(join(bundlesDir, 'programs/etcd2'), { recursive: true });
   for (const name of ['coreos-cloudinit.mjs', 'etcd2.mjs', 'etcd2/main.cjs']) {
@@ -29,10 +29,10 @@ async function readBuildContext(options: {
     libraries: [{ path: '/lib/libm.so.6', file: join(installDir, 'libm') }],
   };
   const pack = newPack();
-  const contextWritten = writeContext(pack, {
+  const contextWritten = writeBuildContext(pack, {
     target,
-    folder: installDir,
-    bundles: bundlesDir,
+    installDir,
+    bundlesDir,
     base,
     binary: base === undefined ? binary : undefined,
   });
@@ -48,9 +48,9 @@ async function readBuildContext(options: {
 
 describe('the build context', () => {
   it('has the files, units, programs and host Node binary for the node image', async () => {
-    using installation = smallInstallation();
+    using installation = createTestInstallation();
 
-    const entries = await readBuildContext({ target: 'node', folder: installation.folder });
+    const entries = await readBuildContext({ target: 'node', installDir: installation.dir });
 
     expect(entries.get('node/usr/lib/corral/launch')?.mode).toBe(0o755);
     expect(entries.get('units/usr/lib/systemd/system/fleet.service')?.text).toContain(
@@ -65,9 +65,9 @@ describe('the build context', () => {
   });
 
   it('has the Node libraries and minimal system files for a component', async () => {
-    using installation = smallInstallation();
+    using installation = createTestInstallation();
 
-    const entries = await readBuildContext({ target: 'etcd2', folder: installation.folder });
+    const entries = await readBuildContext({ target: 'etcd2', installDir: installation.dir });
 
     expect(entries.get('libs/lib/libm.so.6')).toEqual({ mode: 0o755, text: 'library' });
     expect(entries.get('libs/etc/passwd')?.text).toMatch(/^root:x:0:0:/);
@@ -75,19 +75,19 @@ describe('the build context', () => {
   });
 
   it('links to the Node of a base image and omits its libraries', async () => {
-    using installation = smallInstallation();
-    const base = { name: 'node:20', id: 'sha256:b', node: '/usr/local/bin/node' };
+    using installation = createTestInstallation();
+    const base = { name: 'node:20', id: 'sha256:b', nodePath: '/usr/local/bin/node' };
 
-    const entries = await readBuildContext({ target: 'etcd2', folder: installation.folder, base });
+    const entries = await readBuildContext({ target: 'etcd2', installDir: installation.dir, base });
 
     expect(entries.get('node-binary/usr/bin/node')?.text).toBe('/usr/local/bin/node');
     expect([...entries.keys()].filter((name) => name.startsWith('libs/'))).toEqual([]);
   });
 
   it('has the installation without development files for the cli image', async () => {
-    using installation = smallInstallation();
+    using installation = createTestInstallation();
 
-    const entries = await readBuildContext({ target: 'cli', folder: installation.folder });
+    const entries = await readBuildContext({ target: 'cli', installDir: installation.dir });
 
     const names = [...entries.keys()].filter((name) => name.startsWith('installation/'));
     expect(names).toContain('installation/packages/cluster/dist/index.js');
@@ -104,11 +104,14 @@ describe('the build context', () => {
 
 describe('bundling programs', () => {
   it('includes the output of the bundler in the error', async () => {
-    using installation = smallInstallation();
-    installation.put('tools/bundle.js', "console.error('no such module'); process.exitCode = 1;\n");
+    using installation = createTestInstallation();
+    installation.writeFile(
+      'tools/bundle.js',
+      "console.error('no such module'); process.exitCode = 1;\n",
+    );
 
-    const error = await clusterErrorOf(() =>
-      bundlePrograms(['etcd2'], { folder: installation.folder }),
+    const error = await catchClusterError(() =>
+      bundlePrograms(['etcd2'], { installDir: installation.dir }),
     );
 
     expect(error.code).toBe('E_IMAGE_BUILD');

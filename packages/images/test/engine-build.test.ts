@@ -2,11 +2,11 @@ import { ClusterError } from '@corral/kit';
 import { extract } from 'tar-stream';
 import { describe, expect, it } from 'vitest';
 import { buildOnEngine } from '../src/engine-build.js';
-import type { EngineBuild } from '../src/engine-build.js';
-import { clusterErrorOf } from './errors.js';
+import type { EngineBuildOptions } from '../src/engine-build.js';
+import { catchClusterError } from './errors.js';
 import { FakeEngine } from './fake-engine.js';
 
-const buildOptions: EngineBuild = {
+const buildOptions: EngineBuildOptions = {
   target: 'node',
   tags: ['corral/node:abc', 'corral/node:latest'],
   labels: { 'io.corral.image': 'node' },
@@ -40,7 +40,7 @@ describe('building an image', () => {
 
     await buildOnEngine(fake.engine, { ...buildOptions, onLine: (line) => lines.push(line) });
 
-    const [buildRequest, tagRequest] = fake.asked;
+    const [buildRequest, tagRequest] = fake.requests;
     expect(buildRequest!.query).toMatchObject({
       t: 'corral/node:abc',
       target: 'node',
@@ -50,7 +50,7 @@ describe('building an image', () => {
     });
     expect(buildRequest!.query).not.toHaveProperty('pull');
     expect(await listEntryNames(buildRequest!.body)).toEqual(['Dockerfile']);
-    expect(tagRequest).toMatchObject({ what: 'POST /images/corral/node:abc/tag' });
+    expect(tagRequest).toMatchObject({ route: 'POST /images/corral/node:abc/tag' });
     expect(tagRequest!.query).toEqual({ repo: 'corral/node', tag: 'latest' });
     expect(lines).toEqual(['Step 1/1 : FROM scratch']);
   });
@@ -69,7 +69,7 @@ describe('building an image', () => {
       'DELETE /images/0123456789ab': { json: [] },
     });
 
-    const error = await clusterErrorOf(() => buildOnEngine(fake.engine, buildOptions));
+    const error = await catchClusterError(() => buildOnEngine(fake.engine, buildOptions));
 
     expect(error.code).toBe('E_IMAGE_BUILD');
     expect(error.message).toBe(
@@ -80,7 +80,7 @@ describe('building an image', () => {
       ' ---> 0123456789ab',
       'useradd: no such group',
     ]);
-    expect(fake.words).toContain('DELETE /images/0123456789ab');
+    expect(fake.routes).toContain('DELETE /images/0123456789ab');
   });
 
   it('reports an error that is only in errorDetail', async () => {
@@ -88,7 +88,7 @@ describe('building an image', () => {
       'POST /build': { lines: [{ errorDetail: { message: 'no such stage' } }] },
     });
 
-    const error = await clusterErrorOf(() => buildOnEngine(fake.engine, buildOptions));
+    const error = await catchClusterError(() => buildOnEngine(fake.engine, buildOptions));
 
     expect(error.message).toBe('building the node image failed: no such stage');
   });
@@ -99,9 +99,9 @@ describe('building an image', () => {
       'GET /images/0123456789ab/json': { json: { RepoTags: ['corral/root:r'] } },
     });
 
-    await clusterErrorOf(() => buildOnEngine(fake.engine, buildOptions));
+    await catchClusterError(() => buildOnEngine(fake.engine, buildOptions));
 
-    expect(fake.words).not.toContain('DELETE /images/0123456789ab');
+    expect(fake.routes).not.toContain('DELETE /images/0123456789ab');
   });
 
   it('suggests how to free space when the disk is full', async () => {
@@ -109,7 +109,7 @@ describe('building an image', () => {
       'POST /build': { lines: [{ error: 'write /x: no space left on device' }] },
     });
 
-    const error = await clusterErrorOf(() => buildOnEngine(fake.engine, buildOptions));
+    const error = await catchClusterError(() => buildOnEngine(fake.engine, buildOptions));
 
     expect(error.code).toBe('E_DISK_LOW');
     expect(error.message).toContain('write /x: no space left on device');
@@ -120,7 +120,7 @@ describe('building an image', () => {
     await using fake = await FakeEngine.start({ 'POST /build': { lines: [] } });
     const cause = new ClusterError('E_IMAGE_BUILD', 'no such program');
 
-    const error = await clusterErrorOf(() =>
+    const error = await catchClusterError(() =>
       buildOnEngine(fake.engine, { ...buildOptions, writeContext: () => Promise.reject(cause) }),
     );
 

@@ -2,7 +2,7 @@
 import { ClusterError } from '@corral/kit';
 
 /** Returns the ClusterError that `action` throws. Any other outcome fails the test. */
-export async function clusterErrorOf(action: () => unknown): Promise<ClusterError> {
+export async function catchClusterError(action: () => unknown): Promise<ClusterError> {
   try {
     await action();
   } catch (error) {

@@ -9,7 +9,7 @@ import type { Engine } from '../src/engine/engine.js';
 
 export type RecordedRequest = {
   /** The method and path, without the query, such as "POST /build". */
-  readonly what: string;
+  readonly route: string;
   readonly query: Readonly<Record<string, string>>;
   readonly body: Buffer;
   /** Whether the whole body was received. */
@@ -26,7 +26,7 @@ export type FakeResponse =
   | 'disconnect';
 
 export class FakeEngine implements AsyncDisposable {
-  readonly asked: RecordedRequest[] = [];
+  readonly requests: RecordedRequest[] = [];
   /** The number of accepted connections, including those without a request. */
   connections = 0;
   readonly engine: Engine;
@@ -63,8 +63,8 @@ export class FakeEngine implements AsyncDisposable {
   }
 
   /** The method and path of each recorded request. */
-  get words(): readonly string[] {
-    return this.asked.map(({ what: route }) => route);
+  get routes(): readonly string[] {
+    return this.requests.map(({ route }) => route);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -92,7 +92,7 @@ export class FakeEngine implements AsyncDisposable {
       complete = false;
     }
     const query = Object.fromEntries(url.searchParams);
-    this.asked.push({ what: route, query, body: Buffer.concat(chunks), complete });
+    this.requests.push({ route, query, body: Buffer.concat(chunks), complete });
     const reply = responses[`${route}?path=${query['path'] ?? ''}`] ??
       responses[route] ?? { status: 404, json: { message: `no response for ${route}` } };
     if (reply === 'no-response' || reply === 'disconnect') return;

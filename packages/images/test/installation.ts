@@ -4,20 +4,20 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { packageNames } from '@corral/kit';
-import { bundlers, installationFolder } from '../src/sources.js';
+import { bundlerScripts, findInstallDir } from '../src/sources.js';
 
-export function smallInstallation(): {
-  readonly folder: string;
+export function createTestInstallation(): {
+  readonly dir: string;
   /** Writes a file at `path`, relative to `dir`. */
-  readonly put: (path: string, text: string) => void;
+  readonly writeFile: (path: string, text: string) => void;
 } & Disposable {
   const dir = mkdtempSync(join(tmpdir(), 'corral-installation-'));
   const writeFile = (path: string, text: string): void => {
     mkdirSync(dirname(join(dir, path)), { recursive: true });
     writeFileSync(join(dir, path), text);
   };
-  cpSync(join(installationFolder(), 'docker'), join(dir, 'docker'), { recursive: true });
-  for (const tool of bundlers) writeFile(tool, '// bundles\n');
+  cpSync(join(findInstallDir(), 'docker'), join(dir, 'docker'), { recursive: true });
+  for (const tool of bundlerScripts) writeFile(tool, '// bundles\n');
   writeFile('package.json', '{}');
   const lockfile = {
     packages: {
@@ -37,17 +37,13 @@ export function smallInstallation(): {
   writeFile('node_modules/vitest/index.js', 'vitest');
   writeFile('packages/cli/node_modules/yaml/index.js', 'another yaml');
   writeFile('packages/cli/bin/corral.js', '#!/usr/bin/env node\n');
-  const packagesDir = join(installationFolder(), 'packages');
-  for (const name of packageNames(installationFolder())) {
+  const packagesDir = join(findInstallDir(), 'packages');
+  for (const name of packageNames(findInstallDir())) {
     writeFile(
       `packages/${name}/package.json`,
       readFileSync(join(packagesDir, name, 'package.json'), 'utf8'),
     );
     writeFile(`packages/${name}/dist/index.js`, `export const name = '${name}';\n`);
   }
-  return {
-    folder: dir,
-    put: writeFile,
-    [Symbol.dispose]: () => rmSync(dir, { recursive: true, force: true }),
-  };
+  return { dir, writeFile, [Symbol.dispose]: () => rmSync(dir, { recursive: true, force: true }) };
 }

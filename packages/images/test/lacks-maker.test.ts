@@ -4,15 +4,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { buildImages } from '../src/index.js';
-import { lacksMaker } from '../src/lacks-maker.js';
-import { rootReference } from '../src/root-system.js';
-import { debianPackages, installationFolder } from '../src/sources.js';
-import { clusterErrorOf } from './errors.js';
+import { needsRegistry } from '../src/lacks-maker.js';
+import { rootImageReference } from '../src/root-system.js';
+import { readDebianPackages, findInstallDir } from '../src/sources.js';
+import { catchClusterError } from './errors.js';
 import { FakeEngine } from './fake-engine.js';
 
-const installDir = installationFolder();
-const nodeRootImage = rootReference({
-  packages: debianPackages('node', installDir),
+const installDir = findInstallDir();
+const nodeRootImage = rootImageReference({
+  packages: readDebianPackages('node', installDir),
   mirror: undefined,
 });
 
@@ -27,8 +27,8 @@ it('needs a registry for the node image only without a bootstrap tool or mirror'
   const PATH = createEmptyDir();
   const options = { environment: { PATH }, systemFolders: [] };
 
-  const withoutTool = await lacksMaker(fake.engine, ['node'], installDir, options);
-  const withMirror = await lacksMaker(fake.engine, ['node'], installDir, {
+  const withoutTool = await needsRegistry(fake.engine, ['node'], installDir, options);
+  const withMirror = await needsRegistry(fake.engine, ['node'], installDir, {
     ...options,
     mirror: 'http://m',
   });
@@ -38,7 +38,7 @@ it('needs a registry for the node image only without a bootstrap tool or mirror'
   expect(withoutTool).toBe(true);
   // Pulling would ignore the mirror, so the build reports the missing tool instead.
   expect(withMirror).toBe(false);
-  expect(await lacksMaker(fake.engine, ['node'], installDir, options)).toBe(false);
+  expect(await needsRegistry(fake.engine, ['node'], installDir, options)).toBe(false);
 });
 
 it('needs no registry for scratch images or when the root image exists', async () => {
@@ -46,10 +46,10 @@ it('needs no registry for scratch images or when the root image exists', async (
   await using fake = await FakeEngine.start({ [`GET /images/${nodeRootImage}/json`]: { json } });
   const options = { environment: { PATH: createEmptyDir() }, systemFolders: [] };
 
-  expect(await lacksMaker(fake.engine, ['etcd2'], installDir, options)).toBe(false);
-  expect(await lacksMaker(fake.engine, ['node'], installDir, options)).toBe(false);
+  expect(await needsRegistry(fake.engine, ['etcd2'], installDir, options)).toBe(false);
+  expect(await needsRegistry(fake.engine, ['node'], installDir, options)).toBe(false);
   // The cli image needs a different root image, which does not exist.
-  expect(await lacksMaker(fake.engine, ['node', 'cli'], installDir, options)).toBe(true);
+  expect(await needsRegistry(fake.engine, ['node', 'cli'], installDir, options)).toBe(true);
 });
 
 it('pulls the default base image without a bootstrap tool, unless pull is false', async () => {
@@ -63,8 +63,8 @@ it('pulls the default base image without a bootstrap tool, unless pull is false'
     systemFolders: [],
   } as const;
 
-  const pullError = await clusterErrorOf(() => buildImages(fake.engine, options));
-  const noPullError = await clusterErrorOf(() =>
+  const pullError = await catchClusterError(() => buildImages(fake.engine, options));
+  const noPullError = await catchClusterError(() =>
     buildImages(fake.engine, { ...options, pull: false }),
   );
 
@@ -72,5 +72,5 @@ it('pulls the default base image without a bootstrap tool, unless pull is false'
   expect(noPullError.message).toContain(
     'mmdebstrap or debootstrap to bootstrap Debian, and neither is installed',
   );
-  expect(fake.words.filter((route) => route.startsWith('POST'))).toHaveLength(1);
+  expect(fake.routes.filter((route) => route.startsWith('POST'))).toHaveLength(1);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { librariesOf } from '../src/node-binary.js';
-import { clusterErrorOf } from './errors.js';
+import { parseLddOutput } from '../src/node-binary.js';
+import { catchClusterError } from './errors.js';
 
 const officialLddOutput = `	linux-vdso.so.1 (0x00007fc6ca304000)
 	libdl.so.2 => /lib/x86_64-linux-gnu/libdl.so.2 (0x00007fc6ca2ee000)
@@ -14,7 +14,7 @@ const officialLddOutput = `	linux-vdso.so.1 (0x00007fc6ca304000)
 
 describe('parsing the ldd output of the Node binary', () => {
   it('returns the loader and six libraries for a build from nodejs.org', () => {
-    const paths = librariesOf(officialLddOutput, '/usr/bin/node');
+    const paths = parseLddOutput(officialLddOutput, '/usr/bin/node');
 
     expect(paths).toEqual([
       '/lib/x86_64-linux-gnu/libdl.so.2',
@@ -32,7 +32,7 @@ describe('parsing the ldd output of the Node binary', () => {
 	libicui18n.so.72 => not found
 `;
 
-    const error = await clusterErrorOf(() => librariesOf(debianLddOutput, '/usr/bin/node'));
+    const error = await catchClusterError(() => parseLddOutput(debianLddOutput, '/usr/bin/node'));
 
     expect(error.code).toBe('E_IMAGE_BUILD');
     expect(error.exitCode).toBe(5);
@@ -47,7 +47,7 @@ describe('parsing the ldd output of the Node binary', () => {
       'libm.so.6 => not found',
     );
 
-    const error = await clusterErrorOf(() => librariesOf(missingLibmOutput, '/n'));
+    const error = await catchClusterError(() => parseLddOutput(missingLibmOutput, '/n'));
 
     expect(error.details['foreign']).toEqual(['libm.so.6']);
   });

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { requireRoom } from '../src/room.js';
-import { clusterErrorOf } from './errors.js';
+import { requireFreeSpace } from '../src/room.js';
+import { catchClusterError } from './errors.js';
 
 const mebibyte = 1_048_576;
 
 describe('the disk space check', () => {
   it('reports the directory and the free and required space', async () => {
-    const error = await clusterErrorOf(() =>
-      requireRoom('/var/lib/docker', 411.4 * mebibyte, 1100 * mebibyte),
+    const error = await catchClusterError(() =>
+      requireFreeSpace('/var/lib/docker', 411.4 * mebibyte, 1100 * mebibyte),
     );
 
     expect(error).toMatchObject({ code: 'E_DISK_LOW', exitCode: 5 });
@@ -21,6 +21,6 @@ describe('the disk space check', () => {
     ['just enough', 10],
     ['unknown', undefined],
   ])('passes when the free space is %s', (_label, freeBytes) => {
-    expect(() => requireRoom('/x', freeBytes, 10)).not.toThrow();
+    expect(() => requireFreeSpace('/x', freeBytes, 10)).not.toThrow();
   });
 });

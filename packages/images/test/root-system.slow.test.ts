@@ -5,14 +5,14 @@ import { describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
 import type { ClusterError } from '@corral/kit';
 import {
-  chooseMaker,
-  installOnBase,
-  makeRootImage,
-  rootOnBaseReference,
-  rootReference,
+  findBootstrapper,
+  installPackagesOnBase,
+  buildRootImage,
+  baseRootImageReference,
+  rootImageReference,
 } from '../src/root-system.js';
-import type { Maker } from '../src/root-system.js';
-import { clusterErrorOf } from './errors.js';
+import type { Bootstrapper } from '../src/root-system.js';
+import { catchClusterError } from './errors.js';
 import { FakeEngine } from './fake-engine.js';
 
 const system = { packages: ['systemd', 'curl'], mirror: undefined };
@@ -23,16 +23,16 @@ const environment = { PATH: process.env['PATH'] };
  * directory is deleted when disposed.
  */
 function createFakeTool(
-  name: Maker['name'],
+  name: Bootstrapper['name'],
   script: string,
-): { readonly maker: Maker; readonly folder: string } & Disposable {
+): { readonly bootstrapper: Bootstrapper; readonly dir: string } & Disposable {
   const dir = mkdtempSync(join(tmpdir(), 'corral-tool-'));
   const path = join(dir, name);
   writeFileSync(path, `#!/bin/sh\n${script}\n`);
   chmodSync(path, 0o755);
   return {
-    maker: { name, path },
-    folder: dir,
+    bootstrapper: { name, path },
+    dir,
     [Symbol.dispose]: () => rmSync(dir, { recursive: true, force: true }),
   };
 }
@@ -40,19 +40,19 @@ function createFakeTool(
 describe('choosing the bootstrap tool', () => {
   it('prefers mmdebstrap, which works without root', () => {
     using tool = createFakeTool('mmdebstrap', '');
-    writeFileSync(join(tool.folder, 'debootstrap'), '', { mode: 0o755 });
+    writeFileSync(join(tool.dir, 'debootstrap'), '', { mode: 0o755 });
 
-    const bootstrapper = chooseMaker({ PATH: tool.folder }, 1000);
+    const bootstrapper = findBootstrapper({ PATH: tool.dir }, 1000);
 
-    expect(bootstrapper).toEqual({ name: 'mmdebstrap', path: join(tool.folder, 'mmdebstrap') });
+    expect(bootstrapper).toEqual({ name: 'mmdebstrap', path: join(tool.dir, 'mmdebstrap') });
   });
 
   it('falls back to debootstrap only for root', async () => {
     using tool = createFakeTool('debootstrap', '');
-    const toolEnvironment = { PATH: tool.folder };
+    const toolEnvironment = { PATH: tool.dir };
 
-    const bootstrapper = chooseMaker(toolEnvironment, 0, []);
-    const error = await clusterErrorOf(() => chooseMaker(toolEnvironment, 1000, []));
+    const bootstrapper = findBootstrapper(toolEnvironment, 0, []);
+    const error = await catchClusterError(() => findBootstrapper(toolEnvironment, 1000, []));
 
     expect(bootstrapper.name).toBe('debootstrap');
     expect(error.code).toBe('E_IMAGE_BUILD');
@@ -62,9 +62,9 @@ describe('choosing the bootstrap tool', () => {
 
   it('suggests what to install, and alternatives, when neither exists', async () => {
     using tool = createFakeTool('debootstrap', '');
-    rmSync(join(tool.folder, 'debootstrap'));
+    rmSync(join(tool.dir, 'debootstrap'));
 
-    const error = await clusterErrorOf(() => chooseMaker({ PATH: tool.folder }, 0, []));
+    const error = await catchClusterError(() => findBootstrapper({ PATH: tool.dir }, 0, []));
 
     expect(error.message).toContain(
       'mmdebstrap or debootstrap to bootstrap Debian, and neither is installed',
@@ -79,19 +79,19 @@ describe('choosing the bootstrap tool', () => {
 
 describe('the root image reference', () => {
   it('depends on the packages, the mirror and the base image', () => {
-    const base = { name: 'node:20', id: 'sha256:a', node: '/usr/local/bin/node' };
+    const base = { name: 'node:20', id: 'sha256:a', nodePath: '/usr/local/bin/node' };
 
     const tags = [
-      rootReference(system),
-      rootReference({ ...system, packages: ['systemd'] }),
-      rootReference({ ...system, mirror: 'http://mirror/debian' }),
-      rootOnBaseReference(system.packages, base),
-      rootOnBaseReference(system.packages, { ...base, id: 'sha256:b' }),
+      rootImageReference(system),
+      rootImageReference({ ...system, packages: ['systemd'] }),
+      rootImageReference({ ...system, mirror: 'http://mirror/debian' }),
+      baseRootImageReference(system.packages, base),
+      baseRootImageReference(system.packages, { ...base, id: 'sha256:b' }),
     ];
 
     expect(new Set(tags).size).toBe(5);
     for (const tag of tags) expect(tag).toMatch(/^corral\/root:[0-9a-f]{12}$/);
-    expect(rootReference({ ...system })).toBe(tags[0]);
+    expect(rootImageReference({ ...system })).toBe(tags[0]);
   });
 });
 
@@ -99,26 +99,28 @@ describe('building a root image', () => {
   const importRoutes = { 'POST /images/create': { lines: [{ status: 'sha256:1' }] } };
   const catchBuildError = (
     fake: FakeEngine,
-    tool: { readonly maker: Maker },
+    tool: { readonly bootstrapper: Bootstrapper },
   ): Promise<ClusterError> =>
-    clusterErrorOf(() => makeRootImage(fake.engine, system, tool.maker, { environment }));
+    catchClusterError(() =>
+      buildRootImage(fake.engine, system, tool.bootstrapper, { environment }),
+    );
 
   it('imports the output of the tool with the tag and label', async () => {
     using tool = createFakeTool('mmdebstrap', 'echo "$*" >&2; printf system');
     await using fake = await FakeEngine.start(importRoutes);
     const lines: string[] = [];
 
-    await makeRootImage(fake.engine, { ...system, mirror: 'http://m/debian' }, tool.maker, {
+    await buildRootImage(fake.engine, { ...system, mirror: 'http://m/debian' }, tool.bootstrapper, {
       environment,
       onLine: (line) => lines.push(line),
     });
 
-    const [repo, tag] = rootReference({ ...system, mirror: 'http://m/debian' }).split(':');
-    expect(fake.asked).toMatchObject([
+    const [repo, tag] = rootImageReference({ ...system, mirror: 'http://m/debian' }).split(':');
+    expect(fake.requests).toMatchObject([
       { query: { fromSrc: '-', repo, tag, changes: 'LABEL io.corral.image=root' } },
     ]);
-    expect(fake.asked[0]!.body.toString()).toBe('system');
-    expect(fake.asked[0]!.complete).toBe(true);
+    expect(fake.requests[0]!.body.toString()).toBe('system');
+    expect(fake.requests[0]!.complete).toBe(true);
     expect(lines[0]).toMatch(/--include=systemd,curl .*bookworm - http:\/\/m\/debian$/);
   });
 
@@ -131,16 +133,19 @@ describe('building a root image', () => {
     let onLine = (): void => undefined;
     const toolStarted = new Promise<void>((resolve) => (onLine = resolve));
 
-    const building = makeRootImage(fake.engine, system, tool.maker, { environment, onLine });
+    const building = buildRootImage(fake.engine, system, tool.bootstrapper, {
+      environment,
+      onLine,
+    });
     await toolStarted;
     // Connections are accepted in order, so after this ping any earlier connection has been counted.
     await fake.engine.docker.ping().catch(() => undefined);
     const connectionsBeforeOutput = fake.connections;
-    writeFileSync(join(tool.folder, 'made'), '');
+    writeFileSync(join(tool.dir, 'made'), '');
     await building;
 
     expect(connectionsBeforeOutput).toBe(1);
-    expect(fake.asked.at(-1)?.body.toString()).toBe('system');
+    expect(fake.requests.at(-1)?.body.toString()).toBe('system');
   });
 
   it('fails when Docker disconnects while the tool is still writing', async () => {
@@ -157,7 +162,7 @@ describe('building a root image', () => {
     await using fake = await FakeEngine.start(importRoutes);
     const lines: string[] = [];
 
-    await makeRootImage(fake.engine, system, tool.maker, {
+    await buildRootImage(fake.engine, system, tool.bootstrapper, {
       environment: { PATH: `/home/me/bin:${environment.PATH}` },
       onLine: (line) => lines.push(line),
     });
@@ -169,9 +174,9 @@ describe('building a root image', () => {
     using tool = createFakeTool('debootstrap', 'mkdir -p "$4/etc"; echo bookworm >"$4/etc/name"');
     await using fake = await FakeEngine.start(importRoutes);
 
-    await makeRootImage(fake.engine, system, tool.maker, { environment });
+    await buildRootImage(fake.engine, system, tool.bootstrapper, { environment });
 
-    expect(fake.asked[0]!.body.toString('latin1')).toContain('./etc/name');
+    expect(fake.requests[0]!.body.toString('latin1')).toContain('./etc/name');
   });
 
   it('reports the output of a failed tool and aborts the import', async () => {
@@ -188,7 +193,7 @@ describe('building a root image', () => {
       'cannot build the node image: bootstrapping Debian failed (exit code 25)',
     );
     expect(error.details['log']).toEqual(['E: no such package: curl']);
-    expect(fake.asked.filter(({ complete }) => complete)).toEqual([]);
+    expect(fake.requests.filter(({ complete }) => complete)).toEqual([]);
   });
 
   it.each([
@@ -209,10 +214,10 @@ describe('building a root image', () => {
     using tool = createFakeTool('mmdebstrap', 'echo "$TMPDIR" >"${0%/*}/where"; exec sleep 600');
     await using fake = await FakeEngine.start(importRoutes);
     const abortController = new AbortController();
-    const tmpdirFile = join(tool.folder, 'where');
+    const tmpdirFile = join(tool.dir, 'where');
     const options = { environment, signal: abortController.signal };
 
-    const building = makeRootImage(fake.engine, system, tool.maker, options);
+    const building = buildRootImage(fake.engine, system, tool.bootstrapper, options);
     const outcome = building.catch((error: unknown) => error);
     const tempDir = await poll(
       () => (existsSync(tmpdirFile) && readFileSync(tmpdirFile, 'utf8').trim()) || undefined,
@@ -252,13 +257,13 @@ describe('building a root image', () => {
 
 describe('installing packages on a base image', () => {
   it('runs apt-get in a build that starts from the base image', async () => {
-    const base = { name: 'node:20', id: 'sha256:b', node: '/usr/local/bin/node' };
+    const base = { name: 'node:20', id: 'sha256:b', nodePath: '/usr/local/bin/node' };
     await using fake = await FakeEngine.start({ 'POST /build': { lines: [] } });
 
     const image = { packages: system.packages, base, reference: 'corral/root:x' };
-    await installOnBase(fake.engine, image, { environment: undefined });
+    await installPackagesOnBase(fake.engine, image, { environment: undefined });
 
-    const [buildRequest] = fake.asked;
+    const [buildRequest] = fake.requests;
     expect(buildRequest!.query).toMatchObject({
       t: 'corral/root:x',
       buildargs: '{"BASE":"node:20"}',

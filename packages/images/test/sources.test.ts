@@ -3,9 +3,14 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { imageTargets } from '../src/names.js';
 import type { ImageTarget } from '../src/names.js';
-import { contentHash, contextFiles, debianPackages, installationFolder } from '../src/sources.js';
-import { clusterErrorOf } from './errors.js';
-import { smallInstallation } from './installation.js';
+import {
+  contentHash,
+  readContextFiles,
+  readDebianPackages,
+  findInstallDir,
+} from '../src/sources.js';
+import { catchClusterError } from './errors.js';
+import { createTestInstallation } from './installation.js';
 
 const hashAllTargets = (dir: string): readonly string[] =>
   imageTargets.map((target) => contentHash(target, dir));
@@ -25,17 +30,17 @@ function findAffectedTargets(
 ): {
   readonly targets: readonly ImageTarget[];
 } {
-  using installation = smallInstallation();
-  const before = hashAllTargets(installation.folder);
-  change(installation.put, installation.folder);
-  const after = hashAllTargets(installation.folder);
+  using installation = createTestInstallation();
+  const before = hashAllTargets(installation.dir);
+  change(installation.writeFile, installation.dir);
+  const after = hashAllTargets(installation.dir);
   return { targets: imageTargets.filter((_target, i) => before[i] !== after[i]) };
 }
 
 /** Returns the package `name` and all workspace packages that it depends on. */
 function collectDependencies(name: string, names = new Set<string>()): ReadonlySet<string> {
   names.add(name);
-  const manifest = join(installationFolder(), 'packages', name, 'package.json');
+  const manifest = join(findInstallDir(), 'packages', name, 'package.json');
   const { dependencies } = JSON.parse(readFileSync(manifest, 'utf8')) as { dependencies: object };
   for (const dependency of Object.keys(dependencies)) {
     const [, packageName] = /^@corral\/(.+)/.exec(dependency) ?? [];
@@ -47,14 +52,11 @@ function collectDependencies(name: string, names = new Set<string>()): ReadonlyS
 
 describe('the content hash of an image', () => {
   it('is twelve hex digits, independent of file location and modification time', () => {
-    using original = smallInstallation();
-    using copy = smallInstallation();
-    utimesSync(join(copy.folder, 'docker/setup-node'), 1, 1);
+    using original = createTestInstallation();
+    using copy = createTestInstallation();
+    utimesSync(join(copy.dir, 'docker/setup-node'), 1, 1);
 
-    const [originalHashes, copyHashes] = [
-      hashAllTargets(original.folder),
-      hashAllTargets(copy.folder),
-    ];
+    const [originalHashes, copyHashes] = [hashAllTargets(original.dir), hashAllTargets(copy.dir)];
 
     expect(originalHashes).toEqual(copyHashes);
     expect(new Set(originalHashes).size).toBe(imageTargets.length);
@@ -122,10 +124,10 @@ describe('the content hash of an image', () => {
   });
 
   it('throws when a package is not compiled', async () => {
-    using installation = smallInstallation();
-    rmSync(join(installation.folder, 'packages/store/dist'), { recursive: true });
+    using installation = createTestInstallation();
+    rmSync(join(installation.dir, 'packages/store/dist'), { recursive: true });
 
-    const error = await clusterErrorOf(() => contentHash('etcd2', installation.folder));
+    const error = await catchClusterError(() => contentHash('etcd2', installation.dir));
 
     expect(error.code).toBe('E_IMAGE_BUILD');
     expect(error.message).toMatch(/not compiled: .*packages\/store\/dist does not exist/);
@@ -135,18 +137,18 @@ describe('the content hash of an image', () => {
 
 describe('the inputs of an image', () => {
   it('finds the installation in a parent directory, or throws', async () => {
-    using installation = smallInstallation();
+    using installation = createTestInstallation();
 
-    const installDir = installationFolder(join(installation.folder, 'packages/cluster/dist'));
-    const error = await clusterErrorOf(() => installationFolder('/'));
+    const installDir = findInstallDir(join(installation.dir, 'packages/cluster/dist'));
+    const error = await catchClusterError(() => findInstallDir('/'));
 
-    expect(installDir).toBe(installation.folder);
+    expect(installDir).toBe(installation.dir);
     expect(error.code).toBe('E_IMAGE_BUILD');
     expect(error.remedies).toContain('corral image load FILE.tar');
   });
 
   it('includes the unit files and os-release in the node image', () => {
-    const files = contextFiles('node', installationFolder());
+    const files = readContextFiles('node', findInstallDir());
 
     const readText = (path: string): string =>
       files.find((file) => file.path === path)!.bytes.toString();
@@ -159,7 +161,7 @@ describe('the inputs of an image', () => {
   });
 
   it('starts a component without a shell', () => {
-    const files = contextFiles('etcd2', installationFolder());
+    const files = readContextFiles('etcd2', findInstallDir());
 
     const entry = files.find(({ path }) => path === 'entries/etcd')!;
     expect(entry.bytes.toString()).toBe("#!/usr/bin/node\nimport('/usr/lib/corral/etcd2.mjs');\n");
@@ -167,7 +169,7 @@ describe('the inputs of an image', () => {
   });
 
   it('reads the Debian package list with one name per line', () => {
-    const packages = debianPackages('node', installationFolder());
+    const packages = readDebianPackages('node', findInstallDir());
 
     expect(packages).toContain('systemd-sysv');
     expect(packages.every((name) => /^[a-z0-9][a-z0-9+.-]+$/.test(name))).toBe(true);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { stagesFor } from '../src/stages.js';
+import { pruneStages } from '../src/stages.js';
 
 const dockerfile = `# What it is.
 ARG BASE=scratch
@@ -19,7 +19,7 @@ COPY --from=tools /x /x
 
 describe('pruning a Dockerfile to a target', () => {
   it('keeps the preamble and the stages that the target is based on', () => {
-    const text = stagesFor(dockerfile, 'first');
+    const text = pruneStages(dockerfile, 'first');
 
     expect(text).toBe(
       '# What it is.\nARG BASE=scratch\n\nFROM ${BASE} AS common\nCOPY a /\n\nFROM common AS first\nCOPY b /\n\n',
@@ -27,7 +27,7 @@ describe('pruning a Dockerfile to a target', () => {
   });
 
   it('keeps stages referenced by COPY --from', () => {
-    const text = stagesFor(dockerfile, 'second');
+    const text = pruneStages(dockerfile, 'second');
 
     expect(text).toContain('FROM debian AS tools');
     expect(text).not.toContain('AS first');

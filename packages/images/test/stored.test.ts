@@ -2,8 +2,8 @@ import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { findNodeImage } from '../src/index.js';
 import { listImages, loadImage, removeImages } from '../src/stored.js';
-import { contentHash, installationFolder } from '../src/sources.js';
-import { clusterErrorOf } from './errors.js';
+import { contentHash, findInstallDir } from '../src/sources.js';
+import { catchClusterError } from './errors.js';
 import { FakeEngine } from './fake-engine.js';
 
 function imageSummary(
@@ -21,7 +21,7 @@ function imageSummary(
   };
 }
 
-const currentHash = contentHash('node', installationFolder());
+const currentHash = contentHash('node', findInstallDir());
 const listRoutes = {
   'GET /images/json': {
     json: [
@@ -55,7 +55,7 @@ describe('listing images', () => {
       ['corral/root:r1', false],
     ]);
     expect(images[0]).toMatchObject({ bytes: 1000, createdAt: '2023-11-14T22:13:20.000Z' });
-    expect(JSON.parse(fake.asked[0]!.query['filters']!)).toEqual({ label: ['io.corral.image'] });
+    expect(JSON.parse(fake.requests[0]!.query['filters']!)).toEqual({ label: ['io.corral.image'] });
   });
 });
 
@@ -77,7 +77,7 @@ describe('removing images', () => {
     const removedImages = await removeImages(fake.engine, { names: [name] });
 
     expect(removedImages).toEqual([{ references, bytes: 1000 }]);
-    expect(fake.words.slice(1)).toEqual(
+    expect(fake.routes.slice(1)).toEqual(
       references.map((reference) => `DELETE /images/${reference}`),
     );
   });
@@ -87,7 +87,7 @@ describe('removing images', () => {
 
     await removeImages(fake.engine, { all: true });
 
-    expect(fake.words.slice(1)).toEqual([
+    expect(fake.routes.slice(1)).toEqual([
       'DELETE /images/corral/etcd2:latest',
       `DELETE /images/corral/node:${currentHash}`,
       'DELETE /images/corral/node:latest',
@@ -99,12 +99,14 @@ describe('removing images', () => {
   it('rejects an unknown name before removing anything', async () => {
     await using fake = await FakeEngine.start(listRoutes);
 
-    const error = await clusterErrorOf(() => removeImages(fake.engine, { names: ['old', 'mine'] }));
+    const error = await catchClusterError(() =>
+      removeImages(fake.engine, { names: ['old', 'mine'] }),
+    );
 
     expect(error).toMatchObject({ code: 'E_IMAGE_MISSING', exitCode: 5 });
     expect(error.message).toBe('no Corral image is named mine');
     expect(error.remedies).toEqual(['corral image ls  # lists the images']);
-    expect(fake.words).toEqual(['GET /images/json']);
+    expect(fake.routes).toEqual(['GET /images/json']);
   });
 
   it('reports the message from Docker when a container uses the image', async () => {
@@ -114,7 +116,7 @@ describe('removing images', () => {
       'DELETE /images/corral/etcd2:latest': { status: 409, json: { message } },
     });
 
-    const error = await clusterErrorOf(() => removeImages(fake.engine, { names: ['etcd2'] }));
+    const error = await catchClusterError(() => removeImages(fake.engine, { names: ['etcd2'] }));
 
     expect(error.code).toBe('E_FAILED');
     expect(error.message).toBe(`cannot remove corral/etcd2:latest: ${message}`);
@@ -151,7 +153,7 @@ describe('loading an archive', () => {
       { reference: `corral/node:${currentHash}`, current: true },
       { reference: 'corral/node:old', current: false },
     ]);
-    expect(fake.asked[0]!.body.toString()).toBe('tar');
+    expect(fake.requests[0]!.body.toString()).toBe('tar');
   });
 
   it('restores the content hash tag of a current image saved as latest', async () => {
@@ -163,8 +165,8 @@ describe('loading an archive', () => {
     const loaded = await loadImage(fake.engine, Readable.from([Buffer.from('tar')]));
 
     expect(loaded).toEqual([{ reference: 'corral/node:latest', current: true }]);
-    expect(fake.asked.at(-1)).toMatchObject({
-      what: 'POST /images/i1/tag',
+    expect(fake.requests.at(-1)).toMatchObject({
+      route: 'POST /images/i1/tag',
       query: { repo: 'corral/node', tag: currentHash },
     });
   });
@@ -188,7 +190,7 @@ describe('loading an archive', () => {
   ])('suggests docker save for input that %s', async (_label, lines, reason) => {
     await using fake = await FakeEngine.start({ 'POST /images/load': { lines } });
 
-    const error = await clusterErrorOf(() => loadImage(fake.engine, Readable.from(['x'])));
+    const error = await catchClusterError(() => loadImage(fake.engine, Readable.from(['x'])));
 
     expect(error.code).toBe('E_FAILED');
     expect(error.message).toMatch(

@@ -1,10 +1,22 @@
 // The package's public API.
 
 // Testing operators
-export { findPrograms } from './control-plane/programs.js';
-export type { Programs } from './control-plane/programs.js';
+export { findBinaries } from './control-plane/programs.js';
+export type { KubernetesBinaries } from './control-plane/programs.js';
 export { Testbed } from './testbed.js';
 // The control plane on its own
 export { ControlPlane } from './control-plane/control-plane.js';
 export { Refusal } from './control-plane/api.js';
-export type { Change, KubernetesApi, KubernetesObject } from './control-plane/api.js';
+export type { ApiWatchEvent, KubernetesApi, KubernetesObject } from './control-plane/api.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `findBinaries`. */
+  findBinaries as findPrograms,
+  /** @deprecated Use `KubernetesBinaries`. */
+  type KubernetesBinaries as Programs,
+} from './control-plane/programs.js';
+export type {
+  /** @deprecated Use `ApiWatchEvent`. */
+  ApiWatchEvent as Change,
+} from './control-plane/api.js';

@@ -3,20 +3,20 @@
 import { join } from 'node:path';
 import { Etcd3Client } from '@corral/etcd-client/v3';
 import { systemClock } from '@corral/kit';
-import { KubernetesWitness, freePort } from '@corral/witness/kubernetes';
+import { KubernetesFaultProxy, findFreePort } from '@corral/witness/kubernetes';
 import type { ObjectChange } from '@corral/witness/kubernetes';
 import { ChangeLog } from './changes/change-log.js';
-import { jsonStorage, ownPrefix } from './changes/stored.js';
+import { jsonStorageFlags, mainServerPrefix } from './changes/stored.js';
 import { Baseline } from './control-plane/baseline.js';
 import { ControlPlane } from './control-plane/control-plane.js';
 import type { ControlPlaneOptions } from './control-plane/control-plane.js';
-import { StandIns } from './envtest/stand-ins.js';
-import { Starts, envtestPrefix } from './envtest/starts.js';
-import type { OwnFiles } from './envtest/starts.js';
-import { Pool } from './kept/pool.js';
+import { ShimServer } from './envtest/stand-ins.js';
+import { EnvtestLauncher, envtestPrefix } from './envtest/starts.js';
+import type { ShimFiles } from './envtest/starts.js';
+import { ServerPool } from './kept/pool.js';
 
 export type TestbedOptions = ControlPlaneOptions & {
-  readonly files: OwnFiles;
+  readonly files: ShimFiles;
   /** The client URLs for direct access to the store, bypassing faults. API servers use `etcdServers` instead. */
   readonly members: readonly string[];
   /** Set this if the tests run many times, each time through `record`. API servers then store objects as JSON. */
@@ -42,14 +42,14 @@ const quietMs = 500;
 
 export class Testbed implements AsyncDisposable {
   /** The fault proxy in front of all API servers. */
-  readonly witness = new KubernetesWitness(systemClock);
+  readonly witness = new KubernetesFaultProxy(systemClock);
   readonly #options: TestbedOptions;
   readonly #controlPlane: ControlPlane;
   readonly #store: Etcd3Client;
   readonly #changeLog: ChangeLog;
-  readonly #pool: Pool;
-  readonly #launcher: Starts;
-  #shims: StandIns | undefined;
+  readonly #pool: ServerPool;
+  readonly #launcher: EnvtestLauncher;
+  #shims: ShimServer | undefined;
   #baseline: Baseline | undefined;
   #initialGroups: readonly string[] = [];
   #variables: Variables = {};
@@ -65,13 +65,17 @@ export class Testbed implements AsyncDisposable {
       store: this.#store,
       log: this.#changeLog,
     };
-    this.#pool = new Pool(sharedOptions);
-    this.#launcher = new Starts({ ...sharedOptions, witness: this.witness, pool: this.#pool });
+    this.#pool = new ServerPool(sharedOptions);
+    this.#launcher = new EnvtestLauncher({
+      ...sharedOptions,
+      proxy: this.witness,
+      pool: this.#pool,
+    });
   }
 
   /** Throws `ClusterError` if the control plane does not start. */
   static async start(options: TestbedOptions): Promise<Testbed> {
-    const flags = { ...options.flags, ...(options.isForSearch === true && jsonStorage) };
+    const flags = { ...options.flags, ...(options.isForSearch === true && jsonStorageFlags) };
     const testbed = new Testbed(options, await ControlPlane.start({ ...options, flags }));
     try {
       await testbed.#open();
@@ -95,22 +99,22 @@ export class Testbed implements AsyncDisposable {
     { needsNewServer = false }: { readonly needsNewServer?: boolean },
     run: () => Promise<Result>,
   ): Promise<Result & RunRecording> {
-    this.#launcher.begin({ keepsServers: !needsNewServer });
-    await this.#changeLog.begin(ownPrefix);
+    this.#launcher.startRun({ reusesServers: !needsNewServer });
+    await this.#changeLog.start(mainServerPrefix);
     const result = await run();
     return {
       ...result,
       hasReusedServer: this.#launcher.hasReusedServer,
-      changes: await this.#changeLog.end(),
+      changes: await this.#changeLog.finish(),
     };
   }
 
   /** Restores the initial objects, and stops the servers that tests have left running. Throws `ClusterError`. */
   async reset(): Promise<void> {
-    this.#shims?.clear();
+    this.#shims?.stopAll();
     await this.#store.delete({ prefix: envtestPrefix });
     const hasControllers = this.#options.programs.controllers !== undefined;
-    await this.#baseline?.settle(async (round) => {
+    await this.#baseline?.restore(async (round) => {
       if (hasControllers || round > 1) await systemClock.sleep(settleMs);
     });
     // Tests that define a kind again wait for it to appear in discovery, so the old definition must
@@ -136,14 +140,14 @@ export class Testbed implements AsyncDisposable {
       const server = { port, ca: secrets.ca, front: secrets.front };
       const listenOptions = {
         host: '127.0.0.1',
-        port: await freePort(),
+        port: await findFreePort(),
         certificate: secrets.server,
       };
       return (await this.witness.standBefore({ ...listenOptions, server, isDirect })).url;
     };
-    this.#shims = await StandIns.open({
+    this.#shims = await ShimServer.open({
       ...this.#options,
-      answer: (request, signal) => this.#launcher.answer(request, signal),
+      handleRequest: (request, signal) => this.#launcher.handleRequest(request, signal),
       folder: join(dir, 'bin'),
     });
     if (this.#options.isForSearch === true) await this.#shims.cacheHelp();
@@ -160,8 +164,8 @@ export class Testbed implements AsyncDisposable {
     this.#initialGroups = await this.#listApiGroups();
     this.#baseline =
       this.#options.programs.controllers === undefined
-        ? await Baseline.of(this.#store)
-        : await Baseline.whenQuiet(this.#store, () => systemClock.sleep(quietMs));
+        ? await Baseline.capture(this.#store)
+        : await Baseline.captureWhenQuiet(this.#store, () => systemClock.sleep(quietMs));
   }
 
   async #listApiGroups(): Promise<readonly string[]> {

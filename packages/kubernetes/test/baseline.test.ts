@@ -14,7 +14,7 @@ async function createBaselineWithRecreatedPod(
     list: () => Promise.resolve({ kvs: remaining-- > 0 ? [pod] : [] }),
     txn: ({ then }: { then: Operation[] }) => Promise.resolve(deleted.push(...then)),
   };
-  const baseline = await Baseline.of(store as unknown as Etcd3Client);
+  const baseline = await Baseline.capture(store as unknown as Etcd3Client);
   remaining = times;
   return [baseline, deleted];
 }
@@ -24,7 +24,7 @@ const noPause = (): Promise<void> => Promise.resolve();
 it('deletes an object each time it is recreated', async () => {
   const [baseline, deleted] = await createBaselineWithRecreatedPod(7);
 
-  await baseline.settle(noPause);
+  await baseline.restore(noPause);
 
   expect(deleted).toHaveLength(7);
 });
@@ -32,7 +32,7 @@ it('deletes an object each time it is recreated', async () => {
 it('names the objects that keep being recreated in its error', async () => {
   const [baseline] = await createBaselineWithRecreatedPod(Infinity);
 
-  await expect(baseline.settle(noPause)).rejects.toThrow(/still changing.*pods\/default\/web/);
+  await expect(baseline.restore(noPause)).rejects.toThrow(/still changing.*pods\/default\/web/);
 });
 
 it('includes objects that a controller writes just after startup', async () => {
@@ -44,8 +44,8 @@ it('includes objects that a controller writes just after startup', async () => {
   }));
   const writeOne = (): Promise<void> => Promise.resolve(void kvs.push(...lateWrites.splice(0, 1)));
 
-  const baseline = await Baseline.whenQuiet(store as unknown as Etcd3Client, writeOne);
+  const baseline = await Baseline.captureWhenQuiet(store as unknown as Etcd3Client, writeOne);
 
   expect(kvs).toHaveLength(2);
-  expect(await baseline.settle(noPause)).toEqual([]);
+  expect(await baseline.restore(noPause)).toEqual([]);
 });

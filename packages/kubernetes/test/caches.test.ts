@@ -1,7 +1,7 @@
 // Tests what admission controllers may have cached from the previous lease.
 import { systemClock } from '@corral/kit';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { awaitAdmission } from '../src/kept/caches.js';
+import { waitForAdmission } from '../src/kept/caches.js';
 
 it.each([
   ['create', 'limitranges', 'replaced'],
@@ -17,7 +17,7 @@ it.each([
   onTestFinished(() => sleep.mockRestore());
 
   const requests = [{ verb: 'get' }, { verb, resource }];
-  const outcome = await awaitAdmission(requests, new AbortController().signal).then(
+  const outcome = await waitForAdmission(requests, new AbortController().signal).then(
     () => (sleep.mock.calls.some(([ms]) => ms > 1_000) ? 'reused later' : 'reused'),
     () => 'replaced',
   );

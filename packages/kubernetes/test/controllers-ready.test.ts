@@ -1,11 +1,13 @@
 // Tests that a control plane is not ready while its controllers still have initial objects to write.
 import { expect, it } from 'vitest';
 import { areControllersReady } from '../src/control-plane/controllers-ready.js';
-import type { Listed } from '../src/control-plane/controllers-ready.js';
+import type { ListedObject } from '../src/control-plane/controllers-ready.js';
 
-const createObject = (name: string, namespace = ''): Listed => ({ metadata: { name, namespace } });
+const createObject = (name: string, namespace = ''): ListedObject => ({
+  metadata: { name, namespace },
+});
 const [readRule, writeRule] = [{ verbs: ['get'] }, { verbs: ['create'] }];
-const createRoles = (rules: readonly unknown[] | null): readonly Listed[] => [
+const createRoles = (rules: readonly unknown[] | null): readonly ListedObject[] => [
   { metadata: { name: 'reader', labels: { to: 'edit' } }, rules: [readRule] },
   { metadata: { name: 'writer', labels: { to: 'edit' } }, rules: [writeRule] },
   { metadata: { name: 'other', labels: { to: 'admin' } }, rules: [{ verbs: ['*'] }] },
@@ -15,7 +17,7 @@ const createRoles = (rules: readonly unknown[] | null): readonly Listed[] => [
     aggregationRule: { clusterRoleSelectors: [{ matchLabels: { to: 'edit' } }] },
   },
 ];
-const readyObjects: Readonly<Record<string, readonly Listed[]>> = {
+const readyObjects: Readonly<Record<string, readonly ListedObject[]>> = {
   nodes: [createObject('node-1')],
   namespaces: [createObject('default'), createObject('kube-system')],
   serviceaccounts: [createObject('default', 'default'), createObject('default', 'kube-system')],

@@ -1,6 +1,6 @@
 // Tests which CRDs stay on a pooled server.
 import { expect, it } from 'vitest';
-import { installedBy } from '../src/kept/installed-crds.js';
+import { findInstalledCrds } from '../src/kept/installed-crds.js';
 
 it.each([
   [
@@ -29,5 +29,5 @@ it.each([
     return { verb, resource, name: name && `${name}.shop.test`, uri: '/apis' };
   });
 
-  expect([...installedBy(requests)]).toEqual(names.map((name) => `${name}.shop.test`));
+  expect([...findInstalledCrds(requests)]).toEqual(names.map((name) => `${name}.shop.test`));
 });

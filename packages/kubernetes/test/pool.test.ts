@@ -1,7 +1,7 @@
 // Tests when the pool stops booting servers for a test suite's flags.
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { KeptServer } from '../src/kept/kept-server.js';
-import { Pool } from '../src/kept/pool.js';
+import { PooledServer } from '../src/kept/kept-server.js';
+import { ServerPool } from '../src/kept/pool.js';
 
 /**
  * Takes three leases, and returns whether each got a server. `failures` says, in order, whether
@@ -10,13 +10,13 @@ import { Pool } from '../src/kept/pool.js';
 async function leaseThreeTimes(failures: readonly boolean[]): Promise<boolean[]> {
   onTestFinished(() => void vi.restoreAllMocks());
   const remaining = [...failures];
-  vi.spyOn(KeptServer.prototype, 'boot').mockResolvedValue();
-  vi.spyOn(KeptServer.prototype, 'stop').mockResolvedValue();
-  vi.spyOn(KeptServer.prototype, 'prepareFor').mockImplementation(() =>
+  vi.spyOn(PooledServer.prototype, 'boot').mockResolvedValue();
+  vi.spyOn(PooledServer.prototype, 'stop').mockResolvedValue();
+  vi.spyOn(PooledServer.prototype, 'prepareFor').mockImplementation(() =>
     remaining.shift() === true ? Promise.reject(new Error('timeout')) : Promise.resolve(),
   );
   const options = { folder: 'unused', store: { delete: () => Promise.resolve() } };
-  const pool = new Pool(options as unknown as ConstructorParameters<typeof Pool>[0]);
+  const pool = new ServerPool(options as unknown as ConstructorParameters<typeof ServerPool>[0]);
   const spec = { key: 'a', flags: [], variables: {} };
   const leases = [];
   for (let i = 0; i < 3; i += 1) {

@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { valueOf, without } from '../src/envtest/flags.js';
-import { findPrograms } from '../src/index.js';
+import { getFlagValue, removeFlags } from '../src/envtest/flags.js';
+import { findBinaries } from '../src/index.js';
 
 const rootDir = mkdtempSync(join(tmpdir(), 'corral-kubernetes-'));
 afterAll(() => rmSync(rootDir, { recursive: true }));
@@ -27,11 +27,11 @@ it.each([
   [{ KUBEBUILDER_ASSETS, PATH }, fromAssets],
   [{ KUBEBUILDER_ASSETS: rootDir, PATH }, fromPath],
 ])("searches envtest's locations first, then PATH", (environment, expected) => {
-  expect(findPrograms(environment, withoutControllers).apiServer).toBe(expected);
+  expect(findBinaries(environment, withoutControllers).apiServer).toBe(expected);
 });
 
 it('reports which binary is missing, and how to install it', () => {
-  expect(() => findPrograms({ PATH }, { hasControllers: true })).toThrow(
+  expect(() => findBinaries({ PATH }, { hasControllers: true })).toThrow(
     expect.objectContaining({
       code: 'E_PROGRAM_MISSING',
       message: 'kube-controller-manager was not found in KUBEBUILDER_ASSETS or on PATH',
@@ -39,17 +39,17 @@ it('reports which binary is missing, and how to install it', () => {
     }),
   );
   expect(() =>
-    findPrograms({ TEST_ASSET_KUBE_APISERVER: '/none', PATH }, withoutControllers),
+    findBinaries({ TEST_ASSET_KUBE_APISERVER: '/none', PATH }, withoutControllers),
   ).toThrow('TEST_ASSET_KUBE_APISERVER is set to /none, which is not an executable file');
 });
 
 it('reads and removes flags written with and without an equals sign', () => {
   const args = ['--port=1', '--dir', '/a=b', '--port', '2', '--ports=3', '--quiet'];
 
-  expect(['port', 'dir', 'none'].map((name) => valueOf(args, name))).toEqual([
+  expect(['port', 'dir', 'none'].map((name) => getFlagValue(args, name))).toEqual([
     '2',
     '/a=b',
     undefined,
   ]);
-  expect(without(args, ['port', 'dir'])).toEqual(['--ports=3', '--quiet']);
+  expect(removeFlags(args, ['port', 'dir'])).toEqual(['--ports=3', '--quiet']);
 });

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { recipeOf } from '../src/envtest/recipe.js';
+import { toServerSpec } from '../src/envtest/recipe.js';
 
 let port = 4_000;
 
@@ -26,7 +26,7 @@ function getSpecKey(
     `--client-ca-file=${cwd}/key`,
     ...extraArgs,
   ];
-  return recipeOf({ secret: '', program: 'kube-apiserver', words: args, cwd, variables })?.key;
+  return toServerSpec({ secret: '', program: 'kube-apiserver', words: args, cwd, variables })?.key;
 }
 
 it('ignores ports, directories, key files, and the order and syntax of flags', () => {

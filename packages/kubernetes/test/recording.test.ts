@@ -1,15 +1,15 @@
 // Tests what a run's recording contains, and its limits.
 import type { WatchEvent } from '@corral/etcd-client/v3';
 import { expect, it } from 'vitest';
-import { crdKeys, ownPrefix } from '../src/changes/stored.js';
+import { crdKeyPrefix, mainServerPrefix } from '../src/changes/stored.js';
 import { Recording } from '../src/changes/recording.js';
 
 const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } };
 
 function recordPuts(key: string, object: object, times = 1): Recording['changes'] {
   const recording = new Recording();
-  recording.include(ownPrefix, { skipsFirstCrds: false });
-  const kv = { key: ownPrefix + key, value: JSON.stringify(object), version: 1 };
+  recording.include(mainServerPrefix, { skipsFirstCrds: false });
+  const kv = { key: mainServerPrefix + key, value: JSON.stringify(object), version: 1 };
   for (let i = 0; i < times; i += 1) recording.add({ type: 'put', kv } as WatchEvent, 7);
   return recording.changes;
 }
@@ -17,7 +17,7 @@ function recordPuts(key: string, object: object, times = 1): Recording['changes'
 it('omits the body of a CRD', () => {
   const crd = { ...configMap, kind: 'CustomResourceDefinition' };
 
-  expect(recordPuts(`${crdKeys}a`, { ...crd, spec: {} })).toEqual([
+  expect(recordPuts(`${crdKeyPrefix}a`, { ...crd, spec: {} })).toEqual([
     { at: 7, type: 'created', object: crd },
   ]);
 });

@@ -16,7 +16,7 @@ if (parsed.kind === 'command') {
   });
   process.exitCode = interrupted.signal.aborted ? 130 : code;
 } else if (parsed.kind === 'list') {
-  const lines = parsed.chosen.map(
+  const lines = parsed.selected.map(
     ({ rule, name, does: description }) => `${rule.padEnd(3)} ${name.padEnd(27)} ${description}\n`,
   );
   // Use a single write. `| head` closes the pipe, and a later write would fail with EPIPE.

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { mutants } from '../src/index.js';
 import type { Mutant } from '../src/index.js';
-import { tryMutant } from '../src/trial/trial.js';
+import { runMutant } from '../src/trial/trial.js';
 
 const options = { budgetS: 60, signal: new AbortController().signal };
 
@@ -12,7 +12,7 @@ describe('runMutant', { timeout: 300_000 }, () => {
   it.each(['vote-before-save', 'lost-probe', 'no-lease'])('catches the mutant %s', async (name) => {
     const mutant = mutants.find((candidate) => candidate.name === name) as Mutant;
 
-    expect(await tryMutant(mutant, options)).toMatchObject({ outcome: 'caught' });
+    expect(await runMutant(mutant, options)).toMatchObject({ outcome: 'caught' });
   });
 
   it('reports a mutant that changes nothing as survived', async () => {
@@ -27,7 +27,7 @@ describe('runMutant', { timeout: 300_000 }, () => {
       to: text,
     };
 
-    const verdict = await tryMutant({ ...noOpMutant, violates: /./ }, { ...options, budgetS: 1 });
+    const verdict = await runMutant({ ...noOpMutant, violates: /./ }, { ...options, budgetS: 1 });
 
     expect(verdict).toMatchObject({ outcome: 'survived' });
   });

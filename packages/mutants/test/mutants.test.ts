@@ -3,14 +3,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parseCommand } from '../src/command/args.js';
-import { rowsOf, withTable } from '../src/command/table.js';
+import { parseRows, updateTable } from '../src/command/table.js';
 import { mutants } from '../src/index.js';
 import type { Mutant } from '../src/index.js';
-import { checkPlanted } from '../src/trial/plant.js';
+import { assertPlantable } from '../src/trial/plant.js';
 
 describe('mutant catalog', () => {
   it('contains only mutants that match the sources and have unique names', () => {
-    for (const mutant of mutants) checkPlanted(mutant);
+    for (const mutant of mutants) assertPlantable(mutant);
 
     expect(new Set(mutants.map(({ name }) => name)).size).toBe(mutants.length);
   });
@@ -25,29 +25,29 @@ describe('mutant catalog', () => {
   it("has a row in the README's results table for every mutant", () => {
     const readme = readFileSync(join(import.meta.dirname, '../README.md'), 'utf8');
 
-    expect([...rowsOf(readme).keys()]).toEqual(mutants.map(({ name }) => name));
+    expect([...parseRows(readme).keys()]).toEqual(mutants.map(({ name }) => name));
   });
 
   it('leaves the README unchanged when --update has no new results', async () => {
     const readme = readFileSync(join(import.meta.dirname, '../README.md'), 'utf8');
 
-    expect(await withTable(readme, [], mutants)).toBe(readme);
+    expect(await updateTable(readme, [], mutants)).toBe(readme);
   });
 
   it('lists all mutants, or those of one rule, with --list', () => {
     const parsed = parseCommand(['--list', 'S9'], mutants) as {
-      readonly chosen: readonly Mutant[];
+      readonly selected: readonly Mutant[];
     };
 
-    expect(parsed.chosen.map(({ rule }) => rule)).toContain('S9');
-    expect(new Set(parsed.chosen.map(({ rule }) => rule)).size).toBe(1);
-    expect(parseCommand(['--list'], mutants)).toMatchObject({ kind: 'list', chosen: mutants });
+    expect(parsed.selected.map(({ rule }) => rule)).toContain('S9');
+    expect(new Set(parsed.selected.map(({ rule }) => rule)).size).toBe(1);
+    expect(parseCommand(['--list'], mutants)).toMatchObject({ kind: 'list', selected: mutants });
   });
 
   it('rejects a mutant whose text is no longer in the source', () => {
     const [first] = mutants;
 
-    expect(() => checkPlanted({ ...(first as Mutant), from: 'no such text' })).toThrow(
+    expect(() => assertPlantable({ ...(first as Mutant), from: 'no such text' })).toThrow(
       expect.objectContaining({
         code: 'E_MUTANT_TEXT',
         message: expect.stringMatching(

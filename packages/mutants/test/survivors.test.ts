@@ -4,32 +4,32 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runInThisContext } from 'node:vm';
 import { describe, expect, it } from 'vitest';
-import { keyOfChange, readAccepted, textOfChange } from '../src/survivors/accepted.js';
-import { changesOf, countingSteps } from '../src/survivors/changes.js';
-import { EndOfTry, Switch } from '../src/survivors/switch.js';
+import { mutationKey, readAccepted, formatMutation } from '../src/survivors/accepted.js';
+import { instrument, addStepCounters } from '../src/survivors/changes.js';
+import { StepLimitError, MutationSwitch } from '../src/survivors/switch.js';
 import { repository } from '../src/trial/plant.js';
 
 /** Runs a JavaScript function unmodified and with each mutation that it reaches, and returns the results. */
 function runWithMutations(source: string, ...args: readonly unknown[]): Record<string, unknown> {
-  const { code, changes: mutations } = changesOf(source, 1);
-  const mutationSwitch = new Switch();
-  const factory = runInThisContext(`($change) => ${countingSteps(code)}`) as (
-    mutationSwitch: Switch,
+  const { code, mutations } = instrument(source, 1);
+  const mutationSwitch = new MutationSwitch();
+  const factory = runInThisContext(`($change) => ${addStepCounters(code)}`) as (
+    mutationSwitch: MutationSwitch,
   ) => (...args: readonly unknown[]) => unknown;
   const run = factory(mutationSwitch);
   const runWith = (id: number): unknown => {
-    mutationSwitch.begin(id, 1_000);
+    mutationSwitch.start(id, 1_000);
     try {
       return run(...structuredClone(args));
     } catch (error) {
-      return error instanceof EndOfTry ? 'endless' : 'error';
+      return error instanceof StepLimitError ? 'endless' : 'error';
     }
   };
   const unchanged = runWith(0);
   const reached = new Set(mutationSwitch.reached.keys());
   const reachedMutations = mutations.filter(({ id }) => reached.has(id));
   const results = reachedMutations.map((mutation) => [
-    textOfChange({ file: '', ...mutation }),
+    formatMutation({ file: '', ...mutation }),
     runWith(mutation.id),
   ]);
   return { unchanged, ...(Object.fromEntries(results) as Record<string, unknown>) };
@@ -88,7 +88,7 @@ describe('instrument', () => {
     const source = `const size = 1 + 1;
       function f(log) { log.warn(size + 1); throw new Error(String(size + 1)); }`;
 
-    expect(changesOf(source, 1).changes).toEqual([]);
+    expect(instrument(source, 1).mutations).toEqual([]);
   });
 });
 
@@ -103,7 +103,7 @@ it('identifies an accepted survivor by the text of its source line', () => {
     const mutation = { file: 'a.ts', lineText: 'return a < b;', from: 'a < b', to: 'a <= b' };
 
     expect(readAccepted(file)).toEqual([
-      { key: keyOfChange(mutation), file: 'a.ts', why: 'They differ.' },
+      { key: mutationKey(mutation), file: 'a.ts', reason: 'They differ.' },
     ]);
   } finally {
     rmSync(dir, { recursive: true });

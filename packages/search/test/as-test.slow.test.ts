@@ -10,14 +10,14 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { reportNotTested } from '@corral/kit/testing';
-import type { Failure } from '@corral/witness';
+import type { RequestFault } from '@corral/witness';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { asTest } from '../src/report/as-test.js';
 import { runOf } from './support/runs.js';
 
 const root = join(import.meta.dirname, '../../..');
 const name = `Txn: if "a\\b" is 'c': put \\x07/$HOME/\${d}/%s%d/\`e\`/ü/日本/😀/\ufeff!`;
-const failure: Failure = { name, count: 2, kind: 'answer-lost' };
+const failure: RequestFault = { name, count: 2, kind: 'answer-lost' };
 
 type Language = {
   /** What a user runs tests with. */

@@ -1,12 +1,12 @@
 // In which language a finding is given, and what it says there.
 import { describe, expect, it } from 'vitest';
-import type { Failure } from '@corral/witness';
+import type { RequestFault } from '@corral/witness';
 import { asTest as asTestOf } from '../src/report/as-test.js';
 import { runOf } from './support/runs.js';
 
-const lost: Failure = { name: 'Put queue/0', count: 1, kind: 'answer-lost' };
+const lost: RequestFault = { name: 'Put queue/0', count: 1, kind: 'answer-lost' };
 
-const asTest = (failure: Failure, command: readonly string[], shown = runOf('')) =>
+const asTest = (failure: RequestFault, command: readonly string[], shown = runOf('')) =>
   asTestOf(failure, command, shown);
 
 describe('a finding as a test', () => {
@@ -53,7 +53,7 @@ describe('a finding as a test', () => {
     ]);
   });
 
-  it.each<Partial<Failure>>([
+  it.each<Partial<RequestFault>>([
     { name: '', kind: 'late-start' },
     { kind: 'killed-after' },
     { times: 2 },

@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { failureKinds } from '@corral/witness';
-import type { Failure, Seen } from '@corral/witness';
+import { requestFaultKinds } from '@corral/witness';
+import type { RequestFault, RecordedRequest } from '@corral/witness';
 import type { Attempt } from '../src/runs/attempt.js';
 import { confirm, judgedAnew, outcomeOf } from '../src/runs/examine.js';
 import type { Outcome, PlainRuns } from '../src/runs/examine.js';
@@ -19,9 +19,9 @@ import { writeFindingsPage } from '../src/report/page/page.js';
 import { renderFindings } from '../src/report/report.js';
 import { findingsIn, runOf } from './support/runs.js';
 
-const lost: Failure = { name: 'Put queue/0', count: 1, kind: 'answer-lost' };
+const lost: RequestFault = { name: 'Put queue/0', count: 1, kind: 'answer-lost' };
 
-function seenOf(given: Partial<Seen> = {}): Seen {
+function seenOf(given: Partial<RecordedRequest> = {}): RecordedRequest {
   const request = { text: lost.name, name: lost.name, count: 1, answer: 'taken' };
   return { at: 386, ...request, sort: 'write', parts: [], ...given };
 }
@@ -44,7 +44,7 @@ function attempt(code: number, given: Partial<Attempt> = {}): Attempt {
 function commandWith(failing: readonly number[], plain: readonly number[]) {
   const left = { failing: [...failing], plain: [...plain] };
   const next = (codes: number[]): number => (codes.length > 1 ? codes.shift() : codes[0]) ?? 0;
-  return (failure?: Failure): Promise<Attempt> =>
+  return (failure?: RequestFault): Promise<Attempt> =>
     Promise.resolve(
       failure === undefined
         ? { ...attempt(next(left.plain)), failure, seen: [seenOf()] }
@@ -53,8 +53,8 @@ function commandWith(failing: readonly number[], plain: readonly number[]) {
 }
 
 async function examine(
-  failure: Failure,
-  run: (failure?: Failure) => Promise<Attempt | undefined>,
+  failure: RequestFault,
+  run: (failure?: RequestFault) => Promise<Attempt | undefined>,
   { plain }: { plain: PlainRuns },
 ): Promise<Outcome> {
   const first = outcomeOf(failure, (await run(failure))!, plain);
@@ -129,7 +129,7 @@ describe('a failure is examined until it is clear', () => {
   });
 });
 
-function brokenBy(failure: Failure, shown: Partial<Attempt> = {}): Outcome {
+function brokenBy(failure: RequestFault, shown: Partial<Attempt> = {}): Outcome {
   const counts = { failed: 3, tries: 3, plainFailed: 0, plainTries: 1 };
   return { failure, verdict: 'broken', ...counts, shown: attempt(1, { failure, ...shown }) };
 }
@@ -139,7 +139,7 @@ const none: ReadonlySet<string> = new Set();
 
 it('two in a row are worth a run where the program has sent the request again, and survived', () => {
   const hit = seenOf({ failure: 'answer-lost' });
-  const withSeen = (verdict: Outcome['verdict'], ...seen: Seen[]): Outcome => ({
+  const withSeen = (verdict: Outcome['verdict'], ...seen: RecordedRequest[]): Outcome => ({
     ...brokenBy(lost, { seen }),
     verdict,
   });
@@ -203,7 +203,7 @@ describe('findings', () => {
   });
 
   it('of a script without names of tests are one where it says the same of the same request', () => {
-    const failing = (kind: Failure['kind'], text: string): Outcome =>
+    const failing = (kind: RequestFault['kind'], text: string): Outcome =>
       brokenBy({ ...lost, kind }, { output: [{ at: 0, text }] });
     const outcomes = [failing('answer-lost', 'Ann is lost'), failing('refused', 'Ann is lost')];
 
@@ -213,8 +213,8 @@ describe('findings', () => {
   });
 
   it('are named by what --only takes', () => {
-    const kinds = failureKinds.etcd;
-    const failure: Failure = { name: 'Txn: if a#1=b: put a', count: 12, kind: 'refused' };
+    const kinds = requestFaultKinds.etcd;
+    const failure: RequestFault = { name: 'Txn: if a#1=b: put a', count: 12, kind: 'refused' };
 
     expect(readId(idOf(failure), kinds)).toEqual(failure);
     expect(idOf({ ...lost, times: 2 })).toBe('Put queue/0#1=answer-lost-twice');
@@ -255,7 +255,7 @@ describe('the report', () => {
   });
 
   it('shows the requests that matter, with the client of each', () => {
-    const range = (key: string): Pick<Seen, 'keys' | 'text'> => ({
+    const range = (key: string): Pick<RecordedRequest, 'keys' | 'text'> => ({
       text: `Put ${key}`,
       keys: [{ from: key, to: `${key}\0` }],
     });
@@ -317,7 +317,7 @@ describe('the report', () => {
 `,
     ],
   ])('tells of a store that came up late to a program %s', (_, given, story) => {
-    const late: Failure = { name: '', count: 1, kind: 'late-start' };
+    const late: RequestFault = { name: '', count: 1, kind: 'late-start' };
     const found = findingsOf([brokenBy(late, { seen: [], ...given })], [], none);
     const folder = mkdtempSync(join(tmpdir(), 'corral-try-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -351,9 +351,9 @@ describe('the report', () => {
   });
 
   it('gives no advice that the program has followed', () => {
-    const refused: Failure = { ...lost, kind: 'refused' };
+    const refused: RequestFault = { ...lost, kind: 'refused' };
     const hit = seenOf({ failure: 'refused' });
-    const reportOf = (...seen: Seen[]): string =>
+    const reportOf = (...seen: RecordedRequest[]): string =>
       renderFindings(findingsOf([brokenBy(refused, { output, seen })], [], none), ['true']);
 
     expect(reportOf(hit)).toContain('Retry the request');
@@ -395,7 +395,7 @@ describe('the report', () => {
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const [page, junit] = [join(folder, 'page.html'), join(folder, 'junit.xml')];
     const survived: Outcome = { ...brokenBy(lost), verdict: 'survived' };
-    const other: Failure = { ...lost, count: 2 };
+    const other: RequestFault = { ...lost, count: 2 };
     const found = findingsOf([survived], [other, other], none);
     writeFindingsPage(page, found, ['true']);
     writeJunit(junit, found, ['true']);

@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Failure } from '@corral/witness';
+import type { RequestFault } from '@corral/witness';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { withAccepted } from '../src/findings/accepted.js';
 import { etcdProtocol, objectOf, renderFindings, searchWhole, verdictOf } from '../src/index.js';
@@ -11,7 +11,7 @@ import type { Findings, Protocol, RunOptions } from '../src/index.js';
 import type { WholeSearch } from '../src/whole-search.js';
 import { runOf } from './support/runs.js';
 
-const refused = (key: string): Failure => ({ name: `Put ${key}`, count: 1, kind: 'refused' });
+const refused = (key: string): RequestFault => ({ name: `Put ${key}`, count: 1, kind: 'refused' });
 const [a, b, c] = [refused('a'), refused('b'), refused('c')];
 
 /** Gives the exit code of a run; `cut` calls the search off within it. */
@@ -165,7 +165,7 @@ it('is no success in any form when a cluster has broken down', async () => {
 });
 
 describe('a command that fails by itself', () => {
-  const race: Failure = { name: 'Put a', count: 1, kind: 'overtaken' };
+  const race: RequestFault = { name: 'Put a', count: 1, kind: 'overtaken' };
 
   it('gets the order that makes it fail always, also when its first runs fail', async () => {
     const command: Command = ({ failure }, run) => (failure !== undefined || run < 4 ? 1 : 0);

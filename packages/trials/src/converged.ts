@@ -9,7 +9,7 @@ import type { ClusterView } from './view.js';
  * them lags. Returns an E_DIVERGED error if they differ at the same index, which may be transient
  * while changes are being applied.
  */
-export async function compareStores(
+export async function compareMembers(
   { nodes, leader }: ClusterView,
   api: Pick<StoreApi, 'content'>,
 ): Promise<ClusterError | 'different' | undefined> {

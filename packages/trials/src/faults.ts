@@ -6,13 +6,13 @@
  * A directed link: the traffic from one node to another, regardless of which side dialed. One end
  * may be `client`.
  */
-export type LinkName = { readonly from: string; readonly to: string };
+export type DirectedLink = { readonly from: string; readonly to: string };
 
 /**
  * The link end that stands for the store's clients on the host, outside of any node. Corral's own
  * connections are not included.
  */
-export const client = 'client';
+export const clientEndpoint = 'client';
 
 export type Fault =
   /** Affects all processes of a node: SIGKILL, SIGSTOP or a graceful shutdown. */
@@ -22,16 +22,16 @@ export type Fault =
   /** All members keep running, but cannot reach each other. There is no leader, and no write succeeds. */
   | { readonly kind: 'no-leader' }
   /** `cut` stalls traffic. `reset` resets connections once, and `refuse` also refuses new ones. */
-  | { readonly kind: 'cut' | 'refuse' | 'reset'; readonly links: readonly LinkName[] }
+  | { readonly kind: 'cut' | 'refuse' | 'reset'; readonly links: readonly DirectedLink[] }
   | {
       readonly kind: 'slow';
-      readonly links: readonly LinkName[];
+      readonly links: readonly DirectedLink[];
       readonly delayMs: number;
       readonly jitterMs: number;
       readonly bytesPerSecond?: number | undefined;
     }
   /** Drops a fraction of the packets, from 0 to 1. */
-  | { readonly kind: 'drop'; readonly links: readonly LinkName[]; readonly lossRatio: number };
+  | { readonly kind: 'drop'; readonly links: readonly DirectedLink[]; readonly lossRatio: number };
 
 /**
  * A fault that a user may request. No node has its own clock or disk, so those two kinds are
@@ -140,7 +140,7 @@ type FaultParameter = {
 };
 
 /** The fields that set a fault's severity. Their values are non-negative numbers. */
-export const measures: Readonly<Record<FaultParameterName, FaultParameter>> = {
+export const faultParameters: Readonly<Record<FaultParameterName, FaultParameter>> = {
   delayMs: { flag: 'delay', value: 'duration', help: 'latency to add' },
   jitterMs: {
     flag: 'jitter',
@@ -167,7 +167,7 @@ export const measures: Readonly<Record<FaultParameterName, FaultParameter>> = {
  * `mark` labels the fault in a check's timeline. `title`, `story` and `healed` are texts for
  * events.
  */
-export const wholeFaults = {
+export const clusterFaults = {
   discovery: {
     command: ['kill', 'discovery'],
     where: 'discovery',
@@ -190,8 +190,8 @@ export const wholeFaults = {
 type ClusterFaultTexts = Readonly<Record<'where' | 'mark' | 'title' | 'story' | 'healed', string>>;
 
 /** Also handles kinds that only the daemon of a newer version knows. */
-export function wholeFaultOf(kind: string): ClusterFaultTexts {
-  const textsByKind: Readonly<Record<string, ClusterFaultTexts>> = wholeFaults;
+export function getClusterFaultTexts(kind: string): ClusterFaultTexts {
+  const textsByKind: Readonly<Record<string, ClusterFaultTexts>> = clusterFaults;
   const [where, story, healed] = [kind, `${kind} began`, `${kind} is over`];
   return textsByKind[kind] ?? { where, mark: kind, title: kind, story, healed };
 }
@@ -199,7 +199,7 @@ export function wholeFaultOf(kind: string): ClusterFaultTexts {
 /** The kinds, in the order of the tables above. */
 export const nodeFaultKinds = Object.keys(nodeFaults) as readonly NodeFaultKind[];
 export const linkFaultKinds = Object.keys(linkFaults) as readonly LinkFaultKind[];
-export const wholeFaultKinds = Object.keys(wholeFaults) as readonly ClusterFaultKind[];
+export const clusterFaultKinds = Object.keys(clusterFaults) as readonly ClusterFaultKind[];
 
 /** The link fault kinds that block all traffic. */
 export const blockingKinds = linkFaultKinds.filter((kind) => linkFaults[kind].blocks === true);
@@ -213,7 +213,10 @@ export function isLinkKind(kind: unknown): kind is LinkFaultKind {
 }
 
 /** Returns why nodes of this runtime do not support the fault, or undefined if they do. */
-export function whyNot(spec: FaultSpec, runtime: 'process' | 'docker'): string | undefined {
+export function getUnsupportedReason(
+  spec: FaultSpec,
+  runtime: 'process' | 'docker',
+): string | undefined {
   const isProcess = runtime === 'process';
   if ('on' in spec) {
     return `${isProcess ? 'process nodes' : 'container nodes'} share the ${spec.kind} of this machine`;
@@ -221,15 +224,17 @@ export function whyNot(spec: FaultSpec, runtime: 'process' | 'docker'): string |
   return isProcess && 'links' in spec ? linkFaults[spec.kind].notOnProcesses : undefined;
 }
 
-export function nodesOf(spec: Fault): readonly string[] {
+export function getAffectedNodes(spec: Fault): readonly string[] {
   if ('node' in spec) return [spec.node];
   if (!('links' in spec)) return [];
   const endpoints = new Set(spec.links.flatMap(({ from, to }) => [from, to]));
-  return [...endpoints].filter((name) => name !== client);
+  return [...endpoints].filter((name) => name !== clientEndpoint);
 }
 
 /** Returns the severity parameters that are set on the fault. */
-export function measuresOf(spec: LinkFault): readonly (readonly [FaultParameterName, number])[] {
+export function getFaultParameters(
+  spec: LinkFault,
+): readonly (readonly [FaultParameterName, number])[] {
   const fields: Readonly<Record<string, unknown>> = spec;
   return linkFaults[spec.kind].measures.flatMap((name) => {
     const value = fields[name];
@@ -238,7 +243,7 @@ export function measuresOf(spec: LinkFault): readonly (readonly [FaultParameterN
 }
 
 /** Returns the links on which the fault blocks all traffic. */
-export function blockedLinks(spec: Fault): readonly LinkName[] {
+export function blockedLinks(spec: Fault): readonly DirectedLink[] {
   return 'links' in spec && linkFaults[spec.kind].blocks === true ? spec.links : [];
 }
 
@@ -247,7 +252,7 @@ export function linksBetween(
   a: readonly string[],
   b: readonly string[],
   options: { readonly oneWay?: boolean } = {},
-): readonly LinkName[] {
+): readonly DirectedLink[] {
   return a.flatMap((from) =>
     b.flatMap((to) =>
       options.oneWay === true
@@ -261,7 +266,7 @@ export function linksBetween(
 }
 
 /** Returns all links within a group of nodes, in both directions. */
-export function linksAmong(names: readonly string[]): readonly LinkName[] {
+export function linksAmong(names: readonly string[]): readonly DirectedLink[] {
   return names.flatMap((name, i) => linksBetween([name], names.slice(i + 1)));
 }
 
@@ -269,13 +274,13 @@ export function linksAmong(names: readonly string[]): readonly LinkName[] {
  * The two groups of nodes that a link fault separates. Unless `isMutual` is set, it affects only
  * traffic from `left` to `right`.
  */
-export type Sides = {
+export type PartitionSides = {
   readonly left: readonly string[];
   readonly right: readonly string[];
   readonly isMutual: boolean;
 };
 
-export function sidesOf(links: readonly LinkName[]): Sides {
+export function getPartitionSides(links: readonly DirectedLink[]): PartitionSides {
   const from = [...new Set(links.map((link) => link.from))];
   const [first = ''] = from;
   const isMutual = links.some(({ to }) => to === first);
@@ -287,3 +292,29 @@ export function sidesOf(links: readonly LinkName[]): Sides {
     isMutual,
   };
 }
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `getClusterFaultTexts`. */
+  getClusterFaultTexts as wholeFaultOf,
+  /** @deprecated Use `getUnsupportedReason`. */
+  getUnsupportedReason as whyNot,
+  /** @deprecated Use `getAffectedNodes`. */
+  getAffectedNodes as nodesOf,
+  /** @deprecated Use `getFaultParameters`. */
+  getFaultParameters as measuresOf,
+  /** @deprecated Use `getPartitionSides`. */
+  getPartitionSides as sidesOf,
+  /** @deprecated Use `DirectedLink`. */
+  type DirectedLink as LinkName,
+  /** @deprecated Use `clientEndpoint`. */
+  clientEndpoint as client,
+  /** @deprecated Use `faultParameters`. */
+  faultParameters as measures,
+  /** @deprecated Use `clusterFaults`. */
+  clusterFaults as wholeFaults,
+  /** @deprecated Use `clusterFaultKinds`. */
+  clusterFaultKinds as wholeFaultKinds,
+  /** @deprecated Use `PartitionSides`. */
+  type PartitionSides as Sides,
+};

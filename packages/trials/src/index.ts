@@ -3,22 +3,48 @@
 // Client workloads
 export { Workload } from './workload/workload.js';
 export type { StoreAddress, WorkloadOptions } from './workload/options.js';
-export type { KeyCount, Mix, WorkKind } from './workload/draw.js';
-export type { Counts } from './workload/recorder.js';
+export type { KeyCount, OperationMix, OperationKind } from './workload/draw.js';
+export type { OperationCounts } from './workload/recorder.js';
 // Store APIs
 export { apiNames, storeApis } from './store/store-apis.js';
 export type { ApiName } from './store/store-apis.js';
 // Faults, timelines and waiting for a cluster
 export { linksAmong, linksBetween } from './faults.js';
-export { readFault } from './read-fault.js';
-export type { Fault, FaultKind, FaultRecord, FaultSpec, LinkName } from './faults.js';
+export { parseFault } from './read-fault.js';
+export type { Fault, FaultKind, FaultRecord, FaultSpec, DirectedLink } from './faults.js';
 export { Timeline, describeFault } from './timeline.js';
 export type { TimelineEvent } from '@corral/checker';
-export { Waits } from './waits.js';
-export { quickerWay } from './store/short-limits.js';
+export { ClusterWaiter } from './waits.js';
+export { suggestQuickFailover } from './store/short-limits.js';
 
 // Deprecated aliases for names that earlier releases exported.
 export type {
   /** @deprecated Use `TimelineEvent`. */
   TimelineEvent as Mark,
 } from '@corral/checker';
+export type {
+  /** @deprecated Use `OperationMix`. */
+  OperationMix as Mix,
+  /** @deprecated Use `OperationKind`. */
+  OperationKind as WorkKind,
+} from './workload/draw.js';
+export type {
+  /** @deprecated Use `OperationCounts`. */
+  OperationCounts as Counts,
+} from './workload/recorder.js';
+export {
+  /** @deprecated Use `parseFault`. */
+  parseFault as readFault,
+} from './read-fault.js';
+export type {
+  /** @deprecated Use `DirectedLink`. */
+  DirectedLink as LinkName,
+} from './faults.js';
+export {
+  /** @deprecated Use `ClusterWaiter`. */
+  ClusterWaiter as Waits,
+} from './waits.js';
+export {
+  /** @deprecated Use `suggestQuickFailover`. */
+  suggestQuickFailover as quickerWay,
+} from './store/short-limits.js';

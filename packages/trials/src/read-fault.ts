@@ -5,22 +5,22 @@ import {
   isNodeKind,
   linkFaultKinds,
   linkFaults,
-  measures,
+  faultParameters,
   nodeFaultKinds,
-  wholeFaultKinds,
+  clusterFaultKinds,
 } from './faults.js';
-import type { FaultSpec, LinkFault, LinkName } from './faults.js';
+import type { FaultSpec, LinkFault, DirectedLink } from './faults.js';
 
 type Fields = Readonly<Record<string, unknown>>;
 
 /** Throws `ClusterError` E_CONFIG, naming the field that is missing or invalid. */
-export function readFault(value: unknown): FaultSpec {
+export function parseFault(value: unknown): FaultSpec {
   const fields = isRecord(value) ? value : {};
   const { kind } = fields;
   if (isNodeKind(kind)) return { kind, node: parseNodeName(fields, 'node') };
   if (isLinkKind(kind)) {
     const parameters = linkFaults[kind].measures.flatMap((name) =>
-      measures[name].isOptional === true && fields[name] === undefined
+      faultParameters[name].isOptional === true && fields[name] === undefined
         ? []
         : [[name, parseParameter(fields, name)] as const],
     );
@@ -28,11 +28,11 @@ export function readFault(value: unknown): FaultSpec {
   }
   if (kind === 'discovery' || kind === 'no-leader') return { kind };
   if (kind === 'clock' || kind === 'disk') return { kind, on: parseNodeName(fields, 'on') };
-  const validKinds = [...nodeFaultKinds, ...wholeFaultKinds, ...linkFaultKinds];
+  const validKinds = [...nodeFaultKinds, ...clusterFaultKinds, ...linkFaultKinds];
   throw createInvalidError('kind', `one of ${validKinds.join(' ')}`, kind);
 }
 
-function parseLinks(fields: Fields): readonly LinkName[] {
+function parseLinks(fields: Fields): readonly DirectedLink[] {
   const { links: value } = fields;
   if (!Array.isArray(value) || value.length === 0) {
     throw createInvalidError('links', 'a list like [{"from":"n1","to":"n2"}]', value);
@@ -53,9 +53,9 @@ function parseNodeName(fields: Fields, name: string): string {
   return value;
 }
 
-function parseParameter(fields: Fields, name: keyof typeof measures): number {
+function parseParameter(fields: Fields, name: keyof typeof faultParameters): number {
   const value = fields[name];
-  const { max = Number.MAX_VALUE } = measures[name];
+  const { max = Number.MAX_VALUE } = faultParameters[name];
   if (typeof value === 'number' && value >= 0 && value <= max) return value;
   const range = max === Number.MAX_VALUE ? 'of 0 or more' : `from 0 to ${max}`;
   throw createInvalidError(name, `a number ${range}`, value);

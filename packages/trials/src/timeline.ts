@@ -1,7 +1,7 @@
 // A cluster's history of faults, recoveries and elections. History diagrams show it behind the
 // client operations, and it identifies the fault that made clients wait.
 import type { TimelineEvent } from '@corral/checker';
-import { sidesOf, wholeFaultOf } from './faults.js';
+import { getPartitionSides, getClusterFaultTexts } from './faults.js';
 import type { Fault } from './faults.js';
 
 export class Timeline {
@@ -27,7 +27,7 @@ export class Timeline {
 /** Returns a short description, such as "kill n1" or "cut n1 -x- n2 n3". */
 export function describeFault(spec: Fault): string {
   if ('node' in spec) return `${spec.kind} ${spec.node}`;
-  if (!('links' in spec)) return wholeFaultOf(spec.kind).mark;
-  const { left, right, isMutual } = sidesOf(spec.links);
+  if (!('links' in spec)) return getClusterFaultTexts(spec.kind).mark;
+  const { left, right, isMutual } = getPartitionSides(spec.links);
   return `${spec.kind} ${left.join(' ')} ${isMutual ? '-x-' : '-x>'} ${right.join(' ')}`;
 }

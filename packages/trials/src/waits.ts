@@ -2,9 +2,9 @@
 // describes the current state on a timeout.
 import { ClusterError, PollTimeoutError, toMilliseconds, poll, systemClock } from '@corral/kit';
 import type { Duration } from '@corral/kit';
-import { compareStores } from './converged.js';
+import { compareMembers } from './converged.js';
 import { blockingKinds } from './faults.js';
-import { quickerWay } from './store/short-limits.js';
+import { suggestQuickFailover } from './store/short-limits.js';
 import { storeApis } from './store/store-apis.js';
 import type { ApiName } from './store/store-apis.js';
 import type { ClusterView, NodeView } from './view.js';
@@ -15,7 +15,7 @@ export type WaitOptions = {
   readonly signal?: AbortSignal | undefined;
 };
 
-export class Waits<View extends ClusterView> {
+export class ClusterWaiter<View extends ClusterView> {
   readonly #fetchStatus: () => Promise<View>;
   readonly #api: () => ApiName;
   readonly #canShortenLimits: () => boolean;
@@ -71,7 +71,7 @@ export class Waits<View extends ClusterView> {
     return this.until(
       description,
       async (status) => {
-        const comparison = await compareStores(status, api);
+        const comparison = await compareMembers(status, api);
         difference = typeof comparison === 'string' ? undefined : comparison;
         return comparison === undefined ? status : undefined;
       },
@@ -110,7 +110,7 @@ export class Waits<View extends ClusterView> {
       if (!(error instanceof PollTimeoutError)) throw error;
       const state = lastStatus === undefined ? 'no response' : describeCluster(lastStatus);
       const message = `waited ${timeoutMs} ms for ${description}; current state: ${state}`;
-      const advice = quickerWay(timeoutMs, this.#canShortenLimits());
+      const advice = suggestQuickFailover(timeoutMs, this.#canShortenLimits());
       throw new ClusterError('E_TIMEOUT', `${message}${advice}`, { cause: error });
     }
   }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { readFault } from '../src/read-fault.js';
+import { parseFault } from '../src/read-fault.js';
 
 const links = [{ from: 'n1', to: 'n2' }];
 
@@ -14,11 +14,11 @@ describe('parseFault', () => {
     { kind: 'drop', links, lossRatio: 0.3 },
     { kind: 'clock', on: 'n1' },
   ])('accepts %j unchanged', (fault) => {
-    expect(readFault(JSON.parse(JSON.stringify(fault)))).toEqual(fault);
+    expect(parseFault(JSON.parse(JSON.stringify(fault)))).toEqual(fault);
   });
 
   it("drops fields that do not belong to the fault's kind", () => {
-    expect(readFault({ kind: 'kill', node: 'n1', links })).toEqual({ kind: 'kill', node: 'n1' });
+    expect(parseFault({ kind: 'kill', node: 'n1', links })).toEqual({ kind: 'kill', node: 'n1' });
   });
 
   it.each([
@@ -38,6 +38,6 @@ describe('parseFault', () => {
       '"lossRatio" must be a number from 0 to 1, but got 30',
     ],
   ])('rejects %j and names the invalid field', (fault, message) => {
-    expect(() => readFault(fault)).toThrow(message);
+    expect(() => parseFault(fault)).toThrow(message);
   });
 });

@@ -12,14 +12,14 @@ import { Etcd3Client } from '@corral/etcd-client/v3';
 import { poll, seededPrng, systemClock } from '@corral/kit';
 import { freePorts, reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { judge, reasonOf } from '../src/check/verdict.js';
+import { evaluateHistory, explainFailure } from '../src/check/verdict.js';
 import { workloadNames, workloads } from '../src/check/workloads.js';
 import { storeApis } from '../src/store/store-apis.js';
-import { enter } from '../src/store/v3-lock.js';
-import { Watchers } from '../src/workload/watchers.js';
+import { createLockKey } from '../src/store/v3-lock.js';
+import { WatcherGroup } from '../src/workload/watchers.js';
 import { Workload } from '../src/workload/workload.js';
 import { FakeGateway } from './support/fake-gateway.js';
-import { patienceMs } from './support/lying.js';
+import { progressTimeoutMs } from './support/lying.js';
 
 function createWorkload(url: string, name: (typeof workloadNames)[number]): Workload {
   const stores = (): Promise<{ name: string; url: string }[]> =>
@@ -35,21 +35,21 @@ async function startWorkload(
   const store = Object.assign(await FakeGateway.start(), misbehavior);
   const workload = createWorkload(store.url, name);
   await workload.start();
-  return { store, load: workload };
+  return { store, workload };
 }
 
 async function waitForLockViolation(workload: Workload): Promise<void> {
   const hasViolation = (): true | undefined =>
-    judge(workload.history).locks?.kind === 'violation' || undefined;
+    evaluateHistory(workload.history).locks?.kind === 'violation' || undefined;
   await poll(hasViolation, { clock: systemClock, what: 'a violation', timeoutMs: 30_000 });
 }
 
 describe('v3 workloads', () => {
   it.each(workloadNames)('passes the %s workload on a correct store', async (name) => {
-    const { load: workload } = await startWorkload(name);
-    await workload.progress(name === 'lock' ? 20 : 100, patienceMs);
+    const { workload } = await startWorkload(name);
+    await workload.progress(name === 'lock' ? 20 : 100, progressTimeoutMs);
 
-    expect(judge(await workload.stop())).toMatchObject({
+    expect(evaluateHistory(await workload.stop())).toMatchObject({
       verdict: 'passed',
       notTaken: 0,
       unknown: 0,
@@ -57,41 +57,45 @@ describe('v3 workloads', () => {
   });
 
   it('detects an acknowledged write that was lost', async () => {
-    const { store, load: workload } = await startWorkload('set');
-    store.mood = 'forgetful';
-    await workload.progress(3, patienceMs);
-    store.mood = 'well';
-    await workload.progress(3, patienceMs);
+    const { store, workload } = await startWorkload('set');
+    store.mode = 'forgetful';
+    await workload.progress(3, progressTimeoutMs);
+    store.mode = 'well';
+    await workload.progress(3, progressTimeoutMs);
 
-    const { verdict, lost } = judge(await workload.stop());
+    const { verdict, lost } = evaluateHistory(await workload.stop());
 
     expect(verdict).toBe('violation');
     expect(lost.length).toBeGreaterThan(0);
   });
 
   it('detects a write that the lock failed to guard', async () => {
-    const { store, load: workload } = await startWorkload('lock');
-    store.isUnfenced = true;
+    const { store, workload } = await startWorkload('lock');
+    store.ignoresFencing = true;
     await waitForLockViolation(workload);
 
-    expect(reasonOf(judge(await workload.stop()))).toMatch(
+    expect(explainFailure(evaluateHistory(await workload.stop()))).toMatch(
       /locks\/\d: client \d+ wrote at revision \d+, but (its lock key was already deleted|client \d+ had held the lock)/,
     );
   });
 
   it('detects a lease that expired early', async () => {
-    const { load: workload } = await startWorkload('lock', { isHasty: true });
+    const { workload } = await startWorkload('lock', { expiresLeasesEarly: true });
     await waitForLockViolation(workload);
 
-    expect(reasonOf(judge(await workload.stop()))).toMatch(/lost its lease \d+ ms after a renewal/);
+    expect(explainFailure(evaluateHistory(await workload.stop()))).toMatch(
+      /lost its lease \d+ ms after a renewal/,
+    );
   });
 
   it('detects a change that a watcher missed', async () => {
-    const { store, load: workload } = await startWorkload('watch', { isDeaf: true });
-    await workload.progress(20, patienceMs);
-    store.isDeaf = false;
+    const { store, workload } = await startWorkload('watch', { dropsFirstEvent: true });
+    await workload.progress(20, progressTimeoutMs);
+    store.dropsFirstEvent = false;
 
-    expect(reasonOf(judge(await workload.stop()))).toMatch(/^watcher 1 missed .* \(index \d+\)$/);
+    expect(explainFailure(evaluateHistory(await workload.stop()))).toMatch(
+      /^watcher 1 missed .* \(index \d+\)$/,
+    );
   });
 
   it.each(['lock', 'watch'] as const)('rejects the %s workload with the v2 API', (name) => {
@@ -105,17 +109,17 @@ describe('v3 workloads', () => {
   it.each(['mute-before', 'mute-after', 'leaderless'] as const)(
     'records a write that may have been applied as unknown (%s)',
     async (mode) => {
-      const { store, load: workload } = await startWorkload('register');
-      store.mood = mode;
+      const { store, workload } = await startWorkload('register');
+      store.mode = mode;
       await poll(() => Promise.resolve(workload.counts.unknown > 2 || undefined), {
         clock: systemClock,
         what: 'writes without a response',
         timeoutMs: 10_000,
       });
-      store.mood = 'well';
-      await workload.progress(20, patienceMs);
+      store.mode = 'well';
+      await workload.progress(20, progressTimeoutMs);
 
-      expect(judge(await workload.stop())).toMatchObject({ verdict: 'passed', lost: [] });
+      expect(evaluateHistory(await workload.stop())).toMatchObject({ verdict: 'passed', lost: [] });
     },
   );
 });
@@ -126,7 +130,7 @@ it('the fake store rejects a revoked lease and never reuses a lease ID', async (
   const { id } = await etcd3.call('leaseGrant', { ttl: 60 });
   await etcd3.call('leaseRevoke', { id });
 
-  await expect(enter(etcd3, '/lock', id)).rejects.toThrow('requested lease not found');
+  await expect(createLockKey(etcd3, '/lock', id)).rejects.toThrow('requested lease not found');
   expect(store.keys.size).toBe(0);
   expect((await etcd3.call('leaseGrant', { ttl: 60 })).id).not.toBe(id);
 });
@@ -236,7 +240,7 @@ describe.skipIf(!existsSync(etcdPath))('with a real etcd', () => {
     for (const value of ['1', '2', '3']) await client.put('/a/b', value);
     const { revision } = await client.put('/a/b', '4');
     await client.call('compact', { revision });
-    const watchers = new Watchers(1, 2, {
+    const watchers = new WatcherGroup(1, 2, {
       api: storeApis.v3,
       directory: '/a',
       endpoints: () => [url],
@@ -258,9 +262,9 @@ describe.skipIf(!existsSync(etcdPath))('with a real etcd', () => {
   it.each(workloadNames)('passes the %s workload', async (name) => {
     const workload = createWorkload(await startEtcd(), name);
     await workload.start();
-    await workload.progress(50, patienceMs);
+    await workload.progress(50, progressTimeoutMs);
 
-    expect(judge(await workload.stop())).toMatchObject({
+    expect(evaluateHistory(await workload.stop())).toMatchObject({
       verdict: 'passed',
       notTaken: 0,
       unknown: 0,

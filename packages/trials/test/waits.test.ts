@@ -1,7 +1,7 @@
 // Tests that waits resolve only once their condition is observed, and describe the cluster on a
 // timeout.
 import { describe, expect, it } from 'vitest';
-import { Waits } from '../src/waits.js';
+import { ClusterWaiter } from '../src/waits.js';
 import type { ClusterView, NodeView } from '../src/view.js';
 import { FakeStore } from './support/fake-store.js';
 
@@ -26,7 +26,7 @@ function createStatus(leader: string | null, nodes: readonly NodeView[]): Cluste
 /** Starts members n1, n2 and so on with the given contents. n1 is the leader. */
 async function startMembers(
   ...contents: readonly Readonly<Record<string, string>>[]
-): Promise<{ readonly stores: readonly FakeStore[]; readonly waits: Waits<ClusterView> }> {
+): Promise<{ readonly stores: readonly FakeStore[]; readonly waiter: ClusterWaiter<ClusterView> }> {
   const stores = await Promise.all(contents.map(() => FakeStore.start()));
   const nodes = stores.map(({ url }, i) => createNode(`n${i + 1}`, { clientUrls: [url] }));
   for (const [i, content] of contents.entries()) {
@@ -34,7 +34,7 @@ async function startMembers(
       stores[i]?.keys.set(key, { value, modifiedIndex: 4, createdIndex: 4 });
     }
   }
-  return { stores, waits: new Waits(() => Promise.resolve(createStatus('n1', nodes))) };
+  return { stores, waiter: new ClusterWaiter(() => Promise.resolve(createStatus('n1', nodes))) };
 }
 
 describe('waitFor', () => {
@@ -42,7 +42,9 @@ describe('waitFor', () => {
     const statuses = ['n1', null, 'n2'].map((leader) =>
       createStatus(leader, [createNode('n1'), createNode('n2')]),
     );
-    const waiter = new Waits(() => Promise.resolve(statuses.shift() ?? createStatus('n2', [])));
+    const waiter = new ClusterWaiter(() =>
+      Promise.resolve(statuses.shift() ?? createStatus('n2', [])),
+    );
 
     expect((await waiter.leader({ not: createNode('n1') })).name).toBe('n2');
   });
@@ -62,7 +64,9 @@ describe('waitFor', () => {
         createNode('n3'),
       ]),
     ];
-    const waiter = new Waits(() => Promise.resolve(statuses.shift() ?? createStatus(null, [])));
+    const waiter = new ClusterWaiter(() =>
+      Promise.resolve(statuses.shift() ?? createStatus(null, [])),
+    );
 
     expect((await waiter.leader()).name).toBe('n2');
   });
@@ -74,7 +78,7 @@ describe('waitFor', () => {
       createNode('n2'),
       createNode('n3'),
     ];
-    const waiter = new Waits(() => Promise.resolve(createStatus('n1', nodes)));
+    const waiter = new ClusterWaiter(() => Promise.resolve(createStatus('n1', nodes)));
 
     expect((await waiter.leader()).name).toBe('n1');
   });
@@ -84,15 +88,17 @@ describe('waitFor', () => {
       Promise.resolve(createStatus(null, [createNode('n1')]));
     const advice =
       /current state: no-quorum, .* takes up to 2 s, .* failover: 'quick' in the cluster spec/;
-    const etcdLikeWaiter = new Waits(fetchStatus, undefined, () => true);
+    const etcdLikeWaiter = new ClusterWaiter(fetchStatus, undefined, () => true);
 
     await expect(etcdLikeWaiter.leader({ within: '10ms' })).rejects.toThrow(advice);
-    await expect(new Waits(fetchStatus).leader({ within: '10ms' })).rejects.not.toThrow(advice);
+    await expect(new ClusterWaiter(fetchStatus).leader({ within: '10ms' })).rejects.not.toThrow(
+      advice,
+    );
   });
 
   it('shares one fresh status fetch among concurrent waits', async () => {
     let fetchCount = 0;
-    const waiter = new Waits(() => {
+    const waiter = new ClusterWaiter(() => {
       fetchCount += 1;
       return Promise.resolve(createStatus(`n${fetchCount}`, [createNode(`n${fetchCount}`)]));
     });
@@ -107,7 +113,9 @@ describe('waitFor', () => {
 
   it('reports the state of each node on a timeout', async () => {
     const killed = createNode('n2', { state: 'killed', raft: null, faults: ['kill'] });
-    const waiter = new Waits(() => Promise.resolve(createStatus(null, [createNode('n1'), killed])));
+    const waiter = new ClusterWaiter(() =>
+      Promise.resolve(createStatus(null, [createNode('n1'), killed])),
+    );
 
     await expect(waiter.healthy({ within: '20ms' })).rejects.toMatchObject({
       code: 'E_TIMEOUT',
@@ -118,7 +126,7 @@ describe('waitFor', () => {
   });
 
   it('converged() waits for a lagging member to catch up', async () => {
-    const { stores, waits: waiter } = await startMembers({ '/a': '1' }, { '/a': '1' }, {});
+    const { stores, waiter } = await startMembers({ '/a': '1' }, { '/a': '1' }, {});
     const converged = waiter.converged({ within: '5s' });
     stores[2]?.keys.set('/a', { value: '1', modifiedIndex: 4, createdIndex: 4 });
 
@@ -126,7 +134,7 @@ describe('waitFor', () => {
   });
 
   it('converged() names the members whose data differs at the same index', async () => {
-    const { waits: waiter } = await startMembers({ '/a': '1' }, { '/a': '2' });
+    const { waiter } = await startMembers({ '/a': '1' }, { '/a': '2' });
 
     await expect(waiter.converged({ within: '1s' })).rejects.toMatchObject({
       code: 'E_DIVERGED',

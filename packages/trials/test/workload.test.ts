@@ -7,7 +7,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { Workload } from '../src/workload/workload.js';
 import type { WorkloadOptions } from '../src/workload/options.js';
 import { FakeStore } from './support/fake-store.js';
-import { patienceMs } from './support/lying.js';
+import { progressTimeoutMs } from './support/lying.js';
 
 const allOperationsMix = {
   set: 4,
@@ -22,7 +22,7 @@ const allOperationsMix = {
 
 async function startWorkload(
   options: WorkloadOptions = {},
-): Promise<{ readonly store: FakeStore; readonly load: Workload }> {
+): Promise<{ readonly store: FakeStore; readonly workload: Workload }> {
   const store = await FakeStore.start();
   const addresses = [{ name: 'n1', url: store.url }];
   const workload = new Workload(
@@ -31,7 +31,7 @@ async function startWorkload(
   );
   onTestFinished(() => workload.halt());
   await workload.start();
-  return { store, load: workload };
+  return { store, workload };
 }
 
 function collectOutcomes(operations: readonly Operation[]): ReadonlySet<string> {
@@ -42,9 +42,9 @@ function collectOutcomes(operations: readonly Operation[]): ReadonlySet<string> 
 
 describe('Workload', () => {
   it('runs every operation in the mix, and records a linearizable history', async () => {
-    const { store, load: workload } = await startWorkload({ clients: 5, mix: allOperationsMix });
+    const { store, workload } = await startWorkload({ clients: 5, mix: allOperationsMix });
 
-    await workload.progress(400, patienceMs);
+    await workload.progress(400, progressTimeoutMs);
     const history = await workload.stop();
 
     const kinds = new Set(history.operations.map(({ action }) => action.kind));
@@ -60,7 +60,7 @@ describe('Workload', () => {
     expect(collectOutcomes(history.operations)).toEqual(
       new Set(['ok', 'not-found', 'exists', 'compare-failed']),
     );
-    expect(store.busiest).toBeLessThanOrEqual(5);
+    expect(store.concurrencyMax).toBeLessThanOrEqual(5);
     expect(history.operations[0]?.node).toBe('n1');
     expect(checkHistory(history)).toMatchObject({ kind: 'linearizable', open: 0 });
   });
@@ -71,8 +71,8 @@ describe('Workload', () => {
     process.on('warning', onWarning);
     onTestFinished(() => void process.off('warning', onWarning));
 
-    const { load: workload } = await startWorkload({ clients: 12, rate: 24 });
-    await workload.progress(12, patienceMs);
+    const { workload } = await startWorkload({ clients: 12, rate: 24 });
+    await workload.progress(12, progressTimeoutMs);
     await workload.halt();
 
     expect(warnings).toEqual([]);
@@ -80,12 +80,12 @@ describe('Workload', () => {
 
   it('sends the same requests for the same seed', async () => {
     const recordRequests = async (seed: number): Promise<readonly string[]> => {
-      const { load: workload } = await startWorkload({
+      const { workload } = await startWorkload({
         clients: 1,
         mix: { set: 1, create: 1, get: 1 },
         seed,
       });
-      await workload.progress(20, patienceMs);
+      await workload.progress(20, progressTimeoutMs);
       const { operations } = await workload.stop();
       return operations
         .slice(0, 20)
@@ -99,9 +99,9 @@ describe('Workload', () => {
   });
 
   it('writes each fresh key once, and reads all of them back across directories', async () => {
-    const { store, load: workload } = await startWorkload({ clients: 8, keys: 'fresh' });
+    const { store, workload } = await startWorkload({ clients: 8, keys: 'fresh' });
 
-    await workload.progress(1_100, patienceMs);
+    await workload.progress(1_100, progressTimeoutMs);
     const { operations } = await workload.stop();
 
     const writes = operations.filter(({ action }) => action.kind === 'create');
@@ -113,12 +113,12 @@ describe('Workload', () => {
   it.each(['mute-before', 'mute-after'] as const)(
     'records a write without a response as unknown, and switches clients (%s)',
     async (mode) => {
-      const { store, load: workload } = await startWorkload({ clients: 2, mix: { set: 1 } });
+      const { store, workload } = await startWorkload({ clients: 2, mix: { set: 1 } });
 
-      store.mood = mode;
+      store.mode = mode;
       await expect.poll(() => workload.counts.unknown).toBeGreaterThan(3);
-      store.mood = 'well';
-      await workload.progress(20, patienceMs);
+      store.mode = 'well';
+      await workload.progress(20, progressTimeoutMs);
       const history = await workload.stop();
 
       const unknownWrites = history.operations.filter(({ outcome }) => outcome.kind === 'unknown');
@@ -134,12 +134,12 @@ describe('Workload', () => {
   );
 
   it('records a write that the store rejected as not-taken', async () => {
-    const { store, load: workload } = await startWorkload({ mix: { set: 1 } });
+    const { store, workload } = await startWorkload({ mix: { set: 1 } });
 
-    store.mood = 'leaderless';
+    store.mode = 'leaderless';
     await expect.poll(() => workload.counts.notTaken).toBeGreaterThan(3);
-    store.mood = 'well';
-    await workload.progress(5, patienceMs);
+    store.mode = 'well';
+    await workload.progress(5, progressTimeoutMs);
     const { operations } = await workload.stop();
 
     const writes = operations.filter(({ action }) => action.kind === 'set');
@@ -149,9 +149,9 @@ describe('Workload', () => {
 
   it('does not exceed its request rate', async () => {
     const startedAt = systemClock.now();
-    const { load: workload } = await startWorkload({ clients: 4, rate: 200, mix: { set: 1 } });
+    const { workload } = await startWorkload({ clients: 4, rate: 200, mix: { set: 1 } });
 
-    await workload.progress(100, patienceMs);
+    await workload.progress(100, progressTimeoutMs);
     const { operations } = workload.history;
 
     // Each of the four clients sends at most one request every 20 ms. A timer may fire slightly early.
@@ -177,8 +177,8 @@ describe('Workload errors', () => {
   });
 
   it('reports how many writes were acknowledged when progress() times out', async () => {
-    const { store, load: workload } = await startWorkload({ mix: { set: 1 } });
-    store.mood = 'leaderless';
+    const { store, workload } = await startWorkload({ mix: { set: 1 } });
+    store.mode = 'leaderless';
     await expect.poll(() => workload.counts.notTaken).toBeGreaterThan(3);
 
     await expect(workload.progress(5, 100)).rejects.toThrow(
@@ -187,7 +187,7 @@ describe('Workload errors', () => {
   });
 
   it('fails stop() if the store is down, but keeps the history', async () => {
-    const { store, load: workload } = await startWorkload({ mix: { set: 1 } });
+    const { store, workload } = await startWorkload({ mix: { set: 1 } });
     store.close();
 
     await expect(workload.stop(200)).rejects.toMatchObject({
@@ -200,7 +200,7 @@ describe('Workload errors', () => {
   });
 
   it('rejects a second start()', async () => {
-    const { load: workload } = await startWorkload();
+    const { workload } = await startWorkload();
 
     await expect(workload.start()).rejects.toThrow(/has already been started/);
   });

@@ -9,7 +9,7 @@ import { Client, credentials } from '@grpc/grpc-js';
 import { rpcs } from '@corral/etcd3';
 import { randomPrng, silentLogger, systemClock } from '@corral/kit';
 import { startEmbeddedStore } from '@corral/kv-raft';
-import { Witness } from '../dist/index.js';
+import { FaultProxy } from '../dist/index.js';
 
 const putCount = 5_000;
 const warmupCount = 1_000;
@@ -24,7 +24,7 @@ const store = await startEmbeddedStore({
   enableV3: true,
   onFatal: console.error,
 });
-const proxy = await Witness.open({ members: [store.clientUrl], clock: systemClock });
+const proxy = await FaultProxy.open({ members: [store.clientUrl], clock: systemClock });
 // Use the same options as `corral try`.
 proxy.begin({ clients: {} });
 const variants = [

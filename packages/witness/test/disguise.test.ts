@@ -1,14 +1,14 @@
 // Tests the rewriting of client URLs in a cluster with several members.
 import { expect, it } from 'vitest';
-import { Disguise } from '../src/etcd/calls/disguise.js';
+import { MemberUrlRewriter } from '../src/etcd/calls/disguise.js';
 
 const members = ['http://127.0.0.1:2379', 'http://10.0.0.2:2379', 'http://10.0.0.3:2379'];
 const proxyUrls = ['http://127.0.0.1:1', 'http://127.0.0.1:2', 'http://127.0.0.1:3'];
 
 it('maps each member to its proxy URL, regardless of order', () => {
-  const rewriter = new Disguise(members, proxyUrls);
+  const rewriter = new MemberUrlRewriter(members, proxyUrls);
 
-  const rewritten = rewriter.addresses([
+  const rewritten = rewriter.rewriteUrls([
     ['http://10.0.0.3:2379'],
     ['http://localhost:2379', 'http://127.0.0.1:2379'],
     ['http://10.0.0.2:2379'],
@@ -18,9 +18,9 @@ it('maps each member to its proxy URL, regardless of order', () => {
 });
 
 it('assigns an unused proxy URL to a member with an unknown address', () => {
-  const rewriter = new Disguise(members, proxyUrls);
+  const rewriter = new MemberUrlRewriter(members, proxyUrls);
 
-  const rewritten = rewriter.addresses([['http://n2:2379'], ['http://127.0.0.1:2379'], []]);
+  const rewritten = rewriter.rewriteUrls([['http://n2:2379'], ['http://127.0.0.1:2379'], []]);
 
   expect(rewritten).toEqual([[proxyUrls[1]], [proxyUrls[0]], []]);
 });

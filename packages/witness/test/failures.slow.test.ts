@@ -9,9 +9,9 @@ import { frameMessage } from '@corral/grpc/messages';
 import { systemClock } from '@corral/kit';
 import { rawFetch } from '@corral/kit/testing';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { Witness } from '../src/index.js';
-import type { EtcdSeen, FailureKind } from '../src/index.js';
-import { GrpcClient, until } from './support/client.js';
+import { FaultProxy } from '../src/index.js';
+import type { EtcdRequestRecord, RequestFaultKind } from '../src/index.js';
+import { GrpcClient, waitUntil } from './support/client.js';
 import { stores } from './support/store.js';
 import type { TestStore } from './support/store.js';
 
@@ -19,12 +19,12 @@ const serverStopped = 'etcdserver: server stopped';
 
 describe.each(stores)('faults in front of %s', (_, start) => {
   let store: TestStore;
-  let proxy: Witness;
+  let proxy: FaultProxy;
   let url: string;
   let directClient: GrpcClient;
   beforeAll(async () => {
     store = await start();
-    proxy = await Witness.open({ members: [store.url], clock: systemClock });
+    proxy = await FaultProxy.open({ members: [store.url], clock: systemClock });
     url = proxy.urls[0]!;
     directClient = new GrpcClient(store.url);
   });
@@ -35,7 +35,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     await store.stop();
   });
 
-  const startRun = (kind: FailureKind, name: string, count = 1): GrpcClient => {
+  const startRun = (kind: RequestFaultKind, name: string, count = 1): GrpcClient => {
     proxy.begin({ failure: { name, count, kind } });
     return new GrpcClient(url);
   };
@@ -121,7 +121,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     using other = new GrpcClient(url);
 
     const first = client.call('put', { key: 'a', value: 'first' });
-    await until(() => proxy.seen.length > 0);
+    await waitUntil(() => proxy.seen.length > 0);
     // Neither of these requests changes key `a`.
     await other.call('put', { key: 'b', value: '1' });
     await other.call('deleteRange', { key: 'a' });
@@ -141,7 +141,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     using other = new GrpcClient(url);
 
     const put = client.call('put', { key: 'a', value: 'first' });
-    await until(() => proxy.seen.length > 0);
+    await waitUntil(() => proxy.seen.length > 0);
     await client.call('range', { key: 'a' });
     await other.call('range', { key: 'b' });
     const { count } = await other.call('range', { key: 'a' });
@@ -149,7 +149,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
 
     expect(count).toBe(0);
     expect(proxy.seen[0]).toMatchObject({ answer: 'taken', failure: 'overtaken' });
-    expect(proxy.seen.map(({ connection }: EtcdSeen) => connection)).toEqual([1, 1, 2, 2]);
+    expect(proxy.seen.map(({ connection }: EtcdRequestRecord) => connection)).toEqual([1, 1, 2, 2]);
   });
 
   it('overtaken releases a v2 write after a read of its missing key', async () => {
@@ -162,7 +162,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     proxy.begin({ failure: { ...fault, until: 'read' } });
 
     const put = rawFetch(`${url}/v2/keys/r?value=1`, { method: 'PUT' });
-    await until(() => proxy.seen.length > 0);
+    await waitUntil(() => proxy.seen.length > 0);
     const get = await rawFetch(`${url}/v2/keys/r`);
 
     expect([get.status, (await put).status]).toEqual([404, 201]);
@@ -175,7 +175,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     const controller = new AbortController();
     const { signal } = controller;
     const first = fetch(`${url}/v3/kv/put`, { method: 'POST', body, signal });
-    void until(() => proxy.seen.length > 0).then(() => controller.abort());
+    void waitUntil(() => proxy.seen.length > 0).then(() => controller.abort());
     await expect(first).rejects.toThrow();
 
     await fetch(`${url}/v3/kv/put`, { method: 'POST', body });
@@ -241,7 +241,9 @@ describe.each(stores)('faults in front of %s', (_, start) => {
   });
 
   const writesAfterLeaseLoss = (): readonly string[] =>
-    proxy.seen.flatMap((record: EtcdSeen) => (record.isAfterLeaseLoss === true ? record.text : []));
+    proxy.seen.flatMap((record: EtcdRequestRecord) =>
+      record.isAfterLeaseLoss === true ? record.text : [],
+    );
 
   it('flags puts by a client that lost its lock, until it reacquires one', async () => {
     using holder = startRun('lease-expired', 'Put held');
@@ -290,7 +292,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     await post('lease/grant', '{"ID":41,"TTL":60}');
     await post('kv/put', '{"key":"YQ==","lease":41}');
     openHttpWatch(`${url}/v3/watch`, 'POST', '{"create_request":{"key":"eg=="}}');
-    await until(() => proxy.seen.at(-1)?.answer === 'watching');
+    await waitUntil(() => proxy.seen.at(-1)?.answer === 'watching');
 
     await post('kv/put', '{"key":"Yg=="}');
     await promisify(execFile)('curl', ['-sf', `${url}/v3/kv/put`, '-d', '{"key":"Yw=="}']);
@@ -302,14 +304,14 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     using client = startRun('watch-ended', 'Watch all below w/: put w/a', 2);
     const watch = client.open('watch');
     watch.send({ createRequest: { key: 'w/', rangeEnd: 'w0' } });
-    await until(() => watch.got.length === 1);
+    await waitUntil(() => watch.responses.length === 1);
 
     await client.call('put', { key: 'w/a', value: '1' });
-    await until(() => watch.got.length === 2);
+    await waitUntil(() => watch.responses.length === 2);
     await client.call('put', { key: 'w/a', value: '2' });
 
     expect(await watch.ended).toMatchObject({ code: 14 });
-    expect(watch.got.length).toBe(2);
+    expect(watch.responses.length).toBe(2);
     expect((await client.call('range', { key: 'w/a' })).kvs[0]?.value).toBe('2');
   });
 
@@ -317,17 +319,17 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     using client = startRun('watch-compacted', 'Watch c: put c');
     const watch = client.open('watch');
     watch.send({ createRequest: { key: 'c' } });
-    await until(() => watch.got.length === 1);
+    await waitUntil(() => watch.responses.length === 1);
 
     const { header } = await client.call('put', { key: 'c' });
     const { code } = await watch.ended;
     const resumedWatch = client.open('watch');
     resumedWatch.send({ createRequest: { key: 'c', startRevision: header!.revision } });
-    await until(() => resumedWatch.got.at(-1)?.canceled === true);
+    await waitUntil(() => resumedWatch.responses.at(-1)?.canceled === true);
     resumedWatch.stream.cancel();
 
     expect(code).toBe(14);
-    expect(resumedWatch.got.at(-1)?.compactRevision).toBeGreaterThan(header!.revision);
+    expect(resumedWatch.responses.at(-1)?.compactRevision).toBeGreaterThan(header!.revision);
     expect(proxy.seen.every(({ problem }) => problem === undefined)).toBe(true);
   });
 
@@ -337,11 +339,11 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     const renewals = client.open('leaseKeepAlive');
 
     renewals.send({ id });
-    await until(() => renewals.got.length === 1);
+    await waitUntil(() => renewals.responses.length === 1);
     renewals.send({ id });
 
     expect(await renewals.ended).toMatchObject({ code: 14 });
-    expect(renewals.got.length).toBe(1);
+    expect(renewals.responses.length).toBe(1);
   });
 
   it('late-start refuses connections for two seconds from the first attempt', async () => {
@@ -403,12 +405,12 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     startRun('watch-ended', 'Watch a: put a').close();
     const create = JSON.stringify({ create_request: { key: 'YQ==' } });
     const gateway = openHttpWatch(`${url}/v3/watch`, 'POST', create);
-    await until(() => gateway.text.includes('created'));
+    await waitUntil(() => gateway.text.includes('created'));
     await directClient.call('put', { key: 'a', value: 'lost' });
     await gateway.closed;
     startRun('watch-ended', 'Watch /v2/keys/b: set b').close();
     const v2 = openHttpWatch(`${url}/v2/keys/b?wait=true`, 'GET');
-    await until(() => proxy.seen[0]?.answer === 'watching');
+    await waitUntil(() => proxy.seen[0]?.answer === 'watching');
     await rawFetch(`${store.url}/v2/keys/b?value=lost`, { method: 'PUT' });
     await v2.closed;
 

@@ -1,14 +1,14 @@
 // Tests the proxy that can hold requests back instead of letting them fail.
 import { systemClock } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
-import { FaithfulProxy } from '../src/index.js';
+import { PassThroughProxy } from '../src/index.js';
 import { GrpcClient } from './support/client.js';
-import { startOurs } from './support/store.js';
+import { startCorralStore } from './support/store.js';
 
 it('holds requests until release() is called', async () => {
-  const store = await startOurs();
+  const store = await startCorralStore();
   onTestFinished(() => store.stop());
-  const proxy = await FaithfulProxy.open({ member: store.url, clock: systemClock });
+  const proxy = await PassThroughProxy.open({ member: store.url, clock: systemClock });
   onTestFinished(() => proxy.close());
   using client = new GrpcClient(proxy.url);
   using directClient = new GrpcClient(store.url);

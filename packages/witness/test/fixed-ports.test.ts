@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { freePort } from '../src/machine/ports.js';
-import { fixedPortsOf } from '../src/machine/processes.js';
+import { findFreePort } from '../src/machine/ports.js';
+import { findFixedPorts } from '../src/machine/processes.js';
 
 async function listenOn(port: number): Promise<number> {
   const server = createServer();
@@ -15,9 +15,9 @@ async function listenOn(port: number): Promise<number> {
 
 it("finds a process's fixed listening ports, but not its ephemeral ones", async ({ skip }) => {
   skip(process.platform !== 'linux', 'only Linux has /proc');
-  const [fixedPort, ephemeralPort] = [await listenOn(await freePort()), await listenOn(0)];
+  const [fixedPort, ephemeralPort] = [await listenOn(await findFreePort()), await listenOn(0)];
 
-  expect(fixedPortsOf(process.pid)).toContain(fixedPort);
-  expect(fixedPortsOf(process.pid)).not.toContain(ephemeralPort);
-  expect(fixedPortsOf(process.ppid)).not.toContain(fixedPort);
+  expect(findFixedPorts(process.pid)).toContain(fixedPort);
+  expect(findFixedPorts(process.pid)).not.toContain(ephemeralPort);
+  expect(findFixedPorts(process.ppid)).not.toContain(fixedPort);
 });

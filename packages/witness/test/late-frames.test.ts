@@ -11,13 +11,13 @@ import {
 import { frameMessage } from '@corral/grpc/messages';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { Disguise } from '../src/etcd/calls/disguise.js';
-import { beginLink } from '../src/etcd/links/begin-link.js';
-import type { Pair } from '../src/etcd/links/pair.js';
+import { MemberUrlRewriter } from '../src/etcd/calls/disguise.js';
+import { startRelay } from '../src/etcd/links/begin-link.js';
+import type { ProxiedConnection } from '../src/etcd/links/pair.js';
 import { EtcdRun } from '../src/etcd/run/run.js';
-import { Store } from '../src/etcd/run/store.js';
+import { StoreAdmin } from '../src/etcd/run/store.js';
 import { outageMs } from '../src/index.js';
-import type { FailureKind } from '../src/index.js';
+import type { RequestFaultKind } from '../src/index.js';
 
 const settingsFrame = buildFrame(frameType.settings, 0, 0, Buffer.alloc(0));
 
@@ -25,7 +25,7 @@ const settingsFrame = buildFrame(frameType.settings, 0, 0, Buffer.alloc(0));
  * Starts a relay whose client sends `Get a` without waiting for the member's SETTINGS. `toClient`
  * collects the types of the frames sent to the client, and `end` when the connection is closed.
  */
-function sendEarlyRequest(kind: FailureKind, metadata: readonly [string, string][] = []) {
+function sendEarlyRequest(kind: RequestFaultKind, metadata: readonly [string, string][] = []) {
   const [client, member] = [new EventEmitter(), new EventEmitter()];
   const toClient: (number | 'end')[] = [];
   const send = (target: EventEmitter, bytes: Buffer): void => {
@@ -38,14 +38,20 @@ function sendEarlyRequest(kind: FailureKind, metadata: readonly [string, string]
     }
   };
   const end = (): number => toClient.push('end');
-  const connection = { client, member, send, end, onGone: () => undefined } as unknown as Pair;
-  const storeAdmin = new Store(
+  const connection = {
+    client,
+    member,
+    send,
+    end,
+    onClientClose: () => undefined,
+  } as unknown as ProxiedConnection;
+  const storeAdmin = new StoreAdmin(
     () => [],
     () => Promise.resolve(),
   );
   const clock = new ManualClock();
   const run = new EtcdRun(clock, storeAdmin, { failure: { name: 'Get a', count: 1, kind } });
-  beginLink(connection, run, new Disguise());
+  startRelay(connection, run, new MemberUrlRewriter());
   const message = frameMessage(rpcs.range.request.encode({ key: 'a' }));
   const headersFrame = buildHeadersFrame([[':path', rpcs.range.path], ...metadata]);
   client.emit(

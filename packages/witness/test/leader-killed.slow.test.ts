@@ -3,15 +3,15 @@
 import { systemClock } from '@corral/kit';
 import { rawFetch } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
-import { Witness } from '../src/index.js';
-import { GrpcClient, until } from './support/client.js';
+import { FaultProxy } from '../src/index.js';
+import { GrpcClient, waitUntil } from './support/client.js';
 import { stores } from './support/store.js';
 
 it.each(stores)('fails the request and closes the port when %s is killed', async (_, start) => {
   const [store, otherStore] = [await start(), await start()];
   onTestFinished(() => otherStore.stop());
   const killed: string[] = [];
-  await using proxy = await Witness.open({
+  await using proxy = await FaultProxy.open({
     members: [store.url, otherStore.url],
     clock: systemClock,
     killLeader: async (member) => {
@@ -44,7 +44,7 @@ it.each(stores)('fails the request and closes the port when %s is killed', async
 it.each(stores)('ends a watch without delivering its event when %s is killed', async (_, start) => {
   const store = await start();
   const killLeader = (): Promise<void> => store.stop();
-  await using proxy = await Witness.open({
+  await using proxy = await FaultProxy.open({
     members: [store.url],
     clock: systemClock,
     killLeader,
@@ -53,12 +53,12 @@ it.each(stores)('ends a watch without delivering its event when %s is killed', a
   using client = new GrpcClient(proxy.urls[0]!);
   const watch = client.open('watch');
   watch.send({ createRequest: { key: 'a' } });
-  await until(() => watch.got.length === 1);
+  await waitUntil(() => watch.responses.length === 1);
 
   await client.call('put', { key: 'a' }).catch(() => undefined);
 
   expect(await watch.ended).toMatchObject({ code: 14 });
-  expect(watch.got.length).toBe(1);
+  expect(watch.responses.length).toBe(1);
   expect(proxy.seen.find(({ sort }) => sort === 'event')).toMatchObject({
     answer: undefined,
     failure: 'leader-killed',
@@ -69,7 +69,7 @@ it('forwards the request and reports a problem if killLeader is missing', async 
   const [[, start]] = stores as [(typeof stores)[number]];
   const store = await start();
   onTestFinished(() => store.stop());
-  await using proxy = await Witness.open({ members: [store.url], clock: systemClock });
+  await using proxy = await FaultProxy.open({ members: [store.url], clock: systemClock });
   proxy.begin({ failure: { name: 'Put a', count: 1, kind: 'leader-killed' } });
   using client = new GrpcClient(proxy.urls[0]!);
 

@@ -1,12 +1,12 @@
 // Tests puts with a lease whose responses race with the injected expiry.
 import { expect, it } from 'vitest';
-import { LeaseLosses } from '../src/etcd/run/lease-losses.js';
-import type { EtcdSeen } from '../src/index.js';
-import { oneKey } from '../src/names/key-ranges.js';
-import { Entry } from '../src/run/entry.js';
+import { LeaseLossTracker } from '../src/etcd/run/lease-losses.js';
+import type { EtcdRequestRecord } from '../src/index.js';
+import { singleKeyRange } from '../src/names/key-ranges.js';
+import { RequestEntry } from '../src/run/entry.js';
 
-const createEntry = (): Entry =>
-  new Entry({ at: 0, text: '', name: '', count: 1, sort: 'write', parts: [] });
+const createEntry = (): RequestEntry =>
+  new RequestEntry({ at: 0, text: '', name: '', count: 1, sort: 'write', parts: [] });
 
 it.each([
   ['during', 1n, true],
@@ -16,18 +16,19 @@ it.each([
 ])(
   'after a put acknowledged %s the expiry of lease 1, with lease %s, flags the next write: %s',
   async (when, lease, isFlagged) => {
-    const tracker = new LeaseLosses();
+    const tracker = new LeaseLossTracker();
     const [lock, write] = [createEntry(), createEntry()];
-    const acknowledge = (): void => tracker.applied(lock, [{ keys: oneKey('lock'), lease }]);
-    tracker.sent(lock, 'A');
+    const acknowledge = (): void =>
+      tracker.onApplied(lock, [{ keys: singleKeyRange('lock'), lease }]);
+    tracker.onSent(lock, 'A');
 
-    const expiry = tracker.follow(() => Promise.resolve(new Set([1n])), createEntry());
+    const expiry = tracker.trackExpiry(() => Promise.resolve(new Set([1n])), createEntry());
     if (when === 'during') acknowledge();
     await expiry;
     if (when === 'after') acknowledge();
-    tracker.sent(write, 'A');
-    tracker.applied(write, [{ keys: oneKey('seat'), lease: 0n }]);
+    tracker.onSent(write, 'A');
+    tracker.onApplied(write, [{ keys: singleKeyRange('seat'), lease: 0n }]);
 
-    expect((write as EtcdSeen).isAfterLeaseLoss).toBe(isFlagged);
+    expect((write as EtcdRequestRecord).isAfterLeaseLoss).toBe(isFlagged);
   },
 );

@@ -4,28 +4,28 @@ import { rpcs } from '@corral/etcd3';
 import { frameMessage } from '@corral/grpc/messages';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { callOf } from '../src/etcd/calls/call.js';
-import { Disguise } from '../src/etcd/calls/disguise.js';
-import { Lines } from '../src/etcd/calls/exchange.js';
-import type { RequestLine } from '../src/etcd/calls/exchange.js';
+import { createCallObserver } from '../src/etcd/calls/call.js';
+import { MemberUrlRewriter } from '../src/etcd/calls/disguise.js';
+import { LineSplitter } from '../src/etcd/calls/exchange.js';
+import type { RequestHead } from '../src/etcd/calls/exchange.js';
 import { GatewayExchange } from '../src/etcd/calls/gateway-exchange.js';
-import { unpacked } from '../src/etcd/calls/unpacked.js';
+import { tryGunzip } from '../src/etcd/calls/unpacked.js';
 import { V2Exchange } from '../src/etcd/calls/v2-exchange.js';
 import { GrpcStream } from '../src/etcd/links/grpc-stream.js';
 import { HeaderBlocks } from '../src/etcd/links/header-blocks.js';
 import { Http1Reader } from '../src/etcd/links/http1-reader.js';
 import { EtcdRun } from '../src/etcd/run/run.js';
-import { Store } from '../src/etcd/run/store.js';
+import { StoreAdmin } from '../src/etcd/run/store.js';
 
 const mebibyte = Buffer.alloc(2 ** 20, 'A');
 
-function createRun(path: string): { run: EtcdRun; line: RequestLine } {
-  const storeAdmin = new Store(
+function createRun(path: string): { run: EtcdRun; head: RequestHead } {
+  const storeAdmin = new StoreAdmin(
     () => [],
     () => Promise.resolve(),
   );
   const head = { method: 'POST', url: new URL(path, 'http://member'), connection: {} };
-  return { run: new EtcdRun(new ManualClock(), storeAdmin, {}), line: head as RequestLine };
+  return { run: new EtcdRun(new ManualClock(), storeAdmin, {}), head: head as RequestHead };
 }
 
 /** Pairs of a message size in MiB, below and above the limit, and the number of messages that get inspected. */
@@ -39,50 +39,50 @@ function sendMebibytes(count: number, send: (chunk: Buffer) => unknown): void {
 }
 
 it.each(sizes)('inspects a gRPC request only up to the limit (%i MiB)', (size, inspectedCount) => {
-  const { run, line: head } = createRun('/');
-  const stream = new GrpcStream(1, 'put', callOf('put', run, head), 'application/grpc');
+  const { run, head } = createRun('/');
+  const stream = new GrpcStream(1, 'put', createCallObserver('put', run, head), 'application/grpc');
   const bytes = frameMessage(
     rpcs.put.request.encode({ key: 'a', value: 'A'.repeat(size * 2 ** 20) }),
   );
 
   for (let offset = 0; offset < bytes.length; offset += 16_384)
-    stream.request(bytes.subarray(offset, offset + 16_384));
+    stream.onRequestData(bytes.subarray(offset, offset + 16_384));
 
-  expect(run.seen).toHaveLength(inspectedCount);
+  expect(run.requests).toHaveLength(inspectedCount);
 });
 
 it.each(sizes)('decompresses a message only up to the limit (%i MiB)', (size, inspectedCount) => {
   const message = gzipSync(Buffer.alloc(size * 2 ** 20), { level: 1 });
 
-  expect(unpacked(message)?.length ?? 0).toBe(inspectedCount * size * 2 ** 20);
+  expect(tryGunzip(message)?.length ?? 0).toBe(inspectedCount * size * 2 ** 20);
 });
 
 it.each(sizes)('inspects a v2 request only up to the limit (%i MiB)', (size, inspectedCount) => {
-  const { run, line: head } = createRun('/v2/keys/a');
+  const { run, head } = createRun('/v2/keys/a');
   const exchange = new V2Exchange(head, run);
 
-  sendMebibytes(size, (chunk) => exchange.request(chunk, false));
-  exchange.request(Buffer.alloc(0), true);
+  sendMebibytes(size, (chunk) => exchange.onRequest(chunk, false));
+  exchange.onRequest(Buffer.alloc(0), true);
 
-  expect(run.seen).toHaveLength(inspectedCount);
+  expect(run.requests).toHaveLength(inspectedCount);
 });
 
 it.each(sizes)(
   'inspects a gateway request only up to the limit (%i MiB)',
   (size, inspectedCount) => {
-    const { run, line: head } = createRun('/v3/kv/put');
-    const exchange = new GatewayExchange('put', head, run, new Disguise());
+    const { run, head } = createRun('/v3/kv/put');
+    const exchange = new GatewayExchange('put', head, run, new MemberUrlRewriter());
 
-    exchange.request(Buffer.from('{"key":"YQ==","value":"'), false);
-    sendMebibytes(size, (chunk) => exchange.request(chunk, false));
-    exchange.request(Buffer.from('"}'), true);
+    exchange.onRequest(Buffer.from('{"key":"YQ==","value":"'), false);
+    sendMebibytes(size, (chunk) => exchange.onRequest(chunk, false));
+    exchange.onRequest(Buffer.from('"}'), true);
 
-    expect(run.seen).toHaveLength(inspectedCount);
+    expect(run.requests).toHaveLength(inspectedCount);
   },
 );
 
 it.each(sizes)('still reads the line after a response line of %i MiB', (size, inspectedCount) => {
-  const splitter = new Lines();
+  const splitter = new LineSplitter();
 
   sendMebibytes(size, (chunk) => splitter.read(chunk, false));
   const lines = splitter.read(Buffer.from('\nnext\n'), false);

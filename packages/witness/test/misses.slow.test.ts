@@ -5,21 +5,21 @@ import { connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { systemClock } from '@corral/kit';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { LinkWitness } from '../src/index.js';
-import { GrpcClient, until } from './support/client.js';
-import { startOurs } from './support/store.js';
+import { InlineFaultProxy } from '../src/index.js';
+import { GrpcClient, waitUntil } from './support/client.js';
+import { startCorralStore } from './support/store.js';
 import type { TestStore } from './support/store.js';
 
 let store: TestStore;
 beforeAll(async () => {
-  store = await startOurs();
+  store = await startCorralStore();
 });
 afterAll(() => store.stop());
 
 /** Starts a proxy that can neither reach the members itself nor kill the leader, and a client for it. */
-async function startProxyWithoutStoreAccess(): Promise<[LinkWitness, GrpcClient]> {
+async function startProxyWithoutStoreAccess(): Promise<[InlineFaultProxy, GrpcClient]> {
   const killLeader = (): Promise<void> => Promise.reject(new Error('there is no leader'));
-  const proxy = new LinkWitness({ clock: systemClock, members: () => [], killLeader });
+  const proxy = new InlineFaultProxy({ clock: systemClock, members: () => [], killLeader });
   const server = createServer((socket) => {
     const proxySocket = proxy.before(
       connect(Number(new URL(store.url).port), '127.0.0.1'),
@@ -78,7 +78,7 @@ it.each([
   const { came: triggered } = proxy.failNext('Watch a: put a', kind, 1);
   const watch = client.open('watch');
   watch.send({ createRequest: { key: 'a' } });
-  await until(() => watch.got.length === 1);
+  await waitUntil(() => watch.responses.length === 1);
 
   await client.call('put', { key: 'a' });
 

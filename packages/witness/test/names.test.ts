@@ -1,11 +1,18 @@
 // Tests how etcd requests are named, and which faults are selected for them.
 import { expect, it } from 'vitest';
-import { casesOf, learn, racesOf, similarCasesOf } from '../src/index.js';
-import type { EtcdSeen as Seen, Sort } from '../src/index.js';
-import { oneKey } from '../src/names/key-ranges.js';
+import {
+  selectFaults,
+  learnVocabulary,
+  selectRaceFaults,
+  selectSimilarFaults,
+} from '../src/index.js';
+import type { EtcdRequestRecord as Seen, RequestType } from '../src/index.js';
+import { singleKeyRange } from '../src/names/key-ranges.js';
 
 /** Builds the recorded requests of a run. Keys are written between backticks. */
-function recordRun(...requests: readonly (string | readonly [Sort, string, number?])[]): Seen[] {
+function recordRun(
+  ...requests: readonly (string | readonly [RequestType, string, number?])[]
+): Seen[] {
   return requests.map((request) => {
     const [sort, text, leases = 0] =
       typeof request === 'string' ? (['write', request] as const) : request;
@@ -19,14 +26,17 @@ const selectedNames = (
   baseline: readonly Seen[],
   runs: readonly (readonly Seen[])[],
 ): readonly string[] => {
-  const faults = casesOf(baseline, learn(runs));
+  const faults = selectFaults(baseline, learnVocabulary(runs));
   return faults.filter(({ kind }) => kind === 'answer-lost').map(({ name }) => name);
 };
 
 it('keeps the key segments that occur in every run', () => {
   const runs = ['f3a9', '77', 'b2'].map((suffix) => recordRun(`Put \`hosts/${suffix}/state\``));
 
-  expect(learn(runs)).toEqual({ paths: ['hosts', 'hosts/*/state'], words: ['hosts', 'state'] });
+  expect(learnVocabulary(runs)).toEqual({
+    paths: ['hosts', 'hosts/*/state'],
+    words: ['hosts', 'state'],
+  });
   expect(selectedNames(runs[1]!, runs)).toEqual(['Put hosts/*/state']);
 });
 
@@ -40,8 +50,8 @@ it('keeps numbers only if all runs have exactly the same ones', () => {
     recordRun('Put `job/2`', 'Put `job/7`'),
   ];
 
-  expect(learn(sequentialRuns).paths).toEqual(['job', 'job/1', 'job/2']);
-  expect(learn(randomRuns).paths).toEqual(['job']);
+  expect(learnVocabulary(sequentialRuns).paths).toEqual(['job', 'job/1', 'job/2']);
+  expect(learnVocabulary(randomRuns).paths).toEqual(['job']);
 });
 
 it('keeps the stable words in a key segment that varies', () => {
@@ -67,7 +77,7 @@ it('selects one fault per kind and request class, most promising first', () => {
     ['read', 'Get `config/b`', 1],
   );
 
-  const faults = casesOf(baseline, learn([baseline]));
+  const faults = selectFaults(baseline, learnVocabulary([baseline]));
 
   expect(faults.map(({ kind, name }) => `${kind}: ${name}`)).toEqual([
     'answer-lost: Get config/a',
@@ -100,7 +110,7 @@ it('targets the first killable request, skipping an earlier one from the test', 
   const [testPut, workerPut] = recordRun('Put `stock`', 'Put `stock`') as [Seen, Seen];
   const baseline = [testPut, { ...workerPut, isKillable: true }];
 
-  expect(casesOf(baseline, learn([baseline])).slice(0, 2)).toEqual([
+  expect(selectFaults(baseline, learnVocabulary([baseline])).slice(0, 2)).toEqual([
     { name: 'Put stock', count: 2, kind: 'killed-before' },
     { name: 'Put stock', count: 2, kind: 'killed-after' },
   ]);
@@ -109,7 +119,9 @@ it('targets the first killable request, skipping an earlier one from the test', 
 it('targets the second lease renewal if there is one', () => {
   const renewal = ['renewal', 'LeaseKeepAlive `{lease}`', 1] as const;
   const selectedCounts = (baseline: readonly Seen[]): readonly number[] =>
-    casesOf(baseline, learn([baseline])).flatMap(({ name, count }) => (name === '' ? [] : count));
+    selectFaults(baseline, learnVocabulary([baseline])).flatMap(({ name, count }) =>
+      name === '' ? [] : count,
+    );
 
   expect(selectedCounts(recordRun(renewal))).toEqual([1, 1]);
   expect(selectedCounts(recordRun(renewal, renewal, renewal))).toEqual([2, 2]);
@@ -147,7 +159,7 @@ it('lists the remaining requests of each class, smallest classes first', () => {
     'Put `registry/configmaps/order`',
   );
 
-  const similar = similarCasesOf(baseline, learn([baseline]));
+  const similar = selectSimilarFaults(baseline, learnVocabulary([baseline]));
 
   expect(similar.map(({ kind, name }) => `${kind}: ${name}`)).toEqual([
     'answer-lost: Put registry/configmaps/order',
@@ -162,30 +174,35 @@ it('lists the remaining requests of each class, smallest classes first', () => {
 it('selects a race for each write or watch that another write could overtake', () => {
   const jobs = { from: 'jobs/', to: 'jobs0' };
   const rows = [
-    { text: 'Get `count`', sort: 'read', keys: [oneKey('count')] },
-    { text: 'Put `count`', sort: 'write', keys: [oneKey('count')] },
-    { text: 'Get `count`', sort: 'read', keys: [oneKey('count')] },
-    { text: 'Put `count`', sort: 'write', keys: [oneKey('count')] },
+    { text: 'Get `count`', sort: 'read', keys: [singleKeyRange('count')] },
+    { text: 'Put `count`', sort: 'write', keys: [singleKeyRange('count')] },
+    { text: 'Get `count`', sort: 'read', keys: [singleKeyRange('count')] },
+    { text: 'Put `count`', sort: 'write', keys: [singleKeyRange('count')] },
     { text: 'Get all below `jobs/`', sort: 'read', keys: [jobs] },
     { text: 'Watch all below `jobs/`', sort: 'watch', keys: [jobs] },
-    { text: 'Put `jobs/1`', sort: 'write', keys: [oneKey('jobs/1')] },
-    { text: 'Put `log`', sort: 'write', keys: [oneKey('log')] },
-    { text: 'Put `log`', sort: 'write', keys: [oneKey('log')] },
+    { text: 'Put `jobs/1`', sort: 'write', keys: [singleKeyRange('jobs/1')] },
+    { text: 'Put `log`', sort: 'write', keys: [singleKeyRange('log')] },
+    { text: 'Put `log`', sort: 'write', keys: [singleKeyRange('log')] },
   ] as const;
   const baseline = rows.map(({ text, sort, keys }, i): Seen => {
     const [record] = recordRun([sort, text]);
     return { ...record!, at: i * 100, keys, wrote: sort === 'write' ? keys : [] };
   });
 
-  expect(racesOf(baseline, learn([baseline]))).toEqual([
+  expect(selectRaceFaults(baseline, learnVocabulary([baseline]))).toEqual([
     { name: 'Put count', count: 1, kind: 'overtaken', withinMs: 500 },
     { name: 'Watch all below jobs/', count: 1, kind: 'overtaken', withinMs: 400 },
   ]);
 });
 
 it('finds races with a client that wrote elsewhere, and with an unacknowledged write', () => {
-  const [room10, room11] = [[oneKey('rooms/10')], [oneKey('rooms/11')]];
-  const booking = (client: string, sort: Sort, keys: typeof room10, answer = 'taken'): Seen => {
+  const [room10, room11] = [[singleKeyRange('rooms/10')], [singleKeyRange('rooms/11')]];
+  const booking = (
+    client: string,
+    sort: RequestType,
+    keys: typeof room10,
+    answer = 'taken',
+  ): Seen => {
     const key = keys[0]!.from;
     const [record] = recordRun([sort, `${sort === 'read' ? 'Get' : 'Put'} \`${key}\``]);
     const wrote = sort === 'write' && answer !== '' ? keys : [];
@@ -194,7 +211,7 @@ it('finds races with a client that wrote elsewhere, and with an unacknowledged w
   const ann = [booking('A', 'read', room10), booking('A', 'write', room10)];
   const bob = [booking('B', 'read', room10), booking('B', 'write', room11)];
   const raceNames = (...baseline: readonly Seen[]): readonly string[] =>
-    racesOf(baseline, learn([baseline])).map(({ name }) => name);
+    selectRaceFaults(baseline, learnVocabulary([baseline])).map(({ name }) => name);
 
   expect(raceNames(...ann, ...bob)).toEqual(['Put rooms/10']);
   expect(raceNames(...ann, booking('A', 'read', room10), booking('A', 'write', room11))).toEqual(
@@ -204,14 +221,15 @@ it('finds races with a client that wrote elsewhere, and with an unacknowledged w
 });
 
 it("selects a race with another client's later read of the written key", () => {
-  const keys = [oneKey('owner')];
+  const keys = [singleKeyRange('owner')];
   const request = (text: string, client: string, connection: number, at = 0): Seen => {
     const sort = text.startsWith('Get') ? 'read' : 'write';
     const [record] = recordRun([sort, text]);
     return { ...record!, at, client, connection, keys, wrote: sort === 'write' ? keys : [] };
   };
   const checkThenAct = [request('Get `owner`', 'A', 1), request('Put `owner`', 'A', 1)];
-  const findRaces = (...baseline: readonly Seen[]): unknown => racesOf(baseline, learn([baseline]));
+  const findRaces = (...baseline: readonly Seen[]): unknown =>
+    selectRaceFaults(baseline, learnVocabulary([baseline]));
   const race = { name: 'Put owner', count: 1, kind: 'overtaken', withinMs: 600, until: 'read' };
 
   expect(findRaces(...checkThenAct, request('Get `owner`', 'B', 2, 300))).toEqual([race]);

@@ -5,10 +5,10 @@ import { connect } from 'node:net';
 import { Metadata } from '@grpc/grpc-js';
 import { ManualClock, rawFetch } from '@corral/kit/testing';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { Witness, outageMs } from '../src/index.js';
-import type { FailureKind } from '../src/index.js';
-import { GrpcClient, until } from './support/client.js';
-import { startOurs } from './support/store.js';
+import { FaultProxy, outageMs } from '../src/index.js';
+import type { RequestFaultKind } from '../src/index.js';
+import { GrpcClient, waitUntil } from './support/client.js';
+import { startCorralStore } from './support/store.js';
 import type { TestStore } from './support/store.js';
 
 const noLeader = { code: 14, details: 'etcdserver: no leader' };
@@ -18,17 +18,17 @@ const hasLeader = Metadata.fromHttp2Headers({ hasleader: 'true' });
 let store: TestStore;
 let directClient: GrpcClient;
 let clock: ManualClock;
-let proxy: Witness;
+let proxy: FaultProxy;
 let url: string;
 
 beforeAll(async () => {
-  store = await startOurs();
+  store = await startCorralStore();
   directClient = new GrpcClient(store.url);
 });
 beforeEach(async () => {
   await directClient.call('deleteRange', { key: '\0', rangeEnd: '\0' });
   clock = new ManualClock();
-  proxy = await Witness.open({ members: [store.url, store.url], clock });
+  proxy = await FaultProxy.open({ members: [store.url, store.url], clock });
   url = proxy.urls[0]!;
 });
 afterEach(async () => {
@@ -44,12 +44,13 @@ afterAll(async () => {
   await store.stop();
 });
 
-function startRun(kind: FailureKind, name: string, count = 1): GrpcClient {
+function startRun(kind: RequestFaultKind, name: string, count = 1): GrpcClient {
   proxy.begin({ failure: { name, count, kind } });
   return new GrpcClient(url);
 }
 
-const waitForRequests = (count: number): Promise<void> => until(() => proxy.seen.length === count);
+const waitForRequests = (count: number): Promise<void> =>
+  waitUntil(() => proxy.seen.length === count);
 const faultedRequests = (): readonly string[] =>
   proxy.seen.flatMap(({ text, failure: fault }) => (fault === undefined ? [] : text));
 const catchError = (call: Promise<unknown>): Promise<unknown> =>
@@ -77,10 +78,10 @@ describe('no-leader', () => {
     await client.call('memberList', {});
     const watch = client.open('watch');
     watch.send({ createRequest: { key: 'a' } });
-    await until(() => watch.got.length === 1);
+    await waitUntil(() => watch.responses.length === 1);
     await clock.advance(1);
     await put;
-    await until(() => watch.got.length === 2);
+    await waitUntil(() => watch.responses.length === 2);
 
     expect(local.count).toBe(0);
     expect(faultedRequests()).toEqual(['Put a']);
@@ -108,17 +109,17 @@ describe('no-leader', () => {
       client.open('watch', hasLeader),
     ];
     openWatch.send({ createRequest: { key: 'b' } });
-    await until(() => openWatch.got.length === 1);
+    await waitUntil(() => openWatch.responses.length === 1);
 
     const put = await catchError(client.call('put', { key: 'a' }, hasLeader));
     const get = await catchError(client.call('range', { key: 'a', serializable: true }, hasLeader));
     newWatch.send({ createRequest: { key: 'a' } });
     const newWatchStatus = await newWatch.ended;
     openWatch.send({ createRequest: { key: 'a' } });
-    await until(() => openWatch.got.length === 2);
+    await waitUntil(() => openWatch.responses.length === 2);
     await clock.advance(outageMs);
     await client.call('put', { key: 'a' }, hasLeader);
-    await until(() => openWatch.got.length === 3);
+    await waitUntil(() => openWatch.responses.length === 3);
 
     expect([put, get, newWatchStatus]).toMatchObject([noLeader, noLeader, noLeader]);
   });
@@ -128,15 +129,15 @@ describe('no-leader', () => {
     const { id } = await client.call('leaseGrant', { ttl: 60 });
     const renewals = client.open('leaseKeepAlive', hasLeader);
     renewals.send({ id });
-    await until(() => renewals.got.length === 1);
+    await waitUntil(() => renewals.responses.length === 1);
 
     renewals.send({ id });
     await waitForRequests(3);
     renewals.send({ id });
     await client.call('status', {});
-    const countDuringOutage = renewals.got.length;
+    const countDuringOutage = renewals.responses.length;
     await clock.advance(outageMs);
-    await until(() => renewals.got.length === 3);
+    await waitUntil(() => renewals.responses.length === 3);
 
     expect(countDuringOutage).toBe(1);
     expect(proxy.seen.filter(({ answer }) => answer === 'renewed').length).toBe(3);
@@ -203,7 +204,7 @@ describe('unavailable', () => {
     await once(idleSocket, 'connect');
     const watch = other.open('watch');
     watch.send({ createRequest: { key: 'a' } });
-    await until(() => watch.got.length === 1);
+    await waitUntil(() => watch.responses.length === 1);
 
     const put = await catchError(client.call('put', { key: 'a' }));
     await closed;

@@ -6,18 +6,18 @@ import { clientPreface, buildFrame, frameType } from '@corral/grpc/http2';
 import { systemClock } from '@corral/kit';
 import { rawFetch } from '@corral/kit/testing';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
-import { Witness } from '../src/index.js';
-import { Names } from '../src/names/vocabulary.js';
+import { FaultProxy } from '../src/index.js';
+import { RequestNamer } from '../src/names/vocabulary.js';
 import { GrpcClient } from './support/client.js';
-import { startOurs } from './support/store.js';
+import { startCorralStore } from './support/store.js';
 import type { TestStore } from './support/store.js';
 
 let store: TestStore;
-let proxy: Witness;
+let proxy: FaultProxy;
 let url: string;
 beforeAll(async () => {
-  store = await startOurs();
-  proxy = await Witness.open({ members: [store.url], clock: systemClock });
+  store = await startCorralStore();
+  proxy = await FaultProxy.open({ members: [store.url], clock: systemClock });
   url = proxy.urls[0]!;
 });
 afterEach(() => void vi.restoreAllMocks());
@@ -29,7 +29,7 @@ afterAll(async () => {
 const expectedMessage = 'the fault-injection proxy failed and dropped a connection: planted';
 
 function plantBug(): void {
-  vi.spyOn(Names.prototype, 'nameOf').mockImplementationOnce(() => {
+  vi.spyOn(RequestNamer.prototype, 'nameOf').mockImplementationOnce(() => {
     throw new TypeError('planted');
   });
 }

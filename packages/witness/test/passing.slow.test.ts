@@ -5,19 +5,19 @@ import { Etcd3Client } from '@corral/etcd-client/v3';
 import { systemClock, systemErrorCode } from '@corral/kit';
 import { rawFetch } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Witness } from '../src/index.js';
-import { GrpcClient, until } from './support/client.js';
-import { startOurs, stores } from './support/store.js';
+import { FaultProxy } from '../src/index.js';
+import { GrpcClient, waitUntil } from './support/client.js';
+import { startCorralStore, stores } from './support/store.js';
 import type { TestStore } from './support/store.js';
 
 describe.each(stores)('forwarding to %s', (_, start) => {
   let store: TestStore;
-  let proxy: Witness;
+  let proxy: FaultProxy;
   let url: string;
   let client: GrpcClient;
   beforeAll(async () => {
     store = await start();
-    proxy = await Witness.open({ members: [store.url], clock: systemClock });
+    proxy = await FaultProxy.open({ members: [store.url], clock: systemClock });
     url = proxy.urls[0]!;
     client = new GrpcClient(url);
   });
@@ -84,7 +84,7 @@ describe.each(stores)('forwarding to %s', (_, start) => {
       readerMetadata.set('token', login.token);
       const watch = watchClient.open('watch', readerMetadata);
       watch.send({ createRequest: { key: 'w/a' } });
-      await until(() => watch.got.length === 1);
+      await waitUntil(() => watch.responses.length === 1);
       await watchClient.call('put', { key: 'w/a' }, metadata);
       await watch.ended;
 
@@ -130,13 +130,13 @@ describe.each(stores)('forwarding to %s', (_, start) => {
 });
 
 it('refuses connections for as long as the member does', async () => {
-  const store = await startOurs();
-  await using proxy = await Witness.open({ members: [store.url], clock: systemClock });
+  const store = await startCorralStore();
+  await using proxy = await FaultProxy.open({ members: [store.url], clock: systemClock });
   const url = proxy.urls[0]!;
   using client = new GrpcClient(url);
   const watch = client.open('watch');
   watch.send({ createRequest: { key: 'a' } });
-  await until(() => watch.got.length === 1);
+  await waitUntil(() => watch.responses.length === 1);
 
   await store.stop();
   const { code } = await watch.ended;

@@ -8,20 +8,20 @@ import { promisify } from 'node:util';
 import { systemClock } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
-import { Witness } from '../src/index.js';
+import { FaultProxy } from '../src/index.js';
 import { GrpcClient } from './support/client.js';
-import { startOurs } from './support/store.js';
+import { startCorralStore } from './support/store.js';
 import type { TestStore } from './support/store.js';
 
 const dir = mkdtempSync(join(tmpdir(), 'corral-witness-'));
 const keys = { a: 'YQ==', b: 'Yg==' };
 let store: TestStore;
-let proxy: Witness;
+let proxy: FaultProxy;
 let directClient: GrpcClient;
 
 beforeAll(async () => {
-  store = await startOurs();
-  proxy = await Witness.open({ members: [store.url], clock: systemClock });
+  store = await startCorralStore();
+  proxy = await FaultProxy.open({ members: [store.url], clock: systemClock });
   directClient = new GrpcClient(store.url);
   const puts = Object.values(keys).map((key) => `curl -sf "$URL/v3/kv/put" -d '{"key":"${key}"}'`);
   writeFileSync(join(dir, 'program.sh'), puts.join('\n'));

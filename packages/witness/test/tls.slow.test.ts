@@ -5,7 +5,7 @@ import type { RequestOptions } from 'node:https';
 import { connect } from 'node:tls';
 import { issueCertificates, systemClock } from '@corral/kit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Witness } from '../src/index.js';
+import { FaultProxy } from '../src/index.js';
 import { GrpcClient } from './support/client.js';
 import { stores } from './support/store.js';
 import type { TestStore } from './support/store.js';
@@ -21,13 +21,13 @@ const tls = { ...server, ca: authority };
 
 describe.each(stores)('TLS in front of %s', (name, start) => {
   let store: TestStore;
-  let proxy: Witness;
+  let proxy: FaultProxy;
   let url: string;
   beforeAll(async () => {
     store = await start();
     const killLeader = (): Promise<void> => store.stop();
     const members = [store.url];
-    proxy = await Witness.open({ members, clock: systemClock, killLeader, tls });
+    proxy = await FaultProxy.open({ members, clock: systemClock, killLeader, tls });
     url = proxy.urls[0]!;
   });
   afterAll(async () => {

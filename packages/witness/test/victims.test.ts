@@ -1,8 +1,8 @@
 // Tests how test runners and program names are recognized from command lines.
 import { expect, it } from 'vitest';
-import { isTestRunner, programOf } from '../src/run/victims.js';
+import { isTestRunner, getProgramName } from '../src/run/victims.js';
 
-const parseProcess = (line: string) => ({ pid: 7, words: line.split('|') });
+const parseProcess = (line: string) => ({ pid: 7, args: line.split('|') });
 const cargoTest = '/shop/target/debug/deps/worker-3f2a9c0b1d4e5f67';
 const surefireBooter = '/shop/target/surefire/surefirebooter-20261226101500123_3.jar';
 
@@ -32,7 +32,7 @@ it('treats a cargo test binary that started itself as the application', () => {
 });
 
 it("strips the timestamp from Surefire's jar name", () => {
-  expect(programOf(['java', '-jar', surefireBooter])).toBe(
+  expect(getProgramName(['java', '-jar', surefireBooter])).toBe(
     '/shop/target/surefire/surefirebooter.jar',
   );
 });
@@ -71,5 +71,5 @@ it.each([
 ])('identifies the program of %s as %s', (line, program, isTest) => {
   const info = parseProcess(line);
 
-  expect([programOf(info.words), isTestRunner(info, undefined)]).toEqual([program, isTest]);
+  expect([getProgramName(info.args), isTestRunner(info, undefined)]).toEqual([program, isTest]);
 });

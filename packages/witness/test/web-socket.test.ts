@@ -2,11 +2,11 @@
 import { EventEmitter } from 'node:events';
 import { systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
-import { Disguise } from '../src/etcd/calls/disguise.js';
-import { Http1Link } from '../src/etcd/links/http1-link.js';
-import type { Pair } from '../src/etcd/links/pair.js';
+import { MemberUrlRewriter } from '../src/etcd/calls/disguise.js';
+import { Http1Relay } from '../src/etcd/links/http1-link.js';
+import type { ProxiedConnection } from '../src/etcd/links/pair.js';
 import { EtcdRun } from '../src/etcd/run/run.js';
-import { Store } from '../src/etcd/run/store.js';
+import { StoreAdmin } from '../src/etcd/run/store.js';
 
 it('forwards bytes unchanged after the 101 response, including those in the same chunk', () => {
   const [client, member] = [new EventEmitter(), new EventEmitter()];
@@ -17,16 +17,21 @@ it('forwards bytes unchanged after the 101 response, including those in the same
   const send = (target: EventEmitter, bytes: Uint8Array): void => {
     received.set(target, `${received.get(target)}${Buffer.from(bytes).toString('latin1')}`);
   };
-  const connection = { client, member, send, destroy: () => undefined } as unknown as Pair;
+  const connection = {
+    client,
+    member,
+    send,
+    destroy: () => undefined,
+  } as unknown as ProxiedConnection;
   const run = new EtcdRun(
     systemClock,
-    new Store(
+    new StoreAdmin(
       () => [],
       () => Promise.resolve(),
     ),
     {},
   );
-  new Http1Link(connection, run, new Disguise([], []));
+  new Http1Relay(connection, run, new MemberUrlRewriter([], []));
   const upgradeRequest = 'GET /v3/watch HTTP/1.1\r\nUpgrade: websocket\r\n\r\n';
   const upgradeResponse = 'HTTP/1.1 101 Switching Protocols\r\n\r\n\x81\x02{}';
 

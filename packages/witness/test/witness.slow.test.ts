@@ -2,22 +2,22 @@
 import { systemClock } from '@corral/kit';
 import { rawFetch } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Witness, WitnessError } from '../src/index.js';
-import type { Seen } from '../src/index.js';
-import { GrpcClient, until } from './support/client.js';
+import { FaultProxy, WitnessError } from '../src/index.js';
+import type { RecordedRequest } from '../src/index.js';
+import { GrpcClient, waitUntil } from './support/client.js';
 import { stores } from './support/store.js';
 import type { TestStore } from './support/store.js';
 
-const summarize = (requests: readonly Seen[]): readonly unknown[] =>
+const summarize = (requests: readonly RecordedRequest[]): readonly unknown[] =>
   requests.map(({ text, answer }) => `${text} -> ${answer ?? '...'}`);
 
 describe.each(stores)('recording in front of %s', (_, start) => {
   let store: TestStore;
-  let proxy: Witness;
+  let proxy: FaultProxy;
   let url: string;
   beforeAll(async () => {
     store = await start();
-    proxy = await Witness.open({ members: [store.url], clock: systemClock });
+    proxy = await FaultProxy.open({ members: [store.url], clock: systemClock });
     url = proxy.urls[0]!;
   });
   afterAll(async () => {
@@ -54,15 +54,15 @@ describe.each(stores)('recording in front of %s', (_, start) => {
     using client = new GrpcClient(url);
     const watch = client.open('watch');
     watch.send({ createRequest: { key: 'hosts/', rangeEnd: 'hosts0' } });
-    await until(() => watch.got.length === 1);
+    await waitUntil(() => watch.responses.length === 1);
 
     const { id } = await client.call('leaseGrant', { ttl: 60 });
     await client.call('put', { key: `hosts/${id}`, lease: id });
     const renewals = client.open('leaseKeepAlive');
     renewals.send({ id });
-    await until(() => renewals.got.length === 1 && watch.got.length === 2);
+    await waitUntil(() => renewals.responses.length === 1 && watch.responses.length === 2);
     await client.call('leaseRevoke', { id });
-    await until(() => watch.got.length === 3);
+    await waitUntil(() => watch.responses.length === 3);
 
     expect(proxy.seen.map(({ name, answer }) => `${name} -> ${answer ?? ''}`)).toEqual([
       'Watch all below hosts/ -> watching',
@@ -126,7 +126,7 @@ describe.each(stores)('recording in front of %s', (_, start) => {
 });
 
 it('rejects a member URL that uses https', async () => {
-  const opening = Witness.open({ members: ['https://127.0.0.1:2379'], clock: systemClock });
+  const opening = FaultProxy.open({ members: ['https://127.0.0.1:2379'], clock: systemClock });
 
   await expect(opening).rejects.toThrow(WitnessError);
   await expect(opening).rejects.toMatchObject({ code: 'E_WITNESS_MEMBER' });

@@ -3,8 +3,8 @@ import { status } from '@grpc/grpc-js';
 import type { ServiceError } from '@grpc/grpc-js';
 import { randomPrng, systemClock } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
-import { Witness, casesOf, learn } from '../src/index.js';
-import type { Seen } from '../src/index.js';
+import { FaultProxy, selectFaults, learnVocabulary } from '../src/index.js';
+import type { RecordedRequest } from '../src/index.js';
 import { GrpcClient } from './support/client.js';
 import { stores } from './support/store.js';
 
@@ -45,17 +45,17 @@ async function runApplication(url: string): Promise<void> {
 it.each(stores)('injects every selected fault in a later run against %s', async (_, start) => {
   const store = await start();
   onTestFinished(() => store.stop());
-  await using proxy = await Witness.open({ members: [store.url], clock: systemClock });
+  await using proxy = await FaultProxy.open({ members: [store.url], clock: systemClock });
   const url = proxy.urls[0]!;
-  const runs: (readonly Seen[])[] = [];
+  const runs: (readonly RecordedRequest[])[] = [];
   for (let run = 0; run < 3; run += 1) {
     proxy.begin();
     await runApplication(url);
     runs.push([...proxy.seen]);
   }
 
-  const vocabulary = learn(runs);
-  const faults = casesOf(runs[2]!, vocabulary).filter(({ kind }) => kind === 'answer-lost');
+  const vocabulary = learnVocabulary(runs);
+  const faults = selectFaults(runs[2]!, vocabulary).filter(({ kind }) => kind === 'answer-lost');
   const injected: unknown[] = [];
   for (const fault of faults) {
     proxy.begin({ failure: fault, vocabulary });

@@ -5,8 +5,8 @@ import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { checkNodeVersion } from '@corral/kit/needed-node';
-import { namedNodes, temporaryFolder } from './shipped.js';
-import type { Ran } from './shipped.js';
+import { listConfiguredNodes, createTempDir } from './shipped.js';
+import type { RunResult } from './shipped.js';
 
 /**
  * Kills a program that keeps running on an old Node. The timeout is long because dozens of programs
@@ -26,11 +26,11 @@ Object.defineProperty(process, 'version', { value: 'v${fakeVersion}' });
 export async function runOnOldNodes(
   file: string,
   args: readonly string[] = [],
-): Promise<readonly (Ran & { readonly right: string })[]> {
-  await using tempDir = await temporaryFolder();
+): Promise<readonly (RunResult & { readonly expectedStderr: string })[]> {
+  await using tempDir = await createTempDir();
   const preload = join(tempDir.path, 'pretend.cjs');
   await writeFile(preload, fakeVersionScript);
-  const oldNodes = namedNodes().filter(
+  const oldNodes = listConfiguredNodes().filter(
     ([version]) => checkNodeVersion(version.slice(1)) !== undefined,
   );
   const nodes = [
@@ -47,11 +47,11 @@ export async function runOnOldNodes(
       };
       const result = await promisify(execFile)(file, args, { env, timeout: timeoutMs }).then(
         ({ stdout, stderr }) => ({ code: 0, stdout, stderr }),
-        (error: unknown) => error as Ran,
+        (error: unknown) => error as RunResult,
       );
       const { code, stdout, stderr } = result;
       const expectedStderr = `Corral needs Node 20.19 or later, and this is ${version} (${node}): install a newer version, or put its directory first on PATH\n`;
-      return { code, stdout, stderr, right: expectedStderr };
+      return { code, stdout, stderr, expectedStderr };
     }),
   );
 }

@@ -28,7 +28,11 @@ const variants = [
  * docs/test-library.md (`workloadTest`). Each variant has its own port. The test of the `isOutage`
  * variant includes that page's outage snippet.
  */
-export function ownPrograms(markdown: string, originalService: string, originalTest: string) {
+export function generateServiceVariants(
+  markdown: string,
+  originalService: string,
+  originalTest: string,
+) {
   const blocks = extractCodeBlocks(markdown);
   const outageSnippet = blocks.find((text) => text.startsWith('await cluster.loseLeader(')) ?? '';
   const files = variants.flatMap((variant, i) => {

@@ -7,7 +7,7 @@ export type MemberPlan = {
   readonly url: string;
   readonly peerUrl: string;
   /** All flags except those that tell the member how to find its peers. */
-  readonly words: readonly string[];
+  readonly args: readonly string[];
 };
 
 export async function planMembers(
@@ -33,10 +33,10 @@ export async function planMembers(
       '--initial-advertise-peer-urls',
       peerUrl,
     ];
-    return { name, url, peerUrl, words: args };
+    return { name, url, peerUrl, args };
   });
 }
 
-export function cluster(...plans: readonly MemberPlan[]): readonly string[] {
+export function initialClusterFlag(...plans: readonly MemberPlan[]): readonly string[] {
   return ['--initial-cluster', plans.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join()];
 }

@@ -18,7 +18,7 @@ const longTimeoutFlags = ['--timeout', '60s', '--total-timeout', '60s'];
 
 type BundledProgram = 'etcd2' | 'etcdctl' | 'discovery-service' | 'coreos-cloudinit';
 export type Program = BundledProgram | 'corral';
-export type Ran = { readonly code: number; readonly stdout: string; readonly stderr: string };
+export type RunResult = { readonly code: number; readonly stdout: string; readonly stderr: string };
 
 export class Distribution {
   readonly #node: string;
@@ -47,9 +47,13 @@ export class Distribution {
   }
 
   /** Runs a program and waits for it to exit. */
-  async run(program: Program, args: readonly string[], environment?: Environment): Promise<Ran> {
+  async run(
+    program: Program,
+    args: readonly string[],
+    environment?: Environment,
+  ): Promise<RunResult> {
     await using running = this.start(program, args, environment);
-    const code = await running.ended();
+    const code = await running.waitForExit();
     return { code, stdout: running.stdout, stderr: running.stderr };
   }
 
@@ -77,7 +81,7 @@ export class RunningProgram {
   }
 
   /** Waits until stderr contains `text`. Throws if the program exits first. */
-  async says(text: string): Promise<void> {
+  async waitForStderr(text: string): Promise<void> {
     const check = (): true | undefined => {
       const { exitCode, signalCode } = this.#child;
       if (this.stderr.includes(text)) return true;
@@ -88,7 +92,7 @@ export class RunningProgram {
   }
 
   /** Returns the exit code, or -1 if a signal terminated the program. */
-  async ended(): Promise<number> {
+  async waitForExit(): Promise<number> {
     await this.#closed;
     return this.#child.exitCode ?? -1;
   }
@@ -108,7 +112,7 @@ export class RunningProgram {
  * level of a test file, because it registers hooks. It omits the installed commands on the current
  * Node, which the packages' own tests cover.
  */
-export function allShipped(
+export function useDistributions(
   ...programs: readonly BundledProgram[]
 ): readonly (readonly [string, Distribution])[] {
   const bundleDir = mkdtempSync(join(tmpdir(), 'corral-shipped-'));
@@ -120,11 +124,14 @@ export function allShipped(
   // Images contain the Node version that built them, so the bundles are tested only on the current
   // Node.
   const bundled = new Distribution(process.execPath, bundleDir);
-  return [...allInstalled().slice(1), [`single-file bundles, Node ${process.version}`, bundled]];
+  return [
+    ...installedDistributions().slice(1),
+    [`single-file bundles, Node ${process.version}`, bundled],
+  ];
 }
 
 /** Returns the installed commands once for each supported Node that is available. */
-export function allInstalled(): readonly (readonly [string, Distribution])[] {
+export function installedDistributions(): readonly (readonly [string, Distribution])[] {
   return listSupportedNodes().map(([version, node]) => [
     `installed commands, Node ${version}`,
     new Distribution(node),
@@ -133,7 +140,7 @@ export function allInstalled(): readonly (readonly [string, Distribution])[] {
 
 /** Returns the version and path of the current Node, and of each supported Node in CORRAL_TEST_NODES. */
 function listSupportedNodes(): readonly (readonly [string, string])[] {
-  const extraNodes = namedNodes().filter(
+  const extraNodes = listConfiguredNodes().filter(
     ([version]) => checkNodeVersion(version.slice(1)) === undefined,
   );
   if (extraNodes.length === 0) {
@@ -145,7 +152,7 @@ function listSupportedNodes(): readonly (readonly [string, string])[] {
 }
 
 /** Returns the version and path of each Node binary in CORRAL_TEST_NODES, a colon-separated list of paths. */
-export function namedNodes(): readonly (readonly [string, string])[] {
+export function listConfiguredNodes(): readonly (readonly [string, string])[] {
   const paths = (process.env['CORRAL_TEST_NODES'] ?? '').split(':').filter((path) => path !== '');
   return paths.map((node) => {
     const { stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' });
@@ -154,7 +161,7 @@ export function namedNodes(): readonly (readonly [string, string])[] {
 }
 
 /** Creates a temporary directory that is removed on disposal. */
-export async function temporaryFolder(): Promise<AsyncDisposable & { readonly path: string }> {
+export async function createTempDir(): Promise<AsyncDisposable & { readonly path: string }> {
   const path = await mkdtemp(join(tmpdir(), 'corral-shipped-'));
   return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true, force: true }) };
 }

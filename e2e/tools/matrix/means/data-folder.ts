@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { docker } from '../../../support/on-engine.js';
-import type { Stage } from '../stage/stage.js';
+import type { ScenarioContext } from '../stage/stage.js';
 
 const dataDirPath = 'var/lib/etcd2';
 
@@ -10,7 +10,10 @@ const dataDirPath = 'var/lib/etcd2';
  * Returns the host path of a node's etcd data directory. For a container this is inside Docker's
  * writable layer, which may be changed only while the container is down.
  */
-export async function dataFolder(context: Pick<Stage, 'cluster'>, node: string): Promise<string> {
+export async function findDataDir(
+  context: Pick<ScenarioContext, 'cluster'>,
+  node: string,
+): Promise<string> {
   const { root, container } = await context.cluster.resolve(node);
   if (root !== null) return join(root, dataDirPath);
   const layer = docker('inspect', '-f', '{{.GraphDriver.Data.UpperDir}}', container ?? '');
@@ -20,17 +23,17 @@ export async function dataFolder(context: Pick<Stage, 'cluster'>, node: string):
 }
 
 /** Returns the paths of the WAL segments, oldest first. */
-export function segmentsOf(dir: string): readonly string[] {
+export function listWalSegments(dir: string): readonly string[] {
   return listFiles(join(dir, 'member/wal'), '.wal');
 }
 
 /** Returns the paths of the snapshots, oldest first. */
-export function snapshotsOf(dir: string): readonly string[] {
+export function listSnapshots(dir: string): readonly string[] {
   return listFiles(join(dir, 'member/snap'), '.snap');
 }
 
 /** Returns the offset at which a WAL segment's preallocated zeros begin. */
-export function writtenEnd(path: string): number {
+export function findEndOfData(path: string): number {
   const bytes = readFileSync(path);
   let end = bytes.length;
   while (end > 0 && bytes[end - 1] === 0) end -= 1;
@@ -38,14 +41,14 @@ export function writtenEnd(path: string): number {
 }
 
 /** Overwrites a range of a file with zeros, to simulate a lost write. */
-export function clear(path: string, from: number, to: number): void {
+export function zeroRange(path: string, from: number, to: number): void {
   const bytes = readFileSync(path);
   bytes.fill(0, Math.max(0, from), to);
   writeFileSync(path, bytes);
 }
 
 /** Overwrites a range of a file with bytes that are not a valid WAL record. */
-export function scribble(path: string, from: number, to: number): void {
+export function overwriteWithGarbage(path: string, from: number, to: number): void {
   const bytes = readFileSync(path);
   bytes.fill('half a record', from, to);
   writeFileSync(path, bytes);

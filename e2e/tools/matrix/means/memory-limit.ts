@@ -4,9 +4,9 @@ import { accessSync, constants, existsSync, mkdirSync, rmdirSync, writeFileSync 
 import { join } from 'node:path';
 import type { RuntimeKind } from '@corral/cluster';
 import { docker } from '../../../support/on-engine.js';
-import { storePid } from '../stage/process-facts.js';
-import type { Stage } from '../stage/stage.js';
-import { until } from '../stage/until.js';
+import { findMemberPid } from '../stage/process-facts.js';
+import type { ScenarioContext } from '../stage/stage.js';
+import { waitUntil } from '../stage/until.js';
 
 /** cgroup v1 has a separate hierarchy for each resource (cgroups(7)). */
 const memoryCgroupRoot = '/sys/fs/cgroup/memory';
@@ -14,7 +14,7 @@ const memoryCgroupRoot = '/sys/fs/cgroup/memory';
 const readUsageScript =
   'cat /sys/fs/cgroup/memory.current 2>/dev/null || cat /sys/fs/cgroup/memory/memory.usage_in_bytes';
 
-export function memoryLimitMissing(runtime: RuntimeKind): string | undefined {
+export function memoryLimitSkipReason(runtime: RuntimeKind): string | undefined {
   if (runtime === 'docker') return undefined;
   if (!existsSync(memoryCgroupRoot)) return 'this host does not have cgroup v1';
   try {
@@ -31,15 +31,19 @@ export function memoryLimitMissing(runtime: RuntimeKind): string | undefined {
  * Limits a member to `mebibytes` more than it currently uses. The limit lasts until the member
  * restarts (process runtime) or the scenario ends (Docker runtime).
  */
-export async function limitMemory(context: Stage, node: string, mebibytes: number): Promise<void> {
+export async function limitMemory(
+  context: ScenarioContext,
+  node: string,
+  mebibytes: number,
+): Promise<void> {
   const { container } = await context.cluster.resolve(node);
-  context.broke(`memory limited to ${mebibytes} MiB more`);
+  context.recordFault(`memory limited to ${mebibytes} MiB more`);
   if (container !== null) {
     const setLimit = (limit: string): string =>
       docker('update', '-m', limit, '--memory-swap', limit, container);
     const usedBytes = docker('exec', container, 'sh', '-c', readUsageScript);
     setLimit(String(Number.parseInt(usedBytes, 10) + mebibytes * 1024 * 1024));
-    context.undo(() => Promise.resolve(setLimit('64g')));
+    context.defer(() => Promise.resolve(setLimit('64g')));
     return;
   }
   const cgroupDir = join(memoryCgroupRoot, `corral-${process.pid}-${node}`);
@@ -47,11 +51,11 @@ export async function limitMemory(context: Stage, node: string, mebibytes: numbe
   // Memory that the process already uses stays charged to its old cgroup, so this limit covers only
   // new allocations.
   writeFileSync(join(cgroupDir, 'memory.limit_in_bytes'), String(mebibytes * 1024 * 1024));
-  writeFileSync(join(cgroupDir, 'cgroup.procs'), String(await storePid(context, node)));
-  context.undo(async () => {
+  writeFileSync(join(cgroupDir, 'cgroup.procs'), String(await findMemberPid(context, node)));
+  context.defer(async () => {
     await context.cluster.act(node, 'restart');
     // A cgroup cannot be removed until its processes have fully exited.
-    await until(`${cgroupDir} to be empty`, () => tryRemoveCgroup(cgroupDir), 5_000);
+    await waitUntil(`${cgroupDir} to be empty`, () => tryRemoveCgroup(cgroupDir), 5_000);
   });
 }
 

@@ -3,12 +3,12 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { storePid } from '../stage/process-facts.js';
-import type { Stage } from '../stage/stage.js';
-import { until } from '../stage/until.js';
+import { findMemberPid } from '../stage/process-facts.js';
+import type { ScenarioContext } from '../stage/stage.js';
+import { waitUntil } from '../stage/until.js';
 
 /** Returns the reason why strace cannot be used on this host, or undefined if it can. */
-export function straceMissing(): string | undefined {
+export function straceSkipReason(): string | undefined {
   if (spawnSync('strace', ['-V']).error !== undefined) return 'strace is not installed';
   const ptraceScopePath = '/proc/sys/kernel/yama/ptrace_scope';
   const isUnrestricted =
@@ -22,14 +22,14 @@ export function straceMissing(): string | undefined {
  * is an strace expression such as `pwrite64:error=EIO` or `pwrite64:delay_enter=100000` (in
  * microseconds). See strace(1), "Tampering".
  */
-export async function disturb(
-  context: Stage,
+export async function injectSyscallFault(
+  context: ScenarioContext,
   node: string,
   injection: string,
 ): Promise<{ release(): Promise<void> }> {
-  const pid = await storePid(context, node);
+  const pid = await findMemberPid(context, node);
   const [syscall = ''] = injection.split(':');
-  const dir = mkdtempSync(join(context.world.home, 'strace-'));
+  const dir = mkdtempSync(join(context.fixture.home, 'strace-'));
   const tracePath = join(dir, 'calls');
   const args = ['-f', '-o', tracePath, '-e', `trace=${syscall}`, '-e', `inject=${injection}`];
   const tracer = spawn('strace', [...args, '-p', String(pid)], {
@@ -47,10 +47,10 @@ export async function disturb(
     const wasCalled = readFileSync(tracePath, 'utf8').includes(`${syscall}(`);
     rmSync(dir, { recursive: true });
     if (!wasCalled) throw new Error(`etcd on ${node} did not call ${syscall} during the fault`);
-    context.broke(injection);
+    context.recordFault(injection);
   };
-  context.undo(release);
-  await until(`strace to attach to etcd on ${node} (${stderr.trim()})`, () =>
+  context.defer(release);
+  await waitUntil(`strace to attach to etcd on ${node} (${stderr.trim()})`, () =>
     stderr.includes('attached'),
   );
   return { release };

@@ -2,22 +2,22 @@
 // hold the reboot lock.
 import type { EtcdClient } from '@corral/etcd-client';
 import { systemClock } from '@corral/kit';
-import type { Stage } from '../stage/stage.js';
+import type { ScenarioContext } from '../stage/stage.js';
 
 const rebootLockKey = '/coreos.com/updateengine/rebootlock/semaphore';
 const pollIntervalMs = 50;
 
-export class Turns {
+export class RebootMonitor {
   /** The largest number of nodes that were observed down at the same time. */
-  awayMost = 0;
+  downNodesMax = 0;
   /** The machines that acquired the lock, in order. Simultaneous holders are joined into one entry. */
   readonly holders: string[] = [];
   readonly #stopController = new AbortController();
   #loops: Promise<unknown> = Promise.resolve();
 
-  static async watch(context: Stage): Promise<Turns> {
-    const monitor = new Turns();
-    const client = await context.world.client();
+  static async start(context: ScenarioContext): Promise<RebootMonitor> {
+    const monitor = new RebootMonitor();
+    const client = await context.fixture.createClient();
     monitor.#loops = Promise.all([monitor.#pollStatus(context), monitor.#watchLock(client)]);
     return monitor;
   }
@@ -27,14 +27,14 @@ export class Turns {
     await this.#loops;
   }
 
-  async #pollStatus({ cluster }: Stage): Promise<void> {
+  async #pollStatus({ cluster }: ScenarioContext): Promise<void> {
     while (!this.#stopController.signal.aborted) {
       const { nodes } = await cluster.status({ units: false });
       const downNodes = nodes.filter(
         ({ state, raft, slowToAnswer }) =>
           state !== 'running' || (raft === null && slowToAnswer !== true),
       );
-      this.awayMost = Math.max(this.awayMost, downNodes.length);
+      this.downNodesMax = Math.max(this.downNodesMax, downNodes.length);
       await systemClock.sleep(pollIntervalMs);
     }
   }

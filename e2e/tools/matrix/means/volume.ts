@@ -14,21 +14,21 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import type { RuntimeKind } from '@corral/cluster';
-import type { Stage } from '../stage/stage.js';
-import { until } from '../stage/until.js';
-import { dataFolder } from './data-folder.js';
+import type { ScenarioContext } from '../stage/stage.js';
+import { waitUntil } from '../stage/until.js';
+import { findDataDir } from './data-folder.js';
 
 const ballastFile = 'ballast';
 
 /** Returns the reason why a volume cannot be mounted here, or undefined if it can. */
-export function volumeMissing(runtime: RuntimeKind): string | undefined {
+export function volumeSkipReason(runtime: RuntimeKind): string | undefined {
   if (runtime === 'docker') return "all containers share Docker's disk";
   return process.getuid?.() === 0 ? undefined : 'mounting a disk for a node needs root';
 }
 
 /** Returns the reason why a power failure cannot be simulated here, or undefined if it can. */
-export function powerCutMissing(runtime: RuntimeKind): string | undefined {
-  const reason = volumeMissing(runtime);
+export function powerCutSkipReason(runtime: RuntimeKind): string | undefined {
+  const reason = volumeSkipReason(runtime);
   if (reason !== undefined) return reason;
   const tools = ['mkfs.ext4', 'losetup', 'perl'];
   const missingTools = tools.filter((tool) => spawnSync('which', [tool]).status !== 0);
@@ -38,27 +38,27 @@ export function powerCutMissing(runtime: RuntimeKind): string | undefined {
 
 export class Volume {
   /** The mount point, which is the node's data directory. */
-  readonly folder: string;
-  readonly #context: Stage;
+  readonly dir: string;
+  readonly #context: ScenarioContext;
   readonly #imageFile: string | undefined;
   #isPoweredOff = false;
 
-  private constructor(context: Stage, dir: string, imageFile: string | undefined) {
+  private constructor(context: ScenarioContext, dir: string, imageFile: string | undefined) {
     this.#context = context;
-    this.folder = dir;
+    this.dir = dir;
     this.#imageFile = imageFile;
   }
 
   /** Mounts a tmpfs of the given size. */
-  static small(context: Stage, node: string, mebibytes: number): Promise<Volume> {
+  static mountTmpfs(context: ScenarioContext, node: string, mebibytes: number): Promise<Volume> {
     return Volume.#attach(context, node, undefined, (dir) =>
       run('mount', '-t', 'tmpfs', '-o', `size=${mebibytes}m,mode=700`, 'tmpfs', dir),
     );
   }
 
   /** Mounts an ext4 file system on a loop device. This kind of volume supports `cutPower`. */
-  static real(context: Stage, node: string, mebibytes: number): Promise<Volume> {
-    const imageFile = join(context.world.home, `${node}.disk`);
+  static mountExt4(context: ScenarioContext, node: string, mebibytes: number): Promise<Volume> {
+    const imageFile = join(context.fixture.home, `${node}.disk`);
     run('truncate', '-s', `${mebibytes}M`, imageFile);
     run('mkfs.ext4', '-q', '-F', '-m', '0', imageFile);
     return Volume.#attach(context, node, imageFile, (dir) =>
@@ -67,19 +67,19 @@ export class Volume {
   }
 
   static async #attach(
-    context: Stage,
+    context: ScenarioContext,
     node: string,
     imageFile: string | undefined,
     mount: (dir: string) => unknown,
   ): Promise<Volume> {
     const { cluster } = context;
-    const dir = await dataFolder(context, node);
+    const dir = await findDataDir(context, node);
     const backupDir = `${dir}.aside`;
     const volume = new Volume(context, dir, imageFile);
     await cluster.act(node, 'stop');
     copyDir(dir, backupDir);
     mount(dir);
-    context.undo(async () => {
+    context.defer(async () => {
       await cluster.act(node, 'stop');
       if (volume.#isPoweredOff) await volume.restorePower();
       volume.free();
@@ -99,7 +99,7 @@ export class Volume {
 
   /** Fills the volume with a ballast file until no space is left. */
   fill(): void {
-    const file = openSync(join(this.folder, ballastFile), 'w');
+    const file = openSync(join(this.dir, ballastFile), 'w');
     for (let bytes = 1024 * 1024; bytes >= 512;) {
       try {
         writeSync(file, Buffer.alloc(bytes, 1));
@@ -108,11 +108,11 @@ export class Volume {
       }
     }
     closeSync(file);
-    this.#context.broke('disk full');
+    this.#context.recordFault('disk full');
   }
 
   free(): void {
-    rmSync(join(this.folder, ballastFile), { force: true });
+    rmSync(join(this.dir, ballastFile), { force: true });
   }
 
   /**
@@ -122,10 +122,10 @@ export class Volume {
   cutPower(): void {
     const shutdownScript =
       'open(F,"<",$ARGV[0]) or die $!; $n=pack("L",2); ioctl(F,0x8004587d,$n) or die $!';
-    run('perl', '-e', shutdownScript, this.folder);
+    run('perl', '-e', shutdownScript, this.dir);
     this.#isPoweredOff = true;
-    if (this.#isWritable()) throw new Error(`${this.folder} is still writable after the power cut`);
-    this.#context.broke('power cut');
+    if (this.#isWritable()) throw new Error(`${this.dir} is still writable after the power cut`);
+    this.#context.recordFault('power cut');
   }
 
   /** Remounts the volume with the data that had reached the disk, as after a reboot. */
@@ -134,14 +134,14 @@ export class Volume {
     // Wait for the loop device to be released. A container that is starting briefly holds a copy of
     // every mount, including this dead one.
     const imageFile = this.#imageFile ?? '';
-    await until(`${imageFile} to be free`, () => run('losetup', '-j', imageFile) === '');
-    run('mount', '-o', 'loop', this.#imageFile ?? '', this.folder);
+    await waitUntil(`${imageFile} to be free`, () => run('losetup', '-j', imageFile) === '');
+    run('mount', '-o', 'loop', this.#imageFile ?? '', this.dir);
     this.#isPoweredOff = false;
   }
 
   #isWritable(): boolean {
     try {
-      writeFileSync(join(this.folder, 'probe'), 'x');
+      writeFileSync(join(this.dir, 'probe'), 'x');
       return true;
     } catch {
       return false;
@@ -149,8 +149,8 @@ export class Volume {
   }
 
   #unmount(): void {
-    run('umount', this.folder);
-    mkdirSync(this.folder, { recursive: true });
+    run('umount', this.dir);
+    mkdirSync(this.dir, { recursive: true });
   }
 }
 

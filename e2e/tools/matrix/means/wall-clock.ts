@@ -3,14 +3,14 @@ import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RuntimeKind } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
-import type { Stage } from '../stage/stage.js';
+import type { ScenarioContext } from '../stage/stage.js';
 
 const faketimeLibrary = findFaketimeLibrary();
 const hourMs = 3_600_000;
 const clockFile = '/var/lib/wall-clock';
 
 /** Returns the reason why clocks cannot be shifted here, or undefined if they can. */
-export function clocksMissing(runtime: RuntimeKind): string | undefined {
+export function faketimeSkipReason(runtime: RuntimeKind): string | undefined {
   if (runtime === 'docker') return 'the node image has no libfaketime';
   return faketimeLibrary === undefined
     ? "libfaketime is not installed (Debian's package faketime)"
@@ -27,13 +27,17 @@ const faketimeEnv = [
  * The lines that etcd2.service needs for `shiftWallClock` to work. A member that runs directly on
  * the host does not get LD_PRELOAD from its unit, so `env` has to start it inside the node.
  */
-export const clockService: readonly string[] = [
+export const faketimeServiceLines: readonly string[] = [
   'ExecStart=',
   `ExecStart=/usr/bin/env ${faketimeEnv.join(' ')} /usr/bin/etcd2`,
 ];
 
 /** Shifts a member's wall clock, and waits until the Date header of its responses shows the offset. */
-export async function setClock(context: Stage, node: string, offsetHours: number): Promise<void> {
+export async function shiftWallClock(
+  context: ScenarioContext,
+  node: string,
+  offsetHours: number,
+): Promise<void> {
   const { root, clientUrls } = await context.cluster.resolve(node);
   writeFileSync(join(root ?? '', clockFile), `${offsetHours < 0 ? '' : '+'}${offsetHours}h\n`);
   await poll(
@@ -48,7 +52,7 @@ export async function setClock(context: Stage, node: string, offsetHours: number
       timeoutMs: 5_000,
     },
   );
-  if (offsetHours !== 0) context.broke(`wall clock ${offsetHours} h off`);
+  if (offsetHours !== 0) context.recordFault(`wall clock ${offsetHours} h off`);
 }
 
 function findFaketimeLibrary(): string | undefined {

@@ -1,34 +1,34 @@
 // Lists all scenarios of the fault matrix in order of their IDs, and selects them by command-line
 // arguments.
-import { clocks } from './clocks.js';
-import { crashes } from './crashes.js';
-import { crowds } from './crowds.js';
-import { damage } from './damage.js';
-import { discovery } from './discovery.js';
-import { disks } from './disks.js';
-import { endurance } from './endurance.js';
-import { links } from './links.js';
-import { membership } from './membership.js';
-import { partitions } from './partitions.js';
-import { pauses } from './pauses.js';
-import { power } from './power.js';
-import { proxies } from './proxies.js';
-import type { Row } from './row.js';
+import { clockScenarios } from './clocks.js';
+import { crashScenarios } from './crashes.js';
+import { overloadScenarios } from './crowds.js';
+import { corruptionScenarios } from './damage.js';
+import { discoveryScenarios } from './discovery.js';
+import { diskScenarios } from './disks.js';
+import { enduranceScenarios } from './endurance.js';
+import { linkScenarios } from './links.js';
+import { membershipScenarios } from './membership.js';
+import { partitionScenarios } from './partitions.js';
+import { pauseScenarios } from './pauses.js';
+import { resourceScenarios } from './power.js';
+import { proxyScenarios } from './proxies.js';
+import type { Scenario } from './row.js';
 
-export const rows: readonly Row[] = [
-  ...crashes,
-  ...pauses,
-  ...partitions,
-  ...links,
-  ...clocks,
-  ...disks,
-  ...damage,
-  ...membership,
-  ...discovery,
-  ...proxies,
-  ...crowds,
-  ...power,
-  ...endurance,
+export const allScenarios: readonly Scenario[] = [
+  ...crashScenarios,
+  ...pauseScenarios,
+  ...partitionScenarios,
+  ...linkScenarios,
+  ...clockScenarios,
+  ...diskScenarios,
+  ...corruptionScenarios,
+  ...membershipScenarios,
+  ...discoveryScenarios,
+  ...proxyScenarios,
+  ...overloadScenarios,
+  ...resourceScenarios,
+  ...enduranceScenarios,
 ].sort((a, b) => parseIdNumber(a) - parseIdNumber(b));
 
 /**
@@ -36,27 +36,29 @@ export const rows: readonly Row[] = [
  * matches E5 and its variants such as E5b, `E5b` matches only that variant, and `E7-E12` is a
  * range. Without selectors, returns all scenarios that are not opt-in.
  */
-export function chooseRows(selectors: readonly string[]): readonly Row[] | undefined {
-  if (selectors.length === 0) return rows.filter((scenario) => scenario.onlyNamed !== true);
+export function selectScenarios(selectors: readonly string[]): readonly Scenario[] | undefined {
+  if (selectors.length === 0) return allScenarios.filter((scenario) => scenario.isOptIn !== true);
   const matchesBySelector = selectors.map((selector) =>
-    rows.filter((scenario) => matchesSelector(scenario, selector)),
+    allScenarios.filter((scenario) => matchesSelector(scenario, selector)),
   );
   if (matchesBySelector.some((matches) => matches.length === 0)) return undefined;
-  return rows.filter((scenario) => matchesBySelector.some((matches) => matches.includes(scenario)));
+  return allScenarios.filter((scenario) =>
+    matchesBySelector.some((matches) => matches.includes(scenario)),
+  );
 }
 
-function matchesSelector(scenario: Row, selector: string): boolean {
+function matchesSelector(scenario: Scenario, selector: string): boolean {
   const number = parseIdNumber(scenario);
   const [, first, last] = /^E?(\d+)-E?(\d+)$/i.exec(selector) ?? [];
   if (first !== undefined) {
-    return number >= Number(first) && number <= Number(last) && scenario.onlyNamed !== true;
+    return number >= Number(first) && number <= Number(last) && scenario.isOptIn !== true;
   }
   const id = selector.replace(/^E?(?=\d)/i, 'E');
   return scenario.id === id || `E${number}` === id;
 }
 
 /** Returns Infinity for an ID without a number, so that it sorts last. */
-function parseIdNumber({ id }: Row): number {
+function parseIdNumber({ id }: Scenario): number {
   const number = Number.parseInt(id.slice(1), 10);
   return Number.isNaN(number) ? Infinity : number;
 }

@@ -7,11 +7,11 @@ import type { Socket } from 'node:net';
 import { EtcdClient } from '@corral/etcd-client';
 import { systemClock } from '@corral/kit';
 import { centralConfig } from '../means/cloud-config.js';
-import { memoryMiB } from '../stage/process-facts.js';
-import type { Stage } from '../stage/stage.js';
-import { until } from '../stage/until.js';
-import { failures, longestGapMs, writeTimesMs } from './latency.js';
-import type { Row } from './row.js';
+import { readMemberMemoryMiB } from '../stage/process-facts.js';
+import type { ScenarioContext } from '../stage/stage.js';
+import { waitUntil } from '../stage/until.js';
+import { failedOperations, longestGapMs, writeLatencyMs } from './latency.js';
+import type { Scenario } from './row.js';
 
 const watcherCount = 10_000;
 const idleSocketCount = 100_000;
@@ -33,29 +33,29 @@ const dockerProxyConnectionsMax = 2_000;
  */
 const bodyLimitConfig = centralConfig({ service: ['Environment=ETCD_LIMIT_FORM_BYTES=1500000'] });
 
-export const crowds: readonly Row[] = [
+export const overloadScenarios: readonly Scenario[] = [
   {
     id: 'E26',
     needsCorral: true,
     fault: `${watcherCount} watchers, and the leader is killed`,
-    promise: 'all go on at the others, none misses an event; memory does not go on growing',
+    guarantee: 'all go on at the others, none misses an event; memory does not go on growing',
     run: killLeaderWithWatchers,
   },
   {
     id: 'E27',
     needsCorral: true,
     fault: `${slowSocketCount} slow connections, bodies of 10 MB, ${idleSocketCount} idle sockets`,
-    promise: 'with a limit for bodies they are refused, others are served, nobody else leads',
+    guarantee: 'with a limit for bodies they are refused, others are served, nobody else leads',
     cluster: { cloudConfigs: { central: bodyLimitConfig } },
     run: floodLeader,
   },
 ];
 
-async function killLeaderWithWatchers(context: Stage): Promise<void> {
-  const names = await context.names();
+async function killLeaderWithWatchers(context: ScenarioContext): Promise<void> {
+  const names = await context.memberNames();
   const [leader = '', follower = ''] = names;
-  const workload = await context.load({ rate: 20 });
-  const memoryBefore = await memoryMiB(context, follower);
+  const workload = await context.startWorkload({ rate: 20 });
+  const memoryBefore = await readMemberMemoryMiB(context, follower);
   const { nodes } = await context.cluster.status({ units: false });
   const urls = nodes.flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
   const count = capSocketCount(context, watcherCount);
@@ -66,7 +66,7 @@ async function killLeaderWithWatchers(context: Stage): Promise<void> {
     for (const controller of watchControllers) controller.abort();
     return Promise.resolve();
   };
-  context.undo(abortWatches);
+  context.defer(abortWatches);
   const clients = urls.map(
     (_, i) => new EtcdClient({ endpoints: [...urls.slice(i), ...urls.slice(0, i)] }),
   );
@@ -86,40 +86,42 @@ async function killLeaderWithWatchers(context: Stage): Promise<void> {
   };
   const watchers = watchControllers.map(({ signal }, i) => runWatcher(i, signal));
   const publishEvent = async (eventNumber: number): Promise<number> => {
-    await context.world.client().then((client) => client.keys.set(watchedKey, String(eventNumber)));
-    return context.time(() =>
-      until(
+    await context.fixture
+      .createClient()
+      .then((client) => client.keys.set(watchedKey, String(eventNumber)));
+    return context.measureMs(() =>
+      waitUntil(
         `${count} watchers to receive event ${eventNumber}`,
         () => lastEventByWatcher.every((lastEvent) => lastEvent >= eventNumber),
         180_000,
       ),
     );
   };
-  context.saw('watchers', count);
-  context.saw('all heard the first event after', await publishEvent(1), 'ms');
+  context.recordMetric('watchers', count);
+  context.recordMetric('all heard the first event after', await publishEvent(1), 'ms');
   await context.kill(leader);
   let slowestMs = 0;
   for (let eventNumber = 2; eventNumber <= eventCount; eventNumber += 1)
     slowestMs = Math.max(slowestMs, await publishEvent(eventNumber));
-  context.saw('after the kill', slowestMs, 'ms', { most: 30_000 });
-  const memoryDuring = await memoryMiB(context, follower);
+  context.recordMetric('after the kill', slowestMs, 'ms', { max: 30_000 });
+  const memoryDuring = await readMemberMemoryMiB(context, follower);
   await abortWatches();
   await Promise.all(watchers);
   for (const client of clients) client.close();
-  await context.progress(workload, 100);
-  const memoryAfter = await memoryMiB(context, follower);
-  context.saw('memory of a member before', memoryBefore, 'MiB');
-  context.saw('during', memoryDuring, 'MiB');
+  await context.waitForWrites(workload, 100);
+  const memoryAfter = await readMemberMemoryMiB(context, follower);
+  context.recordMetric('memory of a member before', memoryBefore, 'MiB');
+  context.recordMetric('during', memoryDuring, 'MiB');
   // Compare with the peak, because V8 does not return heap memory immediately.
-  context.saw('after', memoryAfter, 'MiB', { most: 1.25 * memoryDuring });
+  context.recordMetric('after', memoryAfter, 'MiB', { max: 1.25 * memoryDuring });
 }
 
-async function floodLeader(context: Stage): Promise<void> {
-  const names = await context.names();
+async function floodLeader(context: ScenarioContext): Promise<void> {
+  const names = await context.memberNames();
   const [leader = ''] = names;
-  const workload = await context.load({ clients: 6 });
+  const workload = await context.startWorkload({ clients: 6 });
   const baselineFrom = systemClock.now();
-  await context.progress(workload, 300);
+  await context.waitForWrites(workload, 300);
   const from = systemClock.now();
   const { clientUrls } = await context.cluster.resolve(leader);
   const target = new URL(clientUrls[0] ?? '');
@@ -136,13 +138,15 @@ async function floodLeader(context: Stage): Promise<void> {
       if (i % 500 === 499) await (await fetch(new URL('/version', target))).text();
     }
   };
-  context.undo(() => {
+  context.defer(() => {
     for (const socket of sockets) socket.destroy();
     return Promise.resolve();
   });
   await openSockets(slowSocketCount, 'GET /v2/keys/ HTTP/1.1\r\n');
   await openSockets(idleCount, '');
-  context.broke(`${sockets.filter(({ readyState }) => readyState === 'open').length} sockets held`);
+  context.recordFault(
+    `${sockets.filter(({ readyState }) => readyState === 'open').length} sockets held`,
+  );
   const trickleTimer = systemClock.every(1_000, () => {
     for (const socket of sockets.slice(0, slowSocketCount)) if (socket.writable) socket.write('X');
   });
@@ -151,13 +155,19 @@ async function floodLeader(context: Stage): Promise<void> {
   await context.sleep(5_000);
   trickleTimer.cancel();
   const history = workload.history;
-  context.saw('idle sockets', idleCount);
-  context.saw('bodies refused', rejected.length, '', { least: largeWrites.length });
-  context.saw('p50 before', writeTimesMs(history, { from: baselineFrom, to: from }).p50, 'ms');
-  context.saw('p50 meanwhile', writeTimesMs(history, { from }).p50, 'ms');
-  context.saw('no write for', longestGapMs(history, { from }), 'ms', { most: 2_000 });
-  context.saw('requests failed', failures(history, { from }).length, '', { most: 0 });
-  context.lasts('changes of leader', context.leaders.changesSince(from));
+  context.recordMetric('idle sockets', idleCount);
+  context.recordMetric('bodies refused', rejected.length, '', { min: largeWrites.length });
+  context.recordMetric(
+    'p50 before',
+    writeLatencyMs(history, { from: baselineFrom, to: from }).p50,
+    'ms',
+  );
+  context.recordMetric('p50 meanwhile', writeLatencyMs(history, { from }).p50, 'ms');
+  context.recordMetric('no write for', longestGapMs(history, { from }), 'ms', { max: 2_000 });
+  context.recordMetric('requests failed', failedOperations(history, { from }).length, '', {
+    max: 0,
+  });
+  context.recordElections('changes of leader', context.leaders.changesSince(from));
 }
 
 /** All requests share this body. Otherwise building the strings would make the clients slower than the member. */
@@ -183,7 +193,7 @@ function putLargeValue(target: URL): Promise<number> {
  * Caps a number of sockets to what `ulimit -n` or docker-proxy allows, and adds a note to the
  * result if it was reduced.
  */
-function capSocketCount(context: Stage, requested: number): number {
+function capSocketCount(context: ScenarioContext, requested: number): number {
   const limits = readFileSync('/proc/self/limits', 'utf8');
   const [, softLimit = '1024'] = /^Max open files\s+(\d+)/m.exec(limits) ?? [];
   const isDocker = context.runtime === 'docker';

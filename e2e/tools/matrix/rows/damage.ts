@@ -4,79 +4,79 @@ import type { ClusterStatus } from '@corral/cluster';
 import { errorMessage } from '@corral/kit';
 import { centralConfig } from '../means/cloud-config.js';
 import {
-  clear,
-  dataFolder,
+  zeroRange,
+  findDataDir,
   flipBit,
-  scribble,
-  segmentsOf,
-  snapshotsOf,
-  writtenEnd,
+  overwriteWithGarbage,
+  listWalSegments,
+  listSnapshots,
+  findEndOfData,
 } from '../means/data-folder.js';
-import type { Stage } from '../stage/stage.js';
-import type { Row } from './row.js';
+import type { ScenarioContext } from '../stage/stage.js';
+import type { Scenario } from './row.js';
 
 const lostEntriesPattern = /entries that (it|this member) had acknowledged are gone/;
 
 /** Takes snapshots often, which keeps the log after the latest snapshot short. */
 const frequentSnapshotsConfig = centralConfig({ etcd2: { 'snapshot-count': 500 } });
 
-export const damage: readonly Row[] = [
+export const corruptionScenarios: readonly Scenario[] = [
   {
     id: 'E18',
     needsCorral: true,
     fault: 'a member was killed in the middle of a write: half a record at the end of its log',
-    promise: 'it starts, keeps a copy of what it clears, and catches up',
+    guarantee: 'it starts, keeps a copy of what it clears, and catches up',
     async run(context) {
-      const [, follower = ''] = await context.names();
-      const workload = await context.load();
+      const [, follower = ''] = await context.memberNames();
+      const workload = await context.startWorkload();
       let backupCount = 0;
       for (const bytes of [1, 40 + context.prng.below(100), 600]) {
-        await context.progress(workload, 50);
+        await context.waitForWrites(workload, 50);
         await context.kill(follower);
-        const path = segmentsOf(await dataFolder(context, follower)).at(-1) ?? '';
-        const end = writtenEnd(path);
-        scribble(path, end, end + bytes);
-        context.broke('half a record');
+        const path = listWalSegments(await findDataDir(context, follower)).at(-1) ?? '';
+        const end = findEndOfData(path);
+        overwriteWithGarbage(path, end, end + bytes);
+        context.recordFault('half a record');
         await context.cluster.heal();
-        await context.world.healthy();
+        await context.fixture.waitForHealthy();
         if (hasBackupOfTornTail(path, end)) backupCount += 1;
       }
-      context.saw('copies kept', backupCount, '', { least: 3 });
+      context.recordMetric('copies kept', backupCount, '', { min: 3 });
     },
   },
   {
     id: 'E18b',
     needsCorral: true,
     fault: 'the last 600 bytes of a log are gone, though they had been acknowledged',
-    promise: 'the member is told by the leader, and stops in clear words; replacing it heals',
+    guarantee: 'the member is told by the leader, and stops in clear words; replacing it heals',
     run: (context) =>
       damageFollower(context, lostEntriesPattern, (dataDir) => {
-        const path = segmentsOf(dataDir).at(-1) ?? '';
-        const end = writtenEnd(path);
-        clear(path, end - 600, end);
+        const path = listWalSegments(dataDir).at(-1) ?? '';
+        const end = findEndOfData(path);
+        zeroRange(path, end - 600, end);
       }),
   },
   {
     id: 'E19',
     needsCorral: true,
     fault: 'a bit flips in the middle of a member’s log',
-    promise: 'it does not start and says why; the others go on; replacing it heals',
+    guarantee: 'it does not start and says why; the others go on; replacing it heals',
     run: (context) =>
       damageFollower(context, /is damaged at offset/, (dataDir) => {
-        const path = segmentsOf(dataDir)[0] ?? '';
-        flipBit(path, Math.floor(writtenEnd(path) / 2));
+        const path = listWalSegments(dataDir)[0] ?? '';
+        flipBit(path, Math.floor(findEndOfData(path) / 2));
       }),
   },
   {
     id: 'E19b',
     needsCorral: true,
     fault: 'a segment of a member’s log is gone',
-    promise: 'it does not start and says why; the others go on; replacing it heals',
+    guarantee: 'it does not start and says why; the others go on; replacing it heals',
     run: (context) =>
       damageFollower(
         context,
         /no valid snapshot .* covers the earlier entries|are missing/,
-        (dataDir) => rmSync(segmentsOf(dataDir)[0] ?? ''),
+        (dataDir) => rmSync(listWalSegments(dataDir)[0] ?? ''),
         { mebibytes: 10 },
       ),
   },
@@ -84,23 +84,23 @@ export const damage: readonly Row[] = [
     id: 'E19c',
     needsCorral: true,
     fault: 'the newest snapshot of a member is flipped, then gone',
-    promise: 'it falls back to the one before and catches up',
+    guarantee: 'it falls back to the one before and catches up',
     cluster: { cloudConfigs: { central: frequentSnapshotsConfig } },
     async run(context) {
-      const [, follower = ''] = await context.names();
-      const workload = await context.load({ clients: 12 });
+      const [, follower = ''] = await context.memberNames();
+      const workload = await context.startWorkload({ clients: 12 });
       for (const damageKind of ['flipped', 'gone']) {
         // Write enough for a second snapshot, after which the member keeps two.
-        await context.progress(workload, 1_500);
+        await context.waitForWrites(workload, 1_500);
         await context.kill(follower);
-        const snapshots = snapshotsOf(await dataFolder(context, follower));
+        const snapshots = listSnapshots(await findDataDir(context, follower));
         const path = snapshots.at(-1) ?? '';
-        context.saw(`${damageKind}: snapshots there`, snapshots.length, '', { least: 2 });
+        context.recordMetric(`${damageKind}: snapshots there`, snapshots.length, '', { min: 2 });
         if (damageKind === 'gone') rmSync(path);
-        else flipBit(path, Math.floor(writtenEnd(path) / 2));
-        context.broke(`snapshot ${damageKind}`);
+        else flipBit(path, Math.floor(findEndOfData(path) / 2));
+        context.recordFault(`snapshot ${damageKind}`);
         await context.cluster.heal();
-        await context.world.healthy();
+        await context.fixture.waitForHealthy();
       }
     },
   },
@@ -108,7 +108,7 @@ export const damage: readonly Row[] = [
     id: 'E20',
     needsCorral: true,
     fault: 'the data of a member are gone, its flags are the same',
-    promise: 'it does not vote under its old id: refused, with the way out; replacing it heals',
+    guarantee: 'it does not vote under its old id: refused, with the way out; replacing it heals',
     run: (context) =>
       damageFollower(
         context,
@@ -120,7 +120,7 @@ export const damage: readonly Row[] = [
     id: 'E21',
     needsCorral: true,
     fault: 'a member comes back with an older copy of its data',
-    promise: 'the member is told by the leader, and stops in clear words; replacing it heals',
+    guarantee: 'the member is told by the leader, and stops in clear words; replacing it heals',
     run: rollBackFollower,
   },
 ];
@@ -131,47 +131,47 @@ export const damage: readonly Row[] = [
  * member.
  */
 async function damageFollower(
-  context: Stage,
+  context: ScenarioContext,
   expectedError: RegExp,
   corrupt: (dataDir: string) => void,
   options: { readonly mebibytes?: number } = {},
 ): Promise<void> {
-  const [leader = '', follower = '', otherFollower = ''] = await context.names();
-  const workload = await context.load({ through: [leader, otherFollower] });
-  await context.progress(workload, 200);
-  const client = await context.world.client([leader]);
+  const [leader = '', follower = '', otherFollower = ''] = await context.memberNames();
+  const workload = await context.startWorkload({ through: [leader, otherFollower] });
+  await context.waitForWrites(workload, 200);
+  const client = await context.fixture.createClient([leader]);
   for (let i = 0; i < (options.mebibytes ?? 0) * 4; i += 1) {
     await client.keys.set('/large', 'x'.repeat(256 * 1024));
   }
   await context.kill(follower);
-  corrupt(await dataFolder(context, follower));
-  context.broke('files damaged');
+  corrupt(await findDataDir(context, follower));
+  context.recordFault('files damaged');
   await expectExitAndReplace(context, follower, expectedError);
 }
 
 /** Starts a node whose member must exit on its own, checks its error, and replaces it. */
 async function expectExitAndReplace(
-  context: Stage,
+  context: ScenarioContext,
   node: string,
   expectedError: RegExp,
 ): Promise<void> {
-  const [workload] = context.loads;
+  const [workload] = context.workloads;
   // Starting may fail. Some damage is detected at startup, and some only when the leader contacts
   // the member.
   await context.cluster.act(node, 'start').catch(() => undefined);
-  const outcome = await context.world
-    .until((status) => (isDown(status, node) ? true : undefined), `${node} to refuse`)
+  const outcome = await context.fixture
+    .waitUntil((status) => (isDown(status, node) ? true : undefined), `${node} to refuse`)
     .then(() => 'it ended', errorMessage);
-  const lastError = findLastError(await context.world.log(node, 60));
-  context.holds(
+  const lastError = findLastError(await context.fixture.readLog(node, 60));
+  context.check(
     'it refuses and says why',
     expectedError.test(lastError),
     `${outcome}; its log: ${lastError}`,
   );
-  if (workload !== undefined) await context.progress(workload, 50);
+  if (workload !== undefined) await context.waitForWrites(workload, 50);
   await context.cluster.removeNode(node);
   await context.cluster.addNode('central');
-  await context.world.healthy();
+  await context.fixture.waitForHealthy();
 }
 
 function isDown({ nodes }: ClusterStatus, name: string): boolean {
@@ -188,22 +188,22 @@ function findLastError(log: string): string {
   return messages.at(-1) ?? 'no error';
 }
 
-async function rollBackFollower(context: Stage): Promise<void> {
-  const [leader = '', follower = '', otherFollower = ''] = await context.names();
-  const workload = await context.load({ through: [leader, otherFollower] });
-  await context.progress(workload, 50);
+async function rollBackFollower(context: ScenarioContext): Promise<void> {
+  const [leader = '', follower = '', otherFollower = ''] = await context.memberNames();
+  const workload = await context.startWorkload({ through: [leader, otherFollower] });
+  await context.waitForWrites(workload, 50);
   await context.cluster.act(follower, 'stop');
-  const dataDir = await dataFolder(context, follower);
+  const dataDir = await findDataDir(context, follower);
   const backupPath = `${dataDir}.copy`;
   cpSync(dataDir, backupPath, { recursive: true });
   await context.cluster.act(follower, 'start');
-  await context.world.healthy();
-  await context.progress(workload, 100);
+  await context.fixture.waitForHealthy();
+  await context.waitForWrites(workload, 100);
   await context.kill(follower);
   rmSync(dataDir, { recursive: true });
   cpSync(backupPath, dataDir, { recursive: true });
   rmSync(backupPath, { recursive: true });
-  context.broke('data rolled back');
+  context.recordFault('data rolled back');
   await expectExitAndReplace(context, follower, lostEntriesPattern);
 }
 

@@ -8,10 +8,10 @@ import type { RuntimeKind } from '@corral/cluster';
 import { startDiscoveryService } from '@corral/discovery-service';
 import { errorMessage, silentLogger, systemClock } from '@corral/kit';
 import { freePort } from '@corral/kit/testing';
-import { World } from '../../../support/world.js';
+import { ClusterFixture } from '../../../support/world.js';
 import { centralConfig } from '../means/cloud-config.js';
-import type { Stage } from '../stage/stage.js';
-import type { Row } from './row.js';
+import type { ScenarioContext } from '../stage/stage.js';
+import type { Scenario } from './row.js';
 
 const token = 'matrix';
 
@@ -20,79 +20,81 @@ function localServiceSkipReason(runtime: RuntimeKind): string | undefined {
   return "containers cannot reach a service on the host's loopback address";
 }
 
-export const discovery: readonly Row[] = [
+export const discoveryScenarios: readonly Scenario[] = [
   {
     id: 'E24',
     fault: 'the discovery service is gone after boot; every node is killed and started',
-    promise: 'nobody needs it any more',
+    guarantee: 'nobody needs it any more',
     cluster: { workers: 1 },
     async run(context) {
-      const names = [...(await context.names()), 'w1'];
-      const workload = await context.load({ through: names });
+      const names = [...(await context.memberNames()), 'w1'];
+      const workload = await context.startWorkload({ through: names });
       await context.cluster.inject({ kind: 'discovery' });
       const { discovery: service } = await context.cluster.status({ units: false });
       const serviceState = await fetch(service?.url ?? '').then(
         () => 'it answers',
         () => 'gone',
       );
-      context.holds('the service is gone', serviceState === 'gone', serviceState);
+      context.check('the service is gone', serviceState === 'gone', serviceState);
       for (const name of names) {
         await context.kill(name);
         await context.cluster.act(name, 'start');
-        await context.world.until(
+        await context.fixture.waitUntil(
           ({ nodes }) =>
             nodes.every(({ raft, role }) => role === 'worker' || raft !== null) ? true : undefined,
           'all members to respond',
         );
       }
-      await context.progress(workload, 30);
+      await context.waitForWrites(workload, 30);
     },
   },
   {
     id: 'E24b',
     needsCorral: true,
     fault: 'the discovery service comes when a node that boots has asked for it in vain',
-    promise: 'nodes ask again, say so in their logs, and boot',
-    missing: localServiceSkipReason,
+    guarantee: 'nodes ask again, say so in their logs, and boot',
+    skipReason: localServiceSkipReason,
     run: (context) =>
       withDiscoveryService(context, { isLate: true, size: 3 }, async (boot) => {
-        const elapsedMs = await context.time(async () => {
+        const elapsedMs = await context.measureMs(async () => {
           await using fixture = await boot();
-          const logs = await Promise.all(['n1', 'n2', 'n3'].map((name) => fixture.log(name, 200)));
-          context.holds(
+          const logs = await Promise.all(
+            ['n1', 'n2', 'n3'].map((name) => fixture.readLog(name, 200)),
+          );
+          context.check(
             'its log says that it tries again',
             logs.some((log) => log.includes('retrying')),
           );
         });
-        context.saw('booted after', elapsedMs, 'ms', { most: 20_000 });
+        context.recordMetric('booted after', elapsedMs, 'ms', { max: 20_000 });
       }),
   },
   {
     id: 'E24c',
     needsCorral: true,
     fault: 'the discovery token is not known',
-    promise: 'the boot ends at once and says why',
-    missing: localServiceSkipReason,
+    guarantee: 'the boot ends at once and says why',
+    skipReason: localServiceSkipReason,
     run: (context) =>
       withDiscoveryService(context, { isLate: false, size: undefined }, async (boot) => {
         let bootError = 'it booted';
-        const elapsedMs = await context.time(async () => {
+        const elapsedMs = await context.measureMs(async () => {
           bootError = await boot().then(() => 'it booted', formatErrorWithDetails);
         });
-        context.holds('it says why', /token not found or expired/.test(bootError), bootError);
-        context.saw('after', elapsedMs, 'ms', { most: 10_000 });
+        context.check('it says why', /token not found or expired/.test(bootError), bootError);
+        context.recordMetric('after', elapsedMs, 'ms', { max: 10_000 });
       }),
   },
   {
     id: 'E24d',
     needsCorral: true,
     fault: 'the discovery token is for more members than come',
-    promise: 'the boot ends in time and says whom it waits for',
-    missing: localServiceSkipReason,
+    guarantee: 'the boot ends in time and says whom it waits for',
+    skipReason: localServiceSkipReason,
     run: (context) =>
       withDiscoveryService(context, { isLate: false, size: 5 }, async (boot) => {
         const bootError = await boot().then(() => 'it booted', formatErrorWithDetails);
-        context.holds('it says whom it waits for', /waiting for 2 more/.test(bootError), bootError);
+        context.check('it says whom it waits for', /waiting for 2 more/.test(bootError), bootError);
       }),
   },
 ];
@@ -103,13 +105,13 @@ export const discovery: readonly Row[] = [
  * service does not know the token.
  */
 async function withDiscoveryService(
-  context: Stage,
+  context: ScenarioContext,
   service: { readonly isLate: boolean; readonly size: number | undefined },
-  body: (boot: () => Promise<World>) => Promise<void>,
+  body: (boot: () => Promise<ClusterFixture>) => Promise<void>,
 ): Promise<void> {
-  await context.load();
+  await context.startWorkload();
   const port = await freePort();
-  const dataDir = mkdtempSync(join(context.world.home, 'discovery-'));
+  const dataDir = mkdtempSync(join(context.fixture.home, 'discovery-'));
   const { isLate, size } = service;
   const servicePromise = (isLate ? dropFirstConnection(port) : Promise.resolve()).then(() =>
     startDiscoveryService({
@@ -121,13 +123,13 @@ async function withDiscoveryService(
       prng: context.prng,
       logger: silentLogger,
       pid: process.pid,
-      onFatal: (error) => context.reasons.push(errorMessage(error)),
+      onFatal: (error) => context.violations.push(errorMessage(error)),
     }),
   );
   const central = centralConfig({ etcd2: { discovery: `http://127.0.0.1:${port}/${token}` } });
   try {
     if (!isLate) await servicePromise;
-    await body(() => World.boot({ workers: 0, cloudConfigs: { central } }));
+    await body(() => ClusterFixture.boot({ workers: 0, cloudConfigs: { central } }));
   } finally {
     await (await servicePromise).close();
     rmSync(dataDir, { recursive: true, force: true });

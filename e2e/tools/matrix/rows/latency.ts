@@ -25,7 +25,7 @@ export function longestGapMs(
 }
 
 /** Returns latency quantiles of the acknowledged writes in the range, or NaN if there are none. */
-export function writeTimesMs(
+export function writeLatencyMs(
   history: History,
   range: TimeRange,
 ): { readonly p50: number; readonly p99: number; readonly count: number } {
@@ -39,7 +39,7 @@ export function writeTimesMs(
 }
 
 /** Returns the operations that started in the range and either failed or have an unknown outcome. */
-export function failures(
+export function failedOperations(
   history: History,
   { from, to = Infinity }: TimeRange,
 ): readonly Operation[] {

@@ -1,18 +1,21 @@
 // Scenarios with network links that are slow, bandwidth-limited, stalled or reset.
 import { linksBetween } from '@corral/cluster';
-import type { LinkName } from '@corral/cluster';
+import type { DirectedLink } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
-import type { Stage } from '../stage/stage.js';
-import { longestGapMs, writeTimesMs } from './latency.js';
-import type { Row } from './row.js';
+import type { ScenarioContext } from '../stage/stage.js';
+import { longestGapMs, writeLatencyMs } from './latency.js';
+import type { Scenario } from './row.js';
 
-export const links: readonly Row[] = [
+export const linkScenarios: readonly Scenario[] = [
   {
     id: 'E13',
     fault: 'every link 50, 200, 900 ms late, with jitter',
-    promise: 'commits take a round trip; no election below 500 ms of round trip',
+    guarantee: 'commits take a round trip; no election below 500 ms of round trip',
     async run(context) {
-      const workload = await context.load({ clients: 8, through: await context.names() });
+      const workload = await context.startWorkload({
+        clients: 8,
+        through: await context.memberNames(),
+      });
       await measureWithDelay(context, 50);
       await measureWithDelay(context, 200);
       const slowFault = {
@@ -24,12 +27,12 @@ export const links: readonly Row[] = [
       const fault = await context.cluster.inject(slowFault);
       await context.sleep(10_000);
       await context.cluster.heal({ id: fault?.id ?? NaN });
-      context.saw(
+      context.recordMetric(
         'service after 900 ms',
-        await context.time(() => context.progress(workload, 1)),
+        await context.measureMs(() => context.waitForWrites(workload, 1)),
         'ms',
         {
-          most: 10_000,
+          max: 10_000,
         },
       );
     },
@@ -38,9 +41,9 @@ export const links: readonly Row[] = [
     id: 'E13b',
     needsCorral: true,
     fault: 'every link at 1 Mbit/s',
-    promise: 'writes go on, and the leader stays',
+    guarantee: 'writes go on, and the leader stays',
     async run(context) {
-      const workload = await context.load({ clients: 8 });
+      const workload = await context.startWorkload({ clients: 8 });
       const from = systemClock.now();
       await context.cluster.inject({
         kind: 'slow',
@@ -51,34 +54,36 @@ export const links: readonly Row[] = [
       });
       // Verify that the limit works. Only replication over a throttled link can make this write
       // take a second.
-      const client = await context.world.client();
+      const client = await context.fixture.createClient();
       const value = 'x'.repeat(128 * 1024);
-      const largeWriteMs = await context.time(() => client.keys.set('/large', value));
-      context.saw('128 KiB take', largeWriteMs, 'ms', { least: 1_000 });
-      await context.progress(workload, 500);
-      context.saw('p50', writeTimesMs(workload.history, { from }).p50, 'ms');
-      context.lasts('changes of leader', context.leaders.changesSince(from));
+      const largeWriteMs = await context.measureMs(() => client.keys.set('/large', value));
+      context.recordMetric('128 KiB take', largeWriteMs, 'ms', { min: 1_000 });
+      await context.waitForWrites(workload, 500);
+      context.recordMetric('p50', writeLatencyMs(workload.history, { from }).p50, 'ms');
+      context.recordElections('changes of leader', context.leaders.changesSince(from));
     },
   },
   {
     id: 'E13c',
     fault: 'connections reset again and again, then a link that stands still for 10 s',
-    promise: 'no frame is lost or doubled; no write fails for good',
+    guarantee: 'no frame is lost or doubled; no write fails for good',
     async run(context) {
-      const workload = await context.load({ clients: 8 });
+      const workload = await context.startWorkload({ clients: 8 });
       const links = await listMemberLinks(context);
       for (let i = 0; i < 15; i += 1) {
         await context.cluster.inject({ kind: 'reset', links });
         await context.sleep(100 + context.prng.below(200));
       }
-      await context.progress(workload, 100);
-      const [leader = '', follower = ''] = await context.names();
+      await context.waitForWrites(workload, 100);
+      const [leader = '', follower = ''] = await context.memberNames();
       const from = systemClock.now();
       await context.cluster.partition([leader], [follower], { forMs: 10_000 });
       await context.sleep(10_000);
-      await context.world.healthy();
-      await context.progress(workload, 100);
-      context.saw('no write for', longestGapMs(workload.history, { from }), 'ms', { most: 4_500 });
+      await context.fixture.waitForHealthy();
+      await context.waitForWrites(workload, 100);
+      context.recordMetric('no write for', longestGapMs(workload.history, { from }), 'ms', {
+        max: 4_500,
+      });
     },
   },
 ];
@@ -87,8 +92,8 @@ export const links: readonly Row[] = [
  * Delays every link by `delayMs` in each direction, with 10% jitter, and checks the write latency
  * and the number of elections.
  */
-async function measureWithDelay(context: Stage, delayMs: number): Promise<void> {
-  const [workload] = context.loads;
+async function measureWithDelay(context: ScenarioContext, delayMs: number): Promise<void> {
+  const [workload] = context.workloads;
   const links = await listMemberLinks(context);
   const slowFault = { kind: 'slow', links, delayMs, jitterMs: delayMs / 10 } as const;
   const fault = await context.cluster.inject(slowFault);
@@ -99,15 +104,20 @@ async function measureWithDelay(context: Stage, delayMs: number): Promise<void> 
   const to = systemClock.now();
   const roundTripMs = 2 * delayMs;
   // A follower's client needs an extra round trip to reach the leader.
-  context.saw(`${delayMs} ms: p50`, writeTimesMs(workload.history, { from, to }).p50, 'ms', {
-    least: roundTripMs,
-    most: 3 * roundTripMs + 200,
-  });
-  context.lasts(`${delayMs} ms: elections`, context.leaders.changesSince(from));
+  context.recordMetric(
+    `${delayMs} ms: p50`,
+    writeLatencyMs(workload.history, { from, to }).p50,
+    'ms',
+    {
+      min: roundTripMs,
+      max: 3 * roundTripMs + 200,
+    },
+  );
+  context.recordElections(`${delayMs} ms: elections`, context.leaders.changesSince(from));
   await context.cluster.heal({ id: fault?.id ?? NaN });
 }
 
-async function listMemberLinks(context: Stage): Promise<readonly LinkName[]> {
-  const names = await context.names();
+async function listMemberLinks(context: ScenarioContext): Promise<readonly DirectedLink[]> {
+  const names = await context.memberNames();
   return names.flatMap((name, i) => linksBetween([name], names.slice(i + 1)));
 }

@@ -2,53 +2,55 @@
 import { errorMessage, systemClock } from '@corral/kit';
 import { hasErrorCode } from '@corral/cluster/errors';
 import { TreeCopy } from '../../../support/tree-copy.js';
-import { Turns } from '../means/turns.js';
-import { failures, longestGapMs } from './latency.js';
-import type { Row } from './row.js';
+import { RebootMonitor } from '../means/turns.js';
+import { failedOperations, longestGapMs } from './latency.js';
+import type { Scenario } from './row.js';
 
-export const membership: readonly Row[] = [
+export const membershipScenarios: readonly Scenario[] = [
   {
     id: 'E22',
     fault:
       'members are replaced while others are killed, paused and cut off; the leader is removed',
-    promise: 'each change is done; writes go on',
+    guarantee: 'each change is done; writes go on',
     async run(context) {
-      const workload = await context.load();
+      const workload = await context.startWorkload();
       const from = systemClock.now();
-      const { cluster, world: fixture } = context;
-      const [, killed = ''] = await context.names();
+      const { cluster, fixture } = context;
+      const [, killed = ''] = await context.memberNames();
       await context.kill(killed);
       // Remove the killed member first, because etcd refuses to add a fourth member while only two
       // are running.
       await cluster.removeNode(killed);
       await cluster.addNode('central');
-      await fixture.healthy();
-      const { name: leader } = await fixture.leader();
+      await fixture.waitForHealthy();
+      const { name: leader } = await fixture.waitForLeader();
       await cluster.removeNode(leader);
       await cluster.addNode('central');
       await cluster.addNode('central');
       await cluster.addNode('central');
       const [, paused = '', isolated = '', firstRemoved = '', secondRemoved = ''] =
-        await context.names();
+        await context.memberNames();
       await context.pause(paused);
       await cluster.removeNode(firstRemoved);
       await cluster.heal();
       await cluster.isolate(isolated);
       await cluster.removeNode(secondRemoved);
       await cluster.heal();
-      await fixture.healthy();
-      context.saw('changes', 8);
-      context.saw('no write for', longestGapMs(workload.history, { from }), 'ms', { most: 4_000 });
+      await fixture.waitForHealthy();
+      context.recordMetric('changes', 8);
+      context.recordMetric('no write for', longestGapMs(workload.history, { from }), 'ms', {
+        max: 4_000,
+      });
     },
   },
   {
     id: 'E22b',
     needsCorral: true,
     fault: 'members are added that never come, one after another',
-    promise: 'refused before it costs the quorum; once they are removed all is as before',
+    guarantee: 'refused before it costs the quorum; once they are removed all is as before',
     async run(context) {
-      const workload = await context.load();
-      const client = await context.world.client();
+      const workload = await context.startWorkload();
+      const client = await context.fixture.createClient();
       const addedIds: string[] = [];
       let rejection = 'none was refused';
       // Retry on "unhealthy cluster". The cluster rejects changes until its members have been
@@ -61,13 +63,13 @@ export const membership: readonly Row[] = [
         );
         await systemClock.sleep(200);
       }
-      context.broke(`${addedIds.length} members that never come`);
-      context.holds(
+      context.recordFault(`${addedIds.length} members that never come`);
+      context.check(
         'refused in clear words',
         /not enough started members/.test(rejection),
         rejection,
       );
-      await context.progress(workload, 20);
+      await context.waitForWrites(workload, 20);
       for (const id of addedIds) await client.members.remove(id);
     },
   },
@@ -75,63 +77,73 @@ export const membership: readonly Row[] = [
     id: 'E22c',
     needsCorral: true,
     fault: 'a member is moved to an address where it is not, and back',
-    promise: 'the others go on; it catches up without a restart',
+    guarantee: 'the others go on; it catches up without a restart',
     async run(context) {
-      const [leader = '', follower = '', otherFollower = ''] = await context.names();
-      const workload = await context.load({ through: [leader, otherFollower] });
-      const client = await context.world.client([leader]);
+      const [leader = '', follower = '', otherFollower = ''] = await context.memberNames();
+      const workload = await context.startWorkload({ through: [leader, otherFollower] });
+      const client = await context.fixture.createClient([leader]);
       const { memberId } = await context.cluster.resolve(follower);
       const id = memberId ?? '';
       const peerUrls =
         (await client.members.list()).find((member) => member.id === id)?.peerUrls ?? [];
       await client.members.update(id, ['http://127.0.0.1:1']);
-      context.broke('wrong peer address');
-      await context.progress(workload, 300);
+      context.recordFault('wrong peer address');
+      await context.waitForWrites(workload, 300);
       await client.members.update(id, peerUrls);
-      context.saw('healthy after', await context.time(() => context.world.healthy()), 'ms');
+      context.recordMetric(
+        'healthy after',
+        await context.measureMs(() => context.fixture.waitForHealthy()),
+        'ms',
+      );
     },
   },
   {
     id: 'E23',
     fault: 'every node restarted, one after another',
-    promise: 'no request of a client that knows them all fails; one election each at most',
+    guarantee: 'no request of a client that knows them all fails; one election each at most',
     async run(context) {
-      const names = await context.names();
+      const names = await context.memberNames();
       // Use a long timeout. On a busy host a response may be slow, which must not count as a failure.
-      const workload = await context.load({ timeoutMs: 30_000 });
+      const workload = await context.startWorkload({ timeoutMs: 30_000 });
       const from = systemClock.now();
       for (const name of names) {
         await context.cluster.act(name, 'restart');
-        await context.world.healthy();
-        await context.progress(workload, 30);
+        await context.fixture.waitForHealthy();
+        await context.waitForWrites(workload, 30);
       }
-      const failed = failures(workload.history, { from });
-      context.saw('failed', failed.length, '', { most: 0 });
-      context.lasts('changes of leader', context.leaders.changesSince(from), names.length);
-      context.saw('no write for', longestGapMs(workload.history, { from }), 'ms');
+      const failed = failedOperations(workload.history, { from });
+      context.recordMetric('failed', failed.length, '', { max: 0 });
+      context.recordElections(
+        'changes of leader',
+        context.leaders.changesSince(from),
+        names.length,
+      );
+      context.recordMetric('no write for', longestGapMs(workload.history, { from }), 'ms');
     },
   },
   {
     id: 'E23c',
     needsCorral: true,
     fault: 'every node boots from another system, and then from one whose store does not start',
-    promise: 'one node is away at a time; the bad system is on no node',
+    guarantee: 'one node is away at a time; the bad system is on no node',
     cluster: { central: 5 },
     async run(context) {
       const { cluster } = context;
-      const workload = await context.load({ timeoutMs: 30_000 });
+      const workload = await context.startWorkload({ timeoutMs: 30_000 });
       using tree = new TreeCopy();
-      await using rebootMonitor = await Turns.watch(context);
+      await using rebootMonitor = await RebootMonitor.start(context);
       const from = systemClock.now();
-      const { version, nodes } = await cluster.upgrade({ from: tree.folder });
-      await context.progress(workload, 30);
-      context.broke(`reboot of ${nodes.length} nodes`);
-      context.saw('nodes away at once', rebootMonitor.awayMost, '', { most: 1 });
-      context.saw('turns with the reboot lock', rebootMonitor.holders.length, '', {
-        least: 5,
-        most: 5,
+      const { version, nodes } = await cluster.upgrade({ from: tree.dir });
+      await context.waitForWrites(workload, 30);
+      context.recordFault(`reboot of ${nodes.length} nodes`);
+      context.recordMetric('nodes away at once', rebootMonitor.downNodesMax, '', { max: 1 });
+      context.recordMetric('turns with the reboot lock', rebootMonitor.holders.length, '', {
+        min: 5,
+        max: 5,
       });
-      context.saw('no write for', longestGapMs(workload.history, { from }), 'ms', { most: 2_000 });
+      context.recordMetric('no write for', longestGapMs(workload.history, { from }), 'ms', {
+        max: 2_000,
+      });
 
       tree.edit(
         'packages/kv-raft/src/config/version.ts',
@@ -139,9 +151,9 @@ export const membership: readonly Row[] = [
         `export const serverVersion: string = JSON.parse('broken on purpose');`,
       );
       const upgradeError: unknown = await cluster
-        .upgrade({ from: tree.folder })
+        .upgrade({ from: tree.dir })
         .catch((error: unknown) => error);
-      context.holds(
+      context.check(
         'a bad system is refused',
         hasErrorCode(upgradeError, 'E_UPGRADE_WORSE'),
         errorMessage(upgradeError),
@@ -150,7 +162,7 @@ export const membership: readonly Row[] = [
       const nodesOnOtherVersion = plannedNodes
         .filter(({ was: currentVersion }) => currentVersion !== version)
         .map(({ node }) => node);
-      context.holds(
+      context.check(
         'all nodes have the system before',
         nodesOnOtherVersion.length === 0,
         nodesOnOtherVersion.join(' '),
@@ -160,8 +172,8 @@ export const membership: readonly Row[] = [
   {
     id: 'E23b',
     fault: 'the same with two versions of the store side by side',
-    promise: 'as E23',
-    missing: () => 'there is one version of the store so far',
+    guarantee: 'as E23',
+    skipReason: () => 'there is one version of the store so far',
     run: () => Promise.resolve(),
   },
 ];

@@ -2,12 +2,12 @@
 import { request } from 'node:http';
 import type { ClientRequest } from 'node:http';
 import { centralConfig } from '../means/cloud-config.js';
-import { limitMemory, memoryLimitMissing } from '../means/memory-limit.js';
-import { powerCutMissing, Volume } from '../means/volume.js';
-import { lifeOf, storePid } from '../stage/process-facts.js';
-import type { Stage } from '../stage/stage.js';
-import { until } from '../stage/until.js';
-import type { Row } from './row.js';
+import { limitMemory, memoryLimitSkipReason } from '../means/memory-limit.js';
+import { powerCutSkipReason, Volume } from '../means/volume.js';
+import { readProcessState, findMemberPid } from '../stage/process-facts.js';
+import type { ScenarioContext } from '../stage/stage.js';
+import { waitUntil } from '../stage/until.js';
+import type { Scenario } from './row.js';
 
 const diskMiB = 96;
 const memoryLimitMiB = 64;
@@ -15,56 +15,60 @@ const memoryLimitMiB = 64;
 const bodyMiB = 8;
 const bodyCount = 40;
 
-export const power: readonly Row[] = [
+export const resourceScenarios: readonly Scenario[] = [
   {
     id: 'E28',
     needsCorral: true,
     fault: `a member may take ${memoryLimitMiB} MiB more, and clients make it need ${bodyCount * bodyMiB}`,
-    promise: 'the kernel ends it, its unit starts it again, nothing is lost',
-    missing: memoryLimitMissing,
+    guarantee: 'the kernel ends it, its unit starts it again, nothing is lost',
+    skipReason: memoryLimitSkipReason,
     cluster: { cloudConfigs: { central: centralConfig({ service: ['RestartSec=1s'] }) } },
     run: exhaustMemory,
   },
   {
     id: 'E29',
     fault: 'the power of all nodes fails: what no disk had synced is gone',
-    promise: 'as E3: every acknowledged write is back',
-    missing: powerCutMissing,
+    guarantee: 'as E3: every acknowledged write is back',
+    skipReason: powerCutSkipReason,
     async run(context) {
-      const names = await context.names();
+      const names = await context.memberNames();
       const volumes: Volume[] = [];
-      for (const name of names) volumes.push(await Volume.real(context, name, diskMiB));
-      await context.world.healthy();
-      const workload = await context.load({ clients: 16 });
+      for (const name of names) volumes.push(await Volume.mountExt4(context, name, diskMiB));
+      await context.fixture.waitForHealthy();
+      const workload = await context.startWorkload({ clients: 16 });
       for (let i = 0; i < 3; i += 1) {
-        await context.progress(workload, 500);
+        await context.waitForWrites(workload, 500);
         // Cut the disks before killing the nodes, so that nothing written after this moment survives.
         for (const volume of volumes) volume.cutPower();
         await Promise.all(names.map((name) => context.kill(name)));
         for (const volume of volumes) await volume.restorePower();
         await context.cluster.heal();
-        await context.world.healthy();
+        await context.fixture.waitForHealthy();
       }
-      context.saw('power cuts', 3);
+      context.recordMetric('power cuts', 3);
     },
   },
 ];
 
-async function exhaustMemory(context: Stage): Promise<void> {
-  const [, follower = ''] = await context.names();
-  const workload = await context.load();
-  const pid = await storePid(context, follower);
+async function exhaustMemory(context: ScenarioContext): Promise<void> {
+  const [, follower = ''] = await context.memberNames();
+  const workload = await context.startWorkload();
+  const pid = await findMemberPid(context, follower);
   await limitMemory(context, follower, memoryLimitMiB);
   const { clientUrls } = await context.cluster.resolve(follower);
   const uploads = Array.from({ length: bodyCount }, () => startIncompletePut(clientUrls[0] ?? ''));
   try {
-    await until(`the kernel to kill etcd on ${follower}`, () => lifeOf(pid) === 'gone', 60_000);
+    await waitUntil(
+      `the kernel to kill etcd on ${follower}`,
+      () => readProcessState(pid) === 'gone',
+      60_000,
+    );
   } finally {
     for (const upload of uploads) upload.destroy();
   }
-  await context.progress(workload, 50);
-  await context.world.healthy(60_000);
-  context.holds('it was started again', (await storePid(context, follower)) !== pid);
+  await context.waitForWrites(workload, 50);
+  await context.fixture.waitForHealthy(60_000);
+  context.check('it was started again', (await findMemberPid(context, follower)) !== pid);
 }
 
 /** Sends all but the last byte of a large write, and leaves the request open. */

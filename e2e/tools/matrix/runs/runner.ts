@@ -3,17 +3,17 @@ import { once } from 'node:events';
 import { ClusterError } from '@corral/cluster';
 import type { ApiName, RuntimeKind } from '@corral/cluster';
 import { errorMessage, seededPrng, systemClock } from '@corral/kit';
-import { World } from '../../../support/world.js';
-import type { Row } from '../rows/row.js';
-import type { Figure } from '../stage/figure.js';
-import { judge } from '../stage/judge.js';
-import { Stage } from '../stage/stage.js';
+import { ClusterFixture } from '../../../support/world.js';
+import type { Scenario } from '../rows/row.js';
+import type { Metric } from '../stage/figure.js';
+import { checkInvariants } from '../stage/judge.js';
+import { ScenarioContext } from '../stage/stage.js';
 
 /** The store under test, and the API that the clients use. */
-export type Subject = { readonly api: ApiName; readonly store: 'corral' | 'etcd' };
+export type Target = { readonly api: ApiName; readonly store: 'corral' | 'etcd' };
 
 export type RunResult = {
-  readonly row: Row;
+  readonly scenario: Scenario;
   readonly runtime: RuntimeKind;
   readonly seed: number;
   /**
@@ -23,12 +23,12 @@ export type RunResult = {
   readonly verdict: 'held' | 'broken' | 'not judged' | 'not here';
   /** The faults that were verified to be in effect. */
   readonly injected: readonly string[];
-  readonly figures: readonly Figure[];
+  readonly metrics: readonly Metric[];
   /** Observations that are not numeric. */
   readonly notes: readonly string[];
   /** One sentence for each violation, or the reason why the scenario was skipped. */
-  readonly reasons: readonly string[];
-  readonly ms: number;
+  readonly violations: readonly string[];
+  readonly durationMs: number;
 };
 
 /**
@@ -40,51 +40,58 @@ const timeoutScale = 4;
 export type RunOptions = {
   readonly runtime: RuntimeKind;
   /** Defaults to Corral's store with the v2 API. */
-  readonly subject?: Subject;
+  readonly target?: Target;
   readonly seed: number;
   readonly minutes?: number | undefined;
-  readonly say?: (text: string) => void;
+  readonly log?: (text: string) => void;
   /** Aborts the scenario and cleans up after it. */
   readonly signal?: AbortSignal;
 };
 
 /** Never rejects. Errors are reported in the result. */
-export async function runRow(scenario: Row, options: RunOptions): Promise<RunResult> {
-  const { runtime, seed, minutes, say: log = () => undefined, signal } = options;
-  const { api, store } = options.subject ?? { api: 'v2', store: 'corral' };
+export async function runScenario(scenario: Scenario, options: RunOptions): Promise<RunResult> {
+  const { runtime, seed, minutes, log = () => undefined, signal } = options;
+  const { api, store } = options.target ?? { api: 'v2', store: 'corral' };
   const needsCorralStore = store === 'etcd' && scenario.needsCorral === true;
   const skipReason = needsCorralStore
     ? "the scenario requires Corral's store"
-    : scenario.missing?.(runtime);
-  const identity = { row: scenario, runtime, seed };
-  const emptyObservations: Pick<RunResult, 'injected' | 'figures' | 'notes'> & Partial<Stage> = {
+    : scenario.skipReason?.(runtime);
+  const identity = { scenario, runtime, seed };
+  const emptyObservations: Pick<RunResult, 'injected' | 'metrics' | 'notes'> &
+    Partial<ScenarioContext> = {
     injected: [],
-    figures: [],
+    metrics: [],
     notes: [],
   };
   if (skipReason !== undefined) {
-    return { ...identity, ...emptyObservations, verdict: 'not here', reasons: [skipReason], ms: 0 };
+    return {
+      ...identity,
+      ...emptyObservations,
+      verdict: 'not here',
+      violations: [skipReason],
+      durationMs: 0,
+    };
   }
   const startMs = systemClock.now();
   const reasons: string[] = [];
-  let context: Stage | undefined;
+  let context: ScenarioContext | undefined;
   try {
     const storeOptions = store === 'etcd' ? { store } : {};
-    const booting = World.boot(
+    const booting = ClusterFixture.boot(
       { workers: 0, ...scenario.cluster, ...storeOptions, runtime },
       signal,
     );
     await using fixture = await booting.catch((error: unknown) => {
       throw new Error(`the cluster failed to boot: ${errorMessage(error)}`, { cause: error });
     });
-    fixture.patience = timeoutScale;
-    context = new Stage({
-      world: fixture,
+    fixture.timeoutScale = timeoutScale;
+    context = new ScenarioContext({
+      fixture,
       runtime,
       api,
       seed,
       minutes,
-      say: log,
+      log,
       prng: seededPrng(seed),
     });
     await runAndCheck(scenario, context, signal);
@@ -93,21 +100,21 @@ export async function runRow(scenario: Row, options: RunOptions): Promise<RunRes
   }
   const {
     injected,
-    figures: metrics,
+    metrics,
     notes,
-    unavailable: unavailableReason,
-    unjudged: inconclusive = [],
+    unavailableReason,
+    inconclusive = [],
     slowdown = 1,
   } = context ?? emptyObservations;
-  const allReasons = [...(context?.reasons ?? []), ...reasons];
+  const allReasons = [...(context?.violations ?? []), ...reasons];
   const durationMs = systemClock.now() - startMs;
-  const observations = { ...identity, injected, figures: metrics, notes, ms: durationMs };
-  if (allReasons.length > 0) return { ...observations, verdict: 'broken', reasons: allReasons };
+  const observations = { ...identity, injected, metrics, notes, durationMs };
+  if (allReasons.length > 0) return { ...observations, verdict: 'broken', violations: allReasons };
   if (unavailableReason !== undefined)
-    return { ...observations, verdict: 'not here', reasons: [unavailableReason] };
-  if (inconclusive.length === 0) return { ...observations, verdict: 'held', reasons: [] };
+    return { ...observations, verdict: 'not here', violations: [unavailableReason] };
+  if (inconclusive.length === 0) return { ...observations, verdict: 'held', violations: [] };
   const slowdownNote = `the host was ${slowdown.toFixed(1)} times slower than when idle`;
-  return { ...observations, verdict: 'not judged', reasons: [...inconclusive, slowdownNote] };
+  return { ...observations, verdict: 'not judged', violations: [...inconclusive, slowdownNote] };
 }
 
 /**
@@ -115,8 +122,8 @@ export async function runRow(scenario: Row, options: RunOptions): Promise<RunRes
  * correctness of the clients' responses matters most.
  */
 async function runAndCheck(
-  scenario: Row,
-  context: Stage,
+  scenario: Scenario,
+  context: ScenarioContext,
   signal: AbortSignal | undefined,
 ): Promise<void> {
   context.leaders.start();
@@ -126,14 +133,14 @@ async function runAndCheck(
     } catch (error) {
       signal?.throwIfAborted();
       if (error instanceof ClusterError && error.code === 'E_FAULT_UNAVAILABLE') {
-        context.unavailable = errorMessage(error);
-      } else context.reasons.push(errorMessage(error));
+        context.unavailableReason = errorMessage(error);
+      } else context.violations.push(errorMessage(error));
     } finally {
-      await context.undoAll();
+      await context.runCleanups();
     }
-    await raceAbort(judge(context), signal);
+    await raceAbort(checkInvariants(context), signal);
   } finally {
-    await context.end();
+    await context.stop();
   }
 }
 

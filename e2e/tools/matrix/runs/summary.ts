@@ -1,11 +1,11 @@
 // Pure functions that merge the runs of a scenario into one table row, with the range of each
 // metric and a single verdict.
-import type { Row } from '../rows/row.js';
-import type { Figure } from '../stage/figure.js';
+import type { Scenario } from '../rows/row.js';
+import type { Metric } from '../stage/figure.js';
 import type { RunResult } from './runner.js';
 
 export type Summary = {
-  readonly row: Row;
+  readonly scenario: Scenario;
   readonly verdict: RunResult['verdict'];
   readonly runs: number;
   /** Short descriptions of the injected faults, the metrics and the notes. */
@@ -15,14 +15,14 @@ export type Summary = {
 };
 
 /** Summarizes all runs of one scenario. */
-export function summarise(runs: readonly [RunResult, ...RunResult[]]): Summary {
-  const [{ row: scenario }] = runs;
+export function summarize(runs: readonly [RunResult, ...RunResult[]]): Summary {
+  const [{ scenario }] = runs;
   const worst = (['broken', 'not judged'] as const).find((candidate) =>
     runs.some(({ verdict }) => verdict === candidate),
   );
   const verdict = worst ?? runs[0].verdict;
   return {
-    row: scenario,
+    scenario,
     verdict,
     runs: runs.length,
     seen: formatObservations(runs),
@@ -31,10 +31,10 @@ export function summarise(runs: readonly [RunResult, ...RunResult[]]): Summary {
 }
 
 function formatObservations(runs: readonly RunResult[]): string[] {
-  const metricsByName = new Map<string, Figure[]>();
-  for (const { figures: metrics } of runs) {
+  const metricsByName = new Map<string, Metric[]>();
+  for (const { metrics } of runs) {
     for (const metric of metrics) {
-      metricsByName.set(metric.what, [...(metricsByName.get(metric.what) ?? []), metric]);
+      metricsByName.set(metric.name, [...(metricsByName.get(metric.name) ?? []), metric]);
     }
   }
   const notes = new Set(runs.flatMap((run) => run.notes));
@@ -56,18 +56,18 @@ function formatInjectedFaults(runs: readonly RunResult[]): string[] {
 }
 
 /** Formats one metric's range over all runs, such as `write gap 13..40 ms`. */
-function formatMetricRange(metrics: readonly Figure[]): string {
+function formatMetricRange(metrics: readonly Metric[]): string {
   const values = metrics.map(({ value }) => value);
   const [min, max] = [Math.min(...values), Math.max(...values)];
-  const { what: name = '', unit = '' } = metrics[0] ?? {};
+  const { name = '', unit = '' } = metrics[0] ?? {};
   const text = min === max ? `${min}` : `${min}..${max}`;
   return `${name} ${text}${unit === '' ? '' : ` ${unit}`}`;
 }
 
 function formatReasons(runs: readonly RunResult[], verdict: RunResult['verdict']): string[] {
   const seedsByReason = new Map<string, number[]>();
-  for (const { reasons, seed } of runs) {
-    for (const reason of reasons)
+  for (const { violations, seed } of runs) {
+    for (const reason of violations)
       seedsByReason.set(reason, [...(seedsByReason.get(reason) ?? []), seed]);
   }
   return [...seedsByReason].map(([reason, reasonSeeds]) =>

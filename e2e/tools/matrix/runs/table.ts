@@ -1,6 +1,6 @@
 // Formats the matrix's results as a terminal table, as a Markdown table, and as one progress line
 // per run.
-import type { RunResult, Subject } from './runner.js';
+import type { RunResult, Target } from './runner.js';
 import type { Summary } from './summary.js';
 
 const headings = ['', 'fault', 'guarantee', 'observed', 'verdict'];
@@ -25,7 +25,7 @@ export function renderMarkdown(
   summaries: readonly Summary[],
   runInfo: {
     readonly runtime: string;
-    readonly subject?: Subject;
+    readonly target?: Target;
     readonly seed: number;
     readonly host: string;
   },
@@ -33,7 +33,7 @@ export function renderMarkdown(
   const table = [headings, headings.map(() => '---'), ...summaries.map(toCells)].map(
     (cells) => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`,
   );
-  const { api, store } = runInfo.subject ?? { api: 'v2', store: 'corral' };
+  const { api, store } = runInfo.target ?? { api: 'v2', store: 'corral' };
   const targetFlags = api === 'v2' ? '' : ` --api ${api} --store ${store}`;
   const flags = `--runtime ${runInfo.runtime}${targetFlags} --seed ${runInfo.seed}`;
   return `# Fault matrix, ${runInfo.runtime} nodes
@@ -45,26 +45,26 @@ ${table.join('\n')}
 }
 
 /** Formats the line that is printed as soon as a run finishes. */
-export function runLine({
-  row: scenario,
+export function formatRunLine({
+  scenario,
   verdict,
   seed,
-  ms: durationMs,
-  reasons,
+  durationMs,
+  violations,
 }: RunResult): string {
-  const reasonText = reasons.length === 0 ? '' : `: ${reasons.join('; ')}`;
+  const reasonText = violations.length === 0 ? '' : `: ${violations.join('; ')}`;
   const time =
     verdict === 'not here' ? '' : ` in ${(durationMs / 1000).toFixed(1)} s, seed ${seed}`;
   return `${scenario.id.padEnd(idWidth)} ${scenario.fault}: ${verdict}${time}${reasonText}`;
 }
 
-function toCells({ row: scenario, verdict, runs, seen: observations, reasons }: Summary): string[] {
+function toCells({ scenario, verdict, runs, seen: observations, reasons }: Summary): string[] {
   const details = verdict === 'held' ? observations : [...reasons, ...observations];
   const runCount = runs > 1 && verdict !== 'not here' ? ` (${runs} runs)` : '';
   return [
     scenario.id,
     scenario.fault,
-    scenario.promise,
+    scenario.guarantee,
     details.join('; '),
     `${verdict}${runCount}`,
   ];

@@ -3,39 +3,39 @@
 import { readFileSync } from 'node:fs';
 
 /** A measured value, with its optional limits. */
-export type Figure = {
-  readonly what: string;
+export type Metric = {
+  readonly name: string;
   readonly value: number;
   /** The unit to print after the value, such as `ms` or `MiB`. It is '' for a count. */
   readonly unit: string;
-  readonly most?: number;
-  readonly least?: number;
+  readonly max?: number;
+  readonly min?: number;
 };
 
 /**
  * Multiplies a time limit by the host's slowdown. The factor is capped at `slowdownMax`, because
  * the nodes themselves may be the cause of the slowdown.
  */
-export function onBusyMachine(metric: Figure, slowdown: number): Figure {
-  const { most: max, unit } = metric;
+export function scaleTimeLimit(metric: Metric, slowdown: number): Metric {
+  const { max, unit } = metric;
   if (max === undefined || unit !== 'ms') return metric;
-  return { ...metric, most: max * Math.min(slowdown, slowdownMax) };
+  return { ...metric, max: max * Math.min(slowdown, slowdownMax) };
 }
 
 /** Above this slowdown, exceeding a time limit or a limit on leader changes is inconclusive and not a violation. */
 export const slowdownMax = 3;
 
-export function isWithin({ value, most: max = Infinity, least: min = -Infinity }: Figure): boolean {
+export function isWithinLimits({ value, max = Infinity, min = -Infinity }: Metric): boolean {
   return value <= max && value >= min;
 }
 
-type SchedulerTimes = { readonly ran: number; readonly waited: number };
+type SchedulerTimes = { readonly runNs: number; readonly waitNs: number };
 
 /**
  * Estimates how busy the host is, by comparing this process's CPU time with the time that it waited
  * in the run queue.
  */
-export class ProcessorShare {
+export class SlowdownMeter {
   readonly #startTimes = readSchedulerTimes();
 
   /**
@@ -43,8 +43,11 @@ export class ProcessorShare {
    * It is 1 if the kernel provides no data.
    */
   get slowdown(): number {
-    const { ran: runNs, waited: waitNs } = readSchedulerTimes();
-    const [runDelta, waitDelta] = [runNs - this.#startTimes.ran, waitNs - this.#startTimes.waited];
+    const { runNs, waitNs } = readSchedulerTimes();
+    const [runDelta, waitDelta] = [
+      runNs - this.#startTimes.runNs,
+      waitNs - this.#startTimes.waitNs,
+    ];
     return runDelta > 0 ? (runDelta + waitDelta) / runDelta : 1;
   }
 }
@@ -55,9 +58,9 @@ function readSchedulerTimes(): SchedulerTimes {
     const [runNs = 0, waitNs = 0] = readFileSync('/proc/self/schedstat', 'utf8')
       .split(' ')
       .map(Number);
-    return { ran: runNs, waited: waitNs };
+    return { runNs, waitNs };
   } catch {
     // This kernel does not keep scheduler statistics.
-    return { ran: 0, waited: 0 };
+    return { runNs: 0, waitNs: 0 };
   }
 }

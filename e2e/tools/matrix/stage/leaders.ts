@@ -1,13 +1,17 @@
 // Polls the cluster's status to count leader changes and to detect two leaders in one term.
 import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
-import { keepLooking } from './until.js';
+import { pollStatus } from './until.js';
 
 const pollIntervalMs = 100;
 
-export type LeaderTerm = { readonly at: number; readonly node: string; readonly term: number };
+export type LeaderTerm = {
+  readonly observedAt: number;
+  readonly node: string;
+  readonly term: number;
+};
 
-export class Leaders {
+export class LeaderTracker {
   readonly #cluster: Cluster;
   readonly #leadersByTerm = new Map<number, Set<string>>();
   readonly #leaderTerms: LeaderTerm[] = [];
@@ -19,7 +23,7 @@ export class Leaders {
   }
 
   start(): void {
-    this.#stopPolling = keepLooking(this.#cluster, pollIntervalMs, (status) => this.note(status));
+    this.#stopPolling = pollStatus(this.#cluster, pollIntervalMs, (status) => this.record(status));
   }
 
   async stop(): Promise<void> {
@@ -27,7 +31,7 @@ export class Leaders {
   }
 
   /** Every observed combination of leader and term, oldest first. */
-  get reigns(): readonly LeaderTerm[] {
+  get leaderTerms(): readonly LeaderTerm[] {
     return this.#leaderTerms;
   }
 
@@ -37,18 +41,18 @@ export class Leaders {
 
   /** Counts the leaders that were first observed at or after `since`, a `systemClock` time. */
   changesSince(since: number): number {
-    return this.#leaderTerms.filter((leaderTerm) => leaderTerm.at >= since).length;
+    return this.#leaderTerms.filter((leaderTerm) => leaderTerm.observedAt >= since).length;
   }
 
   /** Describes each term in which more than one node claimed to be the leader. */
-  get doubles(): readonly string[] {
+  get doubleLeaderTerms(): readonly string[] {
     return [...this.#leadersByTerm]
       .filter(([, names]) => names.size > 1)
       .map(([term, names]) => `term ${term}: ${[...names].join(' and ')}`);
   }
 
   /** Records the leaders and terms in one status. */
-  note(status: ClusterStatus): void {
+  record(status: ClusterStatus): void {
     for (const { name, raft } of status.nodes) {
       if (raft === null) continue;
       this.#highestTerm = Math.max(this.#highestTerm, raft.term);
@@ -57,7 +61,7 @@ export class Leaders {
       this.#leadersByTerm.set(raft.term, leaders);
       if (leaders.has(name)) continue;
       leaders.add(name);
-      this.#leaderTerms.push({ at: systemClock.now(), node: name, term: raft.term });
+      this.#leaderTerms.push({ observedAt: systemClock.now(), node: name, term: raft.term });
     }
   }
 }

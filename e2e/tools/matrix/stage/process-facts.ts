@@ -7,7 +7,7 @@ import { docker } from '../../../support/on-engine.js';
  * Returns the host pid of a node's etcd process, even if it runs in a container. Throws if there is
  * no such process.
  */
-export async function storePid(
+export async function findMemberPid(
   { cluster }: { readonly cluster: Cluster },
   node: string,
 ): Promise<number> {
@@ -25,7 +25,7 @@ export async function storePid(
  * Reads /proc/pid/stat (proc(5)). `still` means that the process is stopped by a signal or frozen
  * with its container.
  */
-export function lifeOf(pid: number): 'alive' | 'still' | 'gone' {
+export function readProcessState(pid: number): 'alive' | 'still' | 'gone' {
   try {
     const [, state = ''] = /\) (\w) /.exec(readFileSync(`/proc/${pid}/stat`, 'utf8')) ?? [];
     if ('ZX'.includes(state)) return 'gone';
@@ -35,19 +35,19 @@ export function lifeOf(pid: number): 'alive' | 'still' | 'gone' {
   }
 }
 
-export async function memoryMiB(
+export async function readMemberMemoryMiB(
   { cluster }: { readonly cluster: Cluster },
   node: string,
 ): Promise<number> {
-  return memoryOf(await storePid({ cluster }, node));
+  return readRssMiB(await findMemberPid({ cluster }, node));
 }
 
 /** Returns the resident memory of a process (VmRSS in proc(5)). */
-export function memoryOf(pid: number): number {
+export function readRssMiB(pid: number): number {
   const [, kib] = /VmRSS:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
   return Number(kib) / 1024;
 }
 
-export function openFilesOf(pid: number): number {
+export function countOpenFiles(pid: number): number {
   return readdirSync(`/proc/${pid}/fd`).length;
 }

@@ -11,23 +11,23 @@ import type {
 } from '@corral/cluster';
 import type { Prng } from '@corral/kit';
 import { errorMessage, systemClock } from '@corral/kit';
-import type { World } from '../../../support/world.js';
-import { centralNames } from '../../../support/world.js';
-import { ProcessorShare, isWithin, onBusyMachine, slowdownMax } from './figure.js';
-import type { Figure } from './figure.js';
-import { Leaders } from './leaders.js';
-import { lifeOf, storePid } from './process-facts.js';
-import { until } from './until.js';
+import type { ClusterFixture } from '../../../support/world.js';
+import { centralNodeNames } from '../../../support/world.js';
+import { SlowdownMeter, isWithinLimits, scaleTimeLimit, slowdownMax } from './figure.js';
+import type { Metric } from './figure.js';
+import { LeaderTracker } from './leaders.js';
+import { readProcessState, findMemberPid } from './process-facts.js';
+import { waitUntil } from './until.js';
 import { Watcher } from './watcher.js';
 
 /** A generous timeout for events that must happen eventually. Time limits are checked separately. */
-export const patienceMs = 60_000;
+export const waitTimeoutMs = 60_000;
 const slowWriteMs = 30;
 /** The slowdown at which a violation's message mentions the host's load. */
 const notableSlowdown = 1.5;
 
 export type ScenarioContextOptions = {
-  readonly world: World;
+  readonly fixture: ClusterFixture;
   readonly runtime: RuntimeKind;
   /** The API that the clients use. */
   readonly api: ApiName;
@@ -36,47 +36,47 @@ export type ScenarioContextOptions = {
   /** The duration of scenarios that run for a set time. If undefined, each uses its own default. */
   readonly minutes: number | undefined;
   /** Reports the progress of a long scenario. */
-  readonly say: (text: string) => void;
+  readonly log: (text: string) => void;
 };
 
-export class Stage {
-  readonly world: World;
+export class ScenarioContext {
+  readonly fixture: ClusterFixture;
   readonly cluster: Cluster;
   readonly runtime: RuntimeKind;
   readonly api: ApiName;
   readonly seed: number;
   readonly prng: Prng;
   readonly minutes: number | undefined;
-  readonly say: (text: string) => void;
-  readonly leaders: Leaders;
-  readonly loads: Workload[] = [];
+  readonly log: (text: string) => void;
+  readonly leaders: LeaderTracker;
+  readonly workloads: Workload[] = [];
   readonly watchers: Watcher[] = [];
-  readonly figures: Figure[] = [];
+  readonly metrics: Metric[] = [];
   readonly notes: string[] = [];
-  readonly reasons: string[] = [];
+  readonly violations: string[] = [];
   /** Exceeded limits that would be violations on an idle host. */
-  readonly unjudged: string[] = [];
+  readonly inconclusive: string[] = [];
   /** Set if injecting a fault showed that this host does not support it. */
-  unavailable: string | undefined;
-  readonly #slowdownMeter = new ProcessorShare();
+  unavailableReason: string | undefined;
+  readonly #slowdownMeter = new SlowdownMeter();
   readonly #cleanups: (() => Promise<unknown>)[] = [];
 
   constructor(options: ScenarioContextOptions) {
-    this.world = options.world;
-    this.cluster = options.world.cluster;
+    this.fixture = options.fixture;
+    this.cluster = options.fixture.cluster;
     this.runtime = options.runtime;
     this.api = options.api;
     this.seed = options.seed;
     this.prng = options.prng;
     this.minutes = options.minutes;
-    this.say = options.say;
-    this.leaders = new Leaders(this.cluster);
+    this.log = options.log;
+    this.leaders = new LeaderTracker(this.cluster);
   }
 
   /** Returns the names of the central nodes, with the leader first. */
-  async names(): Promise<string[]> {
-    await this.world.leader();
-    return centralNames(await this.cluster.status({ units: false }));
+  async memberNames(): Promise<string[]> {
+    await this.fixture.waitForLeader();
+    return centralNodeNames(await this.cluster.status({ units: false }));
   }
 
   /**
@@ -84,11 +84,13 @@ export class Stage {
    * first writes are acknowledged. With the v3 API, the first call also starts a lock workload. All
    * of them are checked at the end of the scenario.
    */
-  async load(options: WorkloadOptions & { readonly watched?: boolean } = {}): Promise<Workload> {
+  async startWorkload(
+    options: WorkloadOptions & { readonly watched?: boolean } = {},
+  ): Promise<Workload> {
     const { watched = true, ...workloadOptions } = options;
     const { api, seed } = this;
     const isV3 = api === 'v3';
-    const isFirst = this.loads.length === 0;
+    const isFirst = this.workloads.length === 0;
     const watcherCount = isV3 && watched ? 2 : 0;
     const workload = this.cluster.workload({
       api,
@@ -96,24 +98,26 @@ export class Stage {
       watchers: watcherCount,
       ...workloadOptions,
     });
-    this.loads.push(workload);
+    this.workloads.push(workload);
     await workload.start();
     if (isV3 && isFirst) {
       const through =
         workloadOptions.through === undefined ? {} : { through: workloadOptions.through };
       const lockWorkload = this.cluster.workload({ api, seed, keys: 'lock', ...through });
-      this.loads.push(lockWorkload);
+      this.workloads.push(lockWorkload);
       await lockWorkload.start();
     }
     if (watched && !isV3)
-      this.watchers.push(await Watcher.start(await this.world.client(), workload, 'watcher'));
-    await this.progress(workload, 20);
+      this.watchers.push(
+        await Watcher.start(await this.fixture.createClient(), workload, 'watcher'),
+      );
+    await this.waitForWrites(workload, 20);
     return workload;
   }
 
   /** Waits until `count` more writes are acknowledged. The timeout grows with `count`, to allow for a busy host. */
-  progress(workload: Workload, count: number): Promise<void> {
-    return workload.progress(count, patienceMs + count * slowWriteMs);
+  waitForWrites(workload: Workload, count: number): Promise<void> {
+    return workload.progress(count, waitTimeoutMs + count * slowWriteMs);
   }
 
   /** Sends SIGKILL to all processes of a node, and verifies that its etcd process is gone. */
@@ -137,7 +141,7 @@ export class Stage {
    * Adds a fault to the timeline that the scenario injected and verified itself, outside the
    * cluster's fault API.
    */
-  broke(description: string): void {
+  recordFault(description: string): void {
     this.cluster.timeline.note(systemClock.now(), description, 'fault');
   }
 
@@ -148,26 +152,33 @@ export class Stage {
   }
 
   /** Records a metric, and a violation if it is outside `limits`. Time limits are given for an idle host. */
-  saw(name: string, value: number, unit = '', limits: Pick<Figure, 'most' | 'least'> = {}): void {
+  recordMetric(
+    name: string,
+    value: number,
+    unit = '',
+    limits: Pick<Metric, 'max' | 'min'> = {},
+  ): void {
     const { slowdown } = this;
-    const metric = onBusyMachine(
-      { what: name, value: roundForDisplay(value), unit, ...limits },
+    const metric = scaleTimeLimit(
+      { name, value: roundForDisplay(value), unit, ...limits },
       slowdown,
     );
-    this.figures.push(metric);
-    if (isWithin(metric)) return;
-    const { most: max, least: min } = limits;
+    this.metrics.push(metric);
+    if (isWithinLimits(metric)) return;
+    const { max, min } = limits;
     const limitText =
       max === undefined ? `at least ${min ?? ''}` : `at most ${roundForDisplay(max)}`;
     if (unit === 'ms' && max !== undefined && slowdown > slowdownMax) {
-      this.unjudged.push(`${name}: ${metric.value} ms, expected at most ${roundForDisplay(max)}`);
+      this.inconclusive.push(
+        `${name}: ${metric.value} ms, expected at most ${roundForDisplay(max)}`,
+      );
       return;
     }
     const isBusy = unit === 'ms' && slowdown >= notableSlowdown;
     const slowdownNote = isBusy
       ? `, and the host was ${roundForDisplay(slowdown)} times slower than when idle`
       : '';
-    this.reasons.push(
+    this.violations.push(
       `${name}: ${`${metric.value} ${unit}`.trim()}, expected ${limitText}${slowdownNote}`,
     );
   }
@@ -177,11 +188,11 @@ export class Stage {
    * excess is only inconclusive, because a leader that gets no CPU for an election timeout is
    * rightly replaced.
    */
-  lasts(name: string, changes: number, max = 0): void {
+  recordElections(name: string, changes: number, max = 0): void {
     const isHostIdle = this.slowdown < slowdownMax;
-    this.saw(name, changes, '', isHostIdle ? { most: max } : {});
+    this.recordMetric(name, changes, '', isHostIdle ? { max } : {});
     if (isHostIdle || changes <= max) return;
-    this.unjudged.push(`${name}: ${changes}, expected at most ${max}`);
+    this.inconclusive.push(`${name}: ${changes}, expected at most ${max}`);
   }
 
   /** How many times slower the host has been than when idle, since the scenario started. */
@@ -190,35 +201,35 @@ export class Stage {
   }
 
   /** Records `description` as a note if `condition` is true, and as a violation otherwise. */
-  holds(description: string, condition: boolean, failureDetail = 'false'): void {
+  check(description: string, condition: boolean, failureDetail = 'false'): void {
     if (condition) this.notes.push(description);
-    else this.reasons.push(`${description}: ${failureDetail}`);
+    else this.violations.push(`${description}: ${failureDetail}`);
   }
 
   /** Registers a cleanup that runs when the scenario ends, even if it throws. Cleanups run in reverse order. */
-  undo(cleanup: () => Promise<unknown>): void {
+  defer(cleanup: () => Promise<unknown>): void {
     this.#cleanups.push(cleanup);
   }
 
   /** Runs all cleanups. A failed cleanup is recorded as a violation and does not stop the others. */
-  async undoAll(): Promise<void> {
+  async runCleanups(): Promise<void> {
     for (
       let cleanup = this.#cleanups.pop();
       cleanup !== undefined;
       cleanup = this.#cleanups.pop()
     ) {
       await cleanup().catch((error: unknown) => {
-        this.reasons.push(`cleanup failed: ${errorMessage(error)}`);
+        this.violations.push(`cleanup failed: ${errorMessage(error)}`);
       });
     }
   }
 
   /** Stops the leader tracker, the workloads and the watchers. */
-  async end(): Promise<void> {
+  async stop(): Promise<void> {
     await this.leaders.stop();
     await Promise.all([
-      ...this.loads.map((workload) => workload.halt()),
-      ...this.watchers.map((watcher) => watcher.end()),
+      ...this.workloads.map((workload) => workload.halt()),
+      ...this.watchers.map((watcher) => watcher.close()),
     ]);
   }
 
@@ -227,7 +238,7 @@ export class Stage {
   }
 
   /** Runs `action` and returns its duration. */
-  async time(action: () => Promise<unknown>): Promise<number> {
+  async measureMs(action: () => Promise<unknown>): Promise<number> {
     const startMs = systemClock.now();
     await action();
     return systemClock.now() - startMs;
@@ -240,12 +251,12 @@ export class Stage {
     expectedState: 'gone' | 'still',
   ): Promise<void> {
     // A node that is already down has no pid.
-    const pid = await storePid(this, node).catch(() => undefined);
+    const pid = await findMemberPid(this, node).catch(() => undefined);
     await this.cluster.inject({ kind, node });
     if (pid === undefined) return;
-    await until(
+    await waitUntil(
       `etcd on ${node} to be ${expectedState} after ${kind}`,
-      () => lifeOf(pid) === expectedState,
+      () => readProcessState(pid) === expectedState,
     );
   }
 }

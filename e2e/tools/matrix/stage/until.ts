@@ -6,7 +6,7 @@ import { poll, systemClock } from '@corral/kit';
  * Waits until `condition` is true. `description` completes "waiting for …" in the timeout error,
  * for example "the disk to be free".
  */
-export async function until(
+export async function waitUntil(
   description: string,
   condition: () => boolean,
   timeoutMs = 10_000,
@@ -15,7 +15,7 @@ export async function until(
 }
 
 /** Calls `onStatus` with the cluster's status in a loop, and returns a function that stops the loop. */
-export function keepLooking(
+export function pollStatus(
   cluster: Cluster,
   intervalMs: number,
   onStatus: (status: ClusterStatus) => void | Promise<void>,

@@ -6,13 +6,13 @@ import type { Workload } from '@corral/cluster';
 import { isEtcdError } from '@corral/etcd-client';
 import type { EtcdClient } from '@corral/etcd-client';
 import { systemClock } from '@corral/kit';
-import { until } from './until.js';
+import { waitUntil } from './until.js';
 
 const lastEventTimeoutMs = 60_000;
 const retryDelayMs = 100;
 
 export class Watcher {
-  readonly load: Workload;
+  readonly workload: Workload;
   readonly #client: EtcdClient;
   readonly #name: string;
   readonly #startIndex: number;
@@ -21,16 +21,21 @@ export class Watcher {
   readonly #skippedRanges: { readonly after: number; readonly next: number }[] = [];
   #watchLoop: Promise<void> = Promise.resolve();
 
-  private constructor(options: { client: EtcdClient; load: Workload; name: string; from: number }) {
+  private constructor(options: {
+    client: EtcdClient;
+    workload: Workload;
+    name: string;
+    from: number;
+  }) {
     this.#client = options.client;
-    this.load = options.load;
+    this.workload = options.workload;
     this.#name = options.name;
     this.#startIndex = options.from;
   }
 
   static async start(client: EtcdClient, workload: Workload, name: string): Promise<Watcher> {
     const { etcdIndex } = await client.keys.get('', { quorum: true });
-    const watcher = new Watcher({ client, load: workload, name, from: etcdIndex + 1 });
+    const watcher = new Watcher({ client, workload, name, from: etcdIndex + 1 });
     watcher.#watchLoop = watcher.#watch();
     // Avoid an unhandled rejection. `close` awaits this promise later and rethrows the error.
     watcher.#watchLoop.catch(() => undefined);
@@ -42,20 +47,20 @@ export class Watcher {
    * workload has stopped. Rejects if that change never arrives.
    */
   async stop(): Promise<Heard> {
-    const changes = acknowledgedChanges(this.load.history);
+    const changes = acknowledgedChanges(this.workload.history);
     const lastIndex = changes.reduce((highest, { index }) => Math.max(highest, index), 0);
     try {
-      await until(
+      await waitUntil(
         `watcher ${this.#name} to receive the last change (index ${lastIndex})`,
         () => this.#coveredIndex >= lastIndex,
         lastEventTimeoutMs,
       );
     } finally {
-      await this.end();
+      await this.close();
     }
     return {
       name: this.#name,
-      key: this.load.directory,
+      key: this.workload.directory,
       recursive: true,
       changes: this.#changes,
       from: this.#startIndex,
@@ -64,7 +69,7 @@ export class Watcher {
   }
 
   /** Stops watching immediately, without waiting for outstanding events. */
-  async end(): Promise<void> {
+  async close(): Promise<void> {
     this.#stopController.abort();
     await this.#watchLoop;
   }
@@ -79,7 +84,7 @@ export class Watcher {
     let waitIndex = this.#startIndex;
     while (!signal.aborted) {
       try {
-        const events = this.#client.watch(this.load.directory, {
+        const events = this.#client.watch(this.workload.directory, {
           recursive: true,
           waitIndex,
           signal,

@@ -2,7 +2,7 @@
 // Corral's terminal, and its exit code is passed through.
 import type { Cluster, NodeAccess } from '@corral/cluster';
 import type { Context } from '../context/context.js';
-import { besideProxies } from '../context/proxies.js';
+import { withNoProxy } from '../context/proxies.js';
 import type { CommonOptions } from '../options/forms.js';
 import { findNode, openCluster } from '../options/options.js';
 
@@ -69,7 +69,7 @@ async function openNode(
   const node = await findNode(cluster, target);
   // Signals are forwarded only after the program has started, so check for an earlier Ctrl-C.
   context.signal.throwIfAborted();
-  const environment = besideProxies(context.environment, cluster.plan);
+  const environment = withNoProxy(context.environment, cluster.plan);
   return { cluster, access: cluster.access(node, environment) };
 }
 

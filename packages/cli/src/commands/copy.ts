@@ -2,10 +2,10 @@
 // for a tar archive on stdin or stdout.
 import { resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { copyFiles, filesBelow, packFiles, unpackFiles } from '@corral/cluster';
+import { copyFiles, createFileAccess, packFiles, unpackFiles } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import type { Context } from '../context/context.js';
-import { tell } from '../context/context.js';
+import { printErr } from '../context/context.js';
 import { UsageError } from '../render/error.js';
 import type { CommonOptions } from '../options/forms.js';
 import { findNode, openCluster } from '../options/options.js';
@@ -19,7 +19,7 @@ export async function runCopy(
   flags: CommonOptions,
   context: Context,
 ): Promise<void> {
-  const [from, to] = [readPlace(source), readPlace(target)];
+  const [from, to] = [parseCopyOperand(source), parseCopyOperand(target)];
   if (from.node === undefined && to.node === undefined) {
     throw new UsageError(
       `cp ${source} ${target}: the source or the target must be on a node (NODE:PATH)`,
@@ -41,14 +41,14 @@ export async function runCopy(
       throw new UsageError('cp -: stdin is not available; pipe a tar archive into the command');
     await unpackFiles(stdin, destination);
   } else await copyFiles(await locate(from), destination);
-  if (flags.quiet !== true) tell(context, `copied ${source} to ${target}\n`);
+  if (flags.quiet !== true) printErr(context, `copied ${source} to ${target}\n`);
 }
 
 /**
  * Parses `NODE:PATH`. Text that starts with a slash or a dot, or has a slash before the colon, is a
  * path on the host.
  */
-export function readPlace(text: string): CopyOperand {
+export function parseCopyOperand(text: string): CopyOperand {
   const match = /^([^/.:][^/:]*):(.*)$/s.exec(text);
   if (match === null) return { node: undefined, path: text };
   const [, node = '', path = ''] = match;
@@ -65,7 +65,7 @@ async function resolveLocation(
     // `resolve` drops a trailing `/` or `/.`, which affects how a directory is copied.
     const suffix = /\/\.?$/.exec(operand.path)?.[0] ?? '';
     const path = resolve(context.folder, operand.path);
-    return { side: filesBelow('/', ''), path: `${path === '/' ? '' : path}${suffix}` };
+    return { side: createFileAccess('/', ''), path: `${path === '/' ? '' : path}${suffix}` };
   }
   const node = await findNode(cluster, operand.node);
   const { files } = cluster.access(node, context.environment);

@@ -1,28 +1,28 @@
 // Implements `corral dev`, which builds a component from the working tree and rolls it out to
 // running nodes, once or after every change. `--reset` restores the installed code.
-import type { Cluster, RollReport } from '@corral/cluster';
+import type { Cluster, CodeRolloutReport } from '@corral/cluster';
 import {
   Coalescer,
   TypeChecker,
   buildComponent,
-  componentOf,
+  lookUpComponent,
   components,
   findComponent,
-  findTree,
-  showProblem,
-  sourceFolders,
+  findWorkingTree,
+  formatBuildProblem,
+  listSourceDirs,
   watchSources,
 } from '@corral/cluster/dev';
 import type { BuiltCode, Component, TypeReport } from '@corral/cluster/dev';
 import { systemClock } from '@corral/kit';
 import type { Context } from '../context/context.js';
-import { show, tell } from '../context/context.js';
+import { printOut, printErr } from '../context/context.js';
 import { UsageError, reportError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
-import { bounded } from '../options/bounded.js';
-import { outputForm } from '../options/forms.js';
-import type { CommonOptions, ResultForm } from '../options/forms.js';
-import { findNode, openCluster, progressOf, severalNodes } from '../options/options.js';
+import { withTimeout } from '../options/bounded.js';
+import { readOutputFormat } from '../options/forms.js';
+import type { CommonOptions, ResultFormat } from '../options/forms.js';
+import { findNode, openCluster, createProgress, splitNodeList } from '../options/options.js';
 
 export type DevFlags = CommonOptions & {
   readonly watch?: boolean;
@@ -44,7 +44,7 @@ export async function runDev(
   context: Context,
   exit: (code: number) => void,
 ): Promise<void> {
-  const format = outputForm(flags);
+  const format = readOutputFormat(flags);
   if (flags.reset === true) {
     await reset(componentName, targets, flags, format, context);
     return;
@@ -53,7 +53,7 @@ export async function runDev(
     throw new UsageError(`specify a component: ${components.map(({ name }) => name).join(', ')}`);
   }
   const component = findComponent(componentName);
-  const tree = findTree(flags.from ?? import.meta.dirname);
+  const tree = findWorkingTree(flags.from ?? import.meta.dirname);
   const cluster = await openCluster(undefined, flags, context);
   const nodes = await resolveNodeNames(cluster, component, targets);
   const shouldCheckTypes = flags.check ?? flags.watch === true;
@@ -67,7 +67,7 @@ export async function runDev(
     nodes,
     checker,
     flags,
-    form: format,
+    format,
     context,
   });
   try {
@@ -75,7 +75,7 @@ export async function runDev(
       await watchUntilInterrupted(session, tree, flags, context);
       exit(130);
     } else {
-      await session.once();
+      await session.deploy();
       context.signal.throwIfAborted();
     }
   } finally {
@@ -94,7 +94,7 @@ async function resolveNodeNames(
     throw new UsageError(`${component.name} does not run on a node; omit the node names`);
   }
   const names: string[] = [];
-  for (const target of severalNodes(targets)) names.push((await findNode(cluster, target)).name);
+  for (const target of splitNodeList(targets)) names.push((await findNode(cluster, target)).name);
   return [...new Set(names)];
 }
 
@@ -106,16 +106,16 @@ async function watchUntilInterrupted(
 ): Promise<void> {
   const run = async (): Promise<void> => {
     try {
-      await session.once();
+      await session.deploy();
     } catch (error) {
       if (context.signal.aborted) return;
-      await reportError(error, context, { form: flags.output, verbose: flags.verbose === true });
+      await reportError(error, context, { format: flags.output, verbose: flags.verbose === true });
     }
   };
   const coalescer = new Coalescer({ clock: systemClock, quietMs: debounceMs, run });
-  const watcher = watchSources(sourceFolders(tree), () => coalescer.poke());
+  const watcher = watchSources(listSourceDirs(tree), () => coalescer.poke());
   if (flags.quiet !== true)
-    tell(context, `watching ${tree}/packages/*/src; press Ctrl-C to stop\n`);
+    printErr(context, `watching ${tree}/packages/*/src; press Ctrl-C to stop\n`);
   coalescer.poke();
   await new Promise<void>((resolve) => {
     if (context.signal.aborted) resolve();
@@ -132,7 +132,7 @@ type DevSessionOptions = {
   readonly nodes: readonly string[] | undefined;
   readonly checker: TypeChecker | undefined;
   readonly flags: DevFlags;
-  readonly form: ResultForm;
+  readonly format: ResultFormat;
   readonly context: Context;
 };
 
@@ -144,23 +144,14 @@ class DevSession {
   }
 
   /** Builds the component and rolls it out. If a type check runs concurrently, its result is reported last. */
-  once(): Promise<void> {
+  deploy(): Promise<void> {
     return withRolloutTimeout(this.#options, (signal) => this.#deploy(signal));
   }
 
   async #deploy(signal: AbortSignal): Promise<void> {
-    const {
-      cluster,
-      component,
-      tree,
-      nodes,
-      checker,
-      flags,
-      form: format,
-      context,
-    } = this.#options;
+    const { cluster, component, tree, nodes, checker, flags, format, context } = this.#options;
     const startedAt = performance.now();
-    const progress = progressOf(flags, context, `corral dev ${component.name}`);
+    const progress = createProgress(flags, context, `corral dev ${component.name}`);
     try {
       checker?.cancel();
       progress.on({ kind: 'step', name: 'build', state: 'started' });
@@ -181,27 +172,27 @@ class DevSession {
         signal,
       });
       const totalMs = Math.round(performance.now() - startedAt);
-      if (format === 'table') show(context, formatSummary(report, totalMs, built));
+      if (format === 'table') printOut(context, formatSummary(report, totalMs, built));
       // In watch mode, the next change does not wait for this type check.
       const reportingTypes =
         typeCheck === undefined ? undefined : reportTypeCheck(typeCheck, flags, context, signal);
       const typeReport = flags.watch === true ? undefined : await reportingTypes;
-      await this.#print({ ...report, built, total: totalMs, typed: typeReport });
+      await this.#print({ ...report, built, totalMs, typeReport });
     } finally {
       progress.close();
     }
   }
 
   async #print(
-    result: RollReport & {
+    result: CodeRolloutReport & {
       readonly built: BuiltCode;
-      readonly total: number;
-      readonly typed: TypeReport | undefined;
+      readonly totalMs: number;
+      readonly typeReport: TypeReport | undefined;
     },
   ): Promise<void> {
-    const { form: format, context, cluster } = this.#options;
+    const { format, context, cluster } = this.#options;
     if (format !== 'json' && format !== 'yaml') return;
-    const { built, total: totalMs, typed: typeReport, ms, ...report } = result;
+    const { built, totalMs, typeReport, ms, ...report } = result;
     const timings = { build: built.ms, roll: ms, total: totalMs };
     const types = typeReport ?? null;
     await printObject(context, format, {
@@ -223,12 +214,12 @@ function withRolloutTimeout(
   work: (signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
   const { cluster, flags, context } = options;
-  return bounded(
+  return withTimeout(
     {
       context,
       timeout: flags.timeout,
-      what: 'corral dev',
-      undoing:
+      commandName: 'corral dev',
+      cleanupMessage:
         'The node in progress was either updated or rolled back; the remaining nodes are unchanged',
       cluster: () => cluster,
     },
@@ -250,7 +241,7 @@ async function reportTypeCheck(
   context: Context,
   signal: AbortSignal,
 ): Promise<TypeReport> {
-  const progress = progressOf(flags, context, 'types');
+  const progress = createProgress(flags, context, 'types');
   const startedAt = performance.now();
   // In watch mode, leave the progress line to the current build or rollout.
   if (flags.watch !== true) progress.on({ kind: 'step', name: 'types', state: 'started' });
@@ -267,7 +258,8 @@ async function reportTypeCheck(
   }
   const problems =
     typeReport.state === 'checked' ? typeReport.problems.slice(0, shownProblemsMax) : [];
-  for (const problem of problems) progress.on({ kind: 'warning', text: showProblem(problem) });
+  for (const problem of problems)
+    progress.on({ kind: 'warning', text: formatBuildProblem(problem) });
   progress.close();
   return typeReport;
 }
@@ -296,7 +288,7 @@ function canceledOnAbort(signal: AbortSignal): Promise<TypeReport> {
   });
 }
 
-function formatSummary(report: RollReport, totalMs: number, built: BuiltCode): string {
+function formatSummary(report: CodeRolloutReport, totalMs: number, built: BuiltCode): string {
   const { component, nodes } = report;
   const changed = nodes.filter((node) => node.was !== node.now);
   const code = `${component} ${built.hash}`;
@@ -311,18 +303,18 @@ async function reset(
   componentName: string | undefined,
   targets: readonly string[],
   flags: DevFlags,
-  format: ResultForm,
+  format: ResultFormat,
   context: Context,
 ): Promise<void> {
   if (flags.watch === true) throw new UsageError('--reset and --watch cannot be used together');
-  const namedComponent = componentName === undefined ? undefined : componentOf(componentName);
+  const namedComponent = componentName === undefined ? undefined : lookUpComponent(componentName);
   const nodeTargets =
     componentName === undefined || namedComponent !== undefined
       ? targets
       : [componentName, ...targets];
   const cluster = await openCluster(undefined, flags, context);
-  const progress = progressOf(flags, context, 'corral dev --reset');
-  const reports: RollReport[] = [];
+  const progress = createProgress(flags, context, 'corral dev --reset');
+  const reports: CodeRolloutReport[] = [];
   await withRolloutTimeout({ cluster, flags, context }, async (signal) => {
     const selected =
       namedComponent === undefined
@@ -349,13 +341,13 @@ async function reset(
     return printObject(context, format, { schema: 1, cluster: cluster.name, reset: resetReports });
   }
   for (const { component, nodes, ms } of resetReports) {
-    show(
+    printOut(
       context,
       `restored the installed ${component} on ${joinNodeNames(nodes)} · ${formatSeconds(ms)}\n`,
     );
   }
   if (resetReports.length === 0)
-    show(context, 'nothing to reset: all nodes run the installed code\n');
+    printOut(context, 'nothing to reset: all nodes run the installed code\n');
 }
 
 /** Returns a filter that excludes the components that do not run on a node, if any nodes are named. */
@@ -376,7 +368,7 @@ async function findNodesWithDevCode(
     .map(({ name }) => name);
 }
 
-function joinNodeNames(nodes: RollReport['nodes']): string {
+function joinNodeNames(nodes: CodeRolloutReport['nodes']): string {
   return nodes.map(({ node }) => node).join(' ');
 }
 

@@ -4,14 +4,14 @@ import type { ClusterPlan, Garbage } from '@corral/cluster';
 import { ClusterError, shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
-import { show } from '../context/context.js';
-import { folderBytes } from '../context/disk.js';
+import { printOut } from '../context/context.js';
+import { diskUsage } from '../context/disk.js';
 import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
-import { pluralize, size } from '../render/table.js';
-import { outputForm } from '../options/forms.js';
+import { pluralize, formatBytes } from '../render/table.js';
+import { readOutputFormat } from '../options/forms.js';
 import type { CommonOptions } from '../options/forms.js';
-import { clusterName, openCluster, progressOf } from '../options/options.js';
+import { resolveClusterName, openCluster, createProgress } from '../options/options.js';
 
 export type DownFlags = CommonOptions & {
   readonly all?: boolean;
@@ -32,7 +32,7 @@ export async function runDown(
   flags: DownFlags,
   context: Context,
 ): Promise<void> {
-  const format = outputForm(flags);
+  const format = readOutputFormat(flags);
   const isAll = flags.all === true;
   if (isAll && name !== undefined) {
     throw new UsageError(`specify either a cluster name ("${name}") or --all, not both`);
@@ -51,11 +51,11 @@ export async function runDown(
   const results: RemovalResult[] = [];
   for (const cluster of clusters) results.push(await removeCluster(cluster, flags, context));
   if (format === 'table') {
-    if (results.length === 0) show(context, isAll ? 'no clusters\n' : 'nothing to remove\n');
+    if (results.length === 0) printOut(context, isAll ? 'no clusters\n' : 'nothing to remove\n');
     return;
   }
   const emptyResult: RemovalResult = {
-    name: clusterName(name, flags, context),
+    name: resolveClusterName(name, flags, context),
     removed: false,
     nodes: 0,
     bytes: 0,
@@ -83,7 +83,7 @@ async function openIfExists(
       details: error.details,
       remedies: [
         ...remedies,
-        `corral down ${shellQuote(clusterName(name, flags, context))} --if-exists  # succeed even if it does not exist`,
+        `corral down ${shellQuote(resolveClusterName(name, flags, context))} --if-exists  # succeed even if it does not exist`,
       ],
     });
   }
@@ -95,22 +95,22 @@ async function removeCluster(
   context: Context,
 ): Promise<RemovalResult> {
   const nodes = plannedNodes(cluster);
-  const bytes = await folderBytes(cluster.folder);
+  const bytes = await diskUsage(cluster.folder);
   const dryRun = flags.dryRun === true;
   const startedAt = performance.now();
   if (!dryRun) {
-    const progress = progressOf(flags, context, `corral down ${cluster.name}`);
+    const progress = createProgress(flags, context, `corral down ${cluster.name}`);
     await progress.during('removing', cluster.down());
   }
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
   const clusterSuffix = flags.all === true ? ` of ${cluster.name}` : '';
-  if (outputForm(flags) === 'table') {
-    show(
+  if (readOutputFormat(flags) === 'table') {
+    printOut(
       context,
       dryRun
         ? `would remove ${pluralize(nodes.length, 'node')} of ${cluster.name} ` +
-            `(${nodes.map((node) => node.name).join(' ')}), ${size(bytes)} in ${cluster.folder}\n`
-        : `removed ${pluralize(nodes.length, 'node')}${clusterSuffix}, ${size(bytes)} in ${seconds} s; nothing left behind\n`,
+            `(${nodes.map((node) => node.name).join(' ')}), ${formatBytes(bytes)} in ${cluster.folder}\n`
+        : `removed ${pluralize(nodes.length, 'node')}${clusterSuffix}, ${formatBytes(bytes)} in ${seconds} s; nothing left behind\n`,
     );
   }
   return { name: cluster.name, removed: !dryRun, nodes: nodes.length, bytes };
@@ -131,13 +131,13 @@ export async function runStop(
   flags: CommonOptions,
   context: Context,
 ): Promise<void> {
-  const format = outputForm(flags);
+  const format = readOutputFormat(flags);
   const cluster = await openCluster(name, flags, context);
-  const progress = progressOf(flags, context, `corral stop ${cluster.name}`);
+  const progress = createProgress(flags, context, `corral stop ${cluster.name}`);
   await progress.during('stopping', cluster.stop(progress.on));
   if (format === 'table') {
     const hint: Hint = `to restart it: corral start ${cluster.name}`;
-    show(context, `stopped ${cluster.name}; ${hint}\n`);
+    printOut(context, `stopped ${cluster.name}; ${hint}\n`);
     return;
   }
   await printObject(context, format, await cluster.status());
@@ -147,16 +147,16 @@ export async function runGc(
   flags: CommonOptions & { readonly dryRun?: boolean },
   context: Context,
 ): Promise<void> {
-  const format = outputForm(flags);
+  const format = readOutputFormat(flags);
   const dryRun = flags.dryRun === true;
   const { environment } = context;
   const garbage = await collectGarbage(context.home, { dryRun, environment });
   if (format !== 'table') return printObject(context, format, { ...garbage, dryRun });
-  show(context, garbageText(garbage, dryRun));
+  printOut(context, describeGarbage(garbage, dryRun));
 }
 
 /** Summarizes the garbage that was found, and names the clusters that are already shutting down by themselves. */
-export function garbageText(garbage: Garbage, dryRun: boolean): string {
+export function describeGarbage(garbage: Garbage, dryRun: boolean): string {
   const killVerb = dryRun ? 'would kill' : 'killed';
   const partialClusters =
     garbage.clusters.length === 0

@@ -8,12 +8,12 @@ import { describeOmission, writers } from '@corral/export';
 import type { ExportedCluster, ExportedFile, Omission } from '@corral/export';
 import { ClusterError, errorMessage, shellQuote } from '@corral/kit';
 import type { Context } from '../context/context.js';
-import { show, tell } from '../context/context.js';
+import { printOut, printErr } from '../context/context.js';
 import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
-import { outputForm } from '../options/forms.js';
+import { readOutputFormat } from '../options/forms.js';
 import type { CommonOptions } from '../options/forms.js';
-import { openCluster, storeOf } from '../options/options.js';
+import { openCluster, readStore } from '../options/options.js';
 
 export type ExportFlags = CommonOptions & {
   readonly store?: string;
@@ -29,14 +29,14 @@ export async function runExport(
   context: Context,
 ): Promise<void> {
   if (target === undefined) return exportDataOnly(flags, context);
-  const format = outputForm(flags);
+  const format = readOutputFormat(flags);
   const write = Object.hasOwn(writers, target) ? writers[target] : undefined;
   if (write === undefined) {
     throw new UsageError(
       `unknown export target "${target}"; expected one of: ${Object.keys(writers).join(', ')}`,
     );
   }
-  const store = storeOf(flags.store);
+  const store = readStore(flags.store);
   const cluster = await openCluster(name, flags, context);
   const exported = await cluster.exported({ store });
   const dir = flags.out === undefined ? undefined : resolve(context.folder, flags.out);
@@ -53,7 +53,7 @@ export async function runExport(
       ? withoutData
       : write(
           await exportWithData(cluster, exported, resolve(context.folder, flags.data), {
-            beside: dir,
+            outDir: dir,
             context,
           }),
         );
@@ -69,7 +69,7 @@ export async function runExport(
     return;
   }
   if (dir === undefined) context.streams.stdout(files[0].text);
-  else for (const file of files) show(context, `${join(dir, file.name)}\n`);
+  else for (const file of files) printOut(context, `${join(dir, file.name)}\n`);
   if (flags.quiet !== true) printOmissions(omissions, context);
 }
 
@@ -82,9 +82,9 @@ async function exportDataOnly(flags: ExportFlags, context: Context): Promise<voi
       `specify a target (${targets}), or use --data DIR without --out to export only the data`,
     );
   }
-  const format = outputForm(flags);
+  const format = readOutputFormat(flags);
   const cluster = await openCluster(undefined, flags, context);
-  const store = storeOf(flags.store) ?? (cluster.plan.etcd === undefined ? 'corral' : 'etcd');
+  const store = readStore(flags.store) ?? (cluster.plan.etcd === undefined ? 'corral' : 'etcd');
   const dir = resolve(context.folder, data);
   const { environment, signal } = context;
   const options = { folder: dir, store, isAlone: true, signal };
@@ -98,12 +98,12 @@ async function exportDataOnly(flags: ExportFlags, context: Context): Promise<voi
     });
     return;
   }
-  show(context, `${dir}\n`);
+  printOut(context, `${dir}\n`);
   if (flags.quiet === true) return;
   const quotedDir = shellQuote(data);
   const startCommand =
     store === 'etcd' ? `etcd --data-dir ${quotedDir}` : `corral up NAME --from ${quotedDir}`;
-  tell(context, `to start from this data: ${startCommand}\n`);
+  printErr(context, `to start from this data: ${startCommand}\n`);
   printOmissions(omissions, context);
 }
 
@@ -115,7 +115,7 @@ async function exportWithData(
   cluster: Cluster,
   exported: ExportedCluster,
   dir: string,
-  { beside: outDir, context }: { readonly beside: string | undefined; readonly context: Context },
+  { outDir, context }: { readonly outDir: string | undefined; readonly context: Context },
 ): Promise<ExportedCluster> {
   const store = exported.store.kind;
   const { environment, signal } = context;
@@ -158,5 +158,5 @@ function cannotWriteError(dir: string, reason: string, cause?: unknown): Cluster
 function printOmissions(omissions: readonly Omission[], context: Context): void {
   if (omissions.length === 0) return;
   const lines = omissions.map((omission) => `  ${describeOmission(omission)}\n`);
-  tell(context, `not carried over:\n${lines.join('')}`);
+  printErr(context, `not carried over:\n${lines.join('')}`);
 }

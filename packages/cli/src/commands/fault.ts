@@ -1,29 +1,40 @@
 // Implements `corral fault`, which injects, heals and lists faults. The commands are defined in
 // tree/fault.ts.
-import { age, linksOfMembers, nameFlag } from '@corral/cluster';
+import { formatAge, listMemberLinks, nameFlag } from '@corral/cluster';
 import type { Cluster, ClusterStatus, FaultOptions } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import type { Hint, Remedy } from '@corral/kit';
-import { readFault } from '@corral/trials';
+import { parseFault } from '@corral/trials';
 import {
-  client,
+  clientEndpoint,
   linkFaults,
   linksBetween,
-  measures,
+  faultParameters,
   nodeFaults,
-  whyNot,
+  getUnsupportedReason,
 } from '@corral/trials/faults';
-import type { FaultRecord, LinkFaultKind, LinkName, NodeFaultKind } from '@corral/trials/faults';
+import type {
+  FaultRecord,
+  LinkFaultKind,
+  DirectedLink,
+  NodeFaultKind,
+} from '@corral/trials/faults';
 import type { Context } from '../context/context.js';
-import { show, tell } from '../context/context.js';
+import { printOut, printErr } from '../context/context.js';
 import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
-import { endOf, whereOf } from '../render/status.js';
-import { table } from '../render/table.js';
-import { listForms, outputForm } from '../options/forms.js';
+import { formatFaultExpiry, formatFaultTarget } from '../render/status.js';
+import { formatTable } from '../render/table.js';
+import { listFormats, readOutputFormat } from '../options/forms.js';
 import type { CommonOptions } from '../options/forms.js';
-import { duration, findNode, openCluster, progressOf, rate } from '../options/options.js';
-import { report, settleMs, succession } from '../view/report.js';
+import {
+  readDuration,
+  findNode,
+  openCluster,
+  createProgress,
+  readRate,
+} from '../options/options.js';
+import { reportAction, settleTimeoutMs, describeNewLeader } from '../view/report.js';
 
 export type FaultFlags = CommonOptions & {
   readonly for?: string;
@@ -39,7 +50,7 @@ export type FaultFlags = CommonOptions & {
   readonly check?: boolean;
 };
 
-export async function breakNode(
+export async function injectNodeFault(
   kind: NodeFaultKind,
   target: string,
   flags: FaultFlags,
@@ -49,15 +60,21 @@ export async function breakNode(
   if (kind !== 'pause' && target === 'discovery') {
     if (isValidateOnly(flags)) return;
     await cluster.inject({ kind: 'discovery' }, { forMs: readHealAfterMs(flags.for) });
-    await report(cluster, await cluster.status(), 'the discovery service is down', flags, context);
+    await reportAction(
+      cluster,
+      await cluster.status(),
+      'the discovery service is down',
+      flags,
+      context,
+    );
     return;
   }
   const node = await findNode(cluster, target);
   const previousRole = node.raft === null ? node.role : `${node.raft.role}, term ${node.raft.term}`;
   await injectAndReport(cluster, flags, context, {
     inject: (options) => cluster.inject({ kind, node: node.name }, options),
-    what: `${nodeFaults[kind].past} ${node.name} (${previousRole})`,
-    lost: node.name,
+    description: `${nodeFaults[kind].past} ${node.name} (${previousRole})`,
+    lostNode: node.name,
     losesLeader: node.raft?.role === 'leader',
   });
 }
@@ -73,7 +90,7 @@ function isValidateOnly(flags: FaultFlags): boolean {
 
 /** Parses `--for`. Returns 0, which means never, if the option is absent. An explicit zero is a usage error. */
 function readHealAfterMs(text: string | undefined): number {
-  const forMs = duration('--for', text);
+  const forMs = readDuration('--for', text);
   if (text === undefined || forMs > 0) return forMs;
   throw new UsageError(
     `--for ${text}: the duration must be greater than zero; omit --for to keep the fault until you heal it`,
@@ -84,7 +101,7 @@ function readHealAfterMs(text: string | undefined): number {
  * Requests a clock or disk fault. No runtime can simulate these, so the cluster rejects the request
  * and explains why.
  */
-export async function breakMachine(
+export async function injectHostFault(
   kind: 'clock' | 'disk',
   target: string,
   flags: FaultFlags,
@@ -101,7 +118,8 @@ export async function partition(
 ): Promise<void> {
   const [first = ''] = args;
   // Also accept a single `FROM:TO` link, like the other link faults.
-  if (args.length === 1 && first.includes(':')) return breakLink('cut', first, flags, context);
+  if (args.length === 1 && first.includes(':'))
+    return injectLinkFault('cut', first, flags, context);
   const cluster = await openCluster(undefined, flags, context);
   const [a, b] = await readGroups(cluster, args);
   const oneWay = flags.oneWay === true;
@@ -118,8 +136,8 @@ export async function partition(
   const losesQuorum = reachableCount <= central.length / 2;
   await injectAndReport(cluster, flags, context, {
     inject: (options) => cluster.inject({ kind: 'cut', links }, options),
-    what: `${a.join(',')} ${oneWay ? '-x>' : '-x-'} ${b.join(',')}`,
-    lost: losesQuorum && leader !== null ? leader : undefined,
+    description: `${a.join(',')} ${oneWay ? '-x>' : '-x-'} ${b.join(',')}`,
+    lostNode: losesQuorum && leader !== null ? leader : undefined,
     losesLeader: losesQuorum,
   });
   warnOfUnaffectedAddresses(cluster, links, context);
@@ -131,44 +149,46 @@ export async function partition(
  */
 function warnOfUnaffectedAddresses(
   cluster: Cluster,
-  links: readonly LinkName[],
+  links: readonly DirectedLink[],
   context: Context,
 ): void {
-  const involvesClient = links.some(({ from, to }) => from === client || to === client);
+  const involvesClient = links.some(
+    ({ from, to }) => from === clientEndpoint || to === clientEndpoint,
+  );
   if (!involvesClient || cluster.plan.runtime !== 'docker') return;
   const example = cluster.plan.nodes[0]?.address ?? '';
-  tell(
+  printErr(
     context,
     `this fault affects connections to the addresses from "corral env", but not to those that members advertise (such as ${example})\n`,
   );
 }
 
 export async function isolate(target: string, flags: FaultFlags, context: Context): Promise<void> {
-  if (target === client) return partition([client], flags, context);
+  if (target === clientEndpoint) return partition([clientEndpoint], flags, context);
   const cluster = await openCluster(undefined, flags, context);
   const node = await findNode(cluster, target);
   await injectAndReport(cluster, flags, context, {
     inject: (options) => cluster.isolate(node.name, options),
-    what: `isolated ${node.name}`,
-    lost: node.name,
+    description: `isolated ${node.name}`,
+    lostNode: node.name,
     losesLeader: node.raft?.role === 'leader',
   });
 }
 
 export async function loseLeader(flags: FaultFlags, context: Context): Promise<void> {
   const cluster = await openCluster(undefined, flags, context);
-  linksOfMembers(cluster.plan);
+  listMemberLinks(cluster.plan);
   if (isValidateOnly(flags)) return;
   const inject = (options: FaultOptions) => cluster.loseLeader(options);
-  const { status, ended: healedNote } = await injectAndSettle(cluster, flags, context, { inject });
+  const { status, healedNote } = await injectAndSettle(cluster, flags, context, { inject });
   const { leader } = status;
   const leaderNote = leader === null ? ' · no leader' : ` · ${leader} has not stepped down yet`;
   const message = `cut all links between central nodes${healedNote === '' ? leaderNote : healedNote}`;
-  await report(cluster, status, message, flags, context);
+  await reportAction(cluster, status, message, flags, context);
 }
 
 /** Injects a fault into the traffic from one node to another. */
-export async function breakLink(
+export async function injectLinkFault(
   kind: LinkFaultKind,
   text: string,
   flags: FaultFlags,
@@ -186,31 +206,32 @@ export async function breakLink(
   }
   const cluster = await openCluster(undefined, flags, context);
   const links = await readLinks(cluster, text);
-  const spec = readFault({ kind, links, ...Object.fromEntries(amounts) });
+  const spec = parseFault({ kind, links, ...Object.fromEntries(amounts) });
   const linkText = `${links[0]?.from ?? ''} -> ${links.map(({ to }) => to).join(',')}`;
   if (amounts.length === 0) {
     await injectAndReport(cluster, flags, context, {
       inject: (options) => cluster.inject(spec, options),
-      what: `${linkText} ${linkFaults[kind].past}`,
+      description: `${linkText} ${linkFaults[kind].past}`,
     });
     warnOfUnaffectedAddresses(cluster, links, context);
     return;
   }
   // A fault that the runtime does not support falls through to `inject`, which rejects it and
   // explains why.
-  if (isValidateOnly(flags) && whyNot(spec, cluster.plan.runtime) === undefined) return;
+  if (isValidateOnly(flags) && getUnsupportedReason(spec, cluster.plan.runtime) === undefined)
+    return;
   await cluster.inject(spec, { forMs: readHealAfterMs(flags.for) });
   const effect = kind === 'drop' ? `drops ${amountText} of its packets` : `slowed: ${amountText}`;
-  await report(cluster, await cluster.status(), `${linkText} ${effect}`, flags, context);
+  await reportAction(cluster, await cluster.status(), `${linkText} ${effect}`, flags, context);
   warnOfUnaffectedAddresses(cluster, links, context);
 }
 
 /** Parses the option for a fault parameter, such as `--delay` or `--loss`. Throws UsageError. */
-function readMeasure(name: keyof typeof measures, flags: FaultFlags): number | undefined {
-  const { flag, value } = measures[name];
+function readMeasure(name: keyof typeof faultParameters, flags: FaultFlags): number | undefined {
+  const { flag, value } = faultParameters[name];
   const [option, text] = [`--${flag}`, flags[flag]];
-  if (value === 'duration') return duration(option, text);
-  if (value === 'rate') return rate(option, text);
+  if (value === 'duration') return readDuration(option, text);
+  if (value === 'rate') return readRate(option, text);
   const percent = Number(/^(\d{1,3}(?:\.\d+)?)%$/.exec(text ?? '')?.[1] ?? 0);
   if (percent > 0 && percent <= 100) return percent / 100;
   throw new UsageError(
@@ -234,10 +255,10 @@ export async function heal(
   const hasFaults = (await cluster.faults()).length > 0;
   const status = await withSettlingProgress(flags, context, async () => {
     await cluster.heal(healTarget);
-    return cluster.settle({ withinMs: settleMs });
+    return cluster.settle({ withinMs: settleTimeoutMs });
   });
   const message = hasFaults ? `healed ${target ?? 'everything'}` : 'no active faults to heal';
-  await report(cluster, status, message, flags, context);
+  await reportAction(cluster, status, message, flags, context);
 }
 
 /**
@@ -260,7 +281,7 @@ async function resolveHealTarget(
 type Injection = {
   readonly inject: (options: FaultOptions) => Promise<FaultRecord | undefined>;
   /** A node that should no longer be the leader once the cluster has settled. */
-  readonly lost?: string | undefined;
+  readonly lostNode?: string | undefined;
 };
 
 /** Injects a fault and prints the resulting cluster status. */
@@ -268,16 +289,22 @@ async function injectAndReport(
   cluster: Cluster,
   flags: FaultFlags,
   context: Context,
-  fault: Injection & { readonly what: string; readonly losesLeader?: boolean },
+  fault: Injection & { readonly description: string; readonly losesLeader?: boolean },
 ): Promise<void> {
   if (isValidateOnly(flags)) return;
   const startedAt = performance.now();
-  const { status, ended: healedNote } = await injectAndSettle(cluster, flags, context, fault);
+  const { status, healedNote } = await injectAndSettle(cluster, flags, context, fault);
   const leaderNote =
     fault.losesLeader === true && flags.wait !== false
-      ? succession(status, startedAt, fault.lost)
+      ? describeNewLeader(status, startedAt, fault.lostNode)
       : '';
-  await report(cluster, status, `${fault.what}${leaderNote}${healedNote}`, flags, context);
+  await reportAction(
+    cluster,
+    status,
+    `${fault.description}${leaderNote}${healedNote}`,
+    flags,
+    context,
+  );
 }
 
 /**
@@ -288,17 +315,18 @@ async function injectAndSettle(
   cluster: Cluster,
   flags: FaultFlags,
   context: Context,
-  { inject, lost: lostNode }: Injection,
-): Promise<{ readonly status: ClusterStatus; readonly ended: string }> {
+  { inject, lostNode }: Injection,
+): Promise<{ readonly status: ClusterStatus; readonly healedNote: string }> {
   const forMs = readHealAfterMs(flags.for);
   let healedNote = '';
   const status = await withSettlingProgress(flags, context, async () => {
     const record = await inject({ forMs });
     if (flags.wait === false) return cluster.status();
     const until = record?.until ?? null;
-    const remainingMs = until === null ? settleMs : Date.parse(until) - systemClock.wallTime();
+    const remainingMs =
+      until === null ? settleTimeoutMs : Date.parse(until) - systemClock.wallTime();
     const settledStatus = await cluster.settle({
-      withinMs: Math.max(0, Math.min(settleMs, remainingMs)),
+      withinMs: Math.max(0, Math.min(settleTimeoutMs, remainingMs)),
       ...(lostNode === undefined ? {} : { lost: lostNode }),
     });
     const isHealed =
@@ -306,7 +334,7 @@ async function injectAndSettle(
     if (isHealed) healedNote = ` · already healed automatically (--for ${flags.for ?? ''})`;
     return settledStatus;
   });
-  return { status, ended: healedNote };
+  return { status, healedNote };
 }
 
 /** Shows a spinner during `work`, because verifying a fault and waiting for an election take seconds. */
@@ -315,7 +343,7 @@ function withSettlingProgress(
   context: Context,
   work: () => Promise<ClusterStatus>,
 ): Promise<ClusterStatus> {
-  return progressOf(flags, context, 'corral fault').during('settling', work());
+  return createProgress(flags, context, 'corral fault').during('settling', work());
 }
 
 export async function runFaultList(
@@ -323,7 +351,7 @@ export async function runFaultList(
   flags: FaultFlags,
   context: Context,
 ): Promise<void> {
-  const format = outputForm(flags, listForms);
+  const format = readOutputFormat(flags, listFormats);
   const faults = await (await openCluster(name, flags, context)).faults();
   if (format === 'json' || format === 'yaml') {
     await printObject(context, format, faults);
@@ -334,7 +362,7 @@ export async function runFaultList(
     return;
   }
   if (faults.length === 0) {
-    show(context, 'none\n');
+    printOut(context, 'none\n');
     return;
   }
   const wallTime = systemClock.wallTime();
@@ -342,20 +370,20 @@ export async function runFaultList(
   const rows = faults.map((fault) => [
     String(fault.id),
     fault.spec.kind,
-    whereOf(fault),
-    age(fault.since, wallTime),
-    endOf(fault, wallTime),
+    formatFaultTarget(fault),
+    formatAge(fault.since, wallTime),
+    formatFaultExpiry(fault, wallTime),
     ...(wide ? [fault.since, fault.until ?? '-'] : []),
   ]);
   const header = ['ID', 'FAULT', 'WHERE', 'AGE', 'ENDS', ...(wide ? ['SINCE', 'UNTIL'] : [])];
-  show(context, `${table([header, ...rows])}\n`);
+  printOut(context, `${formatTable([header, ...rows])}\n`);
 }
 
 /**
  * Parses `FROM:TO`, where each end is a node name, a role or `clientEndpoint`. `FROM` alone means
  * its links to all other nodes.
  */
-async function readLinks(cluster: Cluster, text: string): Promise<readonly LinkName[]> {
+async function readLinks(cluster: Cluster, text: string): Promise<readonly DirectedLink[]> {
   const [first = '', second, extra] = text.split(':');
   if (extra !== undefined || first === '' || second === '') {
     throw new UsageError(`${text} is not a link: expected FROM:TO, such as n1:n3`);

@@ -2,7 +2,7 @@
 // and commands that need a fleet machine run on the corresponding node.
 import { nameFlag } from '@corral/cluster';
 import type { Cluster, ClusterStatus, NodeAccess } from '@corral/cluster';
-import { fleetKeyPrefix, withoutFleetctl } from '@corral/cluster/fleet';
+import { fleetKeyPrefix, withoutFleetctlVariables } from '@corral/cluster/fleet';
 import {
   readCommandLine,
   runFleetctl as runProgram,
@@ -15,7 +15,7 @@ import { UsageError } from '../render/error.js';
 import type { CommonOptions } from '../options/forms.js';
 import { findNode, openCluster } from '../options/options.js';
 import { centralUrls, explainFailure, requireRunning } from './etcdctl/etcdctl.js';
-import { viewOf } from '../view/report.js';
+import { loadStatusView } from '../view/report.js';
 
 /** fleetctl flags that would select a different fleet. */
 const connectionFlags = ['endpoint', 'driver', 'tunnel', 'etcd-key-prefix', 'experimental-api'];
@@ -38,7 +38,7 @@ export async function runFleetctl(
     return 0;
   }
   const cluster = await openCluster(undefined, flags, context, 'ambiguous');
-  const view = await viewOf(cluster, await cluster.status({ units: false }));
+  const view = await loadStatusView(cluster, await cluster.status({ units: false }));
   requireRunning(view.status);
   await requireFleet(cluster, view.status);
   const { stdout, stderr, stdin } = context.ends;
@@ -48,7 +48,7 @@ export async function runFleetctl(
     input: stdin ?? process.stdin,
     output: stdout,
     environment: {
-      ...withoutFleetctl(context.environment),
+      ...withoutFleetctlVariables(context.environment),
       FLEETCTL_DRIVER: 'etcd',
       FLEETCTL_ENDPOINT: centralUrls(view).join(','),
       FLEETCTL_ETCD_KEY_PREFIX: fleetKeyPrefix(cluster.plan),

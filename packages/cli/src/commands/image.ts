@@ -11,17 +11,17 @@ import {
   removeImages,
 } from '@corral/cluster/images';
 import type { BuiltImage, ImageTarget, StoredImage } from '@corral/cluster/images';
-import { age } from '@corral/cluster';
+import { formatAge } from '@corral/cluster';
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
-import { show, tell } from '../context/context.js';
+import { printOut, printErr } from '../context/context.js';
 import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
-import { size, table } from '../render/table.js';
-import { listForms, outputForm } from '../options/forms.js';
+import { formatBytes, formatTable } from '../render/table.js';
+import { listFormats, readOutputFormat } from '../options/forms.js';
 import type { CommonOptions } from '../options/forms.js';
-import { progressOf } from '../options/options.js';
+import { createProgress } from '../options/options.js';
 
 export type BuildFlags = CommonOptions & {
   readonly mirror?: string;
@@ -37,10 +37,10 @@ export async function runImageBuild(
   flags: BuildFlags,
   context: Context,
 ): Promise<void> {
-  const format = outputForm(flags);
+  const format = readOutputFormat(flags);
   const targets = args.map(parseImageTarget);
   const engine = await connectEngine(context.environment);
-  const progress = progressOf(flags, context, 'corral image build');
+  const progress = createProgress(flags, context, 'corral image build');
   let built: readonly BuiltImage[];
   try {
     built = await buildImages(engine, {
@@ -50,7 +50,7 @@ export async function runImageBuild(
       base: flags.base,
       pull: flags.pull,
       onStep: progress.on,
-      ...(flags.verbose === true && { onLine: (line) => tell(context, `  | ${line}\n`) }),
+      ...(flags.verbose === true && { onLine: (line) => printErr(context, `  | ${line}\n`) }),
       signal: context.signal,
     });
   } finally {
@@ -59,10 +59,10 @@ export async function runImageBuild(
   if (format !== 'table') return printObject(context, format, built);
   const rows = built.map(({ reference, bytes, cached }) => [
     reference,
-    size(bytes),
+    formatBytes(bytes),
     cached ? 'cached' : 'built',
   ]);
-  show(context, `${table(rows)}\n`);
+  printOut(context, `${formatTable(rows)}\n`);
 }
 
 export async function runImageLoad(
@@ -70,24 +70,24 @@ export async function runImageLoad(
   flags: CommonOptions,
   context: Context,
 ): Promise<void> {
-  const format = outputForm(flags);
+  const format = readOutputFormat(flags);
   const archive = await openArchive(file);
   const engine = await connectEngine(context.environment);
-  const progress = progressOf(flags, context, 'corral image load');
+  const progress = createProgress(flags, context, 'corral image load');
   const loaded = await progress.during('loading', loadImage(engine, archive));
   if (format !== 'table') return printObject(context, format, loaded);
   for (const { reference, current } of loaded) {
-    show(context, `loaded ${reference}${current ? ' (matches this version of Corral)' : ''}\n`);
+    printOut(context, `loaded ${reference}${current ? ' (matches this version of Corral)' : ''}\n`);
   }
   if (!loaded.some(({ current }) => current) && flags.quiet !== true) {
     const hint =
       'no loaded image matches this version of Corral; it will build its own images when it needs them';
-    tell(context, `${hint}\n`);
+    printErr(context, `${hint}\n`);
   }
 }
 
 export async function runImageList(flags: CommonOptions, context: Context): Promise<void> {
-  const format = outputForm(flags, listForms);
+  const format = readOutputFormat(flags, listFormats);
   const images = await listImages(await connectEngine(context.environment));
   if (format === 'json' || format === 'yaml') return printObject(context, format, images);
   if (format === 'name') {
@@ -97,9 +97,9 @@ export async function runImageList(flags: CommonOptions, context: Context): Prom
   const wide = format === 'wide';
   const header = ['IMAGE', 'TAGS', 'SIZE', 'AGE', ...(wide ? ['ID'] : []), ''];
   const rows = images.map((image) => toImageRow(image, wide));
-  show(context, `${table([header, ...rows])}\n`);
+  printOut(context, `${formatTable([header, ...rows])}\n`);
   if (images.length === 0 && flags.quiet !== true) {
-    tell(context, 'no images yet; to build them: corral image build\n' satisfies Hint);
+    printErr(context, 'no images yet; to build them: corral image build\n' satisfies Hint);
   }
 }
 
@@ -108,18 +108,18 @@ export async function runImageRemove(
   flags: RemoveFlags,
   context: Context,
 ): Promise<void> {
-  const format = outputForm(flags);
+  const format = readOutputFormat(flags);
   const isAll = flags.all === true;
   if (isAll === names.length > 0) {
     throw new UsageError('specify either image names (see corral image ls) or --all');
   }
   const engine = await connectEngine(context.environment);
-  const progress = progressOf(flags, context, 'corral image rm');
+  const progress = createProgress(flags, context, 'corral image rm');
   const removal = removeImages(engine, isAll ? { all: isAll } : { names });
   const removed = await progress.during('removing', removal);
   if (format !== 'table') return printObject(context, format, removed);
-  for (const { references } of removed) show(context, `removed ${references.join(' ')}\n`);
-  if (removed.length === 0) show(context, 'no images\n');
+  for (const { references } of removed) printOut(context, `removed ${references.join(' ')}\n`);
+  if (removed.length === 0) printOut(context, 'no images\n');
 }
 
 function toImageRow(image: StoredImage, wide: boolean): readonly string[] {
@@ -127,8 +127,8 @@ function toImageRow(image: StoredImage, wide: boolean): readonly string[] {
   return [
     image.name,
     tags.join(' '),
-    size(image.bytes),
-    age(image.createdAt, systemClock.wallTime()),
+    formatBytes(image.bytes),
+    formatAge(image.createdAt, systemClock.wallTime()),
     ...(wide ? [image.id.replace(/^sha256:/, '').slice(0, 12)] : []),
     image.current ? 'current' : '',
   ];

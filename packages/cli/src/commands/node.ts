@@ -3,19 +3,19 @@ import type { Hint } from '@corral/kit';
 import { explainMissing, nameFlag, urlsForClients } from '@corral/cluster';
 import type { Cluster, NodePlan, NodeStatus } from '@corral/cluster';
 import type { Context } from '../context/context.js';
-import { show } from '../context/context.js';
-import { folderBytes } from '../context/disk.js';
+import { printOut } from '../context/context.js';
+import { diskUsage } from '../context/disk.js';
 import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
 import { renderNodes } from '../render/status.js';
-import { size, table } from '../render/table.js';
-import { bounded } from '../options/bounded.js';
-import { listForms, outputForm } from '../options/forms.js';
+import { formatBytes, formatTable } from '../render/table.js';
+import { withTimeout } from '../options/bounded.js';
+import { listFormats, readOutputFormat } from '../options/forms.js';
 import type { CommonOptions } from '../options/forms.js';
-import { openCluster, progressOf } from '../options/options.js';
-import { userOf } from '../options/user.js';
+import { openCluster, createProgress } from '../options/options.js';
+import { readRootCredentials } from '../options/user.js';
 import type { UserFlags } from '../options/user.js';
-import { report, settleMs, viewOf } from '../view/report.js';
+import { reportAction, settleTimeoutMs, loadStatusView } from '../view/report.js';
 
 export type AddFlags = UserFlags & { readonly role: string; readonly timeout?: string };
 export type RemoveFlags = UserFlags & { readonly dryRun?: boolean };
@@ -25,12 +25,12 @@ export async function runNodeList(
   flags: CommonOptions,
   context: Context,
 ): Promise<void> {
-  const format = outputForm(flags, listForms);
+  const format = readOutputFormat(flags, listFormats);
   const status = await (await openCluster(name, flags, context)).status();
   if (format === 'json' || format === 'yaml') await printObject(context, format, status.nodes);
   else if (format === 'name') {
     for (const node of status.nodes) context.streams.stdout(`${node.name}\n`);
-  } else show(context, renderNodes(status, context, format === 'wide'));
+  } else printOut(context, renderNodes(status, context, format === 'wide'));
 }
 
 /** Prints a node's status, together with details from the plan and its disk usage. */
@@ -39,7 +39,7 @@ export async function runInspect(
   flags: CommonOptions,
   context: Context,
 ): Promise<void> {
-  const format = outputForm(flags);
+  const format = readOutputFormat(flags);
   const cluster = await openCluster(undefined, flags, context);
   const node = await cluster.resolve(target);
   const plan = cluster.plan.nodes.find((candidate) => candidate.name === node.name);
@@ -48,7 +48,7 @@ export async function runInspect(
     machineId: plan?.machineId ?? null,
     cloudConfig: plan?.cloudConfig.file ?? null,
     log: cluster.access(node, context.environment).logPlace,
-    diskBytes: node.root === null ? null : await folderBytes(node.root),
+    diskBytes: node.root === null ? null : await diskUsage(node.root),
   };
   if (format === 'table') await printNode(cluster, node, details, context);
   else await printObject(context, format, { ...node, ...details });
@@ -66,7 +66,7 @@ async function printNode(
   context: Context,
 ): Promise<void> {
   const { raft } = node;
-  const missing = explainMissing(await viewOf(cluster)).missing.find(
+  const missing = explainMissing(await loadStatusView(cluster)).missing.find(
     (entry) => entry.node === node.name,
   );
   const rows: readonly (readonly [string, string | number | null])[] = [
@@ -89,43 +89,43 @@ async function printNode(
     ['faults', node.faults.join(' ') || null],
     ['cloud-config', details.cloudConfig],
     ['root', node.root],
-    ['disk', details.diskBytes === null ? null : size(details.diskBytes)],
+    ['disk', details.diskBytes === null ? null : formatBytes(details.diskBytes)],
     ['log', details.log],
     ...node.units.flatMap(({ name, state, reason, warnings = [] }) => [
       ['unit', `${name} ${state}${reason === undefined ? '' : `: ${reason}`}`] as const,
       ...warnings.map((warning) => ['', warning] as const),
     ]),
   ];
-  show(context, `${table(rows.map(([key, value]) => [key, String(value ?? '-')]))}\n`);
+  printOut(context, `${formatTable(rows.map(([key, value]) => [key, String(value ?? '-')]))}\n`);
 }
 
 export async function runAdd(flags: AddFlags, context: Context): Promise<void> {
-  outputForm(flags);
+  readOutputFormat(flags);
   const { role } = flags;
   if (role !== 'worker' && role !== 'central') {
     throw new UsageError(`--role ${role}: expected worker or central`);
   }
-  const user = userOf(flags, context);
+  const user = readRootCredentials(flags, context);
   const cluster = await openCluster(undefined, flags, context);
-  const progress = progressOf(flags, context, 'corral node add');
+  const progress = createProgress(flags, context, 'corral node add');
   const cleanupMessage = 'The new node is removed';
   const hint: Hint = `cleanup continues in the background; to check on it: corral node ls${nameFlag(cluster.name)}`;
   context.onLeave({ undoing: cleanupMessage, hint });
   const name = await progress.during(
     `adding a ${role === 'worker' ? 'worker' : 'central node'}`,
-    bounded(
+    withTimeout(
       {
         context,
         timeout: flags.timeout,
-        what: 'corral node add',
-        undoing: cleanupMessage,
+        commandName: 'corral node add',
+        cleanupMessage,
         cluster: () => cluster,
       },
       (signal) => cluster.addNode(role, { signal, user }),
     ),
   );
-  const status = await progress.during('settling', cluster.settle({ withinMs: settleMs }));
-  await report(cluster, status, `added ${name}`, flags, context);
+  const status = await progress.during('settling', cluster.settle({ withinMs: settleTimeoutMs }));
+  await reportAction(cluster, status, `added ${name}`, flags, context);
 }
 
 export async function runRemove(
@@ -133,42 +133,46 @@ export async function runRemove(
   flags: RemoveFlags,
   context: Context,
 ): Promise<void> {
-  const format = outputForm(flags);
+  const format = readOutputFormat(flags);
   const cluster = await openCluster(undefined, flags, context);
   const { name, role, root } = await cluster.resolve(target);
   if (flags.dryRun === true) {
-    const bytes = root === null ? 0 : await folderBytes(root);
+    const bytes = root === null ? 0 : await diskUsage(root);
     const result = { cluster: cluster.name, node: name, role, removed: false, bytes };
     const memberNote = role === 'central' ? '; it would also be removed from the member list' : '';
     if (format !== 'table') await printObject(context, format, result);
-    else show(context, `would remove ${name} (${role}) with ${size(bytes)} of data${memberNote}\n`);
+    else
+      printOut(
+        context,
+        `would remove ${name} (${role}) with ${formatBytes(bytes)} of data${memberNote}\n`,
+      );
     return;
   }
-  const progress = progressOf(flags, context, 'corral node rm');
+  const progress = createProgress(flags, context, 'corral node rm');
   const remove = async () => {
-    await cluster.removeNode(name, progress.on, { user: userOf(flags, context) });
-    return cluster.settle({ withinMs: settleMs });
+    await cluster.removeNode(name, progress.on, { user: readRootCredentials(flags, context) });
+    return cluster.settle({ withinMs: settleTimeoutMs });
   };
   const status = await progress.during(`removing ${name}`, remove());
-  await report(cluster, status, `removed ${name}`, flags, context);
+  await reportAction(cluster, status, `removed ${name}`, flags, context);
 }
 
-export async function runAct(
+export async function runNodeAction(
   action: 'start' | 'stop' | 'restart' | 'reboot' | 'kill',
   target: string,
   flags: CommonOptions,
   context: Context,
 ): Promise<void> {
-  outputForm(flags);
+  readOutputFormat(flags);
   const cluster = await openCluster(undefined, flags, context);
   const { name } = await cluster.resolve(target);
-  const progress = progressOf(flags, context, `corral node ${action}`);
+  const progress = createProgress(flags, context, `corral node ${action}`);
   const perform = async () => {
     if (action === 'kill') await cluster.kill(name);
     else await cluster.act(name, action, progress.on);
     const settleOptions = action === 'stop' || action === 'kill' ? { lost: name } : {};
-    return cluster.settle({ withinMs: settleMs, ...settleOptions });
+    return cluster.settle({ withinMs: settleTimeoutMs, ...settleOptions });
   };
   const status = await progress.during(`${action} ${name}`, perform());
-  await report(cluster, status, `${action}: ${name}`, flags, context);
+  await reportAction(cluster, status, `${action}: ${name}`, flags, context);
 }

@@ -2,7 +2,7 @@
 import { ClusterError } from '@corral/kit';
 import { openInBrowser } from '../context/browser.js';
 import type { Context } from '../context/context.js';
-import { show, tell } from '../context/context.js';
+import { printOut, printErr } from '../context/context.js';
 import type { CommonOptions } from '../options/forms.js';
 import { openCluster } from '../options/options.js';
 
@@ -34,9 +34,9 @@ export async function runOpen(
       },
     );
   }
-  show(context, `${url}\n`);
+  printOut(context, `${url}\n`);
   // Do not open a browser for a script, which only wants the URL.
   const file = context.terminal.screen ? cluster.pageFile() : undefined;
   if (file !== undefined && (await openInBrowser(file, context.environment))) return;
-  if (flags.quiet !== true) tell(context, 'no browser was opened; open this URL manually\n');
+  if (flags.quiet !== true) printErr(context, 'no browser was opened; open this URL manually\n');
 }

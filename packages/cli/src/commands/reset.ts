@@ -4,12 +4,12 @@ import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { describeData, nameFlag } from '@corral/cluster';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
-import { show } from '../context/context.js';
+import { printOut } from '../context/context.js';
 import { printObject } from '../render/objects.js';
 import { pluralize } from '../render/table.js';
-import { outputForm } from '../options/forms.js';
-import { openCluster, progressOf } from '../options/options.js';
-import { userOf } from '../options/user.js';
+import { readOutputFormat } from '../options/forms.js';
+import { openCluster, createProgress } from '../options/options.js';
+import { readRootCredentials } from '../options/user.js';
 import type { UserFlags } from '../options/user.js';
 
 export async function runReset(
@@ -17,21 +17,24 @@ export async function runReset(
   flags: UserFlags,
   context: Context,
 ): Promise<void> {
-  const format = outputForm(flags);
-  const user = userOf(flags, context);
+  const format = readOutputFormat(flags);
+  const user = readRootCredentials(flags, context);
   const cluster = await openCluster(name, flags, context);
   const startedAt = performance.now();
-  const progress = progressOf(flags, context, `corral reset ${cluster.name}`);
+  const progress = createProgress(flags, context, `corral reset ${cluster.name}`);
   const status = await progress.during('resetting', cluster.reset({ user }));
   if (format !== 'table') return printObject(context, format, status);
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
   const nodes = pluralize(status.nodes.length, 'node');
   const keys = status.data === undefined ? 'no keys' : describeData(status.data);
-  show(context, `reset ${cluster.name} in ${seconds} s: ${nodes} up, no faults, ${keys}\n`);
+  printOut(context, `reset ${cluster.name} in ${seconds} s: ${nodes} up, no faults, ${keys}\n`);
 }
 
 /** Returns a note that lists stopped nodes, faults and keys, or an empty string if the cluster is clean. */
-export async function leftInside(cluster: Cluster, { nodes }: ClusterStatus): Promise<string> {
+export async function describeExistingState(
+  cluster: Cluster,
+  { nodes }: ClusterStatus,
+): Promise<string> {
   const { v2Keys, v3Keys, refusal: listError } = await cluster.contents();
   const unhealthyNodes = nodes.filter(
     ({ state, faults }) => state !== 'running' || faults.length > 0,

@@ -1,19 +1,19 @@
 // Implements `corral status` and `corral ls`.
-import { Cluster, age, recoverClusters } from '@corral/cluster';
+import { Cluster, formatAge, recoverClusters } from '@corral/cluster';
 import type { ClusterStatus } from '@corral/cluster';
 import { errorMessage, systemClock } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
-import { show, tell } from '../context/context.js';
-import { folderBytes } from '../context/disk.js';
+import { printOut, printErr } from '../context/context.js';
+import { diskUsage } from '../context/disk.js';
 import { printObject } from '../render/objects.js';
 import { renderStatus } from '../render/status.js';
-import { size, spared, table } from '../render/table.js';
-import { listForms, outputForm } from '../options/forms.js';
-import type { CommonOptions, ListForm } from '../options/forms.js';
+import { formatBytes, dropColumnsToFit, formatTable } from '../render/table.js';
+import { listFormats, readOutputFormat } from '../options/forms.js';
+import type { CommonOptions, ListFormat } from '../options/forms.js';
 import { openCluster } from '../options/options.js';
-import { viewOf } from '../view/report.js';
-import { Standing } from '../view/standing.js';
+import { loadStatusView } from '../view/report.js';
+import { StatusWatcher } from '../view/standing.js';
 import type { StatusView } from '../render/status.js';
 
 export type StatusFlags = CommonOptions & { readonly watch?: boolean };
@@ -30,17 +30,22 @@ export async function runStatus(
   context: Context,
   exit: (code: number) => void,
 ): Promise<void> {
-  const format = outputForm(flags, listForms);
+  const format = readOutputFormat(flags, listFormats);
   const cluster = await openCluster(name, flags, context);
   if (flags.watch !== true) {
-    await printStatus(await withFleet(cluster, await viewOf(cluster)), format, flags, context);
+    await printStatus(
+      await withFleet(cluster, await loadStatusView(cluster)),
+      format,
+      flags,
+      context,
+    );
     return;
   }
-  const watcher = new Standing(context.signal);
+  const watcher = new StatusWatcher(context.signal);
   let previousSnapshot = '';
   while (!context.signal.aborted) {
     const current = Cluster.attach(context.home, cluster.name);
-    const view = await withFleet(current, await watcher.look(current));
+    const view = await withFleet(current, await watcher.read(current));
     // Ages change constantly, so they do not count as a change. Only a terminal is redrawn to
     // update them.
     const snapshot = JSON.stringify([view.status, view.faults, view.fleet]);
@@ -73,7 +78,7 @@ async function withFleet(cluster: Cluster, view: StatusView): Promise<StatusView
 
 async function printStatus(
   view: StatusView,
-  format: ListForm,
+  format: ListFormat,
   flags: CommonOptions,
   context: Context,
 ): Promise<void> {
@@ -82,11 +87,12 @@ async function printStatus(
     await printObject(context, format, fleet === undefined ? status : { ...status, fleet });
   } else if (format === 'name') {
     for (const node of view.status.nodes) context.streams.stdout(`${node.name}\n`);
-  } else show(context, renderStatus(view, context, format === 'wide' || flags.verbose === true));
+  } else
+    printOut(context, renderStatus(view, context, format === 'wide' || flags.verbose === true));
 }
 
 export async function runList(flags: CommonOptions, context: Context): Promise<void> {
-  const format = outputForm(flags, listForms);
+  const format = readOutputFormat(flags, listFormats);
   await recoverClusters(context.home, context.environment);
   const names = Cluster.list(context.home);
   if (format === 'name') {
@@ -97,7 +103,7 @@ export async function runList(flags: CommonOptions, context: Context): Promise<v
     names.map((name) =>
       summarizeCluster(Cluster.attach(context.home, name)).catch((error: unknown) => {
         // A corrupt cluster must not prevent the others from being listed.
-        tell(context, `${name}: ${errorMessage(error)}\n`);
+        printErr(context, `${name}: ${errorMessage(error)}\n`);
         return undefined;
       }),
     ),
@@ -116,18 +122,20 @@ export async function runList(flags: CommonOptions, context: Context): Promise<v
     status.state,
     `${status.nodes.filter((node) => node.state === 'running').length}/${status.nodes.length}`,
     status.leader ?? '-',
-    age(createdAt, now),
-    size(diskBytes),
+    formatAge(createdAt, now),
+    formatBytes(diskBytes),
     ...(wide ? [dir] : []),
   ]);
   const header = ['NAME', 'RUNTIME', 'STATE', 'NODES', 'LEADER', 'AGE', 'DISK'];
   const allRows = [[...header, ...(wide ? ['DIRECTORY'] : [])], ...rows];
   const { screen, width } = context.terminal;
   const visibleRows =
-    screen && !wide ? spared(allRows, width, { spare: optionalColumns, lastMin: 6 }) : allRows;
-  show(context, `${table(visibleRows)}\n`);
+    screen && !wide
+      ? dropColumnsToFit(allRows, width, { optional: optionalColumns, lastColumnMin: 6 })
+      : allRows;
+  printOut(context, `${formatTable(visibleRows)}\n`);
   if (rows.length === 0 && flags.quiet !== true)
-    tell(context, 'no clusters yet; to boot one: corral up\n' satisfies Hint);
+    printErr(context, 'no clusters yet; to boot one: corral up\n' satisfies Hint);
 }
 
 async function summarizeCluster(cluster: Cluster): Promise<{
@@ -137,6 +145,6 @@ async function summarizeCluster(cluster: Cluster): Promise<{
   readonly folder: string;
 }> {
   const { createdAt } = cluster.plan;
-  const [status, diskBytes] = await Promise.all([cluster.status(), folderBytes(cluster.folder)]);
+  const [status, diskBytes] = await Promise.all([cluster.status(), diskUsage(cluster.folder)]);
   return { status, createdAt, diskBytes, folder: cluster.folder };
 }

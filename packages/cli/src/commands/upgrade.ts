@@ -5,13 +5,13 @@ import type { Cluster, PlannedNode, UpgradePlan, UpgradeReport } from '@corral/c
 import { shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
-import { show, tell } from '../context/context.js';
+import { printOut, printErr } from '../context/context.js';
 import { printObject } from '../render/objects.js';
-import { table } from '../render/table.js';
-import { bounded } from '../options/bounded.js';
-import { outputForm } from '../options/forms.js';
+import { formatTable } from '../render/table.js';
+import { withTimeout } from '../options/bounded.js';
+import { readOutputFormat } from '../options/forms.js';
 import type { CommonOptions } from '../options/forms.js';
-import { openCluster, progressOf } from '../options/options.js';
+import { openCluster, createProgress } from '../options/options.js';
 
 export type UpgradeFlags = CommonOptions & {
   readonly to?: string;
@@ -22,14 +22,14 @@ export type UpgradeFlags = CommonOptions & {
 };
 
 export async function runUpgrade(flags: UpgradeFlags, context: Context): Promise<void> {
-  const format = outputForm(flags);
+  const format = readOutputFormat(flags);
   const cluster = await openCluster(undefined, flags, context);
   const isTable = format !== 'json' && format !== 'yaml';
   if (flags.plan === true) {
     const plan = await withUpgradeOptions(cluster, flags, context, (options) =>
       cluster.upgradePlan(options),
     );
-    if (isTable) show(context, describePlan(plan));
+    if (isTable) printOut(context, describePlan(plan));
     else await printObject(context, format, { schema: 1, cluster: cluster.name, ...plan });
     return;
   }
@@ -38,9 +38,9 @@ export async function runUpgrade(flags: UpgradeFlags, context: Context): Promise
   const report = await withUpgradeOptions(cluster, flags, context, (options) =>
     cluster.upgrade(options),
   ).finally(() => {
-    if (context.signal.aborted) tell(context, `${resumeHint}\n`);
+    if (context.signal.aborted) printErr(context, `${resumeHint}\n`);
   });
-  if (isTable) show(context, formatSummary(report));
+  if (isTable) printOut(context, formatSummary(report));
   else await printObject(context, format, { schema: 1, cluster: cluster.name, ...report });
   context.signal.throwIfAborted();
 }
@@ -52,17 +52,17 @@ function withUpgradeOptions<T>(
   work: (options: Parameters<Cluster['upgrade']>[0]) => Promise<T>,
 ): Promise<T> {
   const { to, from, pull, timeout } = flags;
-  const progress = progressOf(flags, context, 'corral upgrade', 'finishing');
+  const progress = createProgress(flags, context, 'corral upgrade', 'finishing');
   const cleanupMessage =
     'The node in progress was either upgraded or rolled back; the remaining nodes are unchanged';
   const timeoutOptions = {
     context,
     timeout,
-    what: 'corral upgrade',
-    undoing: cleanupMessage,
+    commandName: 'corral upgrade',
+    cleanupMessage,
     cluster: () => cluster,
   };
-  return bounded(timeoutOptions, (signal) =>
+  return withTimeout(timeoutOptions, (signal) =>
     work({ to, from, pull, signal, onProgress: progress.on }),
   ).finally(() => progress.close());
 }
@@ -92,7 +92,7 @@ function describePlan({
   const header = isInProgress
     ? `upgrade to ${version ?? 'the installed programs'} in progress\n`
     : '';
-  return `${header}${table([['NODE', 'ROLE', 'SYSTEM', isInProgress ? 'STATE' : 'PLAN'], ...rows])}\n${notes.map((note) => `${note}\n`).join('')}`;
+  return `${header}${formatTable([['NODE', 'ROLE', 'SYSTEM', isInProgress ? 'STATE' : 'PLAN'], ...rows])}\n${notes.map((note) => `${note}\n`).join('')}`;
 }
 
 function describeSystem({ was, now }: PlannedNode): string {

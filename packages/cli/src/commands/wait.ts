@@ -1,25 +1,30 @@
 // Implements `corral wait`, which waits for a condition and describes the cluster's state if it
 // times out.
 import {
-  couldBeQuicker,
+  canUseQuickFailover,
   describeAlarms,
   explainMissing,
   hasKey,
   nameFlag,
-  slowOf,
+  listSlowNodes,
 } from '@corral/cluster';
 import type { Cluster, ClusterStatus } from '@corral/cluster';
-import { isInState, unitStates, whereIs, withUnitType } from '@corral/cluster/fleet';
+import { isInState, unitStates, describeUnitLocation, withUnitType } from '@corral/cluster/fleet';
 import { ClusterError, errorMessage, poll, systemClock } from '@corral/kit';
-import { quickerWay } from '@corral/trials';
+import { suggestQuickFailover } from '@corral/trials';
 import type { Context } from '../context/context.js';
-import { show } from '../context/context.js';
+import { printOut } from '../context/context.js';
 import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
-import { outputForm } from '../options/forms.js';
+import { readOutputFormat } from '../options/forms.js';
 import type { CommonOptions } from '../options/forms.js';
-import { clusterAmong, duration, openCluster, progressOf } from '../options/options.js';
-import { viewOf } from '../view/report.js';
+import {
+  extractClusterName,
+  readDuration,
+  openCluster,
+  createProgress,
+} from '../options/options.js';
+import { loadStatusView } from '../view/report.js';
 
 export type WaitFlags = CommonOptions & { readonly for: string; readonly timeout: string };
 
@@ -28,7 +33,8 @@ type Condition = (status: ClusterStatus) => boolean | Promise<boolean>;
 const conditions: Readonly<Record<string, Condition>> = {
   ready: (status) => status.state === 'healthy',
   leader: (status) => status.leader !== null,
-  converged: (status) => slowOf(status).length === 0 && new Set(appliedIndexes(status)).size === 1,
+  converged: (status) =>
+    listSlowNodes(status).length === 0 && new Set(appliedIndexes(status)).size === 1,
 };
 
 /** Throws ClusterError E_TIMEOUT, with the cluster's current state, if the condition is not met in time. */
@@ -38,13 +44,13 @@ export async function runWait(
   context: Context,
 ): Promise<void> {
   const isCondition = arg === undefined || Object.hasOwn(conditions, arg);
-  const { rest, options } = clusterAmong(isCondition ? [] : [arg], rawFlags, context);
+  const { rest, options } = extractClusterName(isCondition ? [] : [arg], rawFlags, context);
   const flags = { ...options, for: (isCondition ? arg : rest[0]) ?? rawFlags.for };
-  const format = outputForm(flags);
-  const timeoutMs = duration('--timeout', flags.timeout);
+  const format = readOutputFormat(flags);
+  const timeoutMs = readDuration('--timeout', flags.timeout);
   const cluster = await openCluster(undefined, flags, context);
   const isMet = parseCondition(flags.for, cluster);
-  const progress = progressOf(flags, context, `corral wait ${flags.for}`);
+  const progress = createProgress(flags, context, `corral wait ${flags.for}`);
   const waiting = poll(
     async () => {
       const current = await cluster.status({ units: false });
@@ -60,7 +66,7 @@ export async function runWait(
       const unit = parseUnitCondition(flags.for);
       const unitPlacement =
         unit === undefined ? [] : [await describeUnitPlacement(cluster, unit.name)];
-      const advice = quickerWay(timeoutMs, couldBeQuicker(cluster.plan));
+      const advice = suggestQuickFailover(timeoutMs, canUseQuickFailover(cluster.plan));
       const currentState = [...unitPlacement, await describeState(cluster)].join('; ');
       throw new ClusterError(
         'E_TIMEOUT',
@@ -68,7 +74,7 @@ export async function runWait(
         { cause: error, remedies: [`corral status${nameFlag(cluster.name)}`] },
       );
     });
-  if (format === 'table') show(context, `${flags.for}\n`);
+  if (format === 'table') printOut(context, `${flags.for}\n`);
   else await printObject(context, format, status);
 }
 
@@ -111,7 +117,7 @@ async function isUnitInState(cluster: Cluster, { name, state }: UnitCondition): 
 /** Describes where a unit runs, or why it is not scheduled. */
 async function describeUnitPlacement(cluster: Cluster, name: string): Promise<string> {
   try {
-    return whereIs(await cluster.fleet().status(), name);
+    return describeUnitLocation(await cluster.fleet().status(), name);
   } catch (error) {
     return `cannot determine where ${name} runs: ${errorMessage(error)}`;
   }
@@ -119,7 +125,7 @@ async function describeUnitPlacement(cluster: Cluster, name: string): Promise<st
 
 /** Example: "degraded, leader n1, applied n1:41 n3:41, n2 killed 12 s ago by fault #2". */
 async function describeState(cluster: Cluster): Promise<string> {
-  const view = await viewOf(cluster);
+  const view = await loadStatusView(cluster);
   const { status } = view;
   const applied = status.nodes.flatMap(({ name, raft }) =>
     raft === null ? [] : [`${name}:${raft.applied}`],

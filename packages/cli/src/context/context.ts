@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Ends } from '@corral/cluster';
+import type { Stdio } from '@corral/cluster';
 import { escapeControls, homeDirectory, shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import pc from 'picocolors';
@@ -19,13 +19,13 @@ export type Streams = {
  * The messages for Ctrl-C. `undoing` describes the cleanup that the first Ctrl-C starts. `hint`
  * says how to continue after a second one.
  */
-export type Leave = { readonly undoing: string; readonly hint: Hint };
+export type InterruptNotice = { readonly undoing: string; readonly hint: Hint };
 
 export type Context = {
   readonly streams: Streams;
   readonly terminal: Terminal;
   /** The raw stdio streams, for child processes and for binary data such as archives. */
-  readonly ends: Ends;
+  readonly ends: Stdio;
   /** The working directory, against which relative paths on the host are resolved. */
   readonly folder: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -42,7 +42,7 @@ export type Context = {
    * Sets the messages for Ctrl-C. The first Ctrl-C prints `undoing`, and a second one prints `hint`
    * and exits immediately. Pass undefined when nothing is left to undo.
    */
-  readonly onLeave: (notice: Leave | undefined) => void;
+  readonly onLeave: (notice: InterruptNotice | undefined) => void;
 };
 
 /** Returns Corral's state directory: `$CORRAL_HOME`, or else `corral` in the XDG state directory. */
@@ -58,12 +58,12 @@ export function stateHome(environment: Readonly<Record<string, string | undefine
 }
 
 /** Prints a human-readable result to stdout. Machine-readable data goes directly to `streams.stdout` instead. */
-export function show(context: Context, text: string): void {
+export function printOut(context: Context, text: string): void {
   context.streams.stdout(formatForTerminal(context, text));
 }
 
 /** Prints human-readable progress, hints, warnings and errors to stderr. */
-export function tell(context: Context, text: string): void {
+export function printErr(context: Context, text: string): void {
   context.streams.stderr(formatForTerminal(context, text));
 }
 
@@ -71,7 +71,7 @@ export function tell(context: Context, text: string): void {
  * Rewrites `corral up` in a message as `npx corral up` if Corral was started through npm, so that
  * the user can paste the command.
  */
-export function pasteable({ environment }: Context, text: string): string {
+export function withNpxPrefix({ environment }: Context, text: string): string {
   const script = environment['npm_lifecycle_script'] ?? '';
   if (!/(^|[\s'"])corral($|[\s'"])/.test(script)) return text;
   const npx = findNpxPrefix(environment);
@@ -97,7 +97,7 @@ function findNpxPrefix(environment: Context['environment']): string {
 }
 
 function formatForTerminal(context: Context, text: string): string {
-  const escaped = pasteable(context, printable(text));
+  const escaped = withNpxPrefix(context, escapeForTerminal(text));
   return context.terminal.unicode ? escaped : toAscii(escaped);
 }
 
@@ -116,7 +116,7 @@ export function controlCode(code: string): string {
  * Escapes control characters other than newlines and Corral's own codes, because names and messages
  * may come from untrusted files.
  */
-export function printable(text: string): string {
+export function escapeForTerminal(text: string): string {
   const parts = text.split(controlCodeDelimiter);
   return parts
     .map((part, i) => (i % 2 === 1 ? part : part.split('\n').map(escapeControls).join('\n')))
@@ -129,7 +129,7 @@ type ColorName = (typeof colorNames)[number];
 const colorNames = ['bold', 'dim', 'red', 'green', 'yellow', 'blue', 'magenta', 'cyan'] as const;
 
 /** Returns color functions for text that is passed to `printOut` or `printErr`. */
-export function colours({ terminal }: Context, stream: 'stdout' | 'stderr'): Colors {
+export function createColors({ terminal }: Context, stream: 'stdout' | 'stderr'): Colors {
   const palette = pc.createColors(terminal.colour[stream]);
   const createColorizer = (name: ColorName): Colorize => {
     const [openCode = '', closeCode = ''] = palette[name](' ').split(' ').map(controlCode);

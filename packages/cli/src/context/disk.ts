@@ -7,7 +7,7 @@ import { mountPoints } from '@corral/cluster';
  * Returns the disk usage in bytes, counted like `du`. Skips mount points, which on a node expose
  * the whole host. Files that vanish during the scan count as zero.
  */
-export async function folderBytes(dir: string, mounts = mountPoints()): Promise<number> {
+export async function diskUsage(dir: string, mounts = mountPoints()): Promise<number> {
   return sumDiskUsage(await realpath(dir).catch(() => dir), mounts);
 }
 

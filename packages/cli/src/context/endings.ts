@@ -5,7 +5,7 @@ import { isatty } from 'node:tty';
 // Import only this module, so that `corral --help` does not load all of kit.
 import { systemErrorCode } from '@corral/kit/errors';
 
-import type { Leave } from './context.js';
+import type { InterruptNotice } from './context.js';
 
 type SignalListener = (signal: NodeJS.Signals) => void;
 type MaybeTerminal = { readonly isTTY?: boolean };
@@ -22,7 +22,7 @@ export type InterruptHandlerOptions = {
   readonly ignoresHangUp: boolean;
 };
 
-export class Endings {
+export class InterruptHandler {
   readonly #process: NodeJS.Process;
   readonly #ignoresHangUp: boolean;
   readonly #abortController = new AbortController();
@@ -30,7 +30,7 @@ export class Endings {
   readonly #childListeners = new Set<SignalListener>();
   /** The cause of the interruption. Undefined for Ctrl-C. */
   #cause: InterruptCause | undefined;
-  #notice: Leave | undefined;
+  #notice: InterruptNotice | undefined;
   #expectedNpmSignals: number;
 
   constructor({ process, ignoresHangUp }: InterruptHandlerOptions) {
@@ -55,12 +55,12 @@ export class Endings {
    * Sets the messages for the first Ctrl-C, which starts the cleanup, and for the second, which
    * exits immediately.
    */
-  readonly onLeave = (notice: Leave | undefined): void => {
+  readonly setNotice = (notice: InterruptNotice | undefined): void => {
     this.#notice = notice;
   };
 
   /** Forwards signals to a child process that owns the terminal, until the returned function is called. */
-  readonly onForeign = (listener: SignalListener): (() => void) => {
+  readonly forwardSignals = (listener: SignalListener): (() => void) => {
     if (this.#childListeners.size === 0) this.#process.on('SIGQUIT', this.#forwardSignal);
     this.#childListeners.add(listener);
     return () => {

@@ -11,19 +11,19 @@ const noProxyVariables = ['no_proxy', 'NO_PROXY', 'no_grpc_proxy'] as const;
 const nodeAddressPattern = /^127\.[1-9]\d*\.0\.\d+$/;
 
 /** Returns the name of the first proxy variable that is set. */
-export function proxyIn(environment: Environment): string | undefined {
+export function findProxyVariable(environment: Environment): string | undefined {
   return [...proxyVariables, ...proxyVariables.map((name) => name.toUpperCase())].find(
     (name) => (environment[name] ?? '') !== '',
   );
 }
 
 /** Returns `environment` with the nodes and `urls` added to `no_proxy`, if a proxy is set. */
-export function besideProxies(
+export function withNoProxy(
   environment: Environment,
   plan: Pick<ClusterPlan, 'nodes'>,
   urls: readonly string[] = [],
 ): Environment {
-  if (proxyIn(environment) === undefined) return environment;
+  if (findProxyVariable(environment) === undefined) return environment;
   const hosts = [
     'localhost',
     '127.0.0.1',
@@ -40,12 +40,12 @@ export function besideProxies(
 }
 
 /** Returns the variables that `withNoProxy` would change, as name-value pairs. */
-export function newExceptions(
+export function noProxyChanges(
   environment: Environment,
   plan: Pick<ClusterPlan, 'nodes'>,
   urls?: readonly string[],
 ): readonly (readonly [string, string])[] {
-  const updated = besideProxies(environment, plan, urls);
+  const updated = withNoProxy(environment, plan, urls);
   return noProxyVariables.flatMap((name) => {
     const value = updated[name] ?? '';
     return value === (environment[name] ?? '') ? [] : [[name, value] as const];
@@ -56,7 +56,9 @@ export function newExceptions(
  * Returns the `no_proxy` variables that list nodes of any cluster, as name-value pairs with those
  * addresses removed.
  */
-export function formerExceptions(environment: Environment): readonly (readonly [string, string])[] {
+export function noProxyWithoutNodes(
+  environment: Environment,
+): readonly (readonly [string, string])[] {
   return noProxyVariables.flatMap((name) => {
     const entries = (environment[name] ?? '').split(',');
     const remaining = entries.filter((entry) => !nodeAddressPattern.test(entry));

@@ -10,7 +10,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
  */
 const npmBinPattern = /(^|[\\/])(node_modules[\\/]\.bin|node-gyp-bin)[\\/]?$/;
 
-export function withUsersPath(environment: Environment): Environment {
+export function withUserPath(environment: Environment): Environment {
   const { PATH, npm_config_user_agent: npmUserAgent } = environment;
   // If npm did not start Corral, the user added any such directory on purpose.
   if (PATH === undefined || npmUserAgent === undefined) return environment;

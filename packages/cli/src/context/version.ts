@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 /** The root of the installed package. In a clone, this is `packages/cli`. */
-export const packageFolder = findPackageDir(import.meta.dirname);
+export const packageDir = findPackageDir(import.meta.dirname);
 
 /** Searches upward, because the bundle is at a different depth than this file. */
 function findPackageDir(dir: string): string {
@@ -11,6 +11,6 @@ function findPackageDir(dir: string): string {
 }
 
 export function version(): string {
-  const path = join(packageFolder, 'package.json');
+  const path = join(packageDir, 'package.json');
   return (JSON.parse(readFileSync(path, 'utf8')) as { readonly version: string }).version;
 }

@@ -4,7 +4,7 @@ import { storeUnit } from '@corral/cluster';
 import type { Cluster, NodeStatus } from '@corral/cluster';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Context } from '../context/context.js';
-import { duration } from './options.js';
+import { readDuration } from './options.js';
 
 const logLinesMax = 10;
 const diagnosisTimeoutMs = 2_000;
@@ -14,9 +14,9 @@ export type TimeoutOptions = {
   /** The value of `--timeout`. Undefined means no limit. */
   readonly timeout: string | undefined;
   /** The command to name in the error message, such as `corral up`. */
-  readonly what: string;
+  readonly commandName: string;
   /** A sentence that tells the user what happens to the unfinished work. */
-  readonly undoing: string;
+  readonly cleanupMessage: string;
   /** Returns the cluster, or undefined if it does not exist yet. */
   readonly cluster: () => Cluster | undefined;
 };
@@ -25,7 +25,7 @@ export type TimeoutOptions = {
  * Runs `work` with a signal that aborts on timeout or Ctrl-C. On timeout, throws ClusterError
  * E_TIMEOUT after `work` has cleaned up.
  */
-export async function bounded<T>(
+export async function withTimeout<T>(
   options: TimeoutOptions,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
@@ -41,7 +41,7 @@ async function runWithDeadline<T>(
 ): Promise<T> {
   const { context, timeout } = options;
   if (timeout === undefined) return work(context.signal);
-  const timeoutMs = duration('--timeout', timeout);
+  const timeoutMs = readDuration('--timeout', timeout);
   const deadline = new AbortController();
   let timeoutError: ClusterError | undefined;
   const timer = systemClock.setTimer(timeoutMs, () => {
@@ -60,12 +60,12 @@ async function runWithDeadline<T>(
 }
 
 async function createTimeoutError(options: TimeoutOptions): Promise<ClusterError> {
-  const { what: commandName, timeout = '', undoing: cleanupMessage } = options;
+  const { commandName, timeout = '', cleanupMessage } = options;
   const diagnosis = await Promise.race([
     findSlowNode(options.cluster(), options.context).catch(() => undefined),
     systemClock.sleep(diagnosisTimeoutMs).then(() => undefined),
   ]);
-  const reasonSuffix = diagnosis === undefined ? '' : `; ${diagnosis.why}`;
+  const reasonSuffix = diagnosis === undefined ? '' : `; ${diagnosis.reason}`;
   return new ClusterError(
     'E_TIMEOUT',
     `${commandName} timed out after ${timeout}${reasonSuffix}. ${cleanupMessage}`,
@@ -80,7 +80,7 @@ async function findSlowNode(
   cluster: Cluster | undefined,
   context: Context,
 ): Promise<
-  { readonly node: string; readonly why: string; readonly log: readonly string[] } | undefined
+  { readonly node: string; readonly reason: string; readonly log: readonly string[] } | undefined
 > {
   if (cluster === undefined) return undefined;
   const { nodes, leader } = await cluster.status();
@@ -92,20 +92,20 @@ async function findSlowNode(
   if (slowNode === undefined) return undefined;
   const reason = describeDelay(slowNode, leader);
   const log = await cluster.access(slowNode, context.environment).lastLines(storeUnit, logLinesMax);
-  return { node: slowNode.name, why: reason, log };
+  return { node: slowNode.name, reason, log };
 }
 
 function describeDelay(node: NodeStatus, leader: string | null): string {
   if (node.slowToAnswer === true) return `${node.name} is running, but is slow to respond`;
   if (node.waitsForQuorum === true) return `${node.name} is waiting for a quorum`;
-  if (!isServing(node)) return notReady(node);
+  if (!isServing(node)) return describeNotReady(node);
   return leader === null
     ? 'no leader has been elected yet'
     : `${node.name} serves requests, but the test write has not been confirmed yet`;
 }
 
 /** Prefers the reason that the store's unit reports, because the unit knows what it is waiting for. */
-export function notReady({
+export function describeNotReady({
   name,
   state,
   units,

@@ -41,7 +41,7 @@ export function hasAddress({ template }: EnvTemplate): boolean {
  * Reports whether a template uses `{url}`, `{host}` or `{port}`, which need one port that forwards
  * to a live member.
  */
-export function needSingleAddress(templates: readonly EnvTemplate[]): boolean {
+export function needsSingleAddress(templates: readonly EnvTemplate[]): boolean {
   return templates.some(({ template }) =>
     findPlaceholders(template).some((placeholder) => placeholder !== 'urls'),
   );

@@ -10,18 +10,18 @@ export type CommonOptions = {
 };
 
 /** The formats of commands that list things. Other commands support only `resultFormats`. */
-export const listForms = ['table', 'wide', 'name', 'json', 'yaml'] as const;
+export const listFormats = ['table', 'wide', 'name', 'json', 'yaml'] as const;
 export const resultFormats = ['table', 'json', 'yaml'] as const;
-export type ListForm = (typeof listForms)[number];
-export type ResultForm = (typeof resultFormats)[number];
+export type ListFormat = (typeof listFormats)[number];
+export type ResultFormat = (typeof resultFormats)[number];
 
 /** Parses `-o`. Throws a UsageError that lists the supported formats. */
-export function outputForm(flags: CommonOptions): ResultForm;
-export function outputForm<Format extends string>(
+export function readOutputFormat(flags: CommonOptions): ResultFormat;
+export function readOutputFormat<Format extends string>(
   flags: CommonOptions,
   formats: readonly Format[],
 ): Format;
-export function outputForm(
+export function readOutputFormat(
   { output = 'table' }: CommonOptions,
   formats: readonly string[] = resultFormats,
 ): string {

@@ -1,10 +1,10 @@
 // Parses the option values that several commands share, and selects the cluster that a command
 // applies to.
-import { Cluster, failovers, recoverClusters } from '@corral/cluster';
+import { Cluster, failoverModes, recoverClusters } from '@corral/cluster';
 import type { ClusterSpec, NodeStatus } from '@corral/cluster';
 import { ClusterError, parseDuration, systemClock } from '@corral/kit';
 import type { Context } from '../context/context.js';
-import { tell } from '../context/context.js';
+import { printErr } from '../context/context.js';
 import { ProgressReporter } from '../render/progress.js';
 import type { ProgressOptions } from '../render/progress.js';
 import { UsageError } from '../render/error.js';
@@ -13,7 +13,7 @@ import type { CommonOptions } from './forms.js';
 const nameVariable = 'CORRAL_NAME';
 
 /** Returns the first that is set of the argument, `--name` and `CORRAL_NAME`, or else "default". */
-export function clusterName(
+export function resolveClusterName(
   argument: string | undefined,
   options: CommonOptions,
   context: Context,
@@ -47,7 +47,7 @@ export async function openCluster(
     await recoverClusters(context.home, context.environment);
   }
   const names = Cluster.list(context.home);
-  const { name, why: reason } = await chooseName(names, context);
+  const { name, reason } = await chooseName(names, context);
   if (reason === nameVariable && !names.includes(name)) {
     throw new ClusterError(
       'E_UNKNOWN_CLUSTER',
@@ -59,7 +59,7 @@ export async function openCluster(
   }
   const cluster = Cluster.attach(context.home, name);
   const shouldAnnounce = options.quiet !== true && (announce === 'always' || names.length > 1);
-  if (shouldAnnounce) tell(context, `cluster "${name}" (${reason})\n`);
+  if (shouldAnnounce) printErr(context, `cluster "${name}" (${reason})\n`);
   return cluster;
 }
 
@@ -67,7 +67,10 @@ export async function openCluster(
  * Returns `options` with `name` set from the positional argument. Throws UsageError if the two name
  * different clusters.
  */
-export function named<T extends CommonOptions>(argument: string | undefined, options: T): T {
+export function withClusterName<T extends CommonOptions>(
+  argument: string | undefined,
+  options: T,
+): T {
   const name = explicitName(argument, options);
   return name === undefined ? options : { ...options, name };
 }
@@ -76,7 +79,7 @@ export function named<T extends CommonOptions>(argument: string | undefined, opt
  * Treats an argument that names a cluster and no node as `--name`, as in `logs second` or
  * `env second`. Returns the remaining arguments and the updated options.
  */
-export function clusterAmong<T extends CommonOptions>(
+export function extractClusterName<T extends CommonOptions>(
   args: readonly string[],
   options: T,
   { home }: Context,
@@ -103,20 +106,20 @@ function hasNode(home: string, cluster: string, arg: string): boolean {
 }
 
 /** Accepts both `n1 n2` and `n1,n2`, the syntax of a partition. */
-export function severalNodes(args: readonly string[]): readonly string[] {
+export function splitNodeList(args: readonly string[]): readonly string[] {
   return args.flatMap((arg) => arg.split(',')).filter((arg) => arg !== '');
 }
 
 /** Creates a progress reporter that honors `--quiet`. */
-export function progressOf(
+export function createProgress(
   options: CommonOptions,
   context: Context,
   title: string,
-  interruptedLabel?: ProgressOptions['calledOff'],
+  interruptedLabel?: ProgressOptions['interruptedLabel'],
 ): ProgressReporter {
   return new ProgressReporter({
     context,
-    calledOff: interruptedLabel,
+    interruptedLabel,
     clock: systemClock,
     quiet: options.quiet === true,
     title,
@@ -124,7 +127,7 @@ export function progressOf(
 }
 
 /** Parses a duration into milliseconds, or returns 0 if it is absent. Throws a UsageError that names the option. */
-export function duration(option: string, text: string | undefined): number {
+export function readDuration(option: string, text: string | undefined): number {
   if (text === undefined) return 0;
   const value = parseDuration(text);
   if (value !== undefined) return value;
@@ -135,7 +138,7 @@ export function duration(option: string, text: string | undefined): number {
  * Parses a rate in tc's syntax, such as 1mbit or 64kbit, into bytes per second. Throws a UsageError
  * that names the option.
  */
-export function rate(option: string, text: string | undefined): number | undefined {
+export function readRate(option: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const match = /^(\d+(?:\.\d+)?)(k|m|g)?bit$/.exec(text);
   const factor = { '': 1, k: 1e3, m: 1e6, g: 1e9 }[match?.[2] ?? ''];
@@ -162,11 +165,11 @@ function explicitName(argument: string | undefined, options: CommonOptions): str
 async function chooseName(
   names: readonly string[],
   context: Context,
-): Promise<{ readonly name: string; readonly why: string }> {
+): Promise<{ readonly name: string; readonly reason: string }> {
   const fromEnvironment = context.environment['CORRAL_NAME'] ?? '';
-  if (fromEnvironment !== '') return { name: fromEnvironment, why: nameVariable };
+  if (fromEnvironment !== '') return { name: fromEnvironment, reason: nameVariable };
   const [only, second] = names;
-  if (only !== undefined && second === undefined) return { name: only, why: 'the only one' };
+  if (only !== undefined && second === undefined) return { name: only, reason: 'the only one' };
   const running: string[] = [];
   for (const name of names) {
     // If a cluster's Docker daemon does not respond, its state is unknown. Count it as stopped.
@@ -177,17 +180,17 @@ async function chooseName(
   }
   const [firstRunning, secondRunning] = running;
   if (firstRunning !== undefined && secondRunning === undefined)
-    return { name: firstRunning, why: 'the only one running' };
-  return { name: 'default', why: `one of ${names.length}; use -n to select another` };
+    return { name: firstRunning, reason: 'the only one running' };
+  return { name: 'default', reason: `one of ${names.length}; use -n to select another` };
 }
 
-export function storeOf(text: string | undefined): ClusterSpec['store'] {
+export function readStore(text: string | undefined): ClusterSpec['store'] {
   return text === undefined ? undefined : oneOf('--store', text, ['corral', 'etcd'] as const);
 }
 
 /** Parses `--failover`. Throws UsageError. */
-export function failoverNamed(text: string | undefined): ClusterSpec['failover'] {
-  return text === undefined ? undefined : oneOf('--failover', text, failovers);
+export function readFailover(text: string | undefined): ClusterSpec['failover'] {
+  return text === undefined ? undefined : oneOf('--failover', text, failoverModes);
 }
 
 /** Returns `text` if it is one of `choices`, and throws UsageError otherwise. */
@@ -198,7 +201,7 @@ export function oneOf<T extends string>(option: string, text: string, choices: r
 }
 
 /** Parses a non-negative integer. Throws UsageError. */
-export function whole(option: string, text: string): number {
+export function readInteger(option: string, text: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text);
   throw new UsageError(`${option} ${text}: expected a whole number`);
 }

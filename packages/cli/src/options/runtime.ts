@@ -6,18 +6,21 @@ import type { Context } from '../context/context.js';
 import { UsageError } from '../render/error.js';
 
 /** Returns the runtime, with the reason for it if it was chosen automatically. Throws UsageError. */
-export async function chosenRuntime(
+export async function resolveRuntime(
   option: string | undefined,
   context: Context,
 ): Promise<{ readonly runtime: RuntimeKind; readonly why: string }> {
-  const requested = askedRuntime(option, context);
+  const requested = readRequestedRuntime(option, context);
   return requested === 'auto'
     ? chooseRuntime(context.environment)
     : { runtime: requested, why: '' };
 }
 
 /** Reads `--runtime` or `CORRAL_RUNTIME`. Throws UsageError for an unknown runtime. */
-export function askedRuntime(option: string | undefined, context: Context): 'auto' | RuntimeKind {
+export function readRequestedRuntime(
+  option: string | undefined,
+  context: Context,
+): 'auto' | RuntimeKind {
   const value = option ?? context.environment['CORRAL_RUNTIME'] ?? '';
   if (value === '' || value === 'auto') return 'auto';
   if (value === 'process' || value === 'docker') return value;

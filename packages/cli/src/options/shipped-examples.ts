@@ -3,24 +3,24 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { ClusterError, shellQuote } from '@corral/kit';
-import { packageFolder } from '../context/version.js';
+import { packageDir } from '../context/version.js';
 
 /**
  * If `file` is a shipped example that is missing from `cwd`, throws ClusterError E_CLOUD_CONFIG
  * with the command that copies it.
  */
-export function offerExample(file: string, cwd = '.'): void {
+export function rejectUncopiedExample(file: string, cwd = '.'): void {
   const isMissing = file.startsWith('examples/') && !existsSync(resolve(cwd, file));
   // A shell passes a glob through unchanged if it matches nothing.
   const shippedPath = file.includes('*') ? dirname(file) : file;
-  if (!isMissing || !existsSync(join(packageFolder, shippedPath))) return;
+  if (!isMissing || !existsSync(join(packageDir, shippedPath))) return;
   // Do not overwrite examples that the user has already copied and may have edited.
   const copyCommand = existsSync(resolve(cwd, 'examples')) ? 'cp -rn' : 'cp -r';
   throw new ClusterError(
     'E_CLOUD_CONFIG',
     `${file} is not in the current directory. It ships with Corral; copy the examples here first`,
     {
-      remedies: [`${copyCommand} ${shellQuote(join(packageFolder, 'examples'))} .`],
+      remedies: [`${copyCommand} ${shellQuote(join(packageDir, 'examples'))} .`],
     },
   );
 }

@@ -6,7 +6,10 @@ import type { CommonOptions } from './forms.js';
 export type UserFlags = CommonOptions & { readonly user?: string };
 
 /** Returns NAME:PASSWORD from `--user` or from etcdctl's environment variables. */
-export function userOf({ user: flag }: UserFlags, { environment }: Context): string | undefined {
+export function readRootCredentials(
+  { user: flag }: UserFlags,
+  { environment }: Context,
+): string | undefined {
   const { ETCDCTL_USER: variable, ETCDCTL_PASSWORD: password = '' } = environment;
   const user = flag ?? variable ?? '';
   if (user.includes(':')) return user;

@@ -9,10 +9,10 @@ const loaders: Readonly<Record<ProtocolName, () => Promise<CommandProtocol>>> = 
   kubernetes: async () => (await import('./kubernetes/protocol.js')).kubernetes,
 };
 
-export function protocolNameOf({ kubernetes }: BootFlags): ProtocolName {
+export function selectProtocolName({ kubernetes }: BootFlags): ProtocolName {
   return kubernetes === true ? 'kubernetes' : 'etcd';
 }
 
-export function protocolOf(flags: BootFlags): Promise<CommandProtocol> {
-  return loaders[protocolNameOf(flags)]();
+export function loadProtocol(flags: BootFlags): Promise<CommandProtocol> {
+  return loaders[selectProtocolName(flags)]();
 }

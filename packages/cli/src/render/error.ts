@@ -2,7 +2,7 @@
 import { ClusterError, CodedError, errorMessage, exitCodes, shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
-import { colours, pasteable, printable, tell } from '../context/context.js';
+import { createColors, withNpxPrefix, escapeForTerminal, printErr } from '../context/context.js';
 import { printObject } from './objects.js';
 
 /** An invalid command line. */
@@ -13,14 +13,14 @@ export class UsageError extends CodedError<'E_USAGE'> {
 }
 
 export type ErrorStyle = {
-  readonly form?: string | undefined;
+  readonly format?: string | undefined;
   readonly verbose?: boolean;
   /** The command path, such as `check run`, whose help is suggested after a usage error. Empty if there is none. */
-  readonly help?: string;
+  readonly helpTopic?: string;
 };
 
 /** Looks the error up in the shared `exitCodes` table. An error without an ID is a bug, and gives 10. */
-export function exitCodeOf(error: unknown): number {
+export function errorExitCode(error: unknown): number {
   if (!(error instanceof CodedError)) return 10;
   const codes: Readonly<Record<string, number>> = exitCodes;
   return codes[String(error.code)] ?? 1;
@@ -33,28 +33,28 @@ export async function reportError(
 ): Promise<void> {
   const id = error instanceof CodedError ? String(error.code) : 'E_BUG';
   const rawRemedies = error instanceof ClusterError ? error.remedies.slice(0, 3) : [];
-  const remedies = rawRemedies.map((remedy) => pasteable(context, remedy));
+  const remedies = rawRemedies.map((remedy) => withNpxPrefix(context, remedy));
   const details: Readonly<Record<string, unknown>> =
     error instanceof CodedError ? (error as CodedError).details : {};
-  const exitCode = exitCodeOf(error);
-  const message = pasteable(context, errorMessage(error));
+  const exitCode = errorExitCode(error);
+  const message = withNpxPrefix(context, errorMessage(error));
   const cause =
     error instanceof Error && error.cause !== undefined ? errorMessage(error.cause) : null;
-  if (style.form === 'json' || style.form === 'yaml')
-    return printObject(context, style.form, { id, message, cause, remedies, details, exitCode });
-  const c = colours(context, 'stderr');
-  tell(context, `${c.red(id)} (${exitCode})  ${message}\n`);
+  if (style.format === 'json' || style.format === 'yaml')
+    return printObject(context, style.format, { id, message, cause, remedies, details, exitCode });
+  const c = createColors(context, 'stderr');
+  printErr(context, `${c.red(id)} (${exitCode})  ${message}\n`);
   printDetails(details, context);
   if (style.verbose === true) {
-    if (cause !== null) tell(context, `    cause   ${cause}\n`);
-    if (id === 'E_BUG' && error instanceof Error) tell(context, `${error.stack ?? ''}\n`);
+    if (cause !== null) printErr(context, `    cause   ${cause}\n`);
+    if (id === 'E_BUG' && error instanceof Error) printErr(context, `${error.stack ?? ''}\n`);
   }
   for (const [i, remedy] of remedies.entries()) {
-    tell(context, `    ${i === 0 ? 'fix' : 'or '}     ${remedy}\n`);
+    printErr(context, `    ${i === 0 ? 'fix' : 'or '}     ${remedy}\n`);
   }
-  const { help: helpTopic = '' } = style;
+  const { helpTopic = '' } = style;
   const topic = id === 'E_USAGE' && helpTopic !== '' ? helpTopic : id;
-  tell(context, c.dim(`    more    corral help ${topic}\n`));
+  printErr(context, c.dim(`    more    corral help ${topic}\n`));
 }
 
 type Finding = {
@@ -83,7 +83,7 @@ function printDetails(details: Readonly<Record<string, unknown>>, context: Conte
     readonly file?: string;
   };
   for (const line of log) {
-    context.streams.stderr(printable(`  | ${line.replace(colorCodePattern, '')}\n`));
+    context.streams.stderr(escapeForTerminal(`  | ${line.replace(colorCodePattern, '')}\n`));
   }
   const lines = text.split('\n');
   const shownFindings = findings.slice(0, shownFindingsMax);
@@ -94,9 +94,9 @@ function printDetails(details: Readonly<Record<string, unknown>>, context: Conte
     // The error message already contains the first finding's text.
     const annotation = i === 0 ? '' : ` ${hint === undefined ? message : `${message}; ${hint}`}`;
     const excerpt = `  ${line} | ${source}\n  ${margin} | ${' '.repeat(column - 1)}^${annotation}\n`;
-    context.streams.stderr(printable(`  ${file}\n${excerpt}`));
+    context.streams.stderr(escapeForTerminal(`  ${file}\n${excerpt}`));
   }
   if (findings.length === shownFindings.length) return;
   const listAllHint: Hint = `to list all: corral cloud-config check ${shellQuote(file)}`;
-  tell(context, `  ${findings.length - shownFindings.length} more not shown; ${listAllHint}\n`);
+  printErr(context, `  ${findings.length - shownFindings.length} more not shown; ${listAllHint}\n`);
 }

@@ -5,8 +5,8 @@
 import type { Progress } from '@corral/cluster';
 import type { Clock, Timer } from '@corral/kit';
 import type { Context } from '../context/context.js';
-import { colours, controlCode, tell } from '../context/context.js';
-import { cut } from './table.js';
+import { createColors, controlCode, printErr } from '../context/context.js';
+import { truncate } from './table.js';
 
 const redrawMs = 100;
 const heartbeatMs = 5_000;
@@ -21,12 +21,12 @@ export type ProgressOptions = {
   /** The title of the collapsible log group in GitHub Actions. */
   readonly title: string;
   /** The label for the current step after Ctrl-C. Defaults to "undoing". */
-  readonly calledOff?: 'undoing' | 'finishing' | undefined;
+  readonly interruptedLabel?: 'undoing' | 'finishing' | undefined;
 };
 
 export class ProgressReporter {
   readonly #options: ProgressOptions;
-  #step: { readonly name: string; readonly begun: number; readonly timer: Timer } | undefined;
+  #step: { readonly name: string; readonly startedAt: number; readonly timer: Timer } | undefined;
   #frame = 0;
   #isGroupOpen = false;
 
@@ -63,14 +63,14 @@ export class ProgressReporter {
     this.#clearStep();
     if (step !== undefined) {
       const outcome = this.#options.context.signal.aborted ? 'interrupted' : 'failed';
-      this.#printOutcome(outcome, step.name, '', this.#options.clock.now() - step.begun);
+      this.#printOutcome(outcome, step.name, '', this.#options.clock.now() - step.startedAt);
     }
-    if (this.#isGroupOpen) tell(this.#options.context, '::endgroup::\n');
+    if (this.#isGroupOpen) printErr(this.#options.context, '::endgroup::\n');
     this.#isGroupOpen = false;
   }
 
-  get #colors(): ReturnType<typeof colours> {
-    return colours(this.#options.context, 'stderr');
+  get #colors(): ReturnType<typeof createColors> {
+    return createColors(this.#options.context, 'stderr');
   }
 
   get #isLive(): boolean {
@@ -82,7 +82,7 @@ export class ProgressReporter {
     this.#clearStep();
     const intervalMs = this.#isLive ? redrawMs : heartbeatMs;
     const timer = clock.every(intervalMs, () => this.#tick(), { background: true });
-    this.#step = { name, begun: clock.now(), timer };
+    this.#step = { name, startedAt: clock.now(), timer };
     if (this.#isLive && !quiet) this.#draw();
   }
 
@@ -93,12 +93,12 @@ export class ProgressReporter {
       this.#draw();
       return;
     }
-    const seconds = Math.round((clock.now() - this.#step.begun) / 1000);
+    const seconds = Math.round((clock.now() - this.#step.startedAt) / 1000);
     this.#printLine(`${this.#timestamp()} .. ${this.#stepLabel(this.#step)}  ${seconds} s so far`);
   }
 
   #stepLabel({ name }: { readonly name: string }): string {
-    const { context, calledOff: interruptedLabel = 'undoing' } = this.#options;
+    const { context, interruptedLabel = 'undoing' } = this.#options;
     return context.signal.aborted ? `${interruptedLabel} ${name}` : name;
   }
 
@@ -110,15 +110,15 @@ export class ProgressReporter {
     const frames = unicode ? spinnerFrames.unicode : spinnerFrames.ascii;
     const spinner = frames[this.#frame % frames.length] ?? '';
     this.#frame += 1;
-    const text = ` ${spinner} ${this.#stepLabel(step).padEnd(14)} ${formatSeconds(clock.now() - step.begun)}`;
-    tell(context, `${eraseLine}${cut(text, width - 1)}`);
+    const text = ` ${spinner} ${this.#stepLabel(step).padEnd(14)} ${formatSeconds(clock.now() - step.startedAt)}`;
+    printErr(context, `${eraseLine}${truncate(text, width - 1)}`);
   }
 
   #clearStep(): void {
     if (this.#step === undefined) return;
     this.#step.timer.cancel();
     this.#step = undefined;
-    if (this.#isLive && !this.#options.quiet) tell(this.#options.context, eraseLine);
+    if (this.#isLive && !this.#options.quiet) printErr(this.#options.context, eraseLine);
   }
 
   #printOutcome(
@@ -142,7 +142,7 @@ export class ProgressReporter {
     const duration = formatSeconds(ms);
     const textWidth = context.terminal.width - padded.length - duration.length - 8;
     this.#printLine(
-      ` ${symbol} ${padded} ${cut(text, Math.max(10, textWidth))}  ${c.dim(duration)}`,
+      ` ${symbol} ${padded} ${truncate(text, Math.max(10, textWidth))}  ${c.dim(duration)}`,
     );
   }
 
@@ -151,7 +151,7 @@ export class ProgressReporter {
     const { context, quiet } = this.#options;
     if (!this.#isLive) this.#openGroup();
     const shouldRedraw = this.#isLive && !quiet && this.#step !== undefined;
-    tell(context, `${shouldRedraw ? eraseLine : ''}${text}\n`);
+    printErr(context, `${shouldRedraw ? eraseLine : ''}${text}\n`);
     if (shouldRedraw) this.#draw();
   }
 
@@ -159,7 +159,7 @@ export class ProgressReporter {
     const { context, title, quiet } = this.#options;
     if (quiet || this.#isGroupOpen || context.environment['GITHUB_ACTIONS'] !== 'true') return;
     this.#isGroupOpen = true;
-    tell(context, `::group::${title}\n`);
+    printErr(context, `::group::${title}\n`);
   }
 
   #timestamp(): string {

@@ -2,14 +2,14 @@
 // active faults with the commands that fix them.
 import type { Hint } from '@corral/kit';
 import {
-  age,
+  formatAge,
   alarmAdvice,
-  clearAlarms,
+  clearAlarmCommands,
   describeVerdict,
   explainAbsent,
   explainMissing,
   nameFlag,
-  slowOf,
+  listSlowNodes,
   urlsForClients,
 } from '@corral/cluster';
 import type {
@@ -20,11 +20,11 @@ import type {
   QuorumView,
   FleetUnit,
 } from '@corral/cluster';
-import { wholeFaultOf } from '@corral/trials/faults';
+import { getClusterFaultTexts } from '@corral/trials/faults';
 import type { Context } from '../context/context.js';
-import { colours } from '../context/context.js';
-import { cut, spared, table, widthOf } from './table.js';
-import { unitProblems } from './unit-problems.js';
+import { createColors } from '../context/context.js';
+import { truncate, dropColumnsToFit, formatTable, tableWidth } from './table.js';
+import { formatUnitProblems } from './unit-problems.js';
 
 /** The columns to drop on a narrow terminal, in the order in which they are dropped. `-o wide` shows all. */
 const optionalColumns = ['LAG', 'COMMIT', 'STORE', 'TERM', 'APPLIED'];
@@ -49,7 +49,7 @@ export function renderStatus(view: StatusView, context: Context, wide = false): 
     ...alarmLines(status),
     ...missingLines(view, context),
     ...faultLines(view, context),
-    ...unitProblems(status, { warnings: wide }),
+    ...formatUnitProblems(status, { warnings: wide }),
     ...(view.fleet === undefined ? [] : fleetLines(view.fleet, wide)),
   ];
   const noDiscovery = status.discovery === null && status.state !== 'stopped';
@@ -57,7 +57,7 @@ export function renderStatus(view: StatusView, context: Context, wide = false): 
   if (status.state === 'stopped') parts.push(`next: corral start ${status.name}` satisfies Hint);
   else if (noDiscovery || view.faults.length > 0) {
     parts.push(`next: corral fault heal --all${nameFlag(status.name)}` satisfies Hint);
-  } else if (slowOf(status).length > 0) {
+  } else if (listSlowNodes(status).length > 0) {
     parts.push(`next: corral wait --for ready${nameFlag(status.name)}` satisfies Hint);
   }
   return `${parts.join('\n')}\n`;
@@ -74,21 +74,21 @@ export function renderNodes(status: ClusterStatus, context: Context, wide = fals
 }
 
 /** Formats what a fault applies to, such as "n2" or "n1:n2 n2:n1". */
-export function whereOf({ spec }: FaultRecord): string {
+export function formatFaultTarget({ spec }: FaultRecord): string {
   if ('node' in spec) return spec.node;
-  if (!('links' in spec)) return wholeFaultOf(spec.kind).where;
+  if (!('links' in spec)) return getClusterFaultTexts(spec.kind).where;
   return spec.links.map(({ from, to }) => `${from}:${to}`).join(' ');
 }
 
 /** Formats when a fault ends: "in 8 s", or "when healed". */
-export function endOf({ until }: FaultRecord, wallTime: number): string {
+export function formatFaultExpiry({ until }: FaultRecord, wallTime: number): string {
   if (until === null) return 'when healed';
   return `in ${Math.max(0, Math.ceil((Date.parse(until) - wallTime) / 1000))} s`;
 }
 
 function healthLine(view: StatusView, context: Context): string {
   const { title, words: summary } = describeVerdict(view);
-  const c = colours(context, 'stdout');
+  const c = createColors(context, 'stdout');
   const stateColors = { healthy: c.green, degraded: c.yellow, 'no-quorum': c.red, stopped: c.dim };
   return stateColors[view.status.state](`${title}  ${summary}`);
 }
@@ -126,7 +126,7 @@ function alarmLines(status: ClusterStatus): readonly string[] {
       ({ alarm, node, memberId }) => `  ${alarm}  raised by ${node ?? `member ${memberId}`}`,
     ),
     `  ${alarmAdvice(status)}`,
-    ...clearAlarms(status).map((command) => `    ${command}`),
+    ...clearAlarmCommands(status).map((command) => `    ${command}`),
   ];
 }
 
@@ -140,7 +140,8 @@ function missingLines(view: StatusView, { terminal }: Context): readonly string[
     reason,
     `fix: ${remedy}`,
   ]);
-  if (!terminal.screen || widthOf(rows) <= terminal.width) return ['missing', ...tableLines(rows)];
+  if (!terminal.screen || tableWidth(rows) <= terminal.width)
+    return ['missing', ...tableLines(rows)];
   // Put each fix on its own line, because a truncated command could not be copied.
   return [
     'missing',
@@ -154,19 +155,19 @@ function faultLines({ faults, wallTime }: StatusView, { terminal }: Context): re
     faults.map((fault) => [
       `  #${fault.id}`,
       fault.spec.kind,
-      cut(whereOf(fault), targetWidthMax),
-      `${age(fault.since, wallTime)} ago${fault.until === null ? '' : `, heals ${endOf(fault, wallTime)}`}`,
+      truncate(formatFaultTarget(fault), targetWidthMax),
+      `${formatAge(fault.since, wallTime)} ago${fault.until === null ? '' : `, heals ${formatFaultExpiry(fault, wallTime)}`}`,
     ]);
   const rows = buildRows(Infinity);
-  const overflow = terminal.screen ? Math.max(0, widthOf(rows) - terminal.width) : 0;
+  const overflow = terminal.screen ? Math.max(0, tableWidth(rows) - terminal.width) : 0;
   if (overflow === 0) return ['active faults', ...tableLines(rows)];
   // Truncate long link lists. `corral fault ls` shows them in full.
-  const longest = Math.max(...faults.map((fault) => whereOf(fault).length));
+  const longest = Math.max(...faults.map((fault) => formatFaultTarget(fault).length));
   return ['active faults', ...tableLines(buildRows(longest - overflow))];
 }
 
 function tableLines(rows: readonly (readonly string[])[]): readonly string[] {
-  return table(rows).split('\n');
+  return formatTable(rows).split('\n');
 }
 
 function nodeTable(
@@ -174,9 +175,12 @@ function nodeTable(
   { terminal }: Context,
   wide: boolean,
 ): string {
-  if (!terminal.screen || wide) return table(rows);
+  if (!terminal.screen || wide) return formatTable(rows);
   const { width } = terminal;
-  return table(spared(rows, width, { spare: optionalColumns, lastMin: faultsColumnMin }), width);
+  return formatTable(
+    dropColumnsToFit(rows, width, { optional: optionalColumns, lastColumnMin: faultsColumnMin }),
+    width,
+  );
 }
 
 function nodeRows(status: ClusterStatus, wide: boolean): readonly (readonly string[])[] {
@@ -256,9 +260,9 @@ function fleetLines(fleet: FleetStatus | null, wide: boolean): readonly string[]
   if (activeUnits.length === 0) return [];
   const shownUnits = wide ? activeUnits : activeUnits.slice(0, shownUnitsMax);
   const hiddenCount = activeUnits.length - shownUnits.length;
-  const rows = table(shownUnits.map((unit) => [`  ${unit.name}`, formatPlacement(unit)])).split(
-    '\n',
-  );
+  const rows = formatTable(
+    shownUnits.map((unit) => [`  ${unit.name}`, formatPlacement(unit)]),
+  ).split('\n');
   return [
     'fleet',
     ...rows,

@@ -2,7 +2,7 @@
 export { pluralize } from '@corral/kit';
 
 /** Pads each column except the last to its widest cell. Lines longer than `width` are truncated and end in "…". */
-export function table(rows: readonly (readonly string[])[], width = Infinity): string {
+export function formatTable(rows: readonly (readonly string[])[], width = Infinity): string {
   const widths: number[] = [];
   for (const row of rows) {
     for (const [i, cell] of row.entries()) widths[i] = Math.max(widths[i] ?? 0, cell.length);
@@ -14,7 +14,7 @@ export function table(rows: readonly (readonly string[])[], width = Infinity): s
         .join('  ')
         .trimEnd(),
     )
-    .map((line) => cut(line, width))
+    .map((line) => truncate(line, width))
     .join('\n');
 }
 
@@ -22,13 +22,13 @@ export function table(rows: readonly (readonly string[])[], width = Infinity): s
  * Drops the columns whose headers are in `optional`, in that order, until the table fits `width`.
  * The last column needs only `lastColumnMin` characters, because the rest can be truncated.
  */
-export function spared(
+export function dropColumnsToFit(
   rows: readonly (readonly string[])[],
   width: number,
   {
-    spare: optional,
-    lastMin: lastColumnMin,
-  }: { readonly spare: readonly string[]; readonly lastMin: number },
+    optional,
+    lastColumnMin,
+  }: { readonly optional: readonly string[]; readonly lastColumnMin: number },
 ): readonly (readonly string[])[] {
   let remaining = rows;
   for (const name of optional) {
@@ -36,22 +36,22 @@ export function spared(
       ...row.slice(0, -1),
       (row.at(-1) ?? '').slice(0, lastColumnMin),
     ]);
-    if (widthOf(minimalRows) <= width) break;
+    if (tableWidth(minimalRows) <= width) break;
     const column = remaining[0]?.indexOf(name) ?? -1;
     if (column !== -1) remaining = remaining.map((row) => row.filter((_, i) => i !== column));
   }
   return remaining;
 }
 
-export function widthOf(rows: readonly (readonly string[])[]): number {
+export function tableWidth(rows: readonly (readonly string[])[]): number {
   return Math.max(
-    ...table(rows)
+    ...formatTable(rows)
       .split('\n')
       .map((line) => line.length),
   );
 }
 
-export function cut(line: string, width: number): string {
+export function truncate(line: string, width: number): string {
   return line.length <= width ? line : `${line.slice(0, Math.max(0, width - 1))}…`;
 }
 
@@ -70,7 +70,7 @@ export function wrap(text: string, width: number, indent = ''): string {
 }
 
 /** Formats a size such as "18 MiB". Values below ten get one decimal, except for plain bytes. */
-export function size(bytes: number): string {
+export function formatBytes(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   let value = bytes;
   let unit = 0;

@@ -8,7 +8,7 @@ type Unit = ClusterStatus['nodes'][number]['units'][number];
 const transitionReasons: readonly (string | undefined)[] = ['starting', 'stopping', 'stopped'];
 
 /** By default, also lists each unit's warnings, such as settings in its file that are ignored. */
-export function unitProblems(
+export function formatUnitProblems(
   { nodes, notes = [] }: Pick<ClusterStatus, 'nodes' | 'notes'>,
   include = { warnings: true },
 ): readonly string[] {

@@ -1,14 +1,14 @@
 // Renders the verdict of `corral check`: PASS, FAIL or UNDECIDED with a reason, followed by the
 // statistics.
 import { exitCodes } from '@corral/kit';
-import { reasonOf } from '@corral/cluster/check';
-import type { Judgement } from '@corral/cluster/check';
+import { explainFailure } from '@corral/cluster/check';
+import type { CheckResult } from '@corral/cluster/check';
 import type { Context } from '../context/context.js';
-import { colours } from '../context/context.js';
+import { createColors } from '../context/context.js';
 import { pluralize } from './table.js';
 
 /** Information about a run other than its history. `corral check run` stores it in the history file. */
-export type CheckFacts = {
+export type CheckMetadata = {
   readonly workload?: string;
   readonly seed?: number;
   /** For example "kill 3, pause 2". */
@@ -25,9 +25,9 @@ export type CheckFacts = {
 };
 
 /** A cluster that did not recover fails the check, even if all its responses were correct. */
-export function exitCodeOf(
-  { verdict }: Judgement,
-  { trouble, troubleId = '' }: CheckFacts,
+export function verdictExitCode(
+  { verdict }: CheckResult,
+  { trouble, troubleId = '' }: CheckMetadata,
 ): number {
   if (verdict === 'violation') return exitCodes.E_DIVERGED;
   const codes: Readonly<Record<string, number>> = exitCodes;
@@ -39,9 +39,9 @@ export function exitCodeOf(
 const undecidedExitCode = 1;
 
 /** Returns the object that `-o json` prints. */
-export function verdictObject(
-  result: Judgement,
-  metadata: CheckFacts,
+export function toVerdictJson(
+  result: CheckResult,
+  metadata: CheckMetadata,
   reportPath: string,
 ): Readonly<Record<string, unknown>> {
   const { linearizable, watch, locks, lost, acknowledged, unread, unknown, notTaken, gap } = result;
@@ -67,13 +67,13 @@ export function verdictObject(
 }
 
 export function renderVerdict(
-  result: Judgement,
-  metadata: CheckFacts,
+  result: CheckResult,
+  metadata: CheckMetadata,
   reportPath: string,
   context: Context,
 ): string {
   const { lost, acknowledged, unread, unknown, notTaken, gap } = result;
-  const { green, red } = colours(context, 'stdout');
+  const { green, red } = createColors(context, 'stdout');
   const label = verdictLabel(result, metadata);
   const reason = verdictReason(result, metadata);
   const unverifiedNote = unread === 0 ? '' : `; ${unread} could not be verified`;
@@ -106,12 +106,12 @@ export function renderVerdict(
   ].join('\n');
 }
 
-function describeWatch(watch: NonNullable<Judgement['watch']>): string {
+function describeWatch(watch: NonNullable<CheckResult['watch']>): string {
   if (watch.kind === 'violation') return `no: watcher ${watch.watcher}, at revision ${watch.index}`;
   return `yes: ${pluralize(watch.changes, 'event')}, ${pluralize(watch.watchers, 'watcher')}`;
 }
 
-function describeLocks(locks: NonNullable<Judgement['locks']>): string {
+function describeLocks(locks: NonNullable<CheckResult['locks']>): string {
   if (locks.kind === 'violation') return `no: client ${locks.client}`;
   return `yes: ${pluralize(locks.holds, 'acquisition')}`;
 }
@@ -120,13 +120,13 @@ function describeLocks(locks: NonNullable<Judgement['locks']>): string {
  * A violation takes precedence. Otherwise a failed recovery does, because it explains why the check
  * was inconclusive.
  */
-function verdictReason(result: Judgement, { trouble }: CheckFacts): string | undefined {
-  const reason = reasonOf(result);
+function verdictReason(result: CheckResult, { trouble }: CheckMetadata): string | undefined {
+  const reason = explainFailure(result);
   return result.verdict === 'violation' ? reason : (trouble ?? reason);
 }
 
-function verdictLabel(result: Judgement, metadata: CheckFacts): 'PASS' | 'FAIL' | 'UNDECIDED' {
-  const exitCode = exitCodeOf(result, metadata);
+function verdictLabel(result: CheckResult, metadata: CheckMetadata): 'PASS' | 'FAIL' | 'UNDECIDED' {
+  const exitCode = verdictExitCode(result, metadata);
   if (exitCode === 0) return 'PASS';
   return exitCode === undecidedExitCode ? 'UNDECIDED' : 'FAIL';
 }

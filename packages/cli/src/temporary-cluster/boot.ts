@@ -4,13 +4,19 @@ import { randomBytes } from 'node:crypto';
 import { Cluster } from '@corral/cluster';
 import { ClusterError, findTool, shellQuote } from '@corral/kit';
 import type { Context } from '../context/context.js';
-import { tell } from '../context/context.js';
-import { withUsersPath } from '../context/users-path.js';
+import { printErr } from '../context/context.js';
+import { withUserPath } from '../context/users-path.js';
 import { readEnvTemplates } from '../options/env-templates.js';
 import type { CommonOptions } from '../options/forms.js';
-import { failoverNamed, progressOf, readSettings, storeOf, whole } from '../options/options.js';
+import {
+  readFailover,
+  createProgress,
+  readSettings,
+  readStore,
+  readInteger,
+} from '../options/options.js';
 import { readPorts } from '../options/ports.js';
-import { chosenRuntime } from '../options/runtime.js';
+import { resolveRuntime } from '../options/runtime.js';
 import { UsageError } from '../render/error.js';
 
 export type BootFlags = CommonOptions & {
@@ -31,7 +37,7 @@ export type BootFlags = CommonOptions & {
 };
 
 /** Formats the flags that define the cluster, for a reproduce command. */
-export function optionsOf(flags: BootFlags): readonly string[] {
+export function formatBootFlags(flags: BootFlags): readonly string[] {
   const names = ['central', 'workers', 'store', 'failover', 'runtime'] as const;
   const presentNames = names.filter((name) => flags[name] !== undefined);
   return [
@@ -65,7 +71,7 @@ export function checkBootFlags({ tls, kubernetes, controllers, port, env }: Boot
 }
 
 /** Returns the members' own client URLs, which bypass faults on the `client` link. */
-export async function membersOf(cluster: Cluster): Promise<readonly string[]> {
+export async function directMemberUrls(cluster: Cluster): Promise<readonly string[]> {
   const { nodes } = await cluster.status({ units: false });
   return nodes
     .filter(({ role }) => role === 'central')
@@ -77,7 +83,7 @@ export async function membersOf(cluster: Cluster): Promise<readonly string[]> {
  * reported without delay.
  */
 export function requireProgram([file = '']: readonly string[], { environment }: Context): void {
-  if (file.includes('/') || findTool(file, withUsersPath(environment), []) !== undefined) return;
+  if (file.includes('/') || findTool(file, withUserPath(environment), []) !== undefined) return;
   throw new ClusterError('E_PROGRAM_MISSING', `command not found: ${file}`);
 }
 
@@ -89,17 +95,17 @@ export async function bootTemporaryCluster(
   ports?: readonly number[],
 ): Promise<Cluster> {
   const { home, environment, signal } = context;
-  const { runtime } = await chosenRuntime(flags.runtime ?? 'process', context);
+  const { runtime } = await resolveRuntime(flags.runtime ?? 'process', context);
   const name = `${commandName}-${randomBytes(3).toString('hex')}`;
   const spec = {
     name,
     runtime,
-    store: storeOf(flags.store),
-    failover: failoverNamed(flags.failover),
+    store: readStore(flags.store),
+    failover: readFailover(flags.failover),
     from: flags.from,
     set: readSettings(flags.set),
-    central: whole('--central', flags.central ?? '3'),
-    workers: whole('--workers', flags.workers ?? '0'),
+    central: readInteger('--central', flags.central ?? '3'),
+    workers: readInteger('--workers', flags.workers ?? '0'),
     ports,
     cloudConfigs: {},
     ignoreUnknown: false,
@@ -108,7 +114,7 @@ export async function bootTemporaryCluster(
     undoing: `Removing the cluster "${name}"`,
     hint: `to remove the cluster: corral down ${name}`,
   });
-  const progress = progressOf(
+  const progress = createProgress(
     { ...flags, quiet: flags.verbose !== true },
     context,
     `corral ${commandName}`,
@@ -122,7 +128,7 @@ export async function bootTemporaryCluster(
   }).finally(() => progress.close());
   const { etcd } = cluster.plan;
   if (etcd !== undefined && flags.quiet !== true) {
-    tell(context, `corral: the members run etcd ${etcd.version} (${etcd.file})\n`);
+    printErr(context, `corral: the members run etcd ${etcd.version} (${etcd.file})\n`);
   }
   return cluster;
 }

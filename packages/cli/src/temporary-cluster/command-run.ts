@@ -4,11 +4,11 @@ import { closeSync, openSync, statSync } from 'node:fs';
 import { constants } from 'node:os';
 import { toSpawnableArgs, systemClock, TooLargeError } from '@corral/kit';
 import { outputBytesMax } from '@corral/search';
-import { letGo, programError } from '@corral/cluster';
+import { closeOutputsWhenDrained, toSpawnError } from '@corral/cluster';
 import type { Attempt, Inspector } from '@corral/search';
 import { RecordedOutput } from './recorded-output.js';
 
-export type CommandRun = Pick<Attempt, 'from' | 'code' | 'isHung' | 'lengthMs' | 'output'>;
+export type CommandResult = Pick<Attempt, 'from' | 'code' | 'isHung' | 'lengthMs' | 'output'>;
 
 /** The end of the output names the failed tests, but an operator may log many lines after that. */
 const outputLinesMax = 2_000;
@@ -30,11 +30,11 @@ export async function runCommandUnderTest(
     /** If set, stdout goes to this file instead of `output`. */
     readonly stdoutFile?: string | undefined;
     readonly inspector?: Inspector | undefined;
-    readonly limitMs: number;
+    readonly timeoutMs: number;
     readonly signal: AbortSignal;
   },
-): Promise<CommandRun> {
-  const { cwd, env, stdoutFile, inspector, limitMs: timeoutMs, signal } = options;
+): Promise<CommandResult> {
+  const { cwd, env, stdoutFile, inspector, timeoutMs, signal } = options;
   const recorded = new RecordedOutput(
     undefined,
     outputLinesMax,
@@ -53,8 +53,8 @@ export async function runCommandUnderTest(
   });
   if (child.pid !== undefined) inspector?.attach(child.pid);
   if (stdout !== 'pipe') closeSync(stdout);
-  child.stdout?.pipe(recorded.ends.stdout, { end: false });
-  child.stderr?.pipe(recorded.ends.stderr, { end: false });
+  child.stdout?.pipe(recorded.stdio.stdout, { end: false });
+  child.stderr?.pipe(recorded.stdio.stderr, { end: false });
   const killGroup = (killSignal: NodeJS.Signals): void => {
     if (child.pid === undefined) return;
     try {
@@ -81,19 +81,21 @@ export async function runCommandUnderTest(
             return;
           sizeCheck?.cancel();
           const reason = new TooLargeError(outputBytesMax).message;
-          recorded.ends.stderr.write(`\ncorral: killed ${file}, because its output is ${reason}\n`);
+          recorded.stdio.stderr.write(
+            `\ncorral: killed ${file}, because its output is ${reason}\n`,
+          );
           killGroup('SIGKILL');
         });
   signal.addEventListener('abort', stop, { once: true });
   // The signal may have been aborted while the store was being reset.
   if (signal.aborted) stop();
   const code = await new Promise<number>((resolve, reject) => {
-    child.once('error', (error) => reject(programError(file, 'on this machine', error)));
+    child.once('error', (error) => reject(toSpawnError(file, 'on this machine', error)));
     // The command's children may keep its output pipes open, even from another process group.
     child.once('exit', () => {
       inspector?.detach();
       killGroup('SIGKILL');
-      letGo(child);
+      closeOutputsWhenDrained(child);
     });
     child.once('close', (exitCode, killSignal) => {
       resolve(killSignal === null ? (exitCode ?? 0) : 128 + constants.signals[killSignal]);

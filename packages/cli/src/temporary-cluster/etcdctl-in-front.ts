@@ -14,7 +14,7 @@ const conflictingFlags = ['endpoints', 'cacert', 'cert', 'key'];
  * Writes the wrapper to `dir` and returns a PATH that starts with it. Returns no variables if
  * etcdctl is not on PATH.
  */
-export function withEtcdctlInFront(environment: Environment, dir: string): { PATH?: string } {
+export function installEtcdctlWrapper(environment: Environment, dir: string): { PATH?: string } {
   const realEtcdctl = findTool('etcdctl', environment, []);
   if (realEtcdctl === undefined) return {};
   const script = join(dir, 'etcdctl');

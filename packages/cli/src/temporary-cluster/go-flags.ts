@@ -7,7 +7,7 @@ import type { Environment } from '../context/proxies.js';
 const fileBytesMax = 1024 * 1024;
 
 /** Setting GOFLAGS hides the flags stored by `go env -w`, so the result includes them. */
-export function goFlagsIn(environment: Environment): string {
+export function uncachedGoFlags(environment: Environment): string {
   const flags = environment['GOFLAGS'] || readStoredFlags(environment);
   return /(^|\s)--?(test\.)?count=/.test(flags) ? flags : `${flags} -count=1`.trim();
 }

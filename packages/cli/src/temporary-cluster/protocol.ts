@@ -1,11 +1,11 @@
 // The interface that each protocol, etcd or Kubernetes, implements for `corral run` and `corral try`.
 import type { Cluster } from '@corral/cluster';
 import type { Protocol } from '@corral/search';
-import type { Failure } from '@corral/witness';
+import type { RequestFault } from '@corral/witness';
 import type { Context } from '../context/context.js';
 import type { BootFlags } from './boot.js';
-import type { OpenStage, StageOptions } from './stage.js';
-import type { Surroundings } from './surroundings.js';
+import type { TestEnvironment, TestEnvironmentOptions } from './stage.js';
+import type { RunHarness } from './surroundings.js';
 
 export type SearchFlags = BootFlags & {
   /** Selects the operator by a substring of its clients' names. */
@@ -13,25 +13,25 @@ export type SearchFlags = BootFlags & {
   readonly jobs?: string;
 };
 
-export type RunSetting = {
+export type RunSetup = {
   /** The localhost ports on which the cluster itself must listen. */
   readonly ports?: readonly number[] | undefined;
-  readonly surround: (cluster: Cluster) => Promise<Surroundings>;
+  readonly createHarness: (cluster: Cluster) => Promise<RunHarness>;
 };
 
 export type SearchSetup = {
   readonly protocol: Protocol;
   /** Each call boots a new cluster. */
-  readonly openStage: () => Promise<OpenStage>;
+  readonly openTestEnvironment: () => Promise<TestEnvironment>;
   /** The maximum number of parallel test environments that the flags allow. */
   readonly jobsMax?: number;
 };
 
 /** Both methods run before any cluster boots, and throw UsageError or ClusterError if the flags cannot work. */
 export interface CommandProtocol {
-  forRun(flags: BootFlags, context: Context): Promise<RunSetting>;
-  forSearch(
+  prepareRun(flags: BootFlags, context: Context): Promise<RunSetup>;
+  prepareSearch(
     flags: SearchFlags,
-    options: Omit<StageOptions, 'boot'> & { readonly only: readonly Failure[] },
+    options: Omit<TestEnvironmentOptions, 'boot'> & { readonly only: readonly RequestFault[] },
   ): Promise<SearchSetup>;
 }

@@ -2,7 +2,7 @@
 import { Writable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import { stripVTControlCharacters } from 'node:util';
-import type { Ends } from '@corral/cluster';
+import type { Stdio } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import type { Said } from '@corral/search';
 
@@ -14,7 +14,7 @@ type LineFilter = (line: string) => boolean;
 const keepAll: LineFilter = () => true;
 
 export class RecordedOutput {
-  readonly ends: Ends;
+  readonly stdio: Stdio;
   readonly #linesMax: number;
   #lines: Said[] = [];
 
@@ -22,13 +22,13 @@ export class RecordedOutput {
    * Without `stdio`, the output is only recorded. `stdoutFilter` is called for each line of stdout
    * as it arrives.
    */
-  constructor(stdio?: Ends, linesMax = 40, stdoutFilter = keepAll) {
+  constructor(stdio?: Stdio, linesMax = 40, stdoutFilter = keepAll) {
     this.#linesMax = linesMax;
     const [stdout, stderr] = [
       this.#tee(stdio?.stdout, stdoutFilter),
       this.#tee(stdio?.stderr, keepAll),
     ];
-    this.ends = { stdin: undefined, ...stdio, stdout, stderr };
+    this.stdio = { stdin: undefined, ...stdio, stdout, stderr };
   }
 
   /** The last lines, oldest first. */
@@ -38,8 +38,8 @@ export class RecordedOutput {
 
   /** Flushes any unterminated last lines. */
   finish(): void {
-    this.ends.stdout.end();
-    this.ends.stderr.end();
+    this.stdio.stdout.end();
+    this.stdio.stderr.end();
   }
 
   #tee(target: Writable | undefined, filter: LineFilter): Writable {

@@ -5,15 +5,15 @@ import type { Cluster } from '@corral/cluster';
 import type { Invocation, RunOptions, Stage } from '@corral/search';
 import type { Context } from '../context/context.js';
 import type { Environment } from '../context/proxies.js';
-import { withUsersPath } from '../context/users-path.js';
+import { withUserPath } from '../context/users-path.js';
 import { runCommandUnderTest } from './command-run.js';
-import type { CommandRun } from './command-run.js';
-import { environmentIn } from './environment.js';
-import type { Additions } from './environment.js';
+import type { CommandResult } from './command-run.js';
+import { buildCommandEnv } from './environment.js';
+import type { EnvironmentOverrides } from './environment.js';
 
 const defaultTimeoutMs = 600_000;
 
-export type StageOptions = {
+export type TestEnvironmentOptions = {
   readonly boot: () => Promise<Cluster>;
   /** Processes whose command line contains this text may be killed. */
   readonly kill: string | undefined;
@@ -21,37 +21,37 @@ export type StageOptions = {
   readonly context: Context;
 };
 
-export interface OpenStage extends Stage {
+export interface TestEnvironment extends Stage {
   /** Removes the cluster and all other resources. */
   close(): Promise<void>;
 }
 
 export async function runUnderTest(
-  { command, context }: StageOptions,
+  { command, context }: TestEnvironmentOptions,
   {
     invocation = { words: command },
     inspector,
     limitMs: timeoutMs = defaultTimeoutMs,
     signal = context.signal,
   }: RunOptions,
-  setup: Additions & {
+  setup: EnvironmentOverrides & {
     readonly cluster: Cluster;
     /** Called right before the command starts. The fault proxy measures its times from this call. */
-    readonly begin: () => Promise<void> | void;
+    readonly onStart: () => Promise<void> | void;
   },
-): Promise<CommandRun> {
+): Promise<CommandResult> {
   // `CORRAL_TRY` tells tests that request a fault that the search chooses the faults instead.
-  const base = { ...withUsersPath(context.environment), PYTHONUNBUFFERED: '1', CORRAL_TRY: '1' };
-  const standardEnv = await environmentIn(setup.cluster, base, setup);
+  const base = { ...withUserPath(context.environment), PYTHONUNBUFFERED: '1', CORRAL_TRY: '1' };
+  const standardEnv = await buildCommandEnv(setup.cluster, base, setup);
   const env = applyInvocationEnv(invocation, standardEnv);
   const { words: argv, cwd = '.', stdoutFile } = invocation;
-  await setup.begin();
+  await setup.onStart();
   return runCommandUnderTest(argv, {
     cwd: resolve(context.folder, cwd),
     env,
     stdoutFile,
     inspector,
-    limitMs: timeoutMs,
+    timeoutMs,
     signal,
   });
 }

@@ -4,13 +4,17 @@ import type { Command } from 'commander';
 import type { SshFlags } from '../commands/access.js';
 import type { CommonOptions } from '../options/forms.js';
 import type { Context } from '../context/context.js';
-import { addName, collect, nodeHelp } from './options.js';
+import { addClusterOptions, collect, nodeHelp } from './options.js';
 import { sshOption } from '../words/ssh-words.js';
 
 const load = () => import('../commands/access.js');
 
-export function addAccess(program: Command, context: Context, exit: (code: number) => void): void {
-  addName(
+export function addAccessCommands(
+  program: Command,
+  context: Context,
+  exit: (code: number) => void,
+): void {
+  addClusterOptions(
     program
       .command('exec')
       .description('run a command on a node: exec NODE [-n NAME] -- COMMAND')
@@ -31,12 +35,12 @@ sees this machine's files, with the node's environment variables.`,
   ).action(async (target: string, args: readonly string[], flags: CommonOptions) =>
     exit(await (await load()).runExec(target, args, flags, context)),
   );
-  addName(
+  addClusterOptions(
     program.command('shell').description('open a shell on a node').argument('<node>', nodeHelp),
   ).action(async (target: string, flags: CommonOptions) =>
     exit(await (await load()).runShell(target, flags, context)),
   );
-  addName(
+  addClusterOptions(
     program
       .command('ssh')
       .description('log in to a node over SSH as user core, or run a command there')
@@ -66,7 +70,7 @@ cluster's directory, not in ~/.ssh/known_hosts.`,
   ).action(async (target: string, args: readonly string[], flags: SshFlags) =>
     exit(await (await load()).runSsh(target, args, flags, context)),
   );
-  addName(
+  addClusterOptions(
     program
       .command('cp')
       .description(

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import type { CheckFlags } from '../commands/check/target.js';
 import type { CommonOptions } from '../options/forms.js';
 import type { Context } from '../context/context.js';
-import { addName, addOutput, addTalk } from './options.js';
+import { addClusterOptions, addOutputOption, addVerbosityOptions } from './options.js';
 
 const load = () => import('../commands/check/run.js');
 
@@ -36,7 +36,11 @@ Exit codes:
   6  the cluster did not recover
   9  a response was incorrect, or an acknowledged write was lost`;
 
-export function addCheck(program: Command, context: Context, exit: (code: number) => void): void {
+export function addCheckCommands(
+  program: Command,
+  context: Context,
+  exit: (code: number) => void,
+): void {
   const check = program
     .command('check')
     .description('test a cluster for linearizability and lost writes');
@@ -46,15 +50,15 @@ export function addCheck(program: Command, context: Context, exit: (code: number
       .description('run a workload while injecting faults, then check every response')
       .argument('[name]', 'name of the cluster'),
   );
-  addOutput(
-    addName(
+  addOutputOption(
+    addClusterOptions(
       addExternalClusterOptions(addFreshClusterOptions(run)).addHelpText('after', runHelpText),
     ),
   ).action(async (name: string | undefined, flags: CheckFlags) =>
     (await load()).runCheckRun(name, flags, context, exit),
   );
-  addOutput(
-    addTalk(
+  addOutputOption(
+    addVerbosityOptions(
       check
         .command('report')
         .description('check a saved history again and regenerate its HTML report')

@@ -7,17 +7,17 @@ import type { PlanFlags } from '../commands/cloud-config/plan.js';
 import type { RenderFlags } from '../commands/cloud-config/render.js';
 import type { ServeFlags } from '../commands/cloud-config/serve.js';
 import type { Context } from '../context/context.js';
-import { addOutput, addTalk, collect } from './options.js';
+import { addOutputOption, addVerbosityOptions, collect } from './options.js';
 
 type Exit = (code: number) => void;
 
-export function addCloudConfigs(program: Command, context: Context, exit: Exit): void {
+export function addCloudConfigCommands(program: Command, context: Context, exit: Exit): void {
   const group = program
     .command('cloud-config')
     .helpCommand(false)
     .description('validate, preview and compare cloud-configs without a cluster');
   const addSubcommand = (name: string, description: string): Command =>
-    addTalk(group.command(name).description(description));
+    addVerbosityOptions(group.command(name).description(description));
   addSubcommand('check', 'validate cloud-configs, and report each problem with its line and column')
     .alias('validate')
     .argument('<files...>', 'cloud-config files, or "-" for stdin')
@@ -33,7 +33,7 @@ export function addCloudConfigs(program: Command, context: Context, exit: Exit):
         await (await import('../commands/cloud-config/check.js')).runCheck(files, flags, context),
       ),
     );
-  addOutput(
+  addOutputOption(
     addAddressOption(
       addSubcommand('plan', 'list the steps that a node performs for a cloud-config, in order')
         .argument('<file>', 'a cloud-config file, or "-" for stdin')
@@ -60,7 +60,7 @@ export function addCloudConfigs(program: Command, context: Context, exit: Exit):
   ).action(async (file: string, flags: RenderFlags) =>
     (await import('../commands/cloud-config/render.js')).runRender(file, flags, context),
   );
-  addOutput(
+  addOutputOption(
     addAddressOption(
       addSubcommand('diff', 'compare the nodes that two cloud-configs produce')
         .argument('<before>', 'a cloud-config file, or "-" for stdin')
@@ -74,7 +74,7 @@ export function addCloudConfigs(program: Command, context: Context, exit: Exit):
       ).runDiff([before, after], flags, context),
     ),
   );
-  addOutput(
+  addOutputOption(
     addSubcommand('serve', 'serve a web page that validates cloud-configs as you type')
       .option(
         '--port <number>',

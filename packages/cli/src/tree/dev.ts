@@ -3,11 +3,15 @@ import { componentLabels } from '@corral/kit/own-programs';
 import type { Command } from 'commander';
 import type { DevFlags } from '../commands/dev.js';
 import type { Context } from '../context/context.js';
-import { addName, addOutput } from './options.js';
+import { addClusterOptions, addOutputOption } from './options.js';
 
-export function addDev(program: Command, context: Context, exit: (code: number) => void): void {
-  addOutput(
-    addName(
+export function addDevCommand(
+  program: Command,
+  context: Context,
+  exit: (code: number) => void,
+): void {
+  addOutputOption(
+    addClusterOptions(
       program
         .command('dev')
         .description('build a component from the working tree and roll it out to the running nodes')

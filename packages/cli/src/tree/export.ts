@@ -2,9 +2,9 @@
 import type { Command } from 'commander';
 import type { ExportFlags } from '../commands/export.js';
 import type { Context } from '../context/context.js';
-import { addName, addOutput } from './options.js';
+import { addClusterOptions, addOutputOption } from './options.js';
 
-export function addExport(program: Command, context: Context): void {
+export function addExportCommand(program: Command, context: Context): void {
   const command = program
     .command('export')
     .description('export a cluster as deployment files for other machines, or export its data')
@@ -22,7 +22,7 @@ export function addExport(program: Command, context: Context): void {
       'write the data to this new directory; the exported cluster starts from it',
     )
     .option('--out <dir>', 'write the files to this directory instead of stdout');
-  addOutput(addName(command))
+  addOutputOption(addClusterOptions(command))
     .addHelpText(
       'after',
       `

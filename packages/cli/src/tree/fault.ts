@@ -2,20 +2,25 @@
 import {
   linkFaultKinds,
   linkFaults,
-  measures,
+  faultParameters,
   nodeFaultKinds,
   nodeFaults,
-  wholeFaults,
+  clusterFaults,
 } from '@corral/trials/faults';
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { FaultFlags } from '../commands/fault.js';
 import type { Context } from '../context/context.js';
-import { addList, addListOutput, addName, addOutput } from './options.js';
+import {
+  addListCommand,
+  addListOutputOption,
+  addClusterOptions,
+  addOutputOption,
+} from './options.js';
 
 const load = () => import('../commands/fault.js');
 
-export function addFaults(program: Command, context: Context): void {
+export function addFaultCommands(program: Command, context: Context): void {
   const fault = program
     .command('fault')
     .description('inject and heal faults')
@@ -52,7 +57,7 @@ function addNodeFaults(fault: Command, context: Context): void {
     addTimedFaultOptions(
       fault.command(kind).description(nodeFaults[kind].help).argument('<target>'),
     ).action(async (target: string, flags: FaultFlags) =>
-      (await load()).breakNode(kind, target, flags, context),
+      (await load()).injectNodeFault(kind, target, flags, context),
     );
   }
 }
@@ -82,7 +87,7 @@ function addPartitions(fault: Command, context: Context): void {
     (await load()).isolate(target, flags, context),
   );
   addTimedFaultOptions(
-    fault.command('no-leader').description(wholeFaults['no-leader'].help),
+    fault.command('no-leader').description(clusterFaults['no-leader'].help),
   ).action(async (flags: FaultFlags) => (await load()).loseLeader(flags, context));
 }
 
@@ -91,14 +96,14 @@ function addLinkFaults(fault: Command, context: Context): void {
     const { help, measures: parameterNames } = linkFaults[kind];
     const command = fault.command(kind).description(help).argument('<link>');
     for (const { flag, value, help: text, usual: defaultValue } of parameterNames.map(
-      (name) => measures[name],
+      (name) => faultParameters[name],
     )) {
       command.option(`--${flag} <${value}>`, text, defaultValue);
     }
     // A reset is instantaneous, so it takes no `--for`.
     (kind === 'reset' ? addFaultOptions(command) : addTimedFaultOptions(command)).action(
       async (link: string, flags: FaultFlags) =>
-        (await load()).breakLink(kind, link, flags, context),
+        (await load()).injectLinkFault(kind, link, flags, context),
     );
   }
 }
@@ -111,7 +116,7 @@ function addUnsupportedFaults(fault: Command, context: Context): void {
   for (const kind of ['clock', 'disk'] as const) {
     addTimedFaultOptions(fault.command(kind, { hidden: true }).argument('<target>')).action(
       async (target: string, flags: FaultFlags) =>
-        (await load()).breakMachine(kind, target, flags, context),
+        (await load()).injectHostFault(kind, target, flags, context),
     );
   }
 }
@@ -126,9 +131,13 @@ function addHealAndList(fault: Command, context: Context): void {
   ).action(async (target: string | undefined, flags: FaultFlags) =>
     (await load()).heal(target, flags, context),
   );
-  const list = addList(fault, 'list the active faults').argument('[name]', 'name of the cluster');
-  addListOutput(addName(list)).action(async (name: string | undefined, flags: FaultFlags) =>
-    (await load()).runFaultList(name, flags, context),
+  const list = addListCommand(fault, 'list the active faults').argument(
+    '[name]',
+    'name of the cluster',
+  );
+  addListOutputOption(addClusterOptions(list)).action(
+    async (name: string | undefined, flags: FaultFlags) =>
+      (await load()).runFaultList(name, flags, context),
   );
 }
 
@@ -139,5 +148,5 @@ function addTimedFaultOptions(command: Command): Command {
 }
 
 function addFaultOptions(command: Command): Command {
-  return addOutput(addName(command)).addOption(new Option('--check').hideHelp());
+  return addOutputOption(addClusterOptions(command)).addOption(new Option('--check').hideHelp());
 }

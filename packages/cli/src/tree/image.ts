@@ -4,15 +4,20 @@ import type { Command } from 'commander';
 import type { BuildFlags, RemoveFlags } from '../commands/image.js';
 import type { CommonOptions } from '../options/forms.js';
 import type { Context } from '../context/context.js';
-import { addList, addListOutput, addOutput, addTalk } from './options.js';
+import {
+  addListCommand,
+  addListOutputOption,
+  addOutputOption,
+  addVerbosityOptions,
+} from './options.js';
 
-export function addImages(program: Command, context: Context): void {
+export function addImageCommands(program: Command, context: Context): void {
   const image = program
     .command('image')
     .helpCommand(false)
     .description('manage the container images of nodes and components: build, load, ls, rm');
-  addTalk(
-    addOutput(
+  addVerbosityOptions(
+    addOutputOption(
       image
         .command('build')
         .description(
@@ -27,8 +32,8 @@ export function addImages(program: Command, context: Context): void {
   ).action(async (targets: readonly string[], flags: BuildFlags) =>
     (await import('../commands/image.js')).runImageBuild(targets, flags, context),
   );
-  addTalk(
-    addOutput(
+  addVerbosityOptions(
+    addOutputOption(
       image
         .command('load')
         .description('load images from an archive created by docker save')
@@ -37,12 +42,12 @@ export function addImages(program: Command, context: Context): void {
   ).action(async (file: string, flags: CommonOptions) =>
     (await import('../commands/image.js')).runImageLoad(file, flags, context),
   );
-  addTalk(addListOutput(addList(image, "list Corral's images"))).action(
+  addVerbosityOptions(addListOutputOption(addListCommand(image, "list Corral's images"))).action(
     async (flags: CommonOptions) =>
       (await import('../commands/image.js')).runImageList(flags, context),
   );
-  addTalk(
-    addOutput(
+  addVerbosityOptions(
+    addOutputOption(
       image
         .command('rm')
         .description('remove images by target, tag or reference')

@@ -6,12 +6,12 @@ import type { LogFlags } from '../commands/logs/logs.js';
 import type { EnvFlags } from '../commands/etcdctl/etcdctl.js';
 import type { WaitFlags } from '../commands/wait.js';
 import type { Context } from '../context/context.js';
-import { addName, addOutput, addTalk } from './options.js';
+import { addClusterOptions, addOutputOption, addVerbosityOptions } from './options.js';
 
 type Exit = (code: number) => void;
 
-export function addInspect(program: Command, context: Context, exit: Exit): void {
-  addName(
+export function addInspectCommands(program: Command, context: Context, exit: Exit): void {
+  addClusterOptions(
     program
       .command('logs')
       .alias('log')
@@ -38,7 +38,7 @@ export function addInspect(program: Command, context: Context, exit: Exit): void
     (await import('../commands/logs/logs.js')).runLogs(nodes, flags, context, exit),
   );
   addClientCommands(program, context, exit);
-  addName(
+  addClusterOptions(
     program
       .command('env')
       .description('print environment variables for etcd clients: eval "$(corral env)"')
@@ -54,8 +54,8 @@ export function addInspect(program: Command, context: Context, exit: Exit): void
   ).action(async (target: string | undefined, flags: EnvFlags) =>
     (await import('../commands/etcdctl/etcdctl.js')).runEnv(target, flags, context),
   );
-  addOutput(
-    addName(
+  addOutputOption(
+    addClusterOptions(
       program
         .command('wait')
         .description('wait for a condition: ready, leader, converged, key/PATH, unit/UNIT=STATE')
@@ -70,8 +70,8 @@ export function addInspect(program: Command, context: Context, exit: Exit): void
   ).action(async (condition: string | undefined, flags: WaitFlags) =>
     (await import('../commands/wait.js')).runWait(condition, flags, context),
   );
-  addTalk(
-    addOutput(
+  addVerbosityOptions(
+    addOutputOption(
       program
         .command('version')
         .description(

@@ -8,13 +8,13 @@ import type { CommonOptions } from '../options/forms.js';
 import type { UserFlags } from '../options/user.js';
 import type { Context } from '../context/context.js';
 import {
-  addConsent,
-  addStore,
-  addList,
-  addListOutput,
-  addName,
-  addOutput,
-  addTalk,
+  addConfirmOptions,
+  addStoreOptions,
+  addListCommand,
+  addListOutputOption,
+  addClusterOptions,
+  addOutputOption,
+  addVerbosityOptions,
   collect,
   portOption,
   userOption,
@@ -22,7 +22,7 @@ import {
 
 type Exit = (code: number) => void;
 
-export function addLifecycle(program: Command, context: Context, exit: Exit): void {
+export function addLifecycleCommands(program: Command, context: Context, exit: Exit): void {
   addUpCommand(program, context);
   const down = program
     .command('down')
@@ -30,15 +30,16 @@ export function addLifecycle(program: Command, context: Context, exit: Exit): vo
     .argument('[name]', 'cluster name')
     .option('--all', 'remove all clusters')
     .option('--if-exists', 'do not fail if the cluster does not exist');
-  addConsent(addOutput(addName(down))).action(async (name: string | undefined, flags: DownFlags) =>
-    (await import('../commands/down.js')).runDown(name, flags, context),
+  addConfirmOptions(addOutputOption(addClusterOptions(down))).action(
+    async (name: string | undefined, flags: DownFlags) =>
+      (await import('../commands/down.js')).runDown(name, flags, context),
   );
   const start = program
     .command('start')
     .description('start a stopped cluster with its data')
     .argument('[name]', 'cluster name')
     .option('--timeout <duration>', 'fail after this long, and stop the cluster again');
-  addOutput(addName(start)).action(
+  addOutputOption(addClusterOptions(start)).action(
     async (name: string | undefined, flags: CommonOptions & { readonly timeout?: string }) =>
       (await import('../commands/up/up.js')).runStart(name, flags, context),
   );
@@ -46,8 +47,9 @@ export function addLifecycle(program: Command, context: Context, exit: Exit): vo
     .command('stop')
     .description('stop all processes of a cluster and keep its data')
     .argument('[name]', 'cluster name');
-  addOutput(addName(stop)).action(async (name: string | undefined, flags: CommonOptions) =>
-    (await import('../commands/down.js')).runStop(name, flags, context),
+  addOutputOption(addClusterOptions(stop)).action(
+    async (name: string | undefined, flags: CommonOptions) =>
+      (await import('../commands/down.js')).runStop(name, flags, context),
   );
   const reset = program
     .command('reset')
@@ -56,33 +58,36 @@ export function addLifecycle(program: Command, context: Context, exit: Exit): vo
     )
     .argument('[name]', 'cluster name')
     .option(...userOption);
-  addOutput(addName(reset)).action(async (name: string | undefined, flags: UserFlags) =>
-    (await import('../commands/reset.js')).runReset(name, flags, context),
+  addOutputOption(addClusterOptions(reset)).action(
+    async (name: string | undefined, flags: UserFlags) =>
+      (await import('../commands/reset.js')).runReset(name, flags, context),
   );
   const status = program
     .command('status')
     .description('show the leader, replication lag, missing nodes and active faults')
     .argument('[name]', 'cluster name')
     .option('-w, --watch', 'print the status again whenever it changes');
-  addListOutput(addName(status)).action(async (name: string | undefined, flags: StatusFlags) =>
-    (await import('../commands/status.js')).runStatus(name, flags, context, exit),
+  addListOutputOption(addClusterOptions(status)).action(
+    async (name: string | undefined, flags: StatusFlags) =>
+      (await import('../commands/status.js')).runStatus(name, flags, context, exit),
   );
   const open = program
     .command('open')
     .description('open the dashboard in a browser, to watch the cluster and inject faults')
     .argument('[name]', 'cluster name');
-  addName(open).action(async (name: string | undefined, flags: CommonOptions) =>
+  addClusterOptions(open).action(async (name: string | undefined, flags: CommonOptions) =>
     (await import('../commands/open.js')).runOpen(name, flags, context),
   );
-  addTalk(addListOutput(addList(program, 'list clusters'))).action(async (flags: CommonOptions) =>
-    (await import('../commands/status.js')).runList(flags, context),
+  addVerbosityOptions(addListOutputOption(addListCommand(program, 'list clusters'))).action(
+    async (flags: CommonOptions) => (await import('../commands/status.js')).runList(flags, context),
   );
   const gc = program
     .command('gc')
     .description('remove processes, containers and directories left by killed commands')
     .option('--dry-run', 'show what would be removed, without removing it');
-  addTalk(addOutput(gc)).action(async (flags: CommonOptions & { readonly dryRun?: boolean }) =>
-    (await import('../commands/down.js')).runGc(flags, context),
+  addVerbosityOptions(addOutputOption(gc)).action(
+    async (flags: CommonOptions & { readonly dryRun?: boolean }) =>
+      (await import('../commands/down.js')).runGc(flags, context),
   );
 }
 
@@ -135,7 +140,7 @@ function addUpCommand(program: Command, context: Context): void {
     .option('--no-pull', 'never contact a registry for the node image')
     .option('--keep-on-failure', 'keep the cluster for debugging if the boot fails')
     .option('--timeout <duration>', 'fail after this long, and undo the boot');
-  addConsent(addOutput(addName(addStore(up)))).action(
+  addConfirmOptions(addOutputOption(addClusterOptions(addStoreOptions(up)))).action(
     async (name: string | undefined, flags: UpFlags) =>
       (await import('../commands/up/up.js')).runUp(name, flags, context),
   );

@@ -4,26 +4,29 @@ import type { AddFlags, RemoveFlags } from '../commands/node.js';
 import type { CommonOptions } from '../options/forms.js';
 import type { Context } from '../context/context.js';
 import {
-  addConsent,
-  addList,
-  addListOutput,
-  addName,
-  addOutput,
+  addConfirmOptions,
+  addListCommand,
+  addListOutputOption,
+  addClusterOptions,
+  addOutputOption,
   nodeHelp,
   userOption,
 } from './options.js';
 
 const load = () => import('../commands/node.js');
 
-export function addNodes(program: Command, context: Context): void {
+export function addNodeCommands(program: Command, context: Context): void {
   const node = program.command('node').description('add, remove, start and stop nodes');
-  addListOutput(
-    addName(addList(node, 'list the nodes of a cluster')).argument('[name]', 'cluster name'),
+  addListOutputOption(
+    addClusterOptions(addListCommand(node, 'list the nodes of a cluster')).argument(
+      '[name]',
+      'cluster name',
+    ),
   ).action(async (name: string | undefined, flags: CommonOptions) =>
     (await load()).runNodeList(name, flags, context),
   );
-  addOutput(
-    addName(
+  addOutputOption(
+    addClusterOptions(
       node
         .command('inspect')
         .description('show the details of a node')
@@ -32,8 +35,8 @@ export function addNodes(program: Command, context: Context): void {
   ).action(async (target: string, flags: CommonOptions) =>
     (await load()).runInspect(target, flags, context),
   );
-  addOutput(
-    addName(
+  addOutputOption(
+    addClusterOptions(
       node
         .command('add')
         .description('add a worker, or add a central node as a new etcd member')
@@ -42,9 +45,9 @@ export function addNodes(program: Command, context: Context): void {
         .option(...userOption),
     ),
   ).action(async (flags: AddFlags) => (await load()).runAdd(flags, context));
-  addConsent(
-    addOutput(
-      addName(
+  addConfirmOptions(
+    addOutputOption(
+      addClusterOptions(
         node
           .command('rm')
           .alias('remove')
@@ -57,10 +60,12 @@ export function addNodes(program: Command, context: Context): void {
     (await load()).runRemove(target, flags, context),
   );
   for (const action of ['start', 'stop', 'restart', 'reboot', 'kill'] as const) {
-    addOutput(
-      addName(node.command(action).description(`${action} a node`).argument('<node>', nodeHelp)),
+    addOutputOption(
+      addClusterOptions(
+        node.command(action).description(`${action} a node`).argument('<node>', nodeHelp),
+      ),
     ).action(async (target: string, flags: CommonOptions) =>
-      (await load()).runAct(action, target, flags, context),
+      (await load()).runNodeAction(action, target, flags, context),
     );
   }
 }

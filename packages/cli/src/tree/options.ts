@@ -5,33 +5,33 @@ import type { Command } from 'commander';
 /** The help text for an argument that names one node. */
 export const nodeHelp = 'a node name (n1, w2) or a role (leader, follower, worker, any)';
 
-export function addName(command: Command): Command {
-  return addTalk(command.option('-n, --name <name>', 'cluster name'));
+export function addClusterOptions(command: Command): Command {
+  return addVerbosityOptions(command.option('-n, --name <name>', 'cluster name'));
 }
 
-export function addTalk(command: Command): Command {
+export function addVerbosityOptions(command: Command): Command {
   return command
     .option('-q, --quiet', 'print only the result, without progress or hints')
     .option('-v, --verbose', 'print more details');
 }
 
 /** Adds `-o` to a command that performs an action. */
-export function addOutput(command: Command): Command {
+export function addOutputOption(command: Command): Command {
   return command.option('-o, --output <format>', 'output format: table, json or yaml');
 }
 
 /** Adds the `ls` subcommand to a command group. */
-export function addList(group: Command, description: string): Command {
+export function addListCommand(group: Command, description: string): Command {
   return group.command('ls').alias('list').description(description);
 }
 
 /** Adds `-o` to a command that prints a list. */
-export function addListOutput(command: Command): Command {
+export function addListOutputOption(command: Command): Command {
   return command.option('-o, --output <format>', 'output format: table, wide, name, json or yaml');
 }
 
 /** Adds the options of destructive commands. */
-export function addConsent(command: Command): Command {
+export function addConfirmOptions(command: Command): Command {
   return command
     .option('--dry-run', 'show what would be done, without changing anything')
     .option('--yes', 'do not ask for confirmation')
@@ -44,7 +44,7 @@ export function collect(value: string, previous: readonly string[] = []): readon
 }
 
 /** Adds the store options of commands that boot a cluster. */
-export function addStore(command: Command): Command {
+export function addStoreOptions(command: Command): Command {
   return command
     .option(
       '--from <path>',

@@ -1,10 +1,10 @@
 // The text that `corral --help` prints before and after the list of commands.
 
-export const about =
+export const programDescription =
   'Run a local CoreOS-style etcd cluster, and use fault injection to test your etcd application or ' +
   'Kubernetes operator. New to Corral? See "Getting started" below.';
 
-export const overview = `
+export const helpFooter = `
 Exit codes:
   0  success                          8  invalid configuration
   1  failure                          9  a check or corral try found a problem

@@ -1,10 +1,10 @@
 // Defines `corral run`. The implementation is in commands/run/.
 import type { Command } from 'commander';
-import type { RunFlags, Corral } from '../commands/run/run.js';
+import type { RunFlags, RunCli } from '../commands/run/run.js';
 import type { Context } from '../context/context.js';
 import {
-  addStore,
-  addTalk,
+  addStoreOptions,
+  addVerbosityOptions,
   collect,
   controllersOption,
   envOption,
@@ -12,14 +12,14 @@ import {
   portOption,
 } from './options.js';
 
-export function addRun(
+export function addRunCommand(
   program: Command,
   context: Context,
   exit: (code: number) => void,
-  runCli: Corral,
+  runCli: RunCli,
 ): void {
-  addTalk(
-    addStore(
+  addVerbosityOptions(
+    addStoreOptions(
       program
         .command('run')
         .description('run a command against a temporary cluster, optionally injecting faults')
@@ -75,6 +75,8 @@ Exits with the command's exit code, or with 11 if the command finishes before
 any fault is injected.`,
     )
     .action(async (args: readonly string[], flags: RunFlags) =>
-      exit(await (await import('../commands/run/run.js')).runCommand(args, flags, context, runCli)),
+      exit(
+        await (await import('../commands/run/run.js')).runWithCluster(args, flags, context, runCli),
+      ),
     );
 }

@@ -3,9 +3,9 @@ import type { Command } from 'commander';
 import type { TryFlags } from '../commands/try/wishes.js';
 import type { Context } from '../context/context.js';
 import {
-  addStore,
-  addOutput,
-  addTalk,
+  addStoreOptions,
+  addOutputOption,
+  addVerbosityOptions,
   collect,
   controllersOption,
   envOption,
@@ -48,10 +48,14 @@ Exit codes:
   6  some runs need review, or too few faults produced a result
   9  there is a finding that is not accepted in corral-try.json`;
 
-export function addTry(program: Command, context: Context, exit: (code: number) => void): void {
-  addOutput(
-    addTalk(
-      addStore(
+export function addTryCommand(
+  program: Command,
+  context: Context,
+  exit: (code: number) => void,
+): void {
+  addOutputOption(
+    addVerbosityOptions(
+      addStoreOptions(
         program
           .command('try')
           .description('rerun your tests with injected faults to find error-handling bugs')

@@ -2,11 +2,11 @@
 import type { Command } from 'commander';
 import type { UpgradeFlags } from '../commands/upgrade.js';
 import type { Context } from '../context/context.js';
-import { addName, addOutput } from './options.js';
+import { addClusterOptions, addOutputOption } from './options.js';
 
-export function addUpgrade(program: Command, context: Context): void {
-  addOutput(
-    addName(
+export function addUpgradeCommand(program: Command, context: Context): void {
+  addOutputOption(
+    addClusterOptions(
       program
         .command('upgrade')
         .description('upgrade the node image or binaries with a rolling reboot')

@@ -4,24 +4,24 @@ import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { Context } from '../context/context.js';
-import { show, tell } from '../context/context.js';
+import { printOut, printErr } from '../context/context.js';
 import { printObject } from '../render/objects.js';
 import { renderStatus } from '../render/status.js';
 import type { StatusView } from '../render/status.js';
-import { outputForm } from '../options/forms.js';
+import { readOutputFormat } from '../options/forms.js';
 import type { CommonOptions } from '../options/forms.js';
 
 /**
  * Long enough for an election: election timeouts are 1 to 2 s, and an isolated leader takes as long
  * to step down.
  */
-export const settleMs = 5_000;
+export const settleTimeoutMs = 5_000;
 
 /**
  * Names the leader after a fault on `lostNode`, and how long it took to observe. The leader may be
  * `lostNode` again, if it came back.
  */
-export function succession(
+export function describeNewLeader(
   status: ClusterStatus,
   startedAt: number,
   lostNode: string | undefined,
@@ -34,24 +34,28 @@ export function succession(
 }
 
 /** Returns the cluster's status together with its active faults and the current time. */
-export async function viewOf(cluster: Cluster, knownStatus?: ClusterStatus): Promise<StatusView> {
+export async function loadStatusView(
+  cluster: Cluster,
+  knownStatus?: ClusterStatus,
+): Promise<StatusView> {
   const [status, faults] = await Promise.all([knownStatus ?? cluster.status(), cluster.faults()]);
   return { status, faults, wallTime: systemClock.wallTime() };
 }
 
-export async function report(
+export async function reportAction(
   cluster: Cluster,
   status: ClusterStatus,
   description: string,
   flags: CommonOptions,
   context: Context,
 ): Promise<void> {
-  const format = outputForm(flags);
+  const format = readOutputFormat(flags);
   if (format !== 'table') return printObject(context, format, status);
-  const text = flags.quiet === true ? '' : renderStatus(await viewOf(cluster, status), context);
-  show(context, ` ${description}\n${text}`);
+  const text =
+    flags.quiet === true ? '' : renderStatus(await loadStatusView(cluster, status), context);
+  printOut(context, ` ${description}\n${text}`);
   if (flags.quiet !== true && !isSettled(status, undefined)) {
     const command: Remedy = `corral status --watch${nameFlag(cluster.name)}`;
-    tell(context, `the cluster has not settled yet; to watch it: ${command}\n`);
+    printErr(context, `the cluster has not settled yet; to watch it: ${command}\n`);
   }
 }

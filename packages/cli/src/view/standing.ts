@@ -3,9 +3,9 @@
 import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import type { StatusView } from '../render/status.js';
-import { viewOf } from './report.js';
+import { loadStatusView } from './report.js';
 
-export class Standing {
+export class StatusWatcher {
   readonly #signal: AbortSignal;
   /** The daemon's last update. Undefined while there is no subscription. */
   #latest: Pick<StatusView, 'status' | 'faults'> | undefined;
@@ -15,9 +15,9 @@ export class Standing {
     this.#signal = signal;
   }
 
-  async look(cluster: Cluster): Promise<StatusView> {
+  async read(cluster: Cluster): Promise<StatusView> {
     if (!this.#isSubscribed) await this.#subscribe(cluster);
-    if (this.#latest === undefined) return viewOf(cluster);
+    if (this.#latest === undefined) return loadStatusView(cluster);
     return { ...this.#latest, wallTime: systemClock.wallTime() };
   }
 

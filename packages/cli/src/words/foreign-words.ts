@@ -9,7 +9,7 @@ import type { Command } from 'commander';
  * An existing `--` is kept. Otherwise the program starts at the first argument that is neither an
  * option nor one of the command's earlier positionals.
  */
-export function delimitForeignWords(program: Command, args: readonly string[]): readonly string[] {
+export function delimitChildArgs(program: Command, args: readonly string[]): readonly string[] {
   const command = program.commands.find((candidate) => candidate.name() === args[0]);
   const lastArgument = command?.registeredArguments.at(-1);
   if (command === undefined || lastArgument?.name() !== 'command') return args;

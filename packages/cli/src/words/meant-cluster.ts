@@ -3,8 +3,8 @@
 import { uncheckedRemedy } from '@corral/kit';
 import type { ClusterError, Remedy } from '@corral/kit';
 import { nameFlag } from '@corral/cluster';
-import type { MeantCluster } from '@corral/cluster';
-import { lineOf } from './other-words.js';
+import type { UnknownClusterDetails } from '@corral/cluster';
+import { toCommandLine } from './other-words.js';
 
 /** Maps each cluster command to the equivalent `corral node` subcommand. */
 const nodeSubcommands: Readonly<Record<string, 'inspect' | 'rm' | 'start' | 'stop'>> = {
@@ -15,7 +15,7 @@ const nodeSubcommands: Readonly<Record<string, 'inspect' | 'rm' | 'start' | 'sto
 };
 
 /** Prepends remedies that show the command line as it was probably intended. */
-export function withMeantCluster(
+export function withClusterSuggestions(
   error: ClusterError,
   command: string,
   args: readonly string[],
@@ -25,7 +25,7 @@ export function withMeantCluster(
     known: knownClusters = [],
     near: similarClusters = [],
     nodeOf: clustersWithNode = [],
-  } = error.details as Partial<MeantCluster>;
+  } = error.details as Partial<UnknownClusterDetails>;
   // Prefer the occurrence after `-n`, which is certainly the cluster name, even if other arguments
   // are identical.
   const nameOptionIndex = args.findIndex(
@@ -41,7 +41,9 @@ export function withMeantCluster(
     ? clustersWithNode.map(
         (cluster): Remedy => `corral node ${verb} ${name ?? ''}${nameFlag(cluster)}`,
       )
-    : clusters.map((cluster) => uncheckedRemedy(`corral ${lineOf(args.with(nameIndex, cluster))}`));
+    : clusters.map((cluster) =>
+        uncheckedRemedy(`corral ${toCommandLine(args.with(nameIndex, cluster))}`),
+      );
   const remedies = nameIndex === -1 ? suggestNameOption(command, args, knownClusters) : suggestions;
   return error.withRemedies([...remedies, ...error.remedies]);
 }
@@ -58,6 +60,6 @@ function suggestNameOption(
   return knownClusters
     .slice(0, 3)
     .map((cluster) =>
-      uncheckedRemedy(`corral ${lineOf([...commandPath, '-n', cluster, ...rest])}`),
+      uncheckedRemedy(`corral ${toCommandLine([...commandPath, '-n', cluster, ...rest])}`),
     );
 }

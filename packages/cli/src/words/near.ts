@@ -2,8 +2,8 @@
 import { editDistance } from '@corral/kit';
 import type { Command } from 'commander';
 import type { Context } from '../context/context.js';
-import { commandHere, lineOf, optionHere } from './other-words.js';
-import { commandNamed } from './typed-words.js';
+import { suggestEquivalentCommand, toCommandLine, suggestEquivalentOption } from './other-words.js';
+import { findSubcommand } from './typed-words.js';
 
 const suggestionsMax = 3;
 
@@ -11,7 +11,7 @@ const suggestionsMax = 3;
  * Returns up to three candidates that start with `input`, shortest first. If there are none,
  * returns those within a few typos, closest first. Leading dashes are ignored.
  */
-export function near(input: string, candidates: readonly string[]): readonly string[] {
+export function findSimilar(input: string, candidates: readonly string[]): readonly string[] {
   const typed = stripDashes(input);
   const prefixMatches = candidates.filter(
     (candidate) => typed !== '' && stripDashes(candidate).startsWith(typed),
@@ -23,16 +23,16 @@ export function near(input: string, candidates: readonly string[]): readonly str
   const limit = Math.max(1, Math.floor(typed.length / 3));
   return candidates
     .filter((candidate) => typed.slice(0, 2).includes(stripDashes(candidate).slice(0, 1)))
-    .map((candidate) => ({ one: candidate, far: typoDistance(typed, stripDashes(candidate)) }))
-    .filter(({ far: distance }) => distance <= limit)
-    .sort((a, b) => a.far - b.far)
+    .map((candidate) => ({ candidate, distance: typoDistance(typed, stripDashes(candidate)) }))
+    .filter(({ distance }) => distance <= limit)
+    .sort((a, b) => a.distance - b.distance)
     .slice(0, suggestionsMax)
-    .map(({ one: candidate }) => candidate);
+    .map(({ candidate }) => candidate);
 }
 
 /** Returns a hint such as "Did you mean start or stop?", or undefined if nothing is similar. */
 export function didYouMean(input: string, candidates: readonly string[]): string | undefined {
-  const matches = near(input, candidates);
+  const matches = findSimilar(input, candidates);
   return matches.length === 0 ? undefined : `Did you mean ${matches.join(' or ')}?`;
 }
 
@@ -49,14 +49,15 @@ export async function withSuggestion(
 ): Promise<string> {
   // `corral ls /key` was probably meant as `etcdctl ls`, which lists keys.
   if (/^too many arguments for 'ls'/.test(message) && command.parent?.parent === null) {
-    const equivalent = await commandHere(args, context);
+    const equivalent = await suggestEquivalentCommand(args, context);
     return equivalent === undefined ? message : `${message} ${equivalent}`;
   }
   const [, kind, typed = ''] = /^unknown (command|option) '([^'=]*)/.exec(message) ?? [];
   if (kind === undefined) return message;
   const hint =
     kind === 'option'
-      ? (optionHere(command.name(), typed, args) ?? didYouMean(typed, longOptionNames(command)))
+      ? (suggestEquivalentOption(command.name(), typed, args) ??
+        didYouMean(typed, longOptionNames(command)))
       : await suggestCommand(typed, command, args, context);
   return hint === undefined ? message : `${message}. ${hint}`;
 }
@@ -69,16 +70,17 @@ async function suggestCommand(
 ): Promise<string | undefined> {
   // `corral check` tests clusters. With a file name, the user probably meant `cloud-config check`.
   if (command.name() === 'check' && /\.(ya?ml|txt)$/.test(typed)) {
-    return `Did you mean: corral cloud-config ${lineOf(args)}`;
+    return `Did you mean: corral cloud-config ${toCommandLine(args)}`;
   }
-  const equivalent = command.parent === null ? await commandHere(args, context) : undefined;
+  const equivalent =
+    command.parent === null ? await suggestEquivalentCommand(args, context) : undefined;
   if (equivalent !== undefined) return equivalent;
   const rest = args.slice(args.indexOf(typed) + 1);
   const fullCommands = command.commands.flatMap((group) => {
-    const subcommand = commandNamed(group, typed);
+    const subcommand = findSubcommand(group, typed);
     return subcommand === undefined || !isVisible(subcommand, group)
       ? []
-      : [`corral ${lineOf([group.name(), subcommand.name(), ...rest])}`];
+      : [`corral ${toCommandLine([group.name(), subcommand.name(), ...rest])}`];
   });
   if (fullCommands.length > 0) return `Did you mean: ${fullCommands.join(', or: ')}`;
   const names = command.commands

@@ -73,11 +73,11 @@ const redundantOptions: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Returns a hint for an unknown command, either "Did you mean up?" or a full command line. */
-export async function commandHere(
+export async function suggestEquivalentCommand(
   rawArgs: readonly string[],
   context: Context,
 ): Promise<string | undefined> {
-  const { own: corralOptions, words: args } = splitCorralOptions(rawArgs);
+  const { corralOptions, args } = splitCorralOptions(rawArgs);
   const [verb = '', operand = ''] = args;
   const clusterCommand = clusterCommandEquivalents.get(verb);
   if (clusterCommand !== undefined && (await listClusters(context)).includes(operand)) {
@@ -86,16 +86,16 @@ export async function commandHere(
   const row = commandEquivalents.find(([pattern]) => matchesPattern(pattern, args));
   if (row === undefined) {
     if (!etcdctlCommandPattern.test(args.join(' '))) return undefined;
-    return `Did you mean: corral ${lineOf(['etcdctl', ...corralOptions, ...args])}`;
+    return `Did you mean: corral ${toCommandLine(['etcdctl', ...corralOptions, ...args])}`;
   }
   const [pattern, equivalent] = row;
   if (!pattern.endsWith(' *')) return `Did you mean ${equivalent}?`;
   const rest = [...args.slice(pattern.split(' ').length - 1), ...corralOptions];
-  return `Did you mean: corral ${equivalent.replace('*', () => lineOf(rest))}`;
+  return `Did you mean: corral ${equivalent.replace('*', () => toCommandLine(rest))}`;
 }
 
 /** Returns a hint for an option that `command` does not have. */
-export function optionHere(
+export function suggestEquivalentOption(
   command: string,
   option: string,
   args: readonly string[],
@@ -109,10 +109,10 @@ export function optionHere(
   const remaining = args.filter(
     (arg, i) => !redundant.includes(arg) || (separatorIndex !== -1 && i > separatorIndex),
   );
-  return `Did you mean: corral ${lineOf(remaining)}`;
+  return `Did you mean: corral ${toCommandLine(remaining)}`;
 }
 
-export function lineOf(args: readonly string[]): string {
+export function toCommandLine(args: readonly string[]): string {
   return args.map(shellQuote).join(' ');
 }
 
@@ -121,8 +121,8 @@ export function lineOf(args: readonly string[]): string {
  * other arguments.
  */
 function splitCorralOptions(rawArgs: readonly string[]): {
-  readonly own: readonly string[];
-  readonly words: readonly string[];
+  readonly corralOptions: readonly string[];
+  readonly args: readonly string[];
 } {
   const corralOptions: string[] = [];
   const args: string[] = [];
@@ -132,7 +132,7 @@ function splitCorralOptions(rawArgs: readonly string[]): {
     isValue = !isValue && /^(-[no]|--(name|output))$/.test(arg);
     (isCorralOption ? corralOptions : args).push(arg);
   }
-  return { own: corralOptions, words: args };
+  return { corralOptions, args };
 }
 
 function matchesPattern(pattern: string, args: readonly string[]): boolean {

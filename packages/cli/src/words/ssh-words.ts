@@ -13,7 +13,7 @@ const [nameOption, sharedOptions] = ['-n', ['-q', '-v']];
  * a value of the hidden option. Unknown options are left for commander to reject. Other commands
  * are returned unchanged.
  */
-export function gatherSshOptions(args: readonly string[]): readonly string[] {
+export function wrapSshOptions(args: readonly string[]): readonly string[] {
   if (args[0] !== 'ssh') return args;
   const result = ['ssh'];
   let hasNode = false;

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 
 /** Finds a subcommand by its name or an alias. */
-export function commandNamed(group: Command, name: string): Command | undefined {
+export function findSubcommand(group: Command, name: string): Command | undefined {
   return group.commands.find(
     (subcommand) => subcommand.name() === name || subcommand.aliases().includes(name),
   );
@@ -12,7 +12,7 @@ export function commandNamed(group: Command, name: string): Command | undefined 
  * Rewrites `-n second status` to `status -n second`, `nodes` to `node ls`, and `--version` or a
  * lone `-v` to `version`. Other command lines are unchanged.
  */
-export function sortWords(program: Command, args: readonly string[]): readonly string[] {
+export function normalizeArgs(program: Command, args: readonly string[]): readonly string[] {
   const [first = '', second = ''] = args;
   if (first === '--version' || (['-v', '-V'].includes(first) && args.length === 1)) {
     return ['version', ...args.slice(1)];
@@ -24,9 +24,9 @@ export function sortWords(program: Command, args: readonly string[]): readonly s
     return [...rest.slice(0, depth), ...args.slice(0, optionCount), ...rest.slice(depth)];
   }
   const group = program.commands.find((subcommand) => `${subcommand.name()}s` === first);
-  const list = group && commandNamed(group, 'ls');
+  const list = group && findSubcommand(group, 'ls');
   if (group === undefined || list === undefined) return args;
-  const hasSubcommand = commandNamed(group, second) !== undefined;
+  const hasSubcommand = findSubcommand(group, second) !== undefined;
   return [group.name(), ...(hasSubcommand ? [] : [list.name()]), ...args.slice(1)];
 }
 
@@ -50,7 +50,7 @@ function countLeadingOptionArgs(program: Command, args: readonly string[]): numb
 function commandDepth(program: Command, args: readonly string[]): number {
   let command: Command | undefined = program;
   for (const [i, arg] of args.entries()) {
-    command = commandNamed(command, arg);
+    command = findSubcommand(command, arg);
     if (command === undefined) return i;
   }
   return args.length;

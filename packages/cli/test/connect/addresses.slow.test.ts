@@ -4,15 +4,15 @@ import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import { reportNotTested } from '@corral/kit/testing';
-import { freePort } from '@corral/witness';
+import { findFreePort } from '@corral/witness';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import { asProcess, inProcess, newHome } from '../run.js';
-import type { Ran } from '../run.js';
-import { occupied, suite } from './support.js';
-import type { Report } from './support.js';
+import { runAsSubprocess, runInProcess, createTempHome } from '../run.js';
+import type { RunResult } from '../run.js';
+import { occupyPort, writeSuite } from './support.js';
+import type { TryReport } from './support.js';
 
-const home = newHome(afterAll);
-const corral = (...args: readonly string[]): Promise<Ran> => asProcess(args, { home });
+const home = createTempHome(afterAll);
+const corral = (...args: readonly string[]): Promise<RunResult> => runAsSubprocess(args, { home });
 const hasIpv6 = Object.values(networkInterfaces()).some((addresses) =>
   addresses?.some(({ address }) => address === '::1'),
 );
@@ -29,7 +29,7 @@ describe('before a cluster boots', () => {
     [['run', '--env', 'MY-ETCD={url}'], 'only letters, digits and _'],
     [['try', '--env', 'A={hostname}'], '{hostname} is not a placeholder'],
   ])('rejects %j as a usage error', async (args, text) => {
-    const { code, stderr } = await inProcess([...args, '--', 'true'], { home });
+    const { code, stderr } = await runInProcess([...args, '--', 'true'], { home });
 
     expect([code, stderr]).toEqual([2, expect.stringContaining(text)]);
   });
@@ -39,7 +39,7 @@ describe('before a cluster boots', () => {
     ['try', hasIpv6 ? '::1' : '127.0.0.1'],
     ['up', '0.0.0.0'],
   ])('makes %s reject a port in use on %s without connecting to it', async (subcommand, host) => {
-    const listener = await occupied(host);
+    const listener = await occupyPort(host);
     const command = subcommand === 'up' ? [] : ['--', 'echo', 'ran'];
     const { code, stdout, stderr } = await corral(
       subcommand,
@@ -57,8 +57,8 @@ describe('before a cluster boots', () => {
 });
 
 it('disconnects a single-address client when the leader is killed, and lets it reconnect', async () => {
-  const port = await freePort();
-  const command = suite(
+  const port = await findFreePort();
+  const command = writeSuite(
     home,
     'one-address',
     `assert.deepEqual(JSON.parse(env.OWN), { host: '127.0.0.1', port: ${port}, all: env.ETCD_ENDPOINTS });
@@ -90,13 +90,13 @@ it('disconnects a single-address client when the leader is killed, and lets it r
 });
 
 it('serves TLS on --port with run --tls, and keeps the stored GOFLAGS', async () => {
-  const port = await freePort();
+  const port = await findFreePort();
   mkdirSync(join(home, 'go'));
   writeFileSync(join(home, 'go', 'env'), 'GOFLAGS=-tags=integration\n');
   const script = `curl -sf --cacert "$ETCD_CACERT" https://localhost:${port}/version; echo " $OWN $GOFLAGS"`;
   const options = ['--central', '1', '--tls', '--port', String(port), '--env', 'OWN={url}'];
   const environment = { GOENV: join(home, 'go', 'env'), GOFLAGS: '' };
-  const { stdout } = await asProcess(['run', ...options, '--', 'sh', '-c', script], {
+  const { stdout } = await runAsSubprocess(['run', ...options, '--', 'sh', '-c', script], {
     home,
     environment,
   });
@@ -107,7 +107,7 @@ it('serves TLS on --port with run --tls, and keeps the stored GOFLAGS', async ()
 
 it('injects faults into requests to the single address with try', async () => {
   const log = join(home, 'errors');
-  const command = suite(
+  const command = writeSuite(
     home,
     'retries',
     `const errors = [];
@@ -131,12 +131,12 @@ it('injects faults into requests to the single address with try', async () => {
   ];
   const { stdout } = await corral('try', ...options, '--', ...command);
 
-  expect((JSON.parse(stdout) as Report).survived).toMatchObject(ids.map((id) => ({ id })));
+  expect((JSON.parse(stdout) as TryReport).survived).toMatchObject(ids.map((id) => ({ id })));
   expect(readFileSync(log, 'utf8')).toContain('ECONNRESET ECONNREFUSED\n');
 });
 
 it('routes up --port around a paused member, also after stop and start', async () => {
-  const port = await freePort();
+  const port = await findFreePort();
   const url = `http://127.0.0.1:${port}`;
   const memberName = async (): Promise<string> => {
     const response = await fetch(`${url}/v2/stats/self`, { headers: { connection: 'close' } });
@@ -165,7 +165,7 @@ describe('run --fault', () => {
   const runArgs = ['run', '--central', '1', '--fault', 'slow client:n1 --delay 1ms @0s', '--'];
 
   it('warns early and again at the end if the tests never connect', async () => {
-    const { stderr } = await asProcess([...runArgs, 'sleep', '600'], {
+    const { stderr } = await runAsSubprocess([...runArgs, 'sleep', '600'], {
       home,
       onOutput: (text, kill) => {
         if (text.includes('in the first 5 s')) kill('SIGTERM');

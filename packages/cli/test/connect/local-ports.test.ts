@@ -1,21 +1,21 @@
 // Tests the ports that `corral try` holds, and releases for a test suite's own etcd.
 import { Listener, localhostAddresses } from '@corral/kit';
-import { freePort } from '@corral/witness';
-import type { Witness } from '@corral/witness';
+import { findFreePort } from '@corral/witness';
+import type { FaultProxy } from '@corral/witness';
 import { expect, it, onTestFinished } from 'vitest';
 import { chooseAddresses } from '../../src/protocols/etcd/addresses.js';
 import { LocalPorts } from '../../src/protocols/etcd/local-ports.js';
 
 it('rebinds a suspended port before the next run, but not when an outage ends', async () => {
-  const port = await freePort();
-  const ports = await LocalPorts.take([port]);
+  const port = await findFreePort();
+  const ports = await LocalPorts.bind([port]);
   onTestFinished(() => ports.close());
   const listeners: Listener[] = [];
-  ports.leadTo({
+  ports.forwardTo({
     serve: (listener: Listener) => void listeners.push(listener),
-  } as unknown as Witness);
+  } as unknown as FaultProxy);
 
-  ports.yield(port);
+  ports.suspend(port);
   await listeners[0]!.reopen();
   const suiteListener = await Listener.open(localhostAddresses(port));
   expect(await ports.isFree(port)).toBe(false);
@@ -31,11 +31,11 @@ it('rejects {host} without a port, because the tests might reach another etcd', 
 });
 
 it('does not recommend corral up for a port that is in use', async () => {
-  const port = await freePort();
+  const port = await findFreePort();
   const otherListener = await Listener.open(localhostAddresses(port));
   onTestFinished(() => otherListener.close());
 
-  await expect(LocalPorts.take([port])).rejects.toMatchObject({
+  await expect(LocalPorts.bind([port])).rejects.toMatchObject({
     code: 'E_PORT_TAKEN',
     remedies: [expect.any(String), 'use another port with --port'],
   });

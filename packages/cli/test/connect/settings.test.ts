@@ -3,10 +3,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { settingsOf } from '../../src/protocols/etcd/shim/settings.js';
-import { newHome } from '../run.js';
+import { readEtcdSettings } from '../../src/protocols/etcd/shim/settings.js';
+import { createTempHome } from '../run.js';
 
-const home = newHome(afterAll);
+const home = createTempHome(afterAll);
 const text = 'name: one\ndata-dir: data\n';
 const bothSettings = { name: 'one', 'data-dir': 'data' };
 
@@ -24,7 +24,10 @@ it.each([
     { 'listen-client-urls': 'http://127.0.0.1:1' },
   ];
 
-  settingsOf({ words: ['--config-file=etcd.yml'], variables: {}, cwd: home }).with(overrides, copy);
+  readEtcdSettings({ words: ['--config-file=etcd.yml'], variables: {}, cwd: home }).with(
+    overrides,
+    copy,
+  );
 
   expect(parse(readFileSync(copy, 'utf8'))).toEqual({ ...expected, ...overrides });
 });

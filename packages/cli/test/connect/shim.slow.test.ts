@@ -3,13 +3,13 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isAlive } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
-import { freePort } from '@corral/witness';
+import { findFreePort } from '@corral/witness';
 import { afterAll, expect, it } from 'vitest';
-import { asProcess, newHome } from '../run.js';
-import { suite } from './support.js';
-import type { Report } from './support.js';
+import { runAsSubprocess, createTempHome } from '../run.js';
+import { writeSuite } from './support.js';
+import type { TryReport } from './support.js';
 
-const home = newHome(afterAll);
+const home = createTempHome(afterAll);
 const hasEtcd = existsSync('/usr/bin/etcd');
 if (!hasEtcd)
   reportNotTested('the shim with --store etcd is not tested here: apt-get install etcd-server');
@@ -24,7 +24,7 @@ const startHelperSource = `const start = (words, more = {}) => {
 `;
 
 async function freeUrls(count: number): Promise<readonly string[]> {
-  const ports = await Promise.all(Array.from({ length: count }, freePort));
+  const ports = await Promise.all(Array.from({ length: count }, findFreePort));
   return ports.map((port) => `http://127.0.0.1:${port}`);
 }
 
@@ -35,7 +35,7 @@ function survivingPids(): readonly number[] {
 
 it('proxies servers that are configured by flags, variables and a config file', async () => {
   const allUrls = await freeUrls(6);
-  const command = suite(
+  const command = writeSuite(
     home,
     'three',
     `${startHelperSource}
@@ -67,10 +67,10 @@ it('proxies servers that are configured by flags, variables and a config file', 
     '1',
     ...ids.flatMap((id) => ['--only', id]),
   ];
-  const { stdout, stderr } = await asProcess(['try', ...options, '--', ...command], { home });
+  const { stdout, stderr } = await runAsSubprocess(['try', ...options, '--', ...command], { home });
 
   expect(stdout, stderr).not.toBe('');
-  expect((JSON.parse(stdout) as Report).survived).toMatchObject(ids.map((id) => ({ id })));
+  expect((JSON.parse(stdout) as TryReport).survived).toMatchObject(ids.map((id) => ({ id })));
   expect(survivingPids()).toEqual([]);
 });
 
@@ -78,7 +78,7 @@ it.each(hasEtcd ? ['corral', 'etcd'] : ['corral'])(
   "expires a lease on the suite's own %s server, but does not kill its leader",
   async (store) => {
     const [url, peer] = await freeUrls(2);
-    const command = suite(
+    const command = writeSuite(
       home,
       `lease-${store}`,
       `${startHelperSource}
@@ -92,17 +92,19 @@ it.each(hasEtcd ? ['corral', 'etcd'] : ['corral'])(
     );
     const only = ['--only', 'Put a#1=lease-expired', '--only', 'Put a#1=leader-killed'];
     const options = ['-o', 'json', '--jobs', '1', '--store', store, ...only];
-    const { stdout, stderr } = await asProcess(['try', ...options, '--', ...command], { home });
+    const { stdout, stderr } = await runAsSubprocess(['try', ...options, '--', ...command], {
+      home,
+    });
 
     expect(stdout, stderr).not.toBe('');
-    const { findings, survived } = JSON.parse(stdout) as Report;
+    const { findings, survived } = JSON.parse(stdout) as TryReport;
     expect([findings, survived]).toMatchObject([[{ id: 'Put a#1=lease-expired' }], []]);
   },
 );
 
 it("warns that run --fault misses the suite's own etcd, and stops that server", async () => {
   const [url, peer] = await freeUrls(2);
-  const command = suite(
+  const command = writeSuite(
     home,
     'under-run',
     `${startHelperSource}
@@ -111,7 +113,7 @@ it("warns that run --fault misses the suite's own etcd, and stops that server", 
     process.exit(3);`,
   );
   const options = ['--central', '1', '--fault', 'pause n1 @0s'];
-  const { code, stderr } = await asProcess(['run', ...options, '--', ...command], { home });
+  const { code, stderr } = await runAsSubprocess(['run', ...options, '--', ...command], { home });
 
   expect([code, stderr]).toEqual([3, expect.stringContaining('started their own etcd')]);
   expect(survivingPids()).toEqual([]);

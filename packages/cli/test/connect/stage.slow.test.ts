@@ -1,18 +1,18 @@
 // Tests what `EtcdTestEnvironment` reports to the search about each run.
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePort } from '@corral/witness';
+import { findFreePort } from '@corral/witness';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Context } from '../../src/context/context.js';
 import { etcd } from '../../src/protocols/etcd/protocol.js';
-import type { OpenStage } from '../../src/temporary-cluster/stage.js';
-import { newHome, plainTerminal } from '../run.js';
+import type { TestEnvironment } from '../../src/temporary-cluster/stage.js';
+import { createTempHome, nonInteractiveTerminal } from '../run.js';
 
-const home = newHome(afterAll);
-const port = await freePort();
+const home = createTempHome(afterAll);
+const port = await findFreePort();
 const put = `curl -sf localhost:${port}/v3/kv/put -d '{"key":"YQ=="}'`;
 const shell = (script: string) => ({ invocation: { words: ['sh', '-c', script] } });
-let testEnvironment: OpenStage;
+let testEnvironment: TestEnvironment;
 
 beforeAll(async () => {
   const context: Context = {
@@ -20,15 +20,15 @@ beforeAll(async () => {
     folder: home,
     environment: { PATH: process.env['PATH'] ?? '' },
     signal: new AbortController().signal,
-    terminal: plainTerminal,
+    terminal: nonInteractiveTerminal,
     streams: { stdout: () => undefined, stderr: () => undefined },
     ends: { stdin: undefined, stdout: process.stdout, stderr: process.stderr },
     ask: undefined,
     onLeave: () => undefined,
   };
   const options = { kill: undefined, command: ['false'], context, only: [] };
-  const setup = await etcd.forSearch({ central: '1', port: [String(port)] }, options);
-  testEnvironment = await setup.openStage();
+  const setup = await etcd.prepareSearch({ central: '1', port: [String(port)] }, options);
+  testEnvironment = await setup.openTestEnvironment();
   return () => testEnvironment.close();
 });
 
@@ -69,7 +69,7 @@ it('starts an outage only when a client connects, and ends it with the run', asy
 });
 
 it('keeps its port when it replaces its cluster', async () => {
-  const addMember = `curl -sf localhost:${port}/v3/cluster/member/add -d '{"peerURLs":["http://127.0.0.1:${await freePort()}"],"isLearner":true}'`;
+  const addMember = `curl -sf localhost:${port}/v3/cluster/member/add -d '{"peerURLs":["http://127.0.0.1:${await findFreePort()}"],"isLearner":true}'`;
   const before = await testEnvironment.run(shell(`echo $CORRAL_NAME; ${addMember}`));
   const after = await testEnvironment.run(shell(`echo $CORRAL_NAME; ${put}`));
 

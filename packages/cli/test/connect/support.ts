@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { freePort } from '@corral/witness';
+import { findFreePort } from '@corral/witness';
 import { onTestFinished } from 'vitest';
 
-export type Report = {
+export type TryReport = {
   readonly findings: readonly object[];
   readonly survived: readonly object[];
 };
@@ -36,15 +36,15 @@ const put = (url, key) => post(url, 'kv/put', { key: btoa(key) });
 `;
 
 /** Writes a script that consists of `suitePrelude` and `code`, and returns the command that runs it. */
-export function suite(dir: string, name: string, code: string): readonly string[] {
+export function writeSuite(dir: string, name: string, code: string): readonly string[] {
   const file = join(dir, `${name}.mjs`);
   writeFileSync(file, suitePrelude + code);
   return [process.execPath, file];
 }
 
 /** Listens on a free port until the test ends, and counts the connections. */
-export async function occupied(host: string): Promise<{ port: number; connections: number }> {
-  const listener = { port: await freePort(), connections: 0 };
+export async function occupyPort(host: string): Promise<{ port: number; connections: number }> {
+  const listener = { port: await findFreePort(), connections: 0 };
   const server = createServer((socket) => {
     listener.connections += 1;
     socket.destroy();

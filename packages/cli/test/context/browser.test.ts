@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { openInBrowser } from '../../src/context/browser.js';
-import { newHome } from '../run.js';
+import { createTempHome } from '../run.js';
 
 it.each([
   ['xdg-open', {}, false],
@@ -13,7 +13,7 @@ it.each([
   ['viewer', { BROWSER: 'viewer' }, true],
   ['none', { DISPLAY: ':0' }, false],
 ])('with %s installed and %j, opens a browser: %s', async (name, variables, isOpened) => {
-  const PATH = newHome(onTestFinished);
+  const PATH = createTempHome(onTestFinished);
   writeFileSync(join(PATH, name), '#!/bin/sh\n', { mode: 0o755 });
 
   expect(await openInBrowser('page.html', { PATH, ...variables })).toBe(isOpened);

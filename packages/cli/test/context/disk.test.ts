@@ -1,18 +1,18 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { folderBytes } from '../../src/context/disk.js';
-import { newHome } from '../run.js';
+import { diskUsage } from '../../src/context/disk.js';
+import { createTempHome } from '../run.js';
 
 it('excludes mount points from the disk usage', async () => {
-  const dir = newHome(onTestFinished);
+  const dir = createTempHome(onTestFinished);
   for (const name of ['own', 'mounted']) {
     mkdirSync(join(dir, name));
     writeFileSync(join(dir, name, 'file'), 'x'.repeat(100_000));
   }
 
-  const total = await folderBytes(dir);
-  const withoutMount = await folderBytes(dir, new Set([join(dir, 'mounted')]));
+  const total = await diskUsage(dir);
+  const withoutMount = await diskUsage(dir, new Set([join(dir, 'mounted')]));
 
   expect([total, withoutMount]).toEqual([2 * withoutMount, expect.any(Number)]);
   expect(withoutMount).toBeGreaterThan(0);

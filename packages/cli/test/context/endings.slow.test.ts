@@ -4,23 +4,23 @@ import { EventEmitter } from 'node:events';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { Endings } from '../../src/context/endings.js';
-import { hasTerminals, inTerminal } from '../pty.js';
-import { asProcess, inProcess, launcher, newHome } from '../run.js';
-import type { Ran } from '../run.js';
+import { InterruptHandler } from '../../src/context/endings.js';
+import { hasPtySupport, runInPty } from '../pty.js';
+import { runAsSubprocess, runInProcess, launcher, createTempHome } from '../run.js';
+import type { RunResult } from '../run.js';
 
 vi.setConfig({ testTimeout: 90_000, hookTimeout: 60_000 });
 
-if (!hasTerminals)
+if (!hasPtySupport)
   console.log('skipped: testing closed terminals requires script(1) from util-linux');
 const sighupExitCode = 129;
 
 const cleanups: (() => void)[] = [];
-const home = newHome((cleanup) => cleanups.push(cleanup));
+const home = createTempHome((cleanup) => cleanups.push(cleanup));
 /** A low request rate is enough, because these tests are not about the responses. */
 const checkArgs = ['check', 'run', '--time', '60s', '--rate', '20', '--faults'];
 /** Commands that the test does not interrupt run in this process, which is faster. */
-const corral = (...args: readonly string[]): Promise<Ran> => inProcess(args, { home });
+const corral = (...args: readonly string[]): Promise<RunResult> => runInProcess(args, { home });
 
 afterAll(async () => {
   await corral('down', '--all');
@@ -33,28 +33,28 @@ describe('interrupting commands on a running cluster', () => {
     expect(code, stderr).toBe(0);
   });
 
-  describe.skipIf(!hasTerminals)('closing the terminal', () => {
+  describe.skipIf(!hasPtySupport)('closing the terminal', () => {
     it('stops check run cleanly and restarts the killed leader', async () => {
       const args = [...checkArgs, 'kill', '--out', join(home, 'closed')];
-      const terminal = inTerminal(args, { home, onEnd: onTestFinished });
-      await terminal.shows(/ kill +[1-9]/);
+      const terminal = runInPty(args, { home, onCleanup: onTestFinished });
+      await terminal.waitForOutput(/ kill +[1-9]/);
 
       terminal.close();
 
-      expect(await terminal.ended()).toBe(sighupExitCode);
+      expect(await terminal.waitForExit()).toBe(sighupExitCode);
       expect((await corral('status')).stdout).toMatch(/^HEALTHY/);
       const { stdout } = await corral('check', 'report', 'closed');
       expect(stdout).toMatch(/^PASS .*\n acknowledged writes lost +0 of [1-9]/);
     });
 
     it('stops logs -f at its next line of output', async () => {
-      const terminal = inTerminal(['logs', '-f'], { home, onEnd: onTestFinished });
-      await terminal.shows(/n\d /);
+      const terminal = runInPty(['logs', '-f'], { home, onCleanup: onTestFinished });
+      await terminal.waitForOutput(/n\d /);
 
       terminal.close();
       appendFileSync(join(home, 'clusters/default/nodes/n1/log/etcd2.service.log'), 'more\n');
 
-      expect(await terminal.ended()).toBe(sighupExitCode);
+      expect(await terminal.waitForExit()).toBe(sighupExitCode);
     });
   });
 
@@ -62,30 +62,30 @@ describe('interrupting commands on a running cluster', () => {
     const args = [...checkArgs, 'slow', '--out', join(home, 'unread')];
     const line = `'${launcher}' ${args.join(' ')} 2>&1 | head -2; echo \${PIPESTATUS[0]}`;
 
-    const { stdout } = await asProcess(['-c', line], { home, by: ['bash'] });
+    const { stdout } = await runAsSubprocess(['-c', line], { home, command: ['bash'] });
 
     expect(stdout).toMatch(/^141$/m);
     expect((await corral('status')).stdout).toMatch(/^HEALTHY/);
   });
 });
 
-it.skipIf(!hasTerminals)('undoes up when its terminal is closed', async () => {
-  const terminal = inTerminal(['up', 'half', '--central', '1', '--workers', '0'], {
+it.skipIf(!hasPtySupport)('undoes up when its terminal is closed', async () => {
+  const terminal = runInPty(['up', 'half', '--central', '1', '--workers', '0'], {
     home,
-    onEnd: onTestFinished,
+    onCleanup: onTestFinished,
   });
-  await terminal.shows(/discovery/);
+  await terminal.waitForOutput(/discovery/);
 
   terminal.close();
 
-  expect(await terminal.ended()).toBe(sighupExitCode);
+  expect(await terminal.waitForExit()).toBe(sighupExitCode);
   expect(existsSync(join(home, 'clusters', 'half'))).toBe(false);
 });
 
 it('keeps the cluster if nothing reads the result of up', async () => {
   const line = `'${launcher}' up unread --central 1 --workers 0 | true`;
 
-  const { stderr } = await asProcess(['-c', line], { home, by: ['bash'] });
+  const { stderr } = await runAsSubprocess(['-c', line], { home, command: ['bash'] });
 
   expect(stderr).not.toContain('is removed');
   expect((await corral('status', '--name', 'unread')).stdout).toMatch(/^HEALTHY/);
@@ -95,23 +95,23 @@ describe('a second signal', () => {
   type FakeProcess = EventEmitter & { readonly exit: (code: number) => void };
 
   function createHandler(ppid = 0): {
-    readonly fake: FakeProcess;
-    readonly endings: Endings;
-    left: () => boolean;
+    readonly fakeProcess: FakeProcess;
+    readonly handler: InterruptHandler;
+    hasExited: () => boolean;
   } {
     const exit = vi.fn();
     const stream = Object.assign(new EventEmitter(), { write: () => true });
     const streams = { stdin: stream, stdout: stream, stderr: stream };
     const fakeProcess = Object.assign(new EventEmitter(), { ppid, exit, ...streams });
-    const handler = new Endings({
+    const handler = new InterruptHandler({
       process: fakeProcess as unknown as NodeJS.Process,
       ignoresHangUp: false,
     });
-    return { fake: fakeProcess, endings: handler, left: () => exit.mock.calls.length > 0 };
+    return { fakeProcess, handler, hasExited: () => exit.mock.calls.length > 0 };
   }
 
   it('exits immediately, unless it is a repeated SIGHUP', () => {
-    const { fake: fakeProcess, endings: handler, left: hasExited } = createHandler();
+    const { fakeProcess, handler, hasExited } = createHandler();
     fakeProcess.emit('SIGHUP');
     fakeProcess.emit('SIGHUP');
     expect([handler.signal.aborted, hasExited()]).toEqual([true, false]);
@@ -126,7 +126,7 @@ describe('a second signal', () => {
     onTestFinished(() => void npm.kill('SIGKILL'));
     // /proc shows a process's command line only shortly after the process has started.
     await expect.poll(() => readFileSync(`/proc/${npm.pid}/cmdline`, 'utf8')).toMatch(/^npm /);
-    const { fake: fakeProcess, left: hasExited } = createHandler(npm.pid);
+    const { fakeProcess, hasExited } = createHandler(npm.pid);
     fakeProcess.emit('SIGINT');
     fakeProcess.emit('SIGINT');
     expect(hasExited()).toBe(false);

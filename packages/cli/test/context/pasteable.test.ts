@@ -3,8 +3,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { Context } from '../../src/context/context.js';
-import { pasteable } from '../../src/context/context.js';
-import { newHome } from '../run.js';
+import { withNpxPrefix } from '../../src/context/context.js';
+import { createTempHome } from '../run.js';
 
 const binLink = 'node_modules/.bin/corral';
 
@@ -14,7 +14,7 @@ it.each([
   ['any directory, from a git URL', [], {}, 'corral'],
   ['any directory, with -p', [], { npm_config_package: 'a b.tgz' }, "npx -p 'a b.tgz' corral"],
 ])('suggests a safe command when started by npx in %s', (_, files, npmVariables, command) => {
-  const project = newHome(onTestFinished);
+  const project = createTempHome(onTestFinished);
   for (const file of files) {
     mkdirSync(dirname(join(project, file)), { recursive: true });
     writeFileSync(join(project, file), '');
@@ -22,9 +22,9 @@ it.each([
   const environment = { npm_lifecycle_script: "'corral'", npm_config_local_prefix: project };
   const context = { environment: { ...environment, ...npmVariables } } as unknown as Context;
 
-  const hint = pasteable(context, 'fix: corral ls');
+  const hint = withNpxPrefix(context, 'fix: corral ls');
 
   expect(hint).toBe(`fix: ${command} ls`);
   // Error messages are rewritten twice, so the function must be idempotent.
-  expect(pasteable(context, hint)).toBe(hint);
+  expect(withNpxPrefix(context, hint)).toBe(hint);
 });

@@ -2,9 +2,9 @@
 import { ClusterError } from '@corral/kit';
 import { expect, it } from 'vitest';
 import type { Context } from '../../src/context/context.js';
-import { colours, show, tell } from '../../src/context/context.js';
+import { createColors, printOut, printErr } from '../../src/context/context.js';
 import { reportError } from '../../src/render/error.js';
-import { plainTerminal } from '../run.js';
+import { nonInteractiveTerminal } from '../run.js';
 
 const name = 'nl\u001b[31m\r\u009b2J\u202e.service';
 const escaped = 'nl\\u001b[31m\\u000d\\u009b2J\\u202e.service';
@@ -12,7 +12,7 @@ const escaped = 'nl\\u001b[31m\\u000d\\u009b2J\\u202e.service';
 function createColorTerminal(): { readonly context: Context; readonly text: () => string } {
   let text = '';
   const append = (chunk: string): void => void (text += chunk);
-  const terminal = { ...plainTerminal, colour: { stdout: true, stderr: true } };
+  const terminal = { ...nonInteractiveTerminal, colour: { stdout: true, stderr: true } };
   const streams = { stdout: append, stderr: append };
   return {
     context: { streams, terminal, environment: {} } as unknown as Context,
@@ -20,11 +20,11 @@ function createColorTerminal(): { readonly context: Context; readonly text: () =
   };
 }
 
-it.each([show, tell])(
+it.each([printOut, printErr])(
   'escapes control codes in names, but keeps newlines, tabs and colors',
   (print) => {
     const { context, text } = createColorTerminal();
-    const { red, dim } = colours(context, 'stdout');
+    const { red, dim } = createColors(context, 'stdout');
 
     print(context, `n1\t${red(name)}\n${dim(`  ${name}`)}\n`);
 

@@ -1,6 +1,6 @@
 // Tests that the user's commands find the same programs as in the user's shell, even under npx.
 import { expect, it } from 'vitest';
-import { withUsersPath } from '../../src/context/users-path.js';
+import { withUserPath } from '../../src/context/users-path.js';
 
 const userPath = '/home/me/bin:/usr/bin:/bin';
 const npmDirs = [
@@ -13,9 +13,9 @@ const PATH = [...npmDirs, userPath].join(':');
 
 it('removes the directories that npm prepends to PATH', () => {
   const environment = { PATH, npm_config_user_agent: 'npm/11.0.0', HOME: '/home/me' };
-  expect(withUsersPath(environment)).toEqual({ ...environment, PATH: userPath });
+  expect(withUserPath(environment)).toEqual({ ...environment, PATH: userPath });
 });
 
 it('leaves PATH unchanged outside npm', () => {
-  expect(withUsersPath({ PATH })).toEqual({ PATH });
+  expect(withUserPath({ PATH })).toEqual({ PATH });
 });

@@ -1,5 +1,5 @@
 // Test cases for the remedies that errors and hints suggest for container nodes.
-import { listCases } from './known.js';
+import { defineCases } from './known.js';
 
 const workerConfig = [
   '#cloud-config',
@@ -19,7 +19,7 @@ const movedSshUnit = [
 ].join('\\n');
 const writeWorkerConfig = (text: string): string => `printf '${text}' > $CORRAL_HOME/worker.yaml`;
 
-export const boot =
+export const bootCommand =
   `${writeWorkerConfig(workerConfig)} && ` +
   'corral up box --runtime docker --central 1 --workers 1 --cloud-config worker=$CORRAL_HOME/worker.yaml';
 
@@ -29,112 +29,117 @@ export function containerCases() {
   const slow = 'corral fault slow n1:w1 --delay 5ms -n box';
   const heal = 'corral fault heal --all -n box';
   const removeContainer = (node: string): string => `docker rm -fv $(${containerIdCommand(node)})`;
-  return listCases([
-    { advice: 'corral logs *', raise: 'corral node inspect n1 -n box', shows: /./ },
-    { advice: 'corral image ls', raise: 'corral image rm none', shows: /^node /m },
-    { advice: 'corral image ls', raise: 'corral upgrade --to none -n box', shows: /^node /m },
-    { advice: 'corral image ls', raise: 'corral image rm', shows: /^node /m },
+  return defineCases([
+    { remedy: 'corral logs *', trigger: 'corral node inspect n1 -n box', expectedOutput: /./ },
+    { remedy: 'corral image ls', trigger: 'corral image rm none', expectedOutput: /^node /m },
+    {
+      remedy: 'corral image ls',
+      trigger: 'corral upgrade --to none -n box',
+      expectedOutput: /^node /m,
+    },
+    { remedy: 'corral image ls', trigger: 'corral image rm', expectedOutput: /^node /m },
     ...(['unset DOCKER_HOST', 'export DOCKER_HOST=unix:///var/run/docker.sock'] as const).map(
       (remedy) => ({
-        advice: remedy,
-        shell: 'export DOCKER_HOST=ssh://elsewhere',
-        raise: 'corral image ls',
+        remedy,
+        shellSetup: 'export DOCKER_HOST=ssh://elsewhere',
+        trigger: 'corral image ls',
       }),
     ),
     {
-      advice: 'corral fault slow *:* --rate 64kbit%',
-      raise: slow,
-      unless: 'this kernel has netem',
-      shows: /slowed: 64kbit/,
-      after: [heal],
+      remedy: 'corral fault slow *:* --rate 64kbit%',
+      trigger: slow,
+      skipReason: 'this kernel has netem',
+      expectedOutput: /slowed: 64kbit/,
+      cleanup: [heal],
     },
     {
-      advice: 'corral up OTHER-NAME --runtime process',
-      raise: slow,
-      unless: 'this kernel has netem',
-      fill: { 'OTHER-NAME': 'plain' },
-      then: 'corral fault slow n1:w1 --delay 5ms -n plain',
-      after: ['corral down plain'],
+      remedy: 'corral up OTHER-NAME --runtime process',
+      trigger: slow,
+      skipReason: 'this kernel has netem',
+      placeholders: { 'OTHER-NAME': 'plain' },
+      verify: 'corral fault slow n1:w1 --delay 5ms -n plain',
+      cleanup: ['corral down plain'],
     },
     {
-      advice: 'corral fault partition * / * --for 2s%',
-      raise: 'corral fault reset n1:w1 -n box',
-      unless: 'this kernel can reset connections',
-      shows: /n1 -x- w1/,
-      after: [waitReady],
+      remedy: 'corral fault partition * / * --for 2s%',
+      trigger: 'corral fault reset n1:w1 -n box',
+      skipReason: 'this kernel can reset connections',
+      expectedOutput: /n1 -x- w1/,
+      cleanup: [waitReady],
     },
     {
-      advice: 'ss -ltn*',
-      state: [
+      remedy: 'ss -ltn*',
+      setup: [
         `port=$(${publishedPortCommand('w1')}); corral node stop w1 -n box; ${holdPortScript}`,
       ],
-      raise: 'corral node start w1 -n box',
-      shows: /node/,
-      after: ['kill $(cat $CORRAL_HOME/holder)', 'corral node start w1 -n box'],
+      trigger: 'corral node start w1 -n box',
+      expectedOutput: /node/,
+      cleanup: ['kill $(cat $CORRAL_HOME/holder)', 'corral node start w1 -n box'],
     },
     {
-      advice: 'corral node add*',
-      state: [removeContainer('w1')],
-      raise: 'corral node start w1 -n box',
-      then: waitReady,
+      remedy: 'corral node add*',
+      setup: [removeContainer('w1')],
+      trigger: 'corral node start w1 -n box',
+      verify: waitReady,
     },
     {
-      advice: 'corral up *',
-      line: 'corral up * --recreate',
-      state: [removeContainer('n1')],
-      raise: 'corral node start n1 -n box',
-      then: waitReady,
+      remedy: 'corral up *',
+      printedAs: 'corral up * --recreate',
+      setup: [removeContainer('n1')],
+      trigger: 'corral node start n1 -n box',
+      verify: waitReady,
     },
     {
-      advice: 'corral down *',
-      state: [createOrphans],
-      raise: 'corral status torn',
-      then: 'corral down torn --if-exists && test -z "$(docker ps -aq --filter label=io.corral.cluster=torn)"',
+      remedy: 'corral down *',
+      setup: [createOrphans],
+      trigger: 'corral status torn',
+      verify:
+        'corral down torn --if-exists && test -z "$(docker ps -aq --filter label=io.corral.cluster=torn)"',
     },
     {
-      advice: 'docker logs *',
-      state: [
+      remedy: 'docker logs *',
+      setup: [
         'corral stop box',
         `mkdir -p ${discoveryDevDir} && echo 'throw new Error("broken")' > ${discoveryDevDir}/discovery-service.mjs`,
       ],
-      raise: 'corral start box',
-      shows: /broken/,
-      after: [`rm ${discoveryDevDir}/discovery-service.mjs`, 'corral start box'],
+      trigger: 'corral start box',
+      expectedOutput: /broken/,
+      cleanup: [`rm ${discoveryDevDir}/discovery-service.mjs`, 'corral start box'],
     },
     {
-      advice: 'docker logs *',
-      state: [`printf '${poweroffConfig}' > $CORRAL_HOME/off.yaml`],
-      raise:
+      remedy: 'docker logs *',
+      setup: [`printf '${poweroffConfig}' > $CORRAL_HOME/off.yaml`],
+      trigger:
         'corral up off --runtime docker --central 1 --workers 0 --cloud-config central=$CORRAL_HOME/off.yaml',
-      shows: /./,
-      after: ['corral down off'],
+      expectedOutput: /./,
+      cleanup: ['corral down off'],
     },
     {
-      advice: 'corral up *',
-      line: 'corral up * --recreate',
-      state: [writeWorkerConfig(workerConfig.replace('2379', '4001'))],
-      raise: 'corral up box --runtime docker',
-      then: 'corral exec w1 -n box -- curl -s localhost:4001/version',
-      after: [
+      remedy: 'corral up *',
+      printedAs: 'corral up * --recreate',
+      setup: [writeWorkerConfig(workerConfig.replace('2379', '4001'))],
+      trigger: 'corral up box --runtime docker',
+      verify: 'corral exec w1 -n box -- curl -s localhost:4001/version',
+      cleanup: [
         writeWorkerConfig(workerConfig),
         'corral up box --recreate --runtime docker --central 1 --workers 1 --cloud-config worker=$CORRAL_HOME/worker.yaml',
       ],
     },
     {
-      advice: 'corral shell *',
-      state: [writeWorkerConfig(workerConfig + movedSshUnit), 'corral node restart w1 -n box'],
-      raise: 'corral ssh w1 -n box true',
-      shows: /^$/,
-      after: [writeWorkerConfig(workerConfig), 'corral node restart w1 -n box'],
+      remedy: 'corral shell *',
+      setup: [writeWorkerConfig(workerConfig + movedSshUnit), 'corral node restart w1 -n box'],
+      trigger: 'corral ssh w1 -n box true',
+      expectedOutput: /^$/,
+      cleanup: [writeWorkerConfig(workerConfig), 'corral node restart w1 -n box'],
     },
     {
-      advice: 'corral gc',
-      state: [
+      remedy: 'corral gc',
+      setup: [
         'corral stop box',
         'docker rm -fv $(docker ps -aq --filter label=io.corral.home=$CORRAL_HOME)',
         'rm -r $CORRAL_HOME/clusters/box',
       ],
-      raise: boot,
+      trigger: bootCommand,
     },
   ]);
 }

@@ -1,39 +1,39 @@
 // Tests that each command that an error suggests for container nodes fixes the state that caused
 // the error.
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { hasEngine, newHome } from '../run.js';
-import { boot, containerCases } from './container-cases.js';
-import { give, tryRemedy } from './try-remedy.js';
+import { hasDocker, createTempHome } from '../run.js';
+import { bootCommand, containerCases } from './container-cases.js';
+import { runCommandLine, runRemedyCase } from './try-remedy.js';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
-const hasContainers = await hasEngine();
+const hasContainers = await hasDocker();
 
-const testEnv = { home: newHome(afterAll) };
+const testEnv = { home: createTempHome(afterAll) };
 
 beforeAll(async () => {
   if (!hasContainers) return;
-  const { code, stderr } = await give(boot, testEnv);
+  const { code, stderr } = await runCommandLine(bootCommand, testEnv);
   expect(code, stderr).toBe(0);
 });
 
 afterAll(async () => {
-  if (hasContainers) await give('corral down --all', testEnv);
+  if (hasContainers) await runCommandLine('corral down --all', testEnv);
 });
 
 describe.runIf(hasContainers)('remedies for container nodes', () => {
   it.each(containerCases())('runs "$remedy", as suggested by "$trigger"', (testCase) =>
-    tryRemedy(testCase, testEnv),
+    runRemedyCase(testCase, testEnv),
   );
 
   it("does not touch an unrelated container that has a node's name", async () => {
     const listNames = 'docker ps --format {{.Names}} --filter label=io.corral.home=$CORRAL_HOME';
-    const { stdout } = await give(`${listNames} | grep -- -w1`, testEnv);
+    const { stdout } = await runCommandLine(`${listNames} | grep -- -w1`, testEnv);
     const name = stdout.trim().replace(/w1$/, 'w2');
-    const created = await give(`docker create --name ${name} corral/node`, testEnv);
-    const added = await give('corral node add -n box', testEnv);
-    const nodes = await give('corral node ls -n box -o name', testEnv);
-    const removed = await give(`docker rm ${name}`, testEnv);
+    const created = await runCommandLine(`docker create --name ${name} corral/node`, testEnv);
+    const added = await runCommandLine('corral node add -n box', testEnv);
+    const nodes = await runCommandLine('corral node ls -n box -o name', testEnv);
+    const removed = await runCommandLine(`docker rm ${name}`, testEnv);
 
     expect([created.code, added.code, removed.code]).toEqual([0, 1, 0]);
     expect(added.stderr).toContain(name);

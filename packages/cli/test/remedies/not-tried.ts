@@ -4,7 +4,7 @@ import type { CommandTemplate } from '@corral/kit';
 import type { containerCases } from './container-cases.js';
 import type { processCases } from './process-cases.js';
 
-type Tested = ReturnType<typeof containerCases | typeof processCases>[number]['advice'];
+type Tested = ReturnType<typeof containerCases | typeof processCases>[number]['remedy'];
 
 const changesHost = 'they change the host or the installation under test';
 const rebuildsImages = 'they contact a registry, or rebuild images that other tests use';
@@ -13,7 +13,7 @@ const needsExhaustion = 'the disk, ports or networks of the host would have to b
 const needsRace = 'something would have to break between two steps of one command';
 const testedElsewhere = 'other tests cover them or their parts';
 
-export const notTried: Readonly<Record<Exclude<CommandTemplate, Tested>, string>> = {
+export const untestedRemedies: Readonly<Record<Exclude<CommandTemplate, Tested>, string>> = {
   'corral run *': testedElsewhere,
   'corral try *': testedElsewhere,
   'cd * && npm ci*': changesHost,

@@ -3,33 +3,33 @@
 import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { newHome } from '../run.js';
-import { notTried } from './not-tried.js';
-import { bootLines, processCases } from './process-cases.js';
-import { give, tryRemedy } from './try-remedy.js';
+import { createTempHome } from '../run.js';
+import { untestedRemedies } from './not-tried.js';
+import { bootCommands, processCases } from './process-cases.js';
+import { runCommandLine, runRemedyCase } from './try-remedy.js';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 
-const testEnv = { home: newHome(afterAll) };
-const dir = newHome(afterAll);
+const testEnv = { home: createTempHome(afterAll) };
+const dir = createTempHome(afterAll);
 const repository = join(import.meta.dirname, '../../../..');
 
-for (const skipReason of new Set(Object.values(notTried))) {
-  const commands = Object.entries(notTried).flatMap(([command, reason]) =>
+for (const skipReason of new Set(Object.values(untestedRemedies))) {
+  const commands = Object.entries(untestedRemedies).flatMap(([command, reason]) =>
     reason === skipReason ? [command] : [],
   );
   reportNotTested(`remedies that are not run, because ${skipReason}: ${commands.join('; ')}`);
 }
 
 beforeAll(async () => {
-  const results = await Promise.all(bootLines(dir).map((line) => give(line, testEnv)));
+  const results = await Promise.all(bootCommands(dir).map((line) => runCommandLine(line, testEnv)));
   for (const { code, stderr } of results) expect(code, stderr).toBe(0);
 });
 
 afterAll(async () => {
-  await give('corral down --all', testEnv);
+  await runCommandLine('corral down --all', testEnv);
 });
 
 it.each(processCases(dir, repository))('runs "$remedy", as suggested by "$trigger"', (testCase) =>
-  tryRemedy(testCase, testEnv),
+  runRemedyCase(testCase, testEnv),
 );

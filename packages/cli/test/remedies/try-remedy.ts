@@ -5,14 +5,14 @@ import { existsSync, mkdirSync, symlinkSync } from 'node:fs';
 import { join, parse } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { expect } from 'vitest';
-import { asProcess, environmentOf, inProcess, launcher } from '../run.js';
-import type { Ran } from '../run.js';
-import { patternOf } from './known.js';
-import type { Case } from './known.js';
+import { runAsSubprocess, subprocessEnv, runInProcess, launcher } from '../run.js';
+import type { RunResult } from '../run.js';
+import { templateToPattern } from './known.js';
+import type { RemedyCase } from './known.js';
 
-type TriggerResult = Omit<Ran, 'code'> & {
-  readonly code?: Ran['code'];
-  readonly ended?: Promise<unknown>;
+type TriggerResult = Omit<RunResult, 'code'> & {
+  readonly code?: RunResult['code'];
+  readonly finished?: Promise<unknown>;
 };
 
 const etcdctl = join(import.meta.dirname, '../../../etcd-client/bin/etcdctl.js');
@@ -23,15 +23,18 @@ export type ShellEnvironment = {
   readonly environment?: Record<string, string>;
 };
 
-export async function tryRemedy(testCase: Case, baseEnv: ShellEnvironment): Promise<void> {
+export async function runRemedyCase(
+  testCase: RemedyCase,
+  baseEnv: ShellEnvironment,
+): Promise<void> {
   const shellEnv = { ...baseEnv, environment: testCase.environment ?? {} };
-  const { state: setup = [], after: cleanup = [] } = testCase;
+  const { setup = [], cleanup = [] } = testCase;
   const runCleanup = async (): Promise<void> => {
     for (const line of cleanup) await runOk(line, shellEnv);
   };
   try {
     for (const line of setup) await runOk(line, shellEnv);
-    for (const other of testCase.before ?? []) await runRemedy(other, shellEnv);
+    for (const other of testCase.priorCases ?? []) await runRemedy(other, shellEnv);
     await runRemedy(testCase, shellEnv);
   } catch (error) {
     // Report the original error, because the cleanup may fail as a consequence of it.
@@ -41,31 +44,31 @@ export async function tryRemedy(testCase: Case, baseEnv: ShellEnvironment): Prom
   await runCleanup();
 }
 
-async function runRemedy(testCase: Case, shellEnv: ShellEnvironment): Promise<void> {
-  const { shell: shellSetup, shows: expectedOutput, meanwhile: concurrentCommand } = testCase;
+async function runRemedy(testCase: RemedyCase, shellEnv: ShellEnvironment): Promise<void> {
+  const { shellSetup, expectedOutput, concurrentCommand } = testCase;
   const triggered = await runTrigger(testCase, shellEnv);
-  if (testCase.unless !== undefined && triggered.code === 0) {
-    reportNotTested(`${testCase.advice}: ${testCase.unless}`);
+  if (testCase.skipReason !== undefined && triggered.code === 0) {
+    reportNotTested(`${testCase.remedy}: ${testCase.skipReason}`);
     return;
   }
   const output = `${triggered.stdout}${triggered.stderr}`;
   const suggested = extractRemedy(output, testCase);
-  const remedy = testCase.isDry === true ? `${stripComment(suggested)} --dry-run` : suggested;
-  for (const other of testCase.same ?? []) {
-    const { stdout, stderr, ended: finished } = await runTrigger(other, shellEnv);
+  const remedy = testCase.isDryRun === true ? `${stripComment(suggested)} --dry-run` : suggested;
+  for (const other of testCase.otherTriggers ?? []) {
+    const { stdout, stderr, finished } = await runTrigger(other, shellEnv);
     await finished;
-    expect(stripComment(extractRemedy(`${stdout}${stderr}`, { advice: testCase.advice }))).toBe(
+    expect(stripComment(extractRemedy(`${stdout}${stderr}`, { remedy: testCase.remedy }))).toBe(
       stripComment(remedy),
     );
   }
-  for (const other of testCase.beside ?? []) {
+  for (const other of testCase.otherRemedies ?? []) {
     const { stdout, stderr } = await runOk(
       extractRemedy(output, { ...testCase, ...other }),
       shellEnv,
     );
-    expect(`${stdout}${stderr}`).toMatch(other.shows ?? /^/);
+    expect(`${stdout}${stderr}`).toMatch(other.expectedOutput ?? /^/);
   }
-  const verifyCommand = expectedOutput === undefined ? (testCase.then ?? testCase.raise) : ':';
+  const verifyCommand = expectedOutput === undefined ? (testCase.verify ?? testCase.trigger) : ':';
   const [result] = await Promise.all([
     runOk(
       shellSetup === undefined ? remedy : [shellSetup, remedy, verifyCommand].join('\n'),
@@ -76,11 +79,11 @@ async function runRemedy(testCase: Case, shellEnv: ShellEnvironment): Promise<vo
   if (expectedOutput !== undefined)
     expect(`${result.stdout}${result.stderr}`).toMatch(expectedOutput);
   else if (shellSetup === undefined) await runOk(verifyCommand, shellEnv);
-  await triggered.ended;
+  await triggered.finished;
 }
 
 function runTrigger(
-  { raise: line, shell: shellSetup, by: cancelWith, isProcess: isSubprocess }: Omit<Case, 'advice'>,
+  { trigger: line, shellSetup, cancelWith, isSubprocess }: Omit<RemedyCase, 'remedy'>,
   shellEnv: ShellEnvironment,
 ): Promise<TriggerResult> {
   if (cancelWith instanceof RegExp)
@@ -90,8 +93,8 @@ function runTrigger(
       shellEnv,
     );
   if (cancelWith === 'no')
-    return inProcess(toArgs(line), { ...shellEnv, ask: () => Promise.resolve('no') });
-  return give(shellSetup === undefined ? line : `${shellSetup}\n${line}`, shellEnv);
+    return runInProcess(toArgs(line), { ...shellEnv, ask: () => Promise.resolve('no') });
+  return runCommandLine(shellSetup === undefined ? line : `${shellSetup}\n${line}`, shellEnv);
 }
 
 /** Interrupts a command once its stderr matches `pattern`, and resolves without waiting for its cleanup. */
@@ -108,7 +111,7 @@ function interruptInProcess(
       output += text;
       if (hint === '' || !pattern.test(output) || interrupted.signal.aborted) return;
       interrupted.abort(new Error('interrupted'));
-      resolve({ stdout: `${hint}\n`, stderr: output, ended: finished });
+      resolve({ stdout: `${hint}\n`, stderr: output, finished });
     };
     const onLeave = (notice: { readonly hint: string } | undefined): void => {
       if (notice === undefined) return;
@@ -118,7 +121,7 @@ function interruptInProcess(
       setImmediate(() => onOutput(''));
     };
     const signal = interrupted.signal;
-    const finished = inProcess(args, { ...shellEnv, signal, onLeave, onStderr: onOutput });
+    const finished = runInProcess(args, { ...shellEnv, signal, onLeave, onStderr: onOutput });
   });
 }
 
@@ -129,7 +132,7 @@ function interruptSubprocess(
   shellEnv: ShellEnvironment,
 ): Promise<TriggerResult> {
   let output = '';
-  return asProcess(args, {
+  return runAsSubprocess(args, {
     ...shellEnv,
     onOutput: (text, kill) => {
       output += text;
@@ -144,9 +147,9 @@ function interruptSubprocess(
  */
 function extractRemedy(
   output: string,
-  { advice: command, line: printed = command, fill: placeholders = {} }: Omit<Case, 'raise'>,
+  { remedy: command, printedAs: printed = command, placeholders = {} }: Omit<RemedyCase, 'trigger'>,
 ): string {
-  const pattern = new RegExp(patternOf(printed));
+  const pattern = new RegExp(templateToPattern(printed));
   const line = output.split('\n').find((text) => pattern.test(text)) ?? '';
   expect(line, `there is no "${printed}" in:\n${output}`).not.toBe('');
   const remedyLine = /^ +(?:fix|or) +(.*)$/.exec(line)?.[1];
@@ -165,23 +168,23 @@ function stripComment(line: string): string {
   return line.replace(/ {2}# .*$/, '');
 }
 
-async function runOk(line: string, shellEnv: ShellEnvironment): Promise<Ran> {
-  const result = await give(line, shellEnv);
+async function runOk(line: string, shellEnv: ShellEnvironment): Promise<RunResult> {
+  const result = await runCommandLine(line, shellEnv);
   expect(result.code, `${line}\n${result.stdout}${result.stderr}`).toBe(0);
   return result;
 }
 
 /** Runs a line as a shell would. Plain `corral` commands run in this process, which is faster. */
-export async function give(
+export async function runCommandLine(
   line: string,
   { home: defaultHome, environment = {} }: ShellEnvironment,
-): Promise<Ran> {
+): Promise<RunResult> {
   const { CORRAL_HOME: home = defaultHome } = environment;
   const commands = stripComment(line).split(' && ');
   if (commands.every((part) => /^corral( [\w.,:/@%+=-]+)+$/.test(part))) {
-    let combined: Ran = { code: 0, stdout: '', stderr: '' };
+    let combined: RunResult = { code: 0, stdout: '', stderr: '' };
     for (const command of commands) {
-      const { code, stdout, stderr } = await inProcess(toArgs(command), { home, environment });
+      const { code, stdout, stderr } = await runInProcess(toArgs(command), { home, environment });
       combined = { code, stdout: combined.stdout + stdout, stderr: combined.stderr + stderr };
       if (code !== 0) break;
     }
@@ -196,7 +199,7 @@ export async function give(
     if (!existsSync(link)) symlinkSync(program, link);
   }
   const path = process.env['PATH'] ?? '';
-  const env = { ...environmentOf(home), ...environment, PATH: `${bin}:${path}` };
+  const env = { ...subprocessEnv(home), ...environment, PATH: `${bin}:${path}` };
   return new Promise((resolve) => {
     execFile('sh', ['-c', line], { env }, (error, stdout, stderr) => {
       const code = error === null ? 0 : typeof error.code === 'number' ? error.code : null;

@@ -4,7 +4,7 @@ import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { ProgressReporter } from '../../src/render/progress.js';
 import type { Terminal } from '../../src/context/terminal.js';
-import { plainTerminal } from '../run.js';
+import { nonInteractiveTerminal } from '../run.js';
 
 function createFixture(
   terminal: Partial<Terminal>,
@@ -22,7 +22,7 @@ function createFixture(
   const clock = new ManualClock({ wallTime: Date.parse('2026-01-01T00:00:00Z') });
   const context = {
     streams: { stdout: () => undefined, stderr: (chunk: string) => void (text += chunk) },
-    terminal: { ...plainTerminal, ...terminal },
+    terminal: { ...nonInteractiveTerminal, ...terminal },
     ends: { stdin: undefined, stdout: new PassThrough(), stderr: new PassThrough() },
     folder: '/',
     environment: options.environment ?? {},

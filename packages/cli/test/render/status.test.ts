@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream';
 import type {
   ClusterStatus,
   FaultRecord,
-  FleetPlace,
+  FleetPlacement,
   FleetStatus,
   NodeStatus,
 } from '@corral/cluster';
@@ -11,11 +11,11 @@ import { describe, expect, it } from 'vitest';
 import type { Context } from '../../src/context/context.js';
 import { renderStatus } from '../../src/render/status.js';
 import type { StatusView } from '../../src/render/status.js';
-import { plainTerminal } from '../run.js';
+import { nonInteractiveTerminal } from '../run.js';
 
 const context: Context = {
   streams: { stdout: () => undefined, stderr: () => undefined },
-  terminal: plainTerminal,
+  terminal: nonInteractiveTerminal,
   ends: { stdin: undefined, stdout: new PassThrough(), stderr: new PassThrough() },
   folder: '/',
   environment: {},
@@ -232,7 +232,7 @@ it('shows the hash of installed code only if it differs between nodes', () => {
 });
 
 describe('on an 80-column terminal', () => {
-  const narrow = { ...context, terminal: { ...plainTerminal, screen: true } };
+  const narrow = { ...context, terminal: { ...nonInteractiveTerminal, screen: true } };
   const cutLinks = ['n2', 'n3', 'w1', 'w2', 'w3'].flatMap((other) => [
     { from: 'n1', to: other },
     { from: other, to: 'n1' },
@@ -287,7 +287,11 @@ it('shows unit warnings only in wide output', () => {
 });
 
 describe('fleet units', () => {
-  const placement = (name: string, sub: string): FleetPlace => ({ node: name, active: sub, sub });
+  const placement = (name: string, sub: string): FleetPlacement => ({
+    node: name,
+    active: sub,
+    sub,
+  });
   const renderFleetLines = (fleet: StatusView['fleet']): readonly string[] => {
     const view = { status, faults: [], wallTime: 0, ...(fleet === undefined ? {} : { fleet }) };
     const lines = renderStatus(view, context).trimEnd().split('\n');

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { unitProblems } from '../../src/render/unit-problems.js';
+import { formatUnitProblems } from '../../src/render/unit-problems.js';
 import type { ClusterStatus } from '@corral/cluster';
 
 type Node = ClusterStatus['nodes'][number];
@@ -19,7 +19,7 @@ it('lists a shared problem once, and omits active units and stopped nodes', () =
     { name: 'n3', state: 'killed', units: [failedUnit] },
   ] as readonly Partial<Node>[] as readonly Node[];
 
-  expect(unitProblems({ nodes, notes: ['name spaces are refused: allow them'] })).toEqual([
+  expect(formatUnitProblems({ nodes, notes: ['name spaces are refused: allow them'] })).toEqual([
     '  n1 n2  fleet.service  skipped: not there yet',
     '  n1  mine.service  failed: it exited with 1',
     '  n1  warning: a.yaml is gone',
@@ -31,7 +31,7 @@ it('does not report a starting unit as skipped', () => {
   const units = [{ name: 'fleet.service', state: 'skipped', reason: 'starting' }] as const;
   const nodes = [{ name: 'n1', state: 'running', units }] as readonly Partial<Node>[];
 
-  expect(unitProblems({ nodes: nodes as readonly Node[] })).toEqual([
+  expect(formatUnitProblems({ nodes: nodes as readonly Node[] })).toEqual([
     '  n1  fleet.service  starting',
   ]);
 });

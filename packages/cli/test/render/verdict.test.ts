@@ -1,11 +1,11 @@
 // Tests that the headline of a check agrees with its exit code.
-import type { Judgement } from '@corral/cluster/check';
+import type { CheckResult } from '@corral/cluster/check';
 import { expect, it } from 'vitest';
 import type { Context } from '../../src/context/context.js';
-import { exitCodeOf, renderVerdict } from '../../src/render/verdict.js';
-import { plainTerminal } from '../run.js';
+import { verdictExitCode, renderVerdict } from '../../src/render/verdict.js';
+import { nonInteractiveTerminal } from '../run.js';
 
-const passedResult: Judgement = {
+const passedResult: CheckResult = {
   verdict: 'passed',
   linearizable: { kind: 'linearizable', operations: 5, keys: 1, open: 0, steps: 5 },
   lost: [],
@@ -15,7 +15,7 @@ const passedResult: Judgement = {
   notTaken: 0,
   gap: undefined,
 };
-const context = { terminal: plainTerminal } as Context;
+const context = { terminal: nonInteractiveTerminal } as Context;
 
 it.each([
   ['E_FAILED', 1, 'UNDECIDED', 'unknown'],
@@ -24,7 +24,7 @@ it.each([
   const metadata = { trouble: 'b is away', troubleId };
   const text = renderVerdict(passedResult, metadata, 'page', context);
 
-  expect(exitCodeOf(passedResult, metadata)).toBe(exitCode);
+  expect(verdictExitCode(passedResult, metadata)).toBe(exitCode);
   expect(text.split('\n')[0]).toBe(`${label}  b is away`);
   expect(text).toMatch(new RegExp(`\\n members converged +${converged}\\n`));
 });

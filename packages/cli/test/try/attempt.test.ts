@@ -10,7 +10,7 @@ it('returns when the command exits, without waiting for its background processes
   const { code, isHung, output } = await runCommandUnderTest(['sh', '-c', script], {
     cwd: '.',
     env: process.env,
-    limitMs: 60_000,
+    timeoutMs: 60_000,
     signal: new AbortController().signal,
   });
 
@@ -32,7 +32,7 @@ it('passes the PID to an inspector and lets it filter stdout', async () => {
       keeps: (line) => line !== 'probe',
       look: () => Promise.resolve(undefined),
     },
-    limitMs: 60_000,
+    timeoutMs: 60_000,
     signal: new AbortController().signal,
   });
 
@@ -55,7 +55,7 @@ it.each([
   const { code, isHung } = await runCommandUnderTest(['sh', '-c', script], {
     cwd: dir,
     env: process.env,
-    limitMs: 30_000,
+    timeoutMs: 30_000,
     signal: controller.signal,
   });
 

@@ -2,9 +2,9 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { inProcess, newHome } from '../run.js';
+import { runInProcess, createTempHome } from '../run.js';
 
-const home = newHome(afterAll);
+const home = createTempHome(afterAll);
 const environment = { PATH: process.env['PATH'] ?? '' };
 
 it.each([
@@ -14,7 +14,7 @@ it.each([
 ])('rejects %s %s before booting a cluster', async (option, path, reason) => {
   mkdirSync(join(home, 'folder'), { recursive: true });
   writeFileSync(join(home, 'file'), '');
-  const { code, stderr } = await inProcess(['try', option, path, '--', 'true'], {
+  const { code, stderr } = await runInProcess(['try', option, path, '--', 'true'], {
     home,
     environment,
   });
@@ -26,7 +26,7 @@ it.each([
 it('exits with 6 if the time runs out before any fault is tried', async () => {
   const options = ['--central', '1', '--time', '1ms', '--junit', 'new/junit.xml'];
   const script = 'curl -sf -XPUT "$CORRAL_URL/v2/keys/a" -dvalue=1';
-  const { code, stdout } = await inProcess(['try', ...options, '--', 'sh', '-c', script], {
+  const { code, stdout } = await runInProcess(['try', ...options, '--', 'sh', '-c', script], {
     home,
     environment,
   });
@@ -38,7 +38,7 @@ it('exits with 6 if the time runs out before any fault is tried', async () => {
 it('exits with 6 if the application never sends the targeted request', async () => {
   const options = ['--central', '1', '--only', 'Put gone#1=answer-lost'];
   const script = 'curl -sf -XPUT "$CORRAL_URL/v2/keys/a" -dvalue=1';
-  const { code, stdout } = await inProcess(['try', ...options, '--', 'sh', '-c', script], {
+  const { code, stdout } = await runInProcess(['try', ...options, '--', 'sh', '-c', script], {
     home,
     environment,
   });
@@ -54,7 +54,7 @@ it('kills the application at a write, and reports an accepted finding as passing
   const faultId = 'PUT /v2/keys/done#1=killed-before';
   const options = ['--central', '1', '--kill', 'worker.sh', '--only', faultId, '--accept'];
   const args = ['try', ...options, '-o', 'json', '--junit', 'a.xml', '--', 'sh', '-c', script];
-  const { code, stdout } = await inProcess(args, { home, environment });
+  const { code, stdout } = await runInProcess(args, { home, environment });
 
   expect(JSON.parse(stdout)).toMatchObject({
     verdict: 'survived',
@@ -69,7 +69,7 @@ it('passes the --set options to the members', async () => {
   const script = `curl -s "$CORRAL_URL/v3/kv/put" -d '{"key":"YQ==","value":"${'A'.repeat(4_000)}"}'`;
   const options = ['--central', '1', '--set', 'max-request-bytes=1000'];
   const args = ['try', ...options, '--', 'sh', '-c', `${script}; false`];
-  const { stderr } = await inProcess(args, { home, environment });
+  const { stderr } = await runInProcess(args, { home, environment });
 
   expect(stderr).toContain('request is too large');
 });
@@ -85,7 +85,7 @@ it('gives each run a clean cluster, even if the tests enable authentication', as
     .map(([path, body]) => `curl -sf "$CORRAL_URL/v3/${path}" -d '${JSON.stringify(body)}'`)
     .join(' && ');
   const options = ['--central', '1', '--only', 'Put a#1=refused'];
-  const { code, stdout } = await inProcess(['try', ...options, '--', 'sh', '-c', script], {
+  const { code, stdout } = await runInProcess(['try', ...options, '--', 'sh', '-c', script], {
     home,
     environment,
   });

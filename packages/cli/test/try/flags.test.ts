@@ -1,19 +1,19 @@
 // Tests the option aliases of `corral try` and the usage error of `--only`.
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { wishesOf } from '../../src/commands/try/wishes.js';
+import { readTryOptions } from '../../src/commands/try/wishes.js';
 import type { Context } from '../../src/context/context.js';
-import { inProcess, newHome } from '../run.js';
+import { runInProcess, createTempHome } from '../run.js';
 
-const home = newHome(afterAll);
+const home = createTempHome(afterAll);
 
 it.each([
   { runTimeout: '45s', html: 'a.html' },
   { limit: '45s', page: 'a.html' },
 ])('reads the timeout and the HTML report path from %j', (flags) => {
-  const options = wishesOf({ only: [], ...flags }, { folder: home } as Context);
+  const options = readTryOptions({ only: [], ...flags }, { folder: home } as Context);
 
-  expect(options).toMatchObject({ limitMs: 45_000, pagePath: join(home, 'a.html') });
+  expect(options).toMatchObject({ limitMs: 45_000, htmlPath: join(home, 'a.html') });
 });
 
 it.each([
@@ -23,7 +23,7 @@ it.each([
   ['--page', '.', /--page \.: not a regular file/],
   ['--only', 'refused', /Append\s+-twice/],
 ])('rejects %s %s with a specific usage error', async (option, value, error) => {
-  const { code, stderr } = await inProcess(['try', option, value, '--', 'true'], { home });
+  const { code, stderr } = await runInProcess(['try', option, value, '--', 'true'], { home });
 
   expect(stderr).toMatch(error);
   expect(code).toBe(2);

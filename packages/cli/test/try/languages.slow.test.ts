@@ -5,10 +5,10 @@ import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync
 import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, describe, expect, it } from 'vitest';
-import { inProcess, newHome } from '../run.js';
+import { runInProcess, createTempHome } from '../run.js';
 
 const examples = join(import.meta.dirname, '../../../../examples/jobs');
-const home = newHome(afterAll);
+const home = createTempHome(afterAll);
 const buggyFaultId = 'Txn: if jobs/0 exists: delete jobs/0#1=answer-lost';
 const fixedFaultId = 'Txn: if claims/jobs/0 does not exist: put claims/jobs/0#1=answer-lost';
 /** Debian's etcd sources have the client under its old import path. */
@@ -16,8 +16,8 @@ const goSources = '/usr/share/gocode';
 
 type Language = {
   readonly command: readonly string[];
-  readonly needs: string;
-  readonly isHere: () => boolean;
+  readonly installHint: string;
+  readonly isInstalled: () => boolean;
   readonly prepare?: (dir: string) => void;
   readonly environment?: Record<string, string>;
 };
@@ -25,13 +25,13 @@ type Language = {
 const languages: Readonly<Record<string, Language>> = {
   python: {
     command: ['/usr/bin/python3', '-m', 'unittest', 'test_jobs'],
-    needs: 'apt-get install python3-etcd3',
-    isHere: () => existsSync('/usr/lib/python3/dist-packages/etcd3'),
+    installHint: 'apt-get install python3-etcd3',
+    isInstalled: () => existsSync('/usr/lib/python3/dist-packages/etcd3'),
   },
   go: {
     command: ['go', 'test', '.'],
-    needs: 'apt-get install golang-go golang-etcd-server-dev',
-    isHere: () => existsSync(`${goSources}/src/go.etcd.io/etcd/clientv3`),
+    installHint: 'apt-get install golang-go golang-etcd-server-dev',
+    isInstalled: () => existsSync(`${goSources}/src/go.etcd.io/etcd/clientv3`),
     prepare(dir) {
       for (const name of readdirSync(dir).filter((entry) => entry.endsWith('.go'))) {
         const file = join(dir, name);
@@ -64,11 +64,11 @@ async function runTry(
   if (isFixed) execFileSync('patch', ['-p0', '-i', 'mended.diff'], { cwd: dir });
   prepare?.(dir);
   const env = { PATH: process.env['PATH'] ?? '', ...environment };
-  const result = await inProcess(
+  const result = await runInProcess(
     ['try', '-o', 'json', '--only', isFixed ? fixedFaultId : buggyFaultId, '--', ...command],
     {
       home,
-      folder: dir,
+      cwd: dir,
       environment: env,
     },
   );
@@ -76,7 +76,7 @@ async function runTry(
 }
 
 describe.each(Object.keys(languages))('the example service in %s', (language) => {
-  const { isHere: isInstalled, needs: installHint } = languages[language] as Language;
+  const { isInstalled, installHint } = languages[language] as Language;
   if (!isInstalled())
     reportNotTested(`corral try with ${language} is not tested here: ${installHint}`);
 

@@ -4,9 +4,9 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, expect, it } from 'vitest';
-import { inProcess, newHome } from '../run.js';
+import { runInProcess, createTempHome } from '../run.js';
 
-const home = newHome(afterAll);
+const home = createTempHome(afterAll);
 const application = join(home, 'program.mjs');
 writeFileSync(
   application,
@@ -37,7 +37,7 @@ it.each([
   async (count, section, store) => {
     const options = ['-o', 'json', '--store', store, '--only', 'Put a#1=leader-killed'];
     const command = [process.execPath, application, String(count)];
-    const { stdout } = await inProcess(['try', ...options, '--', ...command], { home });
+    const { stdout } = await runInProcess(['try', ...options, '--', ...command], { home });
 
     const tries = section === 'findings' ? 3 : 1;
     const report = JSON.parse(stdout) as Report;
@@ -47,7 +47,7 @@ it.each([
 
 it('rejects leader-killed for a single-member cluster', async () => {
   const args = ['try', '--central', '1', '--only', 'Put a#1=leader-killed', '--', 'true'];
-  const { code, stderr } = await inProcess(args, { home });
+  const { code, stderr } = await runInProcess(args, { home });
 
   expect([code, stderr]).toEqual([2, expect.stringContaining('leader-killed needs --central 3')]);
 });

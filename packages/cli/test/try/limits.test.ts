@@ -2,19 +2,19 @@
 import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { settingsOf } from '../../src/protocols/etcd/shim/settings.js';
+import { readEtcdSettings } from '../../src/protocols/etcd/shim/settings.js';
 import { runCommandUnderTest } from '../../src/temporary-cluster/command-run.js';
-import { newHome } from '../run.js';
+import { createTempHome } from '../run.js';
 
-const home = newHome(afterAll);
+const home = createTempHome(afterAll);
 
 it('rejects an etcd config file larger than 1 MiB', () => {
   writeFileSync(join(home, 'etcd.yml'), '');
   truncateSync(join(home, 'etcd.yml'), 2 ** 20 + 1);
 
-  expect(() => settingsOf({ words: ['--config-file=etcd.yml'], variables: {}, cwd: home })).toThrow(
-    'cannot read etcd.yml: larger than the limit of 1 MiB',
-  );
+  expect(() =>
+    readEtcdSettings({ words: ['--config-file=etcd.yml'], variables: {}, cwd: home }),
+  ).toThrow('cannot read etcd.yml: larger than the limit of 1 MiB');
 });
 
 it('kills a test listing whose output exceeds 256 MiB', async () => {
@@ -26,7 +26,7 @@ it('kills a test listing whose output exceeds 256 MiB', async () => {
     cwd: home,
     env: process.env,
     stdoutFile,
-    limitMs: 10_000,
+    timeoutMs: 10_000,
     signal: new AbortController().signal,
   });
 

@@ -3,11 +3,11 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
-import { freePort } from '@corral/witness';
+import { findFreePort } from '@corral/witness';
 import { afterAll, expect, it } from 'vitest';
-import { inProcess, newHome } from '../run.js';
+import { runInProcess, createTempHome } from '../run.js';
 
-const home = newHome(afterAll);
+const home = createTempHome(afterAll);
 const corral = join(import.meta.dirname, '../../bin/corral');
 const PATH = `${dirname(corral)}:${process.env['PATH'] ?? ''}`;
 
@@ -29,11 +29,11 @@ function copyShopProject(): string {
 }
 
 it("finds a library's bug and does not report propagated errors as findings", async () => {
-  const [projectDir, port] = [copyShopProject(), String(await freePort())];
+  const [projectDir, port] = [copyShopProject(), String(await findFreePort())];
   const environment = { PATH, SHOP_PORT: port };
   const args = ['try', '--port', port, '-o', 'json', '--', 'npm', 'test'];
 
-  const { code, stdout, stderr } = await inProcess(args, { home, folder: projectDir, environment });
+  const { code, stdout, stderr } = await runInProcess(args, { home, cwd: projectDir, environment });
 
   expect(code, stderr).toBe(9);
   const { findings, toReview, passedUp, survived, coverage } = JSON.parse(stdout) as Report;
@@ -106,7 +106,7 @@ it('runs the tests that --list names, one at a time', async () => {
   const options = ['--central', '1', '--list', 'echo a; echo b', '--test', 'b', '-o', 'json'];
   const args = ['try', ...options, '--only', 'PUT /v2/keys/b#1=refused', '--', 'sh', '-c', script];
 
-  const { code, stdout } = await inProcess(args, { home, environment: { PATH } });
+  const { code, stdout } = await runInProcess(args, { home, environment: { PATH } });
 
   expect((JSON.parse(stdout) as Report).findings).toMatchObject([
     { test: 'b', again: expect.stringContaining("--list 'echo a; echo b'") as string },
@@ -141,7 +141,7 @@ it.runIf(hasTooz)(
     ];
     const args = ['try', ...addressArgs, '-o', 'json', '--', ...command];
 
-    const { stdout, stderr } = await inProcess(args, { home, environment: { PATH } });
+    const { stdout, stderr } = await runInProcess(args, { home, environment: { PATH } });
 
     const report = JSON.parse(stdout) as Report;
     expect(report.coverage, stderr).toMatchObject({ runner: 'unittest', tests: 3, faulted: 2 });

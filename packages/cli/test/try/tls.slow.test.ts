@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { inProcess, newHome } from '../run.js';
+import { runInProcess, createTempHome } from '../run.js';
 
-const home = newHome(afterAll);
+const home = createTempHome(afterAll);
 const application = join(home, 'program.mjs');
 writeFileSync(
   application,
@@ -21,7 +21,7 @@ writeFileSync(
 const command = ['--', process.execPath, application];
 
 it('provides certificates to the command with corral run --tls', async () => {
-  const { code, stdout } = await inProcess(['run', '--central', '1', '--tls', ...command], {
+  const { code, stdout } = await runInProcess(['run', '--central', '1', '--tls', ...command], {
     home,
   });
 
@@ -30,7 +30,7 @@ it('provides certificates to the command with corral run --tls', async () => {
 
 it('injects faults with corral try --tls, and keeps --tls in the reproduce command', async () => {
   const options = ['--central', '1', '--tls', '--only', 'Put a#1=answer-lost'];
-  const { code, stdout } = await inProcess(['try', ...options, ...command], { home });
+  const { code, stdout } = await runInProcess(['try', ...options, ...command], { home });
 
   expect(code).toBe(9);
   expect(stdout).toContain("corral try --only 'Put a#1=answer-lost' --central 1 --tls -- ");

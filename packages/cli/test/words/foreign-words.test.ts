@@ -1,9 +1,9 @@
 // Tests how arguments are split between Corral and the program that it runs.
 import { Command } from 'commander';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { delimitForeignWords } from '../../src/words/foreign-words.js';
-import { gatherSshOptions } from '../../src/words/ssh-words.js';
-import { inProcess, newHome } from '../run.js';
+import { delimitChildArgs } from '../../src/words/foreign-words.js';
+import { wrapSshOptions } from '../../src/words/ssh-words.js';
+import { runInProcess, createTempHome } from '../run.js';
 
 function createProgram(): Command {
   const program = new Command('corral');
@@ -30,7 +30,7 @@ it.each([
   ['status a -x', 'status a -x'],
   ['nothing a b', 'nothing a b'],
 ])('rewrites "%s" to "%s"', (line, expected) => {
-  expect(delimitForeignWords(createProgram(), line.split(' ')).join(' ')).toBe(expected);
+  expect(delimitChildArgs(createProgram(), line.split(' ')).join(' ')).toBe(expected);
 });
 
 describe('ssh', () => {
@@ -44,15 +44,15 @@ describe('ssh', () => {
     ['ssh --nmae a -z n1', 'ssh --nmae a -z n1'],
     ['exec n1 -L x', 'exec n1 -L x'],
   ])('rewrites "%s" to "%s"', (line, expected) => {
-    const args = gatherSshOptions(line.split(' '));
+    const args = wrapSshOptions(line.split(' '));
 
     expect(args.join(' ').replaceAll('--ssh-option=', '+')).toBe(expected);
   });
 
   it("rejects an unknown option and documents ssh's options in its help", async () => {
-    const home = newHome(onTestFinished);
-    const result = await inProcess(['ssh', '-z', 'n1'], { home });
-    const help = await inProcess(['ssh', '--help'], { home });
+    const home = createTempHome(onTestFinished);
+    const result = await runInProcess(['ssh', '-z', 'n1'], { home });
+    const help = await runInProcess(['ssh', '--help'], { home });
 
     expect([result.code, result.stderr]).toEqual([
       2,
@@ -64,8 +64,8 @@ describe('ssh', () => {
 });
 
 describe('exec', () => {
-  const run = (...args: readonly string[]): ReturnType<typeof inProcess> =>
-    inProcess(args, { home: newHome(onTestFinished) });
+  const run = (...args: readonly string[]): ReturnType<typeof runInProcess> =>
+    runInProcess(args, { home: createTempHome(onTestFinished) });
 
   it("accepts Corral's options between the node and the command", async () => {
     const result = await run('exec', 'n1', '-n', 'some', '--', 'ls', '-n', 'other');

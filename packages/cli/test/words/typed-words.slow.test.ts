@@ -2,14 +2,14 @@
 // pasted.
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { inProcess, newHome } from '../run.js';
-import type { Ran } from '../run.js';
+import { runInProcess, createTempHome } from '../run.js';
+import type { RunResult } from '../run.js';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
-const home = newHome(afterAll);
-const run = (line: string, environment = {}): Promise<Ran> =>
-  inProcess(line.split(' '), { home, environment });
+const home = createTempHome(afterAll);
+const run = (line: string, environment = {}): Promise<RunResult> =>
+  runInProcess(line.split(' '), { home, environment });
 
 beforeAll(async () => {
   for (const clusterArgs of ['first --central 1', 'second --central 4']) {
@@ -157,8 +157,8 @@ it('accepts comma-separated node names', async () => {
 });
 
 describe('down without a cluster', () => {
-  const down = (...args: readonly string[]): Promise<Ran> =>
-    inProcess(['down', ...args], { home: newHome(onTestFinished) });
+  const down = (...args: readonly string[]): Promise<RunResult> =>
+    runInProcess(['down', ...args], { home: createTempHome(onTestFinished) });
 
   it('fails without suggesting corral up', async () => {
     const { code, stderr } = await down();

@@ -7,7 +7,7 @@ import { ClusterError, errorMessage, silentLogger, systemClock } from '@corral/k
 import type { Remedy } from '@corral/kit';
 import type { ImportedData, EtcdDataErrorCode } from '@corral/kv-raft/data';
 import type { ClusterState } from '../model/home/state.js';
-import { specOf, upCommand } from '../model/make-plan/up-command.js';
+import { planToSpec, formatUpCommand } from '../model/make-plan/up-command.js';
 import type { Progress } from '../model/make-plan/up-options.js';
 import type { ClusterPlan, ClusterSpec, NodePlan } from '../model/plan/cluster-plan.js';
 import { peerUrlOf } from '../model/store-settings/etcd-plan.js';
@@ -28,7 +28,7 @@ const remedies: Readonly<Record<EtcdDataErrorCode, readonly Remedy[]>> = {
   E_ETCD_PLACE: [],
 };
 
-export class Brought {
+export class DataImport {
   readonly #path: string;
   readonly #data: ImportedData;
 
@@ -44,7 +44,7 @@ export class Brought {
   static async read(
     { from, store }: Pick<ClusterSpec, 'from' | 'store'>,
     onProgress: (progress: Progress) => void = () => undefined,
-  ): Promise<Brought | undefined> {
+  ): Promise<DataImport | undefined> {
     if (from === undefined) return undefined;
     const startedAt = systemClock.now();
     onProgress({ kind: 'step', name: 'data', state: 'started' });
@@ -78,7 +78,7 @@ export class Brought {
         'a real etcd can only be started from v3 data';
       onProgress({ kind: 'warning', text });
     }
-    return new Brought(resolve(from), { ...data, facts: importedSummary });
+    return new DataImport(resolve(from), { ...data, facts: importedSummary });
   }
 
   /**
@@ -88,12 +88,12 @@ export class Brought {
   plan(plan: ClusterPlan, state: ClusterState): ClusterPlan {
     const data = { path: this.#path, ...this.#data.facts };
     if (plan.etcd !== undefined) rejectSeparateWalDir(plan);
-    return withInitialData(plan, data, join(state.folder, initialDataName));
+    return withInitialData(plan, data, join(state.dir, initialDataName));
   }
 
   /** Copies the data into the cluster's directory. Throws ClusterError E_FAILED. */
   async copyTo(state: ClusterState): Promise<void> {
-    const dir = join(state.folder, initialDataName);
+    const dir = join(state.dir, initialDataName);
     const plan = state.readPlan();
     try {
       if (plan.etcd === undefined) await this.#data.writeTo(dir);
@@ -101,7 +101,7 @@ export class Brought {
       // In a container, the member runs as another user and must be able to read the copy. Other
       // users of the host still cannot enter the `clusters` directory.
       for (const path of [dir, ...listDescendants(dir)]) chmodSync(path, 0o755);
-      layFolders(state);
+      seedEtcdDataDirs(state);
     } catch (error) {
       const message = `cannot copy the data into ${dir}: ${errorMessage(error)}`;
       throw new ClusterError('E_FAILED', message, { cause: error });
@@ -122,11 +122,11 @@ export class Brought {
  * Copies the imported data into each member's data directory before its first start. Does nothing
  * unless the members are real etcd servers that run as processes.
  */
-export function layFolders(state: ClusterState): void {
+export function seedEtcdDataDirs(state: ClusterState): void {
   const { etcd, runtime, data, nodes } = state.readPlan();
   if (data === undefined || etcd === undefined || runtime === 'docker') return;
   for (const node of nodes.filter(({ role }) => role === 'central')) {
-    const from = join(state.folder, initialDataName, node.name);
+    const from = join(state.dir, initialDataName, node.name);
     cpSync(from, join(state.nodeRoot(node.name), findDataDir(node)), { recursive: true });
   }
 }
@@ -135,7 +135,7 @@ export function layFolders(state: ClusterState): void {
  * Throws ClusterError E_CONFIG if members were added or removed after the first boot. A member that
  * joined later would try to join the old cluster, while the others bootstrap a new one.
  */
-export function requireFirstMembers(plan: ClusterPlan): void {
+export function requireOriginalMembers(plan: ClusterPlan): void {
   const { name, size, nodes } = plan;
   const central = nodes.filter(({ role }) => role === 'central');
   const areOriginal = central.every(
@@ -145,7 +145,7 @@ export function requireFirstMembers(plan: ClusterPlan): void {
   throw new ClusterError(
     'E_CONFIG',
     `cannot reset "${name}" to its initial data: members were added or removed after it booted`,
-    { remedies: [upCommand(specOf(plan), '--recreate')] },
+    { remedies: [formatUpCommand(planToSpec(plan), '--recreate')] },
   );
 }
 

@@ -3,62 +3,70 @@
 import { mkdirSync } from 'node:fs';
 import { EtcdClient } from '@corral/etcd-client';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
-import { Timeline, Waits, Workload } from '@corral/trials';
-import { client } from '@corral/trials/faults';
+import { Timeline, ClusterWaiter, Workload } from '@corral/trials';
+import { clientEndpoint } from '@corral/trials/faults';
 import type { FaultRecord, FaultSpec, WorkloadOptions } from '@corral/trials';
 import { ClusterError, backoff, hasErrorCode, systemClock } from '@corral/kit';
 import { checkNodeVersion } from '@corral/kit/needed-node';
 import type { ExportedCluster } from '@corral/export';
-import type { Ends, NodeAccess } from '../nodes/access/access.js';
-import { Brought, layFolders, requireFirstMembers } from './brought-data.js';
+import type { Stdio, NodeAccess } from '../nodes/access/access.js';
+import { DataImport, seedEtcdDataDirs, requireOriginalMembers } from './brought-data.js';
 import { Fleet } from './fleet/fleet.js';
-import { undoneError } from '../model/status/boot-failure.js';
+import { adjustRemediesAfterRollback } from '../model/status/boot-failure.js';
 import type { HealTarget, NodeAction, InspectOptions } from '../model/runtime/runtime.js';
-import { putCode, askUpgradePlan, runUpgrade } from './rollouts.js';
+import { deployCode, fetchUpgradePlan, runUpgrade } from './rollouts.js';
 import type { DevOptions, UpgradeOptions } from './rollouts.js';
-import type { RollReport } from '../keeper/dev/roll-code.js';
+import type { CodeRolloutReport } from '../keeper/dev/roll-code.js';
 import type { UpgradePlan } from '../keeper/upgrade/upgrade-plan.js';
 import type { UpgradeReport } from '../keeper/upgrade/upgrade-nodes.js';
 import { describeForExport, withFaults } from './export/describe.js';
 import type { ExportOptions } from './export/describe.js';
 import type { ExportDataOptions, ExportedData } from './export/data.js';
-import { openAccess, providerOf, providerOfState } from '../nodes/choose.js';
-import { runOnMachine } from '../nodes/access/run-here.js';
+import { openAccess, createProvider, createProviderFromState } from '../nodes/choose.js';
+import { runOnHost } from '../nodes/access/run-here.js';
 import { requireLocalPorts } from '../nodes/machine/local-port.js';
 import { requireEtcd } from '../nodes/machine/real-etcd.js';
-import { adapterOf } from '../model/ask-stores/adapters.js';
-import { contentsOf } from '../model/ask-stores/contents.js';
-import type { Contents } from '../model/ask-stores/contents.js';
-import { storeFacts } from '../model/status/store-facts.js';
-import { connectV3, connectionTo, endpointsOf } from './store-clients.js';
+import { getStoreAdapter } from '../model/ask-stores/adapters.js';
+import { readStoreContents } from '../model/ask-stores/contents.js';
+import type { StoreContents } from '../model/ask-stores/contents.js';
+import { getStoreInfo } from '../model/status/store-facts.js';
+import { connectV3, toConnectionOptions, listEndpoints } from './store-clients.js';
 import type { ClientOptions, Etcd3ClientOptions } from './store-clients.js';
 import { FaultShorthands } from './fault-shorthands.js';
 import type { FaultOptions } from './fault-shorthands.js';
-import { resolveTarget, storesOf } from '../model/status/targets.js';
+import { resolveTarget, listStoreAddresses } from '../model/status/targets.js';
 import { checkSpec } from '../model/make-plan/check-spec.js';
-import { changedFiles, differences, existsError } from '../model/make-plan/differences.js';
+import {
+  warnOfChangedFiles,
+  listDifferences,
+  clusterExistsError,
+} from '../model/make-plan/differences.js';
 import type { ClusterPlan, ClusterSpec, PlanWarning, Role } from '../model/plan/cluster-plan.js';
 import { checkPlan, preparePlan } from '../model/make-plan/prepare-plan.js';
-import { pageUrl, readPageAddress, writePageFile } from '../model/home/page-address.js';
+import {
+  dashboardUrl,
+  readDashboardAddress,
+  writeRedirectFile,
+} from '../model/home/page-address.js';
 import { checkHome } from '../model/home/unfit-folder.js';
 import { checkRemovable } from '../model/home/remove-tree.js';
 import { withCloudConfigs } from '../model/make-plan/renew.js';
-import { KeeperLink, formerKeeperGone, undone } from './keeper-link.js';
-import { Witnessed } from './witnessed.js';
-import type { ComingRequest, FailureKind } from './witnessed.js';
+import { DaemonClient, waitForPreviousDaemon, waitForTeardown } from './keeper-link.js';
+import { LazyFaultProxy } from './witnessed.js';
+import type { PendingRequestFault, RequestFaultKind } from './witnessed.js';
 import { killAsLeader } from '../keeper/controller/kill-as-leader.js';
-import { NextRequests } from './next-requests.js';
-import { startKeeper } from '../keeper/start-keeper.js';
-import type { ClusterNews, Past } from '../model/news/news.js';
-import { PastReader, watchKeeper } from './news.js';
+import { RequestFaultClient } from './next-requests.js';
+import { startDaemon } from '../keeper/start-keeper.js';
+import type { ClusterUpdate, EventHistory } from '../model/news/news.js';
+import { EventReader, watchDaemon } from './news.js';
 import type { WatchOptions } from './news.js';
 import type { ClusterProvider, Environment } from '../model/runtime/provider.js';
 import { ClusterState, listClusters } from '../model/home/state.js';
-import { unknownCluster } from './unknown-cluster.js';
-import { stoppedStatus, committedOf, haveApplied, isSettled } from '../model/status/status.js';
+import { unknownClusterError } from './unknown-cluster.js';
+import { stoppedStatus, commitIndexOf, haveApplied, isSettled } from '../model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../model/status/status.js';
-import { couldBeQuicker } from '../model/store-settings/failover-setting.js';
-import { upCommand } from '../model/make-plan/up-command.js';
+import { canUseQuickFailover } from '../model/store-settings/failover-setting.js';
+import { formatUpCommand } from '../model/make-plan/up-command.js';
 import type { Progress, UpOptions } from '../model/make-plan/up-options.js';
 
 // An outdated Node version cannot run a daemon, and would mistake a running daemon for a stopped one.
@@ -72,28 +80,28 @@ export class Cluster extends FaultShorthands {
    * object, and when a workload ends.
    */
   readonly timeline = new Timeline();
-  readonly #eventReader: PastReader;
+  readonly #eventReader: EventReader;
   /** Waits for conditions. Each wait resolves only after its condition has actually been observed. */
-  readonly waitFor = new Waits<ClusterStatus>(
+  readonly waitFor = new ClusterWaiter<ClusterStatus>(
     () => this.status({ units: false }),
-    () => adapterOf(this.plan).api,
-    () => couldBeQuicker(this.plan),
+    () => getStoreAdapter(this.plan).api,
+    () => canUseQuickFailover(this.plan),
   );
   /** The workloads that may still be running. */
   #workloads: readonly Workload[] = [];
-  readonly #faultProxy = new Witnessed((url) => killAsLeader(this, url));
+  readonly #faultProxy = new LazyFaultProxy((url) => killAsLeader(this, url));
   /** Injects request faults into applications that connect through `endpoints`, as the HTTP API does. */
-  readonly requests: NextRequests;
+  readonly requests: RequestFaultClient;
   readonly #state: ClusterState;
-  readonly #daemon: KeeperLink;
+  readonly #daemon: DaemonClient;
 
   constructor(home: string, name: string) {
     super();
     this.name = name;
     this.#state = new ClusterState(home, name);
-    this.#daemon = new KeeperLink(this.#state, () => this.#provider);
-    this.#eventReader = new PastReader(this.#daemon, this.timeline);
-    this.requests = new NextRequests(this.#daemon);
+    this.#daemon = new DaemonClient(this.#state, () => this.#provider);
+    this.#eventReader = new EventReader(this.#daemon, this.timeline);
+    this.requests = new RequestFaultClient(this.#daemon);
   }
 
   /** Boots a new cluster, and resolves after a test write has succeeded. Throws ClusterError. */
@@ -103,21 +111,21 @@ export class Cluster extends FaultShorthands {
     mkdirSync(home, { recursive: true, mode: 0o700 });
     const cluster = new Cluster(home, spec.name);
     const state = cluster.#state;
-    if (state.exists) throw existsError(spec, state.readPlan(), await cluster.isRunning());
-    await formerKeeperGone(state);
+    if (state.exists) throw clusterExistsError(spec, state.readPlan(), await cluster.isRunning());
+    await waitForPreviousDaemon(state);
     await cluster.#checkPorts(spec);
-    const data = await Brought.read(spec, onProgress);
-    const provider = providerOf(spec, options.environment);
+    const data = await DataImport.read(spec, onProgress);
+    const provider = createProvider(spec, options.environment);
     try {
       const plan = await preparePlan(provider, { home, spec, onProgress, signal, pull });
       if (!state.createPlan(data?.plan(plan, state) ?? plan, process.pid)) {
-        throw existsError(spec, state.readPlan(), await cluster.isRunning());
+        throw clusterExistsError(spec, state.readPlan(), await cluster.isRunning());
       }
       await data?.copyTo(state).catch((error: unknown) => {
         state.remove();
         throw error;
       });
-      await startKeeper(state, 'up');
+      await startDaemon(state, 'up');
     } finally {
       provider.release?.();
     }
@@ -130,7 +138,7 @@ export class Cluster extends FaultShorthands {
       await cluster.#daemon.gone().catch(() => undefined);
       throw options.keepOnFailure === true
         ? error
-        : undoneError(error, upCommand(spec, '--keep-on-failure'));
+        : adjustRemediesAfterRollback(error, formatUpCommand(spec, '--keep-on-failure'));
     }
     return cluster;
   }
@@ -157,7 +165,7 @@ export class Cluster extends FaultShorthands {
     const running = await cluster.isRunning();
     await cluster.checkSame(spec);
     const { plan, warnings } = running
-      ? { plan: undefined, warnings: changedFiles(spec, cluster.plan) }
+      ? { plan: undefined, warnings: warnOfChangedFiles(spec, cluster.plan) }
       : withCloudConfigs(cluster.plan, spec);
     await cluster.#checkPorts(spec);
     for (const text of warnings) onProgress({ kind: 'warning', text });
@@ -177,8 +185,8 @@ export class Cluster extends FaultShorthands {
   ): Promise<readonly PlanWarning[]> {
     checkHome(home);
     await new Cluster(home, spec.name).#checkPorts(spec);
-    await Brought.read(spec);
-    const provider = providerOf(spec, environment);
+    await DataImport.read(spec);
+    const provider = createProvider(spec, environment);
     return checkPlan(provider, home, spec).finally(() => provider.release?.());
   }
 
@@ -200,17 +208,17 @@ export class Cluster extends FaultShorthands {
   async checkSame(spec: ClusterSpec): Promise<void> {
     checkSpec(spec);
     const running = await this.isRunning();
-    if (differences(spec, this.plan, running).length === 0) return;
+    if (listDifferences(spec, this.plan, running).length === 0) return;
     // Report an invalid cloud-config first, because no other remedy helps until it is fixed.
     withCloudConfigs(this.plan, spec);
-    throw existsError(spec, this.plan, running);
+    throw clusterExistsError(spec, this.plan, running);
   }
 
   /** Returns an existing cluster. Throws ClusterError E_UNKNOWN_CLUSTER. */
   static attach(home: string, name: string): Cluster {
     const cluster = new Cluster(home, name);
     if (cluster.#state.exists) return cluster;
-    throw unknownCluster(home, name);
+    throw unknownClusterError(home, name);
   }
 
   static list(home: string): readonly string[] {
@@ -222,7 +230,7 @@ export class Cluster extends FaultShorthands {
   }
 
   get folder(): string {
-    return this.#state.folder;
+    return this.#state.dir;
   }
 
   /**
@@ -230,8 +238,8 @@ export class Cluster extends FaultShorthands {
    * never been started with a dashboard.
    */
   get pageUrl(): string | undefined {
-    const address = readPageAddress(this.folder);
-    return address === undefined ? undefined : pageUrl(address);
+    const address = readDashboardAddress(this.folder);
+    return address === undefined ? undefined : dashboardUrl(address);
   }
 
   /**
@@ -239,8 +247,8 @@ export class Cluster extends FaultShorthands {
    * instead of the URL, because other users can read command lines and would see the token.
    */
   pageFile(): string | undefined {
-    const address = readPageAddress(this.folder);
-    return address === undefined ? undefined : writePageFile(this.folder, address);
+    const address = readDashboardAddress(this.folder);
+    return address === undefined ? undefined : writeRedirectFile(this.folder, address);
   }
 
   /**
@@ -265,7 +273,7 @@ export class Cluster extends FaultShorthands {
     requireEtcd(this.plan);
     await this.#provider.sweep(this.#state, { remove: false });
     await requireLocalPorts(this.plan.ports);
-    await startKeeper(this.#state, 'start');
+    await startDaemon(this.#state, 'start');
     await this.#daemon.boot(onProgress, signal, true);
   }
 
@@ -300,7 +308,7 @@ export class Cluster extends FaultShorthands {
 
   /** Whether the daemon is running, or the nodes are running without one. */
   async isRunning(): Promise<boolean> {
-    return (await this.#daemon.isThere()) || this.#provider.outlives(this.#state);
+    return (await this.#daemon.isThere()) || this.#provider.hasRunningNodes(this.#state);
   }
 
   /**
@@ -311,16 +319,16 @@ export class Cluster extends FaultShorthands {
     const status = await this.#daemon.callIfHeld('status', { ...options, caller: process.pid });
     if (status !== undefined) return status;
     const { plan } = this;
-    return { ...stoppedStatus(plan), ...storeFacts(plan) };
+    return { ...stoppedStatus(plan), ...getStoreInfo(plan) };
   }
 
   /** Streams the cluster's status whenever it changes, and its events, each with an ID. */
-  watch(options: WatchOptions = {}): AsyncIterable<ClusterNews> {
-    return watchKeeper(this.#daemon, options);
+  watch(options: WatchOptions = {}): AsyncIterable<ClusterUpdate> {
+    return watchDaemon(this.#daemon, options);
   }
 
   /** Returns all events since the cluster started, or only those after the event with the ID `after`. */
-  events(after = 0): Promise<Past> {
+  events(after = 0): Promise<EventHistory> {
     return this.#eventReader.read(after);
   }
 
@@ -334,7 +342,7 @@ export class Cluster extends FaultShorthands {
    * returned unchanged. Throws ClusterError E_UNKNOWN_NODE.
    */
   async linkEnd(target: string): Promise<string> {
-    return target === client ? target : this.nameOf(target);
+    return target === clientEndpoint ? target : this.nameOf(target);
   }
 
   protected async nameOf(target: string): Promise<string> {
@@ -350,7 +358,7 @@ export class Cluster extends FaultShorthands {
   ): Promise<ClusterStatus> {
     const node = await this.nameOf(target);
     const status = await this.#daemon.call('act', { node, action }, { onEvent: onProgress });
-    await this.#eventReader.learn(false);
+    await this.#eventReader.syncTimeline(false);
     return status;
   }
 
@@ -368,7 +376,7 @@ export class Cluster extends FaultShorthands {
       spec: resolvedSpec,
       forMs: options.forMs ?? 0,
     });
-    await this.#eventReader.learn(false);
+    await this.#eventReader.syncTimeline(false);
     return record;
   }
 
@@ -393,7 +401,7 @@ export class Cluster extends FaultShorthands {
     const resolvedTarget =
       node === undefined ? target : { ...target, node: await this.linkEnd(node) };
     const status = await this.#daemon.call('heal', resolvedTarget);
-    await this.#eventReader.learn(false);
+    await this.#eventReader.syncTimeline(false);
     return status;
   }
 
@@ -405,12 +413,12 @@ export class Cluster extends FaultShorthands {
    */
   async reset({ user }: { readonly user?: string | undefined } = {}): Promise<ClusterStatus> {
     await Promise.all(this.#workloads.map((workload) => workload.halt()));
-    await this.#faultProxy.begin();
+    await this.#faultProxy.reset();
     const status = await (this.plan.data === undefined
       ? this.#resetToEmpty(user)
       : this.#resetToInitialData());
     await this.#faultProxy.ready();
-    await this.#eventReader.learn(false);
+    await this.#eventReader.syncTimeline(false);
     return status;
   }
 
@@ -421,12 +429,12 @@ export class Cluster extends FaultShorthands {
 
   /** Deletes the nodes' state and restarts them, so that the members load the imported data again. */
   async #resetToInitialData(): Promise<ClusterStatus> {
-    requireFirstMembers(this.plan);
+    requireOriginalMembers(this.plan);
     await this.#daemon.callIfHeld('shutdown', { remove: false, orderly: false });
     await this.#daemon.gone();
     await this.#provider.sweep(this.#state, { remove: true });
     this.#state.removeNodes();
-    layFolders(this.#state);
+    seedEtcdDataDirs(this.#state);
     await this.start();
     return this.status();
   }
@@ -435,10 +443,10 @@ export class Cluster extends FaultShorthands {
    * Summarizes the keys that clients have written to the store. The result is empty if there is no
    * leader to query.
    */
-  async contents(): Promise<Contents> {
+  async contents(): Promise<StoreContents> {
     const { nodes, leader } = await this.status({ units: false });
     const [url] = nodes.find(({ name }) => name === leader)?.clientUrls ?? [];
-    return url === undefined ? { v3Keys: 0, v2Keys: [] } : contentsOf(url);
+    return url === undefined ? { v3Keys: 0, v2Keys: [] } : readStoreContents(url);
   }
 
   /**
@@ -465,7 +473,7 @@ export class Cluster extends FaultShorthands {
       return await this.#daemon.call('addNode', { role, user }, { signal });
     } catch (error) {
       if (signal?.aborted === true) {
-        await undone('the new node to be removed', () =>
+        await waitForTeardown('the new node to be removed', () =>
           Promise.resolve(this.plan.nodes.length <= nodeCountBefore),
         );
       }
@@ -474,8 +482,8 @@ export class Cluster extends FaultShorthands {
   }
 
   /** Rolls out code from a working tree to the running nodes, one node at a time. See `deployCode`. */
-  dev(options: DevOptions): Promise<RollReport> {
-    return putCode(this.#daemon, options);
+  dev(options: DevOptions): Promise<CodeRolloutReport> {
+    return deployCode(this.#daemon, options);
   }
 
   /** Reboots the running nodes into a new system, one node at a time. See `runUpgrade`. */
@@ -485,7 +493,7 @@ export class Cluster extends FaultShorthands {
 
   /** Returns what `upgrade` would do, or the progress of a running upgrade. Changes nothing. */
   upgradePlan(options: UpgradeOptions = {}): Promise<UpgradePlan> {
-    return askUpgradePlan(this.#state, this.#daemon, this.#provider, options);
+    return fetchUpgradePlan(this.#state, this.#daemon, this.#provider, options);
   }
 
   async removeNode(
@@ -493,7 +501,7 @@ export class Cluster extends FaultShorthands {
     onProgress?: (progress: Progress) => void,
     { user }: { readonly user?: string | undefined } = {},
   ): Promise<ClusterStatus> {
-    checkRemovable(this.#state.nodeFolder(node));
+    checkRemovable(this.#state.nodeDir(node));
     return this.#daemon.call('removeNode', { node, user }, { onEvent: onProgress });
   }
 
@@ -503,7 +511,7 @@ export class Cluster extends FaultShorthands {
    * affect the clients from `client()` and `etcd3()`.
    */
   async endpoints(role: Role = 'central'): Promise<readonly string[]> {
-    return endpointsOf(await this.status({ units: false }), role);
+    return listEndpoints(await this.status({ units: false }), role);
   }
 
   /**
@@ -513,7 +521,7 @@ export class Cluster extends FaultShorthands {
   witnessed(): Promise<readonly string[]> {
     return this.#faultProxy.urls(async () => {
       const { nodes } = await this.status({ units: false });
-      return connectionTo({ nodes }, { role: 'central' }).endpoints;
+      return toConnectionOptions({ nodes }, { role: 'central' }).endpoints;
     });
   }
 
@@ -523,13 +531,13 @@ export class Cluster extends FaultShorthands {
    * the request. Only applications that use the URLs from `witnessed` are affected. Throws
    * ClusterError E_CONFIG if `witnessed` has not been called.
    */
-  failNext(request: string, kind: FailureKind, count = 1): Promise<ComingRequest> {
+  failNext(request: string, kind: RequestFaultKind, count = 1): Promise<PendingRequestFault> {
     return this.#faultProxy.failNext(request, kind, count);
   }
 
   /** Returns a v2 client that is configured with the endpoints of all running nodes, or of those with one role. */
   async client(options: ClientOptions = {}): Promise<EtcdClient> {
-    return new EtcdClient(connectionTo(await this.status(), options));
+    return new EtcdClient(toConnectionOptions(await this.status(), options));
   }
 
   /** Like `client`, but for the v3 API. Throws ClusterError E_CONFIG if the cluster does not serve that API. */
@@ -540,11 +548,11 @@ export class Cluster extends FaultShorthands {
   /** Creates a workload: clients that send requests to the cluster and record the responses as a history. */
   workload(options: WorkloadOptions = {}): Workload {
     const workload = new Workload(options, {
-      stores: async () => storesOf(await this.status(), options.through),
+      stores: async () => listStoreAddresses(await this.status(), options.through),
       marks: () => this.timeline.marks,
-      catchUp: () => this.#eventReader.learn(true),
-      api: adapterOf(this.plan).api,
-      couldBeQuicker: couldBeQuicker(this.plan),
+      catchUp: () => this.#eventReader.syncTimeline(true),
+      api: getStoreAdapter(this.plan).api,
+      couldBeQuicker: canUseQuickFailover(this.plan),
     });
     this.#workloads = [...this.#workloads.filter(({ isHalted }) => !isHalted), workload];
     return workload;
@@ -564,8 +572,8 @@ export class Cluster extends FaultShorthands {
   }
 
   /** Like `NodeAccess.run`, but runs the command on the host. Corral's own programs come first in its PATH. */
-  runHere(args: readonly string[], stdio: Ends, environment: Environment): Promise<number> {
-    return runOnMachine(args, stdio, environment);
+  runHere(args: readonly string[], stdio: Stdio, environment: Environment): Promise<number> {
+    return runOnHost(args, stdio, environment);
   }
 
   /** Describes the cluster for the exporters, which write deployment files for other machines. */
@@ -588,11 +596,11 @@ export class Cluster extends FaultShorthands {
 
   /** Returns the last lines of the daemon's log. */
   keeperLog(lines = 20): string {
-    return this.#state.lastKeeperLines(lines).join('\n');
+    return this.#state.lastDaemonLogLines(lines).join('\n');
   }
 
   get #provider(): ClusterProvider {
-    return providerOfState(this.#state);
+    return createProviderFromState(this.#state);
   }
 }
 
@@ -619,7 +627,7 @@ async function waitUntilSettled(
     if (isSettled(status, options.lost)) {
       // Clients may still be writing, so only wait for the entries that were committed when the
       // cluster first settled.
-      committed ??= committedOf(status.nodes);
+      committed ??= commitIndexOf(status.nodes);
       if (haveApplied(status.nodes, committed)) return status;
     }
     await systemClock.sleep(pauses.next());

@@ -1,6 +1,6 @@
 // Convenience methods for tests, one for each kind of fault. They all call `inject`.
 import { linksBetween } from '@corral/trials';
-import type { FaultRecord, FaultSpec, LinkName } from '@corral/trials';
+import type { FaultRecord, FaultSpec, DirectedLink } from '@corral/trials';
 import type { ClusterStatus } from '../model/status/status.js';
 
 export type FaultOptions = {
@@ -107,7 +107,7 @@ export abstract class FaultShorthands {
   async #resolveLinks(
     from: string | readonly string[],
     to: string | readonly string[],
-  ): Promise<readonly LinkName[]> {
+  ): Promise<readonly DirectedLink[]> {
     return linksBetween(await this.#resolveLinkEnds(from), await this.#resolveLinkEnds(to), {
       oneWay: true,
     });

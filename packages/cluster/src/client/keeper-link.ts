@@ -2,18 +2,18 @@
 // the daemon to exit.
 import { hasErrorCode, poll, systemClock } from '@corral/kit';
 import type { Progress } from '../model/make-plan/up-options.js';
-import { endLimitMs } from '../model/runtime/end-node.js';
+import { shutdownTimeoutMs } from '../model/runtime/end-node.js';
 import type { ClusterProvider } from '../model/runtime/provider.js';
 import { ClusterState } from '../model/home/state.js';
-import { askKeeper } from '../keeper/ask-keeper.js';
-import type { AskOptions } from '../keeper/ask-keeper.js';
-import type { CallName, Calls } from '../keeper/calls.js';
-import { hasKeeper, otherProgram } from '../keeper/control.js';
+import { callDaemon } from '../keeper/ask-keeper.js';
+import type { DaemonCallOptions } from '../keeper/ask-keeper.js';
+import type { CallName, DaemonCalls } from '../keeper/calls.js';
+import { isDaemonListening, foreignListenerError } from '../keeper/control.js';
 import { joinedEvent } from '../keeper/shared-boot.js';
 import type { JoinedEvent } from '../keeper/shared-boot.js';
-import { startKeeper } from '../keeper/start-keeper.js';
+import { startDaemon } from '../keeper/start-keeper.js';
 
-export class KeeperLink {
+export class DaemonClient {
   readonly #state: ClusterState;
   readonly #provider: () => ClusterProvider;
 
@@ -24,10 +24,10 @@ export class KeeperLink {
 
   call<C extends CallName>(
     call: C,
-    params: Calls[C]['words'],
-    options?: AskOptions<C>,
-  ): Promise<Calls[C]['answer']> {
-    return askKeeper(this.#state, call, params, options);
+    params: DaemonCalls[C]['words'],
+    options?: DaemonCallOptions<C>,
+  ): Promise<DaemonCalls[C]['answer']> {
+    return callDaemon(this.#state, call, params, options);
   }
 
   /**
@@ -36,9 +36,9 @@ export class KeeperLink {
    */
   async callIfHeld<C extends CallName>(
     call: C,
-    params: Calls[C]['words'],
-    options?: AskOptions<C>,
-  ): Promise<Calls[C]['answer'] | undefined> {
+    params: DaemonCalls[C]['words'],
+    options?: DaemonCallOptions<C>,
+  ): Promise<DaemonCalls[C]['answer'] | undefined> {
     if (!(await this.holds())) return undefined;
     try {
       return await this.call(call, params, options);
@@ -51,7 +51,7 @@ export class KeeperLink {
 
   /** Whether a daemon is listening on the control socket. */
   isThere(): Promise<boolean> {
-    return hasKeeper(this.#state);
+    return isDaemonListening(this.#state);
   }
 
   /**
@@ -60,8 +60,8 @@ export class KeeperLink {
    */
   async holds(): Promise<boolean> {
     if (await this.isThere()) return true;
-    if (!(await this.#provider().outlives(this.#state))) return false;
-    await startKeeper(this.#state, 'adopt');
+    if (!(await this.#provider().hasRunningNodes(this.#state))) return false;
+    await startDaemon(this.#state, 'adopt');
     return true;
   }
 
@@ -78,7 +78,7 @@ export class KeeperLink {
 
   /** Waits for the daemon to exit. */
   gone(): Promise<void> {
-    return undone('the cluster daemon to exit', async () => !(await this.isThere()));
+    return waitForTeardown('the cluster daemon to exit', async () => !(await this.isThere()));
   }
 
   /**
@@ -113,9 +113,9 @@ export class KeeperLink {
  * Whether the daemon is currently shutting the cluster down on its own. Also true if the daemon
  * exits before it responds.
  */
-export async function isEnding(state: ClusterState): Promise<boolean> {
+export async function isShuttingDown(state: ClusterState): Promise<boolean> {
   try {
-    return await askKeeper(state, 'undoing', {});
+    return await callDaemon(state, 'undoing', {});
   } catch (error) {
     if (hasErrorCode(error, 'E_KEEPER_GONE')) return true;
     throw error;
@@ -126,11 +126,14 @@ export async function isEnding(state: ClusterState): Promise<boolean> {
  * If the daemon is shutting the cluster down, as it does after an interrupted command, waits for
  * the daemon to exit.
  */
-export async function notEnding(home: string, name: string): Promise<void> {
+export async function waitForPendingShutdown(home: string, name: string): Promise<void> {
   const state = new ClusterState(home, name);
-  if (!(await hasKeeper(state))) return;
-  if (await isEnding(state))
-    await undone('the cluster daemon to exit', async () => !(await hasKeeper(state)));
+  if (!(await isDaemonListening(state))) return;
+  if (await isShuttingDown(state))
+    await waitForTeardown(
+      'the cluster daemon to exit',
+      async () => !(await isDaemonListening(state)),
+    );
 }
 
 /**
@@ -138,16 +141,16 @@ export async function notEnding(home: string, name: string): Promise<void> {
  * its directory is gone. Call this before creating a cluster. Throws ClusterError E_FAILED if a
  * process keeps listening on the control socket.
  */
-export async function formerKeeperGone(state: ClusterState): Promise<void> {
+export async function waitForPreviousDaemon(state: ClusterState): Promise<void> {
   const isGone = async (): Promise<true | undefined> =>
-    (await hasKeeper(state)) ? undefined : true;
+    (await isDaemonListening(state)) ? undefined : true;
   const pollOptions = { timeoutMs: 5_000, intervalMs: 20 };
   await poll(isGone, {
     clock: systemClock,
     what: 'the previous cluster daemon to exit',
     ...pollOptions,
   }).catch(() => {
-    throw otherProgram(state);
+    throw foreignListenerError(state);
   });
 }
 
@@ -155,11 +158,14 @@ export async function formerKeeperGone(state: ClusterState): Promise<void> {
  * Polls until `isDone` returns true. The timeout is long, because a graceful shutdown waits for the
  * stop timeouts of all units.
  */
-export async function undone(description: string, isDone: () => Promise<boolean>): Promise<void> {
+export async function waitForTeardown(
+  description: string,
+  isDone: () => Promise<boolean>,
+): Promise<void> {
   await poll(async () => ((await isDone()) ? true : undefined), {
     clock: systemClock,
     what: description,
-    timeoutMs: endLimitMs,
+    timeoutMs: shutdownTimeoutMs,
     intervalMs: 5,
     intervalMaxMs: 20,
   });

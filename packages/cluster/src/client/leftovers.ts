@@ -7,15 +7,15 @@ import { findEngine } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { isAlive } from '@corral/kit';
 import { listAbandonedTempDirs, removeTempDir } from '@corral/kit/temporary';
-import { clusterFilter, keyOf } from '../nodes/docker/engine/labels.js';
+import { clusterFilter, toClusterKey } from '../nodes/docker/engine/labels.js';
 import type { ClusterKey } from '../nodes/docker/engine/labels.js';
 import { engineVariables } from '../model/plan/cluster-plan.js';
 import type { Environment } from '../model/runtime/provider.js';
-import { hasKeeper } from '../keeper/control.js';
-import { findLeftovers, findUsers, killLeftovers } from '../nodes/process/sweep.js';
-import { ClusterState, canonicalPath, listClusters, listStaged } from '../model/home/state.js';
+import { isDaemonListening } from '../keeper/control.js';
+import { findLeftovers, findProcessesByTmpDir, killLeftovers } from '../nodes/process/sweep.js';
+import { ClusterState, canonicalPath, listClusters, listStagingDirs } from '../model/home/state.js';
 import { Cluster } from './cluster.js';
-import { formerKeeperGone, isEnding } from './keeper-link.js';
+import { waitForPreviousDaemon, isShuttingDown } from './keeper-link.js';
 
 export type Garbage = {
   readonly processes: number;
@@ -45,15 +45,15 @@ export async function collectGarbage(
   const undoing: string[] = [];
   for (const name of listClusters(home)) {
     const state = new ClusterState(home, name);
-    if (await hasKeeper(state)) {
-      managedDirs.add(state.folder);
+    if (await isDaemonListening(state)) {
+      managedDirs.add(state.dir);
       // If another program holds this cluster's socket, the call fails. That blocks this cluster
       // from starting, but must not block the cleanup of the others.
-      if (await isEnding(state).catch(() => false)) undoing.push(name);
-    } else if (!wasBooted(state) && !isAlive(state.maker)) unbooted.push(state);
+      if (await isShuttingDown(state).catch(() => false)) undoing.push(name);
+    } else if (!wasBooted(state) && !isAlive(state.creatorPid)) unbooted.push(state);
   }
   const allLeftovers = findLeftovers(join(canonicalPath(home), 'clusters'));
-  const leftovers = allLeftovers.filter(({ clusterFolder }) => !managedDirs.has(clusterFolder));
+  const leftovers = allLeftovers.filter(({ clusterDir }) => !managedDirs.has(clusterDir));
   let onEngine = 0;
   const removed: ClusterState[] = [];
   for (const state of unbooted) {
@@ -73,8 +73,8 @@ export async function collectGarbage(
   if (!dryRun) {
     killLeftovers(leftovers);
     for (const state of removed) state.remove();
-    for (const { path, maker } of listStaged(home)) {
-      if (!isAlive(maker)) rmSync(path, { recursive: true, force: true });
+    for (const { path, creatorPid } of listStagingDirs(home)) {
+      if (!isAlive(creatorPid)) rmSync(path, { recursive: true, force: true });
     }
     for (const path of tempDirs) await removeAbandonedTempDir(path);
   }
@@ -92,7 +92,7 @@ export async function collectGarbage(
  * both, so the list is deduplicated.
  */
 function findProcessesUsing(dir: string): readonly { readonly pid: number }[] {
-  const processes = [...findLeftovers(canonicalPath(dir)), ...findUsers(dir)];
+  const processes = [...findLeftovers(canonicalPath(dir)), ...findProcessesByTmpDir(dir)];
   return [...new Map(processes.map((entry) => [entry.pid, entry])).values()];
 }
 
@@ -116,7 +116,7 @@ async function removeAbandonedTempDir(dir: string): Promise<void> {
  */
 function wasBooted(state: ClusterState): boolean {
   if (state.isKept) return true;
-  return isDocker(state) ? state.isProven : existsSync(join(state.folder, 'nodes'));
+  return isDocker(state) ? state.isVerified : existsSync(join(state.dir, 'nodes'));
 }
 
 function isDocker(state: ClusterState): boolean {
@@ -133,7 +133,9 @@ function isDocker(state: ClusterState): boolean {
  */
 async function sweepUnbooted(state: ClusterState, dryRun: boolean): Promise<number | undefined> {
   const { engine } = await findEngine(engineVariables(state.readPlan()) ?? {});
-  return engine === undefined ? undefined : sweepDockerResources(engine, keyOf(state), dryRun);
+  return engine === undefined
+    ? undefined
+    : sweepDockerResources(engine, toClusterKey(state), dryRun);
 }
 
 /**
@@ -147,13 +149,13 @@ async function sweepOrphans(
 ): Promise<number> {
   const { engine } = await findEngine(environment);
   if (engine === undefined) return 0;
-  const { namesOnEngine } = await import('../nodes/docker/engine/clusters.js');
+  const { listClusterNames } = await import('../nodes/docker/engine/clusters.js');
   const canonicalHome = canonicalPath(home);
   const knownNames = new Set(listClusters(home));
-  const { whole, all } = await namesOnEngine(engine, canonicalHome);
+  const { recoverable, all } = await listClusterNames(engine, canonicalHome);
   let count = 0;
   for (const name of all.filter(
-    (candidate) => !knownNames.has(candidate) && !whole.includes(candidate),
+    (candidate) => !knownNames.has(candidate) && !recoverable.includes(candidate),
   )) {
     count += await sweepDockerResources(engine, { home: canonicalHome, name }, dryRun);
   }
@@ -165,9 +167,9 @@ async function sweepDockerResources(
   key: ClusterKey,
   dryRun: boolean,
 ): Promise<number> {
-  const { belongings, destroyCluster } = await import('../nodes/docker/engine/clusters.js');
+  const { listResources, destroyCluster } = await import('../nodes/docker/engine/clusters.js');
   const resources = dryRun
-    ? await belongings(engine, clusterFilter(key))
+    ? await listResources(engine, clusterFilter(key))
     : await destroyCluster(engine, key);
   return Object.values(resources).flat().length;
 }
@@ -183,18 +185,18 @@ export async function recoverClusters(
 ): Promise<readonly string[]> {
   const { engine } = await findEngine(environment);
   if (engine === undefined) return [];
-  const { plansOnEngine } = await import('../nodes/docker/engine/clusters.js');
-  const { placeOf } = await import('../nodes/docker/choose-plan.js');
+  const { recoverPlans } = await import('../nodes/docker/engine/clusters.js');
+  const { engineFields } = await import('../nodes/docker/choose-plan.js');
   const knownNames = new Set(listClusters(home));
-  const lostPlans = (await plansOnEngine(engine, canonicalPath(home))).filter(
+  const lostPlans = (await recoverPlans(engine, canonicalPath(home))).filter(
     (plan) => !knownNames.has(plan.name),
   );
   const recovered: string[] = [];
   for (const plan of lostPlans) {
     const state = new ClusterState(home, plan.name);
-    if (!state.createPlan({ ...plan, ...placeOf(engine) }, 0)) continue;
-    state.markProven();
-    await formerKeeperGone(state);
+    if (!state.createPlan({ ...plan, ...engineFields(engine) }, 0)) continue;
+    state.markVerified();
+    await waitForPreviousDaemon(state);
     recovered.push(plan.name);
   }
   return recovered;
@@ -204,9 +206,9 @@ export async function recoverClusters(
  * Stops and removes the clusters under `home` whose creating process has exited. Use this only for
  * test clusters, which must not outlive that process.
  */
-export async function endAbandoned(home: string): Promise<void> {
+export async function removeAbandonedClusters(home: string): Promise<void> {
   for (const name of Cluster.list(home)) {
-    const { maker } = new ClusterState(home, name);
-    if (!isAlive(maker)) await new Cluster(home, name).down();
+    const { creatorPid } = new ClusterState(home, name);
+    if (!isAlive(creatorPid)) await new Cluster(home, name).down();
   }
 }

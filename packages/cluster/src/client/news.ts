@@ -4,9 +4,9 @@ import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { describeFault } from '@corral/trials';
 import type { Timeline, TimelineEvent } from '@corral/trials';
-import type { KeeperLink } from './keeper-link.js';
-import { doneAt, lastIdOf } from '../model/news/event-times.js';
-import type { ClusterNews, ClusterEvent, Past } from '../model/news/news.js';
+import type { DaemonClient } from './keeper-link.js';
+import { eventEndTime, highestEventId } from '../model/news/event-times.js';
+import type { ClusterUpdate, ClusterEvent, EventHistory } from '../model/news/news.js';
 
 export type WatchOptions = {
   /**
@@ -18,15 +18,15 @@ export type WatchOptions = {
 };
 
 /** Streams updates until `signal` aborts. Throws ClusterError E_KEEPER_GONE when the cluster stops. */
-export async function* watchKeeper(
-  daemon: KeeperLink,
+export async function* watchDaemon(
+  daemon: DaemonClient,
   { after, signal }: WatchOptions,
-): AsyncGenerator<ClusterNews, void, undefined> {
-  const queue: ClusterNews[] = [];
+): AsyncGenerator<ClusterUpdate, void, undefined> {
+  const queue: ClusterUpdate[] = [];
   const watchAbort = new AbortController();
   let wake: () => void = () => undefined;
   let failure: { readonly error: unknown } | undefined;
-  const onEvent = (update: ClusterNews): void => {
+  const onEvent = (update: ClusterUpdate): void => {
     // A slow reader needs only the latest update of each kind. Events are never dropped.
     const staleIndex =
       update.kind === 'event' ? -1 : queue.findIndex(({ kind }) => kind === update.kind);
@@ -57,9 +57,9 @@ export async function* watchKeeper(
   }
 }
 
-type DaemonCaller = Pick<KeeperLink, 'callIfHeld'>;
+type DaemonCaller = Pick<DaemonClient, 'callIfHeld'>;
 
-export class PastReader {
+export class EventReader {
   readonly #daemon: DaemonCaller;
   readonly #timeline: Timeline;
   readonly #createdAt = systemClock.now();
@@ -71,7 +71,7 @@ export class PastReader {
   }
 
   /** Returns the events after the ID `after`. A stopped cluster has none. */
-  async read(after: number): Promise<Past> {
+  async read(after: number): Promise<EventHistory> {
     const history = await this.#daemon.callIfHeld('events', { after, elections: true });
     return history ?? { events: [], isWhole: after === 0 };
   }
@@ -80,12 +80,12 @@ export class PastReader {
    * Adds all events since this object was created to the timeline. With `elections`, the daemon
    * first looks for elections that it has not recorded yet.
    */
-  async learn(elections: boolean): Promise<void> {
+  async syncTimeline(elections: boolean): Promise<void> {
     // A daemon that an older version started does not support the `events` call.
-    const params = { after: lastIdOf(this.#events), elections };
+    const params = { after: highestEventId(this.#events), elections };
     const history = await this.#daemon.callIfHeld('events', params).catch(() => undefined);
     // A concurrent call may already have added some of these events.
-    const lastId = lastIdOf(this.#events);
+    const lastId = highestEventId(this.#events);
     this.#events.push(...(history?.events ?? []).filter(({ id }) => id > lastId));
     const marks = toTimelineEvents(this.#events, systemClock);
     this.#timeline.learn(marks.filter(({ at, until = at }) => until >= this.#createdAt));
@@ -121,7 +121,7 @@ function toTimelineEvents(
       case 'order':
         return [{ at, kind: 'note', text: `${event.action} ${event.node}` }];
       case 'member': {
-        const until = doneAt(event) + clockOffset;
+        const until = eventEndTime(event) + clockOffset;
         return [{ at, until, kind: 'membership', text: `${event.node} ${event.change}` }];
       }
       case 'node':

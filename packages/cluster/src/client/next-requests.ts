@@ -1,16 +1,16 @@
 // Injects faults into upcoming requests of applications that connect through the client proxies.
 // The daemon does the injection.
 import { hasErrorCode, systemClock } from '@corral/kit';
-import { NextFailures } from '../keeper/controller/next-failures.js';
-import type { FailureOrder, NextFailure } from '../model/runtime/request-failures.js';
-import { WaitingFailures } from '../nodes/doors/waiting-failures.js';
-import type { FailsNext } from '../nodes/doors/waiting-failures.js';
-import type { KeeperLink } from './keeper-link.js';
+import { RequestFaultTracker } from '../keeper/controller/next-failures.js';
+import type { RequestFaultSpec, RequestFaultStatus } from '../model/runtime/request-failures.js';
+import { PendingFaults } from '../nodes/doors/waiting-failures.js';
+import type { FaultInjector } from '../nodes/doors/waiting-failures.js';
+import type { DaemonClient } from './keeper-link.js';
 
-export class NextRequests {
-  readonly #daemon: KeeperLink;
+export class RequestFaultClient {
+  readonly #daemon: DaemonClient;
 
-  constructor(daemon: KeeperLink) {
+  constructor(daemon: DaemonClient) {
     this.#daemon = daemon;
   }
 
@@ -30,7 +30,7 @@ export class NextRequests {
    * Registers a request fault, and resolves once arriving requests count toward it. Throws
    * ClusterError E_FAULT_UNAVAILABLE.
    */
-  fail(spec: FailureOrder): Promise<NextFailure> {
+  fail(spec: RequestFaultSpec): Promise<RequestFaultStatus> {
     return this.#daemon.call('failNext', spec);
   }
 
@@ -41,7 +41,7 @@ export class NextRequests {
   look(
     id: number,
     { waitMs = 0, signal }: { readonly waitMs?: number; readonly signal?: AbortSignal } = {},
-  ): Promise<NextFailure | undefined> {
+  ): Promise<RequestFaultStatus | undefined> {
     return this.#daemon.call('nextFailure', { id, waitMs }, { signal });
   }
 
@@ -63,11 +63,11 @@ export class NextRequests {
  * Provides `fail`, `look` and `forget` for a fault proxy in this process. No `watch` is needed,
  * because that proxy sees all its connections from the start.
  */
-export function nextRequestsAt(
-  faultProxy: FailsNext,
-): Pick<NextRequests, 'fail' | 'look' | 'forget'> {
-  const pendingFaults = new WaitingFailures();
-  const tracker = new NextFailures({
+export function createRequestFaultClient(
+  faultProxy: FaultInjector,
+): Pick<RequestFaultClient, 'fail' | 'look' | 'forget'> {
+  const pendingFaults = new PendingFaults();
+  const tracker = new RequestFaultTracker({
     clock: systemClock,
     killLeader: () =>
       Promise.reject(
@@ -77,18 +77,18 @@ export function nextRequestsAt(
       ),
     requests: {
       watch: () => Promise.resolve(),
-      failNext: (spec) => pendingFaults.ask(faultProxy, spec),
+      failNext: (spec) => pendingFaults.inject(faultProxy, spec),
       forget() {
-        pendingFaults.forget();
+        pendingFaults.cancelAll();
         return Promise.resolve();
       },
       unwatched: () => Promise.resolve(0),
     },
   });
   return {
-    fail: (spec) => tracker.ask(spec),
+    fail: (spec) => tracker.add(spec),
     look: (id, { waitMs = 0, signal = new AbortController().signal } = {}) =>
-      tracker.look(id, waitMs, signal),
-    forget: () => tracker.forget(),
+      tracker.getStatus(id, waitMs, signal),
+    forget: () => tracker.cancelPending(),
   };
 }

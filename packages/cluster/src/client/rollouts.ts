@@ -4,20 +4,20 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterError, systemClock } from '@corral/kit';
-import { buildComponent, findTree } from './dev/build.js';
+import { buildComponent, findWorkingTree } from './dev/build.js';
 import { writeCode } from '../model/programs/code-files.js';
 import { components } from '../keeper/dev/components.js';
 import type { ComponentName } from '../keeper/dev/components.js';
 import type { ClusterState } from '../model/home/state.js';
-import type { KeeperLink } from './keeper-link.js';
+import type { DaemonClient } from './keeper-link.js';
 import type { Progress } from '../model/make-plan/up-options.js';
 import type { ClusterProvider } from '../model/runtime/provider.js';
 import type { NewSystem } from '../keeper/upgrade/system-change.js';
-import { codeIn } from '../keeper/upgrade/system.js';
+import { hashPrograms } from '../keeper/upgrade/system.js';
 import type { UpgradeReport } from '../keeper/upgrade/upgrade-nodes.js';
 import type { UpgradePlan } from '../keeper/upgrade/upgrade-plan.js';
-import type { RollEvent } from '../keeper/rolling/world.js';
-import type { RollReport } from '../keeper/dev/roll-code.js';
+import type { RolloutEvent } from '../keeper/rolling/world.js';
+import type { CodeRolloutReport } from '../keeper/dev/roll-code.js';
 
 export type DevOptions = {
   readonly component: ComponentName;
@@ -27,7 +27,7 @@ export type DevOptions = {
   readonly nodes?: readonly string[] | undefined;
   /** Nodes that are about to boot anyway. They are not restarted, and run the code from their next boot. */
   readonly bootLater?: readonly string[];
-  readonly onProgress?: ((event: RollEvent) => void) | undefined;
+  readonly onProgress?: ((event: RolloutEvent) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
 };
 
@@ -36,7 +36,7 @@ export type DevOptions = {
  * aborted, it waits for the current node to get there. Throws ClusterError E_FAILED or E_NO_QUORUM
  * if no node was changed, and E_DEV_WORSE if a step degraded the cluster and was rolled back.
  */
-export function putCode(daemon: KeeperLink, options: DevOptions): Promise<RollReport> {
+export function deployCode(daemon: DaemonClient, options: DevOptions): Promise<CodeRolloutReport> {
   const { component, text, nodes, bootLater = [], onProgress: onEvent, signal } = options;
   const params = { component, text, nodes, bootLater };
   return awaitRollout(daemon, daemon.call('dev', params, { onEvent, signal }), signal);
@@ -47,7 +47,7 @@ export function putCode(daemon: KeeperLink, options: DevOptions): Promise<RollRe
  * only then in its final state.
  */
 async function awaitRollout<T>(
-  daemon: KeeperLink,
+  daemon: DaemonClient,
   rollout: Promise<T>,
   signal: AbortSignal | undefined,
 ): Promise<T> {
@@ -77,7 +77,7 @@ export type UpgradeOptions = {
  */
 export async function runUpgrade(
   state: ClusterState,
-  daemon: KeeperLink,
+  daemon: DaemonClient,
   provider: ClusterProvider,
   options: UpgradeOptions,
 ): Promise<UpgradeReport> {
@@ -91,9 +91,9 @@ export async function runUpgrade(
 }
 
 /** Returns what an upgrade would do, or the progress of the upgrade that is running. Changes nothing. */
-export async function askUpgradePlan(
+export async function fetchUpgradePlan(
   state: ClusterState,
-  daemon: KeeperLink,
+  daemon: DaemonClient,
   provider: ClusterProvider,
   options: UpgradeOptions,
 ): Promise<UpgradePlan> {
@@ -142,17 +142,17 @@ async function buildSystem(
   onProgress: (progress: Progress) => void,
   signal: AbortSignal | undefined,
 ): Promise<NewSystem> {
-  const tree = findTree(from);
+  const tree = findWorkingTree(from);
   const startedAt = systemClock.now();
   onProgress({ kind: 'step', name: 'build', state: 'started' });
-  const dir = mkdtempSync(join(state.folder, 'system-'));
+  const dir = mkdtempSync(join(state.dir, 'system-'));
   try {
     const nodeComponents = components.filter(({ renewal }) => renewal.by !== 'cluster');
     for (const component of nodeComponents) {
       signal?.throwIfAborted();
       writeCode(dir, component.program, (await buildComponent(component, tree)).text);
     }
-    const code = codeIn(dir);
+    const code = hashPrograms(dir);
     const ms = Math.round(systemClock.now() - startedAt);
     const text = `${code ?? ''} · ${nodeComponents.length} programs from ${tree}`;
     onProgress({ kind: 'step', name: 'build', state: 'done', ms, text });

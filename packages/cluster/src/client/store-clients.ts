@@ -29,7 +29,7 @@ type StatusSummary = Pick<ClusterStatus, 'nodes' | 'leader'>;
 
 type ConnectionOptions = { readonly endpoints: readonly string[]; readonly timeoutMs?: number };
 
-export function connectionTo(
+export function toConnectionOptions(
   { nodes }: Pick<ClusterStatus, 'nodes'>,
   { role, node: nodeName, timeoutMs }: ClientOptions,
 ): ConnectionOptions {
@@ -43,7 +43,7 @@ export function connectionTo(
 }
 
 /** Returns one URL of each node with the given role, for applications on the host. The leader's URL comes first. */
-export function endpointsOf({ nodes, leader }: StatusSummary, role: Role): readonly string[] {
+export function listEndpoints({ nodes, leader }: StatusSummary, role: Role): readonly string[] {
   return nodes
     .filter((node) => node.role === role)
     .sort((a, b) => Number(b.name === leader) - Number(a.name === leader))
@@ -58,7 +58,7 @@ export function connectV3(
 ): Etcd3Client {
   checkServesV3(plan);
   const { username, password } = options;
-  return new Etcd3Client({ ...connectionTo(status, options), username, password });
+  return new Etcd3Client({ ...toConnectionOptions(status, options), username, password });
 }
 
 const requestTimeoutMs = 2_000;

@@ -3,8 +3,8 @@ import type { Cluster } from './cluster.js';
 import type { ClusterPlan } from '../model/plan/cluster-plan.js';
 import type { Environment } from '../model/runtime/provider.js';
 import { storeUnit } from '../model/store-settings/store-unit.js';
-import type { LastLines, LogSource, NodeAccess } from '../nodes/access/access.js';
-import { allOf, mergeByTime, mergeToFirstEnd } from '../nodes/access/log-lines.js';
+import type { TailOptions, LogSource, NodeAccess } from '../nodes/access/access.js';
+import { readAllLines, mergeByTime, mergeUntilBatchEnds } from '../nodes/access/log-lines.js';
 import type { LogLine } from '../nodes/access/log-lines.js';
 
 export type UnitLogsOptions = {
@@ -21,7 +21,7 @@ export type UnitLogsOptions = {
    * Of the lines that exist at the first call, only the last ones of each node are needed. Earlier
    * ones may be omitted.
    */
-  readonly last?: LastLines | undefined;
+  readonly last?: TailOptions | undefined;
   /** Whether the caller will call `more` again to follow the logs. */
   readonly follow: boolean;
   readonly environment: Environment;
@@ -34,9 +34,9 @@ type LoggedCluster = Pick<Cluster, 'status' | 'access'> & {
 type OpenLog = {
   readonly source: LogSource;
   /** Lines that were read, but are held back because other nodes may still have older ones. */
-  waiting: readonly LogLine[];
+  buffered: readonly LogLine[];
   /** The source has returned all its current lines. It is read again once all other sources are drained too. */
-  isOver: boolean;
+  isDrained: boolean;
 };
 
 export class UnitLogs {
@@ -68,22 +68,22 @@ export class UnitLogs {
     await this.#open();
     const logs = [...this.#logs.values()];
     const batches = await Promise.all(
-      logs.map(async ({ source, waiting, isOver }) =>
-        waiting.length > 0 || isOver ? waiting : source.next(),
+      logs.map(async ({ source, buffered, isDrained }) =>
+        buffered.length > 0 || isDrained ? buffered : source.next(),
       ),
     );
-    const { merged, taken } = mergeToFirstEnd(batches);
+    const { merged, consumed } = mergeUntilBatchEnds(batches);
     for (const [i, log] of logs.entries()) {
       const batch = batches[i] ?? [];
-      log.waiting = batch.slice(taken[i]);
-      log.isOver = batch.length === 0 && merged.length > 0;
+      log.buffered = batch.slice(consumed[i]);
+      log.isDrained = batch.length === 0 && merged.length > 0;
     }
     return merged;
   }
 
   /** Returns all lines since the last call, without a size limit. */
   more(): Promise<readonly LogLine[]> {
-    return allOf(this);
+    return readAllLines(this);
   }
 
   /** Returns the trailing lines that have no newline yet. */
@@ -115,7 +115,7 @@ export class UnitLogs {
       if (source !== undefined && (source.seen || !/^etcd(\.service)?$/.test(unit))) continue;
       source?.close();
       const query = { unit: await resolveUnitName(access, unit), since, last, follow };
-      this.#logs.set(name, { source: access.log(query), waiting: [], isOver: false });
+      this.#logs.set(name, { source: access.log(query), buffered: [], isDrained: false });
     }
   }
 }

@@ -1,11 +1,11 @@
 // Builds the error for a cluster that does not exist, with suggestions for what the user meant.
 import { ClusterError, editDistance } from '@corral/kit';
 import { namePattern } from '../model/make-plan/check-spec.js';
-import { roles } from '../model/status/targets.js';
+import { roleTargets } from '../model/status/targets.js';
 import { listClusters, readPlans } from '../model/home/state.js';
 
 /** The `details` of an E_UNKNOWN_CLUSTER error. */
-export type MeantCluster = {
+export type UnknownClusterDetails = {
   readonly name: string;
   /** The clusters that exist. */
   readonly known: readonly string[];
@@ -15,13 +15,13 @@ export type MeantCluster = {
   readonly near: readonly string[];
 };
 
-export function unknownCluster(home: string, name: string): ClusterError {
+export function unknownClusterError(home: string, name: string): ClusterError {
   const known = listClusters(home);
   const nodeOf = readPlans(home)
-    .filter(({ nodes }) => roles.includes(name) || nodes.some((node) => node.name === name))
+    .filter(({ nodes }) => roleTargets.includes(name) || nodes.some((node) => node.name === name))
     .map((plan) => plan.name);
   const near = nodeOf.length > 0 ? [] : known.filter((candidate) => isMistyped(name, candidate));
-  const details: MeantCluster = { name, known, nodeOf, near };
+  const details: UnknownClusterDetails = { name, known, nodeOf, near };
   const existingText =
     known.length === 0 ? 'there are no clusters' : `existing clusters: ${known.join(' ')}`;
   const nodeHint = nodeOf.length === 0 ? '' : `. ${name} is a node of ${nodeOf.join(', ')}`;

@@ -2,12 +2,12 @@
 // application. The proxy's package is loaded on first use.
 import { ClusterError, toMilliseconds, systemClock } from '@corral/kit';
 import type { Duration } from '@corral/kit';
-import type { FailureKind as KindOf, Seen, Witness } from '@corral/witness';
+import type { RequestFaultKind as KindOf, RecordedRequest, FaultProxy } from '@corral/witness';
 
-export type FailureKind = KindOf<'etcd'>;
+export type RequestFaultKind = KindOf<'etcd'>;
 
 /** A request fault that is waiting for a matching request. */
-export type ComingRequest = {
+export type PendingRequestFault = {
   /**
    * Resolves when the fault has been injected, with the request's name and the member's response.
    * Throws ClusterError E_TIMEOUT if no matching request arrives in time (15 s by default), and
@@ -19,9 +19,9 @@ export type ComingRequest = {
   }>;
 };
 
-export class Witnessed {
+export class LazyFaultProxy {
   readonly #killLeader: (url: string) => Promise<unknown>;
-  #proxy: Promise<Witness> | undefined;
+  #proxy: Promise<FaultProxy> | undefined;
   /** The latest attempt to kill the leader. It is pending while the kill is in progress. */
   #leaderKill: Promise<unknown> = Promise.resolve();
 
@@ -33,9 +33,9 @@ export class Witnessed {
   /** Starts the proxy on first use, and returns its URLs. `getMemberUrls` is only called to start it. */
   async urls(getMemberUrls: () => Promise<readonly string[]>): Promise<readonly string[]> {
     this.#proxy ??= getMemberUrls().then(async (urls) => {
-      const { Witness } = await import('@corral/witness');
+      const { FaultProxy } = await import('@corral/witness');
       const killLeader = this.#killLeader;
-      return Witness.open({ members: urls, clock: systemClock, killLeader });
+      return FaultProxy.open({ members: urls, clock: systemClock, killLeader });
     });
     try {
       return (await this.#proxy).urls;
@@ -50,7 +50,7 @@ export class Witnessed {
    * Prepares the proxy for the next test. Cancels all pending faults, and waits for a leader kill
    * that is in progress.
    */
-  async begin(): Promise<void> {
+  async reset(): Promise<void> {
     (await this.#proxy)?.begin();
     // A failed kill is already reported on the request that triggered it.
     await this.#leaderKill.catch(() => undefined);
@@ -65,7 +65,7 @@ export class Witnessed {
    * Throws ClusterError E_CONFIG if `urls` has not started the proxy, since no application can be
    * using it then.
    */
-  async failNext(request: string, kind: FailureKind, count = 1): Promise<ComingRequest> {
+  async failNext(request: string, kind: RequestFaultKind, count = 1): Promise<PendingRequestFault> {
     if (this.#proxy === undefined) {
       throw new ClusterError(
         'E_CONFIG',
@@ -98,7 +98,7 @@ export class Witnessed {
 
 /** Throws ClusterError if no matching request arrived, or if the fault could not be injected. */
 function toHitResult(
-  recorded: Seen | undefined,
+  recorded: RecordedRequest | undefined,
   faultText: string,
   timeoutMs: number,
 ): { readonly request: string; readonly answer: string | null } {

@@ -2,21 +2,21 @@
 // Parameters arrive as JSON, possibly from another version of Corral, so the daemon validates them.
 import { CallParams, ClusterError, componentNames } from '@corral/kit';
 import type { CallContext } from '@corral/kit';
-import { readFault } from '@corral/trials';
+import { parseFault } from '@corral/trials';
 import type { FaultRecord, FaultSpec } from '@corral/trials';
-import { requestFailureKinds } from '../model/runtime/request-failures.js';
-import type { FailureOrder, NextFailure } from '../model/runtime/request-failures.js';
+import { supportedRequestFaultKinds } from '../model/runtime/request-failures.js';
+import type { RequestFaultSpec, RequestFaultStatus } from '../model/runtime/request-failures.js';
 import type { HealTarget, NodeAction } from '../model/runtime/runtime.js';
 import type { ComponentName } from './dev/components.js';
-import type { RollReport } from './dev/roll-code.js';
-import type { ClusterNews, Past } from '../model/news/news.js';
+import type { CodeRolloutReport } from './dev/roll-code.js';
+import type { ClusterUpdate, EventHistory } from '../model/news/news.js';
 import type { Role } from '../model/plan/cluster-plan.js';
 import type { Progress } from '../model/make-plan/up-options.js';
 import type { ClusterStatus } from '../model/status/status.js';
 import type { NewSystem } from './upgrade/system-change.js';
 import type { UpgradeReport } from './upgrade/upgrade-nodes.js';
 import type { UpgradePlan } from './upgrade/upgrade-plan.js';
-import { unknownCall } from './control.js';
+import { unknownCallError } from './control.js';
 import type { JoinedEvent } from './shared-boot.js';
 
 /** The types of one call: its parameters (`words`), its result (`answer`) and its progress events. */
@@ -28,7 +28,7 @@ type CallSignature<Params, Result, Event = never> = {
 
 type NoParams = Readonly<Record<string, never>>;
 
-export type Calls = {
+export type DaemonCalls = {
   /** Whether the daemon is shutting the cluster down on its own. */
   readonly undoing: CallSignature<NoParams, boolean>;
   /** With `keep`, a failed boot leaves the cluster's files on disk. */
@@ -44,11 +44,11 @@ export type Calls = {
     ClusterStatus
   >;
   /** Streams updates until the caller disconnects. */
-  readonly watch: CallSignature<{ readonly after?: number | undefined }, undefined, ClusterNews>;
+  readonly watch: CallSignature<{ readonly after?: number | undefined }, undefined, ClusterUpdate>;
   /** With `elections`, the daemon first reads the members' logs to find elections that it has not recorded yet. */
   readonly events: CallSignature<
     { readonly after?: number | undefined; readonly elections?: boolean | undefined },
-    Past
+    EventHistory
   >;
   readonly act: CallSignature<
     { readonly node: string; readonly action: NodeAction },
@@ -66,11 +66,11 @@ export type Calls = {
   readonly watchRequests: CallSignature<NoParams, undefined>;
   /** Whether a process other than `caller` may have used the store. */
   readonly hasClients: CallSignature<{ readonly caller: number }, boolean>;
-  readonly failNext: CallSignature<FailureOrder, NextFailure>;
+  readonly failNext: CallSignature<RequestFaultSpec, RequestFaultStatus>;
   /** Returns the status of a request fault, or undefined if the ID is unknown. */
   readonly nextFailure: CallSignature<
     { readonly id: number; readonly waitMs: number },
-    NextFailure | undefined
+    RequestFaultStatus | undefined
   >;
   readonly forgetFailures: CallSignature<NoParams, undefined>;
   readonly addNode: CallSignature<
@@ -89,7 +89,7 @@ export type Calls = {
       readonly nodes: readonly string[] | undefined;
       readonly bootLater: readonly string[];
     },
-    RollReport,
+    CodeRolloutReport,
     Progress
   >;
   readonly upgrade: CallSignature<
@@ -110,69 +110,73 @@ export type Calls = {
   >;
 };
 
-export type CallName = keyof Calls;
+export type CallName = keyof DaemonCalls;
 
 /** The daemon's implementation of each call. */
-export type Answers = {
+export type CallHandlers = {
   readonly [C in CallName]: (
-    params: Calls[C]['words'],
+    params: DaemonCalls[C]['words'],
     context: CallContext,
-  ) => Calls[C]['answer'] | Promise<Calls[C]['answer']>;
+  ) => DaemonCalls[C]['answer'] | Promise<DaemonCalls[C]['answer']>;
 };
 
 const noParams = (): NoParams => ({});
 
-const paramParsers: { readonly [C in CallName]: (params: CallParams) => Calls[C]['words'] } = {
-  undoing: noParams,
-  boot: (params) => ({ keep: params.flag('keep') }),
-  status: (params) => ({
-    units: params.optionalFlag('units'),
-    asTold: params.optionalFlag('asTold'),
-    fresh: params.optionalFlag('fresh'),
-    caller: params.optionalNumber('caller'),
-  }),
-  watch: (params) => ({ after: params.optionalNumber('after') }),
-  events: (params) => ({
-    after: params.optionalNumber('after'),
-    elections: params.optionalFlag('elections'),
-  }),
-  act: (params) => ({
-    node: params.text('node'),
-    action: params.oneOf('action', ['start', 'stop', 'restart', 'reboot']),
-  }),
-  inject: (params) => ({
-    spec: readFault(params.any('spec')),
-    forMs: params.optionalNumber('forMs') ?? 0,
-  }),
-  faults: noParams,
-  heal: (params) => ({ id: params.optionalNumber('id'), node: params.optionalText('node') }),
-  reset: (params) => ({ user: params.optionalText('user') }),
-  watchRequests: noParams,
-  hasClients: (params) => ({ caller: params.wholeNumber('caller') }),
-  failNext: (params) => ({
-    name: params.text('name'),
-    kind: params.oneOf('kind', requestFailureKinds),
-    count: params.wholeNumber('count'),
-  }),
-  nextFailure: (params) => ({ id: params.wholeNumber('id'), waitMs: params.wholeNumber('waitMs') }),
-  forgetFailures: noParams,
-  addNode: (params) => ({
-    role: params.oneOf('role', ['central', 'worker']),
-    user: params.optionalText('user'),
-  }),
-  removeNode: (params) => ({ node: params.text('node'), user: params.optionalText('user') }),
-  dev: (params) => ({
-    component: params.oneOf('component', componentNames),
-    text: params.optionalText('text'),
-    nodes: params.optionalTexts('nodes'),
-    bootLater: params.optionalTexts('bootLater') ?? [],
-  }),
-  upgrade: (params) => ({ system: parseSystem(params), isNamed: params.flag('isNamed') }),
-  upgradePlan: (params) => ({ system: parseSystem(params) }),
-  upgradeProgress: noParams,
-  idle: noParams,
-  shutdown: (params) => ({ remove: params.flag('remove'), orderly: params.flag('orderly') }),
-};
+const paramParsers: { readonly [C in CallName]: (params: CallParams) => DaemonCalls[C]['words'] } =
+  {
+    undoing: noParams,
+    boot: (params) => ({ keep: params.flag('keep') }),
+    status: (params) => ({
+      units: params.optionalFlag('units'),
+      asTold: params.optionalFlag('asTold'),
+      fresh: params.optionalFlag('fresh'),
+      caller: params.optionalNumber('caller'),
+    }),
+    watch: (params) => ({ after: params.optionalNumber('after') }),
+    events: (params) => ({
+      after: params.optionalNumber('after'),
+      elections: params.optionalFlag('elections'),
+    }),
+    act: (params) => ({
+      node: params.text('node'),
+      action: params.oneOf('action', ['start', 'stop', 'restart', 'reboot']),
+    }),
+    inject: (params) => ({
+      spec: parseFault(params.any('spec')),
+      forMs: params.optionalNumber('forMs') ?? 0,
+    }),
+    faults: noParams,
+    heal: (params) => ({ id: params.optionalNumber('id'), node: params.optionalText('node') }),
+    reset: (params) => ({ user: params.optionalText('user') }),
+    watchRequests: noParams,
+    hasClients: (params) => ({ caller: params.wholeNumber('caller') }),
+    failNext: (params) => ({
+      name: params.text('name'),
+      kind: params.oneOf('kind', supportedRequestFaultKinds),
+      count: params.wholeNumber('count'),
+    }),
+    nextFailure: (params) => ({
+      id: params.wholeNumber('id'),
+      waitMs: params.wholeNumber('waitMs'),
+    }),
+    forgetFailures: noParams,
+    addNode: (params) => ({
+      role: params.oneOf('role', ['central', 'worker']),
+      user: params.optionalText('user'),
+    }),
+    removeNode: (params) => ({ node: params.text('node'), user: params.optionalText('user') }),
+    dev: (params) => ({
+      component: params.oneOf('component', componentNames),
+      text: params.optionalText('text'),
+      nodes: params.optionalTexts('nodes'),
+      bootLater: params.optionalTexts('bootLater') ?? [],
+    }),
+    upgrade: (params) => ({ system: parseSystem(params), isNamed: params.flag('isNamed') }),
+    upgradePlan: (params) => ({ system: parseSystem(params) }),
+    upgradeProgress: noParams,
+    idle: noParams,
+    shutdown: (params) => ({ remove: params.flag('remove'), orderly: params.flag('orderly') }),
+  };
 
 function parseSystem(params: CallParams): NewSystem {
   const system = params.inner('system');
@@ -184,21 +188,21 @@ function parseSystem(params: CallParams): NewSystem {
 }
 
 /** Throws ClusterError E_FAILED if there is no call with this name. */
-export function callOf(name: string): CallName {
+export function parseCallName(name: string): CallName {
   if (Object.hasOwn(paramParsers, name)) return name as CallName;
-  throw unknownCall(name);
+  throw unknownCallError(name);
 }
 
 /**
  * Validates the parameters and runs the call's handler. Throws ClusterError E_CONFIG if the
  * parameters are invalid.
  */
-export async function answerCall<C extends CallName>(
-  handlers: Answers,
+export async function dispatchCall<C extends CallName>(
+  handlers: CallHandlers,
   call: C,
   rawParams: Readonly<Record<string, unknown>>,
   context: CallContext,
-): Promise<Calls[C]['answer']> {
+): Promise<DaemonCalls[C]['answer']> {
   const invalidParamsError = (problem: string): Error =>
     new ClusterError('E_CONFIG', `the cluster daemon ${problem}`);
   return handlers[call](

@@ -17,7 +17,7 @@ import {
 } from '@corral/kit';
 import type { Call, CallHandler, CallServer, ClusterErrorCode } from '@corral/kit';
 import type { ClusterState } from '../model/home/state.js';
-import { knownKeeper } from './known-keeper.js';
+import { findTrustedDaemonSocket } from './known-keeper.js';
 
 /** The time that the daemon has to authenticate itself. A healthy daemon responds at once, even on a busy host. */
 const proofTimeoutMs = 10_000;
@@ -25,7 +25,10 @@ const proofTimeoutMs = 10_000;
 const secretLengthMax = 64;
 
 /** Rejects with EADDRINUSE if another daemon already manages the cluster. */
-export async function serveControl(state: ClusterState, handler: CallHandler): Promise<CallServer> {
+export async function serveControlSocket(
+  state: ClusterState,
+  handler: CallHandler,
+): Promise<CallServer> {
   const handleCall: CallHandler = async (call, context) => {
     try {
       return await handler(call, context);
@@ -53,7 +56,7 @@ type CallOptions = Pick<NonNullable<Parameters<typeof sendCall>[2]>, 'onEvent' |
  * Sends a call to the daemon. Throws ClusterError E_KEEPER_GONE if no daemon is running. Throws
  * E_FAILED if another program listens on the socket, which is sent neither the call nor the secret.
  */
-export async function callKeeper(
+export async function sendControlCall(
   state: ClusterState,
   method: string,
   params: Call['params'] = {},
@@ -83,14 +86,14 @@ export async function callKeeper(
     } catch (error) {
       if (!(error instanceof UnprovenError)) throw error;
     }
-    const daemonSocket = knownKeeper(state);
+    const daemonSocket = findTrustedDaemonSocket(state);
     // If nothing listens any more, the daemon exited before it could authenticate itself.
     if (daemonSocket === undefined)
-      throw (await hasKeeper(state)) ? otherProgram(state) : daemonGoneError(state);
+      throw (await isDaemonListening(state)) ? foreignListenerError(state) : daemonGoneError(state);
     const prepareForVerifiedDaemon = (): Call => {
       // The listening socket must be the same as before connecting. Only then does the connection
       // lead to the verified daemon.
-      if (knownKeeper(state) !== daemonSocket) throw daemonGoneError(state);
+      if (findTrustedDaemonSocket(state) !== daemonSocket) throw daemonGoneError(state);
       return prepare();
     };
     return await sendCall(path, prepareForVerifiedDaemon, options);
@@ -98,7 +101,7 @@ export async function callKeeper(
     if (error instanceof CallError) {
       const { code, message, remedies, details } = error;
       // Older daemons report an unknown call with this message.
-      if (message === `the keeper knows no method ${method}`) throw unknownCall(method);
+      if (message === `the keeper knows no method ${method}`) throw unknownCallError(method);
       throw new ClusterError(code as ClusterErrorCode, message, { remedies, details });
     }
     const disconnectCodes = ['ECONNREFUSED', 'ENOENT', 'ECONNRESET', 'EPIPE'];
@@ -107,7 +110,7 @@ export async function callKeeper(
 }
 
 /** Whether a process is listening on the cluster's control socket. */
-export async function hasKeeper(state: ClusterState): Promise<boolean> {
+export async function isDaemonListening(state: ClusterState): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ path: state.socketPath() });
     socket.on('connect', () => {
@@ -119,7 +122,7 @@ export async function hasKeeper(state: ClusterState): Promise<boolean> {
 }
 
 /** The error for a call that was added after the running daemon's version. */
-export function unknownCall(name: string): ClusterError {
+export function unknownCallError(name: string): ClusterError {
   return new ClusterError(
     'E_FAILED',
     `the cluster daemon does not support "${name}": it was started by a different version of Corral`,
@@ -128,7 +131,7 @@ export function unknownCall(name: string): ClusterError {
 }
 
 /** The error for a process on the control socket that is not this cluster's daemon. */
-export function otherProgram(state: ClusterState): ClusterError {
+export function foreignListenerError(state: ClusterState): ClusterError {
   const address = state.socketPath().replace('\0', '@');
   return new ClusterError(
     'E_FAILED',
@@ -147,9 +150,9 @@ export function otherProgram(state: ClusterState): ClusterError {
 function daemonGoneError(state: ClusterState): ClusterError {
   return new ClusterError(
     'E_KEEPER_GONE',
-    `the cluster daemon is not running for the cluster in ${state.folder}`,
+    `the cluster daemon is not running for the cluster in ${state.dir}`,
     {
-      details: { log: state.lastKeeperLines(3) },
+      details: { log: state.lastDaemonLogLines(3) },
       remedies: [
         `corral start ${state.name}  # restarts the cluster`,
         `corral down ${state.name}  # removes it`,

@@ -14,18 +14,18 @@ import type { Call, CallContext } from '@corral/kit';
 import { Controller } from './controller/controller.js';
 import { findComponent } from './dev/components.js';
 import { ClusterState } from '../model/home/state.js';
-import { answerCall, callOf } from './calls.js';
-import type { Answers } from './calls.js';
-import { serveControl } from './control.js';
-import type { Tell } from '../model/runtime/end-node.js';
-import { findInstallation, stateOf } from '../model/programs/installation.js';
-import { codeOfStore } from '../model/programs/store-code.js';
-import { keyOf } from '../nodes/docker/engine/labels.js';
-import { Observer } from './observe/observer.js';
+import { dispatchCall, parseCallName } from './calls.js';
+import type { CallHandlers } from './calls.js';
+import { serveControlSocket } from './control.js';
+import type { Warn } from '../model/runtime/end-node.js';
+import { findInstallation, installationFingerprint } from '../model/programs/installation.js';
+import { hashStoreCode } from '../model/programs/store-code.js';
+import { toClusterKey } from '../nodes/docker/engine/labels.js';
+import { ClusterMonitor } from './observe/observer.js';
 import { engineVariables } from '../model/plan/cluster-plan.js';
 import type { NodeRuntime } from '../model/runtime/runtime.js';
-import { listenForPage } from './page-listener.js';
-import { ask } from '../model/ask-stores/ask.js';
+import { listenForDashboard } from './page-listener.js';
+import { httpProbe } from '../model/ask-stores/ask.js';
 import { SharedBoot } from './shared-boot.js';
 
 const [stateDir = '', mode = 'up', bootRequestTimeoutMs = '10000'] = process.argv.slice(2);
@@ -36,18 +36,18 @@ const plan = state.readPlan();
 const dependencies = { plan, clock: systemClock, prng, logger };
 /** Assigned in `main`, before any call is accepted. */
 let controller: Controller;
-const monitor = new Observer({
+const monitor = new ClusterMonitor({
   clock: systemClock,
   logger,
   since: mode === 'adopt' ? 0 : systemClock.wallTime(),
-  sights: {
+  source: {
     status: (options) => controller.status(options),
     faults: () => controller.faults.list(),
     isChanging: () =>
       bootCallerSignal !== undefined || shutdownPromise !== undefined || controller.isChanging,
-    isBreaking: (node) => controller.faults.isBreaking(node),
+    isInjecting: (node) => controller.faults.isInjecting(node),
     logLines: (node, count) => controller.storeLog(node, count),
-    metrics: async (url) => (await ask(`${url}/metrics`))?.body,
+    metrics: async (url) => (await httpProbe(`${url}/metrics`))?.body,
   },
 });
 const isNew = mode !== 'start';
@@ -69,7 +69,7 @@ const boot = new SharedBoot(async (context) => {
   try {
     await controller.boot((event) => context.emit(event), context.signal);
     context.signal.throwIfAborted();
-    state.markProven();
+    state.markVerified();
     bootCallerSignal = undefined;
   } catch (error) {
     // Adopted nodes were running before this daemon started, so it must not stop them.
@@ -82,10 +82,10 @@ const boot = new SharedBoot(async (context) => {
 
 async function createProcessRuntime(): Promise<NodeRuntime> {
   const { ProcessRuntime } = await import('../nodes/process/runtime.js');
-  const { claimNumber } = await import('../nodes/process/number-claim.js');
+  const { lockClusterNumber } = await import('../nodes/process/number-claim.js');
   // If another cluster has taken the number since the last start, the nodes fail to start and
   // report whose ports conflict.
-  await claimNumber(plan.number, 'keeper');
+  await lockClusterNumber(plan.number, 'keeper');
   const installation = findInstallation();
   const { commands, programs } = installation;
   const path = process.env['PATH'] ?? '/usr/local/bin:/usr/bin:/bin';
@@ -94,10 +94,10 @@ async function createProcessRuntime(): Promise<NodeRuntime> {
     state,
     pid: process.pid,
     nodeBinary: process.execPath,
-    machinePath: commands === undefined ? path : `${commands}:${path}`,
+    hostPath: commands === undefined ? path : `${commands}:${path}`,
     programs,
-    stateOfPrograms: () => stateOf(installation),
-    codeOfStore: () => codeOfStore(installation),
+    programsFingerprint: () => installationFingerprint(installation),
+    storeBuildId: () => hashStoreCode(installation),
   });
 }
 
@@ -105,15 +105,21 @@ async function createDockerRuntime(): Promise<NodeRuntime> {
   const { DockerRuntime } = await import('../nodes/docker/runtime.js');
   const { connectEngine } = await import('@corral/images/engine');
   const engine = await connectEngine(engineVariables(plan) ?? process.env);
-  const isNew = mode === 'up' || !state.isProven;
-  return new DockerRuntime({ ...dependencies, engine, key: keyOf(state), folder: stateDir, isNew });
+  const isNew = mode === 'up' || !state.isVerified;
+  return new DockerRuntime({
+    ...dependencies,
+    engine,
+    key: toClusterKey(state),
+    clusterDir: stateDir,
+    isNew,
+  });
 }
 
 /**
  * Shuts down the cluster and then this process. Concurrent calls share one shutdown. With `remove`,
  * the cluster is also deleted.
  */
-function shutDown(remove: boolean, orderly: boolean, warn?: Tell): Promise<void> {
+function shutDown(remove: boolean, orderly: boolean, warn?: Warn): Promise<void> {
   // A forced shutdown does not wait for a graceful one in progress, since a cluster that is being
   // deleted has nothing to save.
   if (shutdownPromise !== undefined && !orderly) void controller.killAll().catch(() => undefined);
@@ -132,7 +138,7 @@ function shutDown(remove: boolean, orderly: boolean, warn?: Tell): Promise<void>
 /** Whether the daemon is shutting down, or is about to because the command that started it was killed. */
 function isShuttingDown(): boolean {
   if (shutdownPromise !== undefined || bootCallerSignal?.aborted === true) return true;
-  return mode === 'up' && !boot.isAskedFor && !isAlive(state.maker);
+  return mode === 'up' && !boot.isRequested && !isAlive(state.creatorPid);
 }
 
 /** Returns undefined if the state directory is gone. */
@@ -150,13 +156,13 @@ function tryReadSecret(): string | undefined {
  */
 const statusCallers = new Set<number | undefined>();
 
-const handlers: Answers = {
+const handlers: CallHandlers = {
   undoing: isShuttingDown,
   async boot(params, context) {
-    const wasRequested = boot.isAskedFor;
+    const wasRequested = boot.isRequested;
     if (!wasRequested) keepOnFailure ||= params.keep;
     await boot.run(context);
-    if (wasRequested) await controller.startThoseOff(context.emit, context.signal);
+    if (wasRequested) await controller.startDownNodes(context.emit, context.signal);
     return true;
   },
   status: ({ units = true, asTold = false, fresh = false, caller }) => {
@@ -169,9 +175,9 @@ const handlers: Answers = {
     await monitor.watch(params, (update) => context.emit(update), context.signal);
     return undefined;
   },
-  events: ({ after = 0, elections = false }) => monitor.past(after, elections),
+  events: ({ after = 0, elections = false }) => monitor.history(after, elections),
   async act({ node, action }, context) {
-    monitor.tell({ kind: 'order', node, action });
+    monitor.record({ kind: 'order', node, action });
     await controller.act(node, action, warningEmitter(context));
     return controller.status();
   },
@@ -186,13 +192,14 @@ const handlers: Answers = {
     return controller.status();
   },
   async watchRequests() {
-    await controller.nextFailures.watch();
+    await controller.requestFaults.watch();
     return undefined;
   },
-  failNext: (spec) => controller.nextFailures.ask(spec),
-  nextFailure: ({ id, waitMs }, { signal }) => controller.nextFailures.look(id, waitMs, signal),
+  failNext: (spec) => controller.requestFaults.add(spec),
+  nextFailure: ({ id, waitMs }, { signal }) =>
+    controller.requestFaults.getStatus(id, waitMs, signal),
   async forgetFailures() {
-    await controller.nextFailures.forget();
+    await controller.requestFaults.cancelPending();
     return undefined;
   },
   addNode: ({ role, user }, { signal }) => controller.addNode(role, signal, user),
@@ -207,7 +214,7 @@ const handlers: Answers = {
   upgrade: (request, context) =>
     controller.upgrade(request, withRolloutEvent('a system upgrade', context)),
   upgradePlan: ({ system }, context) => controller.planUpgrade(system, context),
-  upgradeProgress: () => controller.upgrades.underWay,
+  upgradeProgress: () => controller.upgrades.current,
   async idle() {
     await controller.idle();
     return undefined;
@@ -218,7 +225,7 @@ const handlers: Answers = {
   },
 };
 
-function warningEmitter({ emit }: CallContext): Tell {
+function warningEmitter({ emit }: CallContext): Warn {
   return (text) => void emit({ kind: 'warning', text });
 }
 
@@ -231,7 +238,7 @@ function withRolloutEvent(text: string, context: CallContext): CallContext {
   return {
     ...context,
     emit(event) {
-      if (!isRecorded) monitor.tell({ kind: 'rollout', text });
+      if (!isRecorded) monitor.record({ kind: 'rollout', text });
       isRecorded = true;
       return context.emit(event);
     },
@@ -239,7 +246,7 @@ function withRolloutEvent(text: string, context: CallContext): CallContext {
 }
 
 async function handleCall({ method, params }: Call, context: CallContext): Promise<unknown> {
-  const call = callOf(method);
+  const call = parseCallName(method);
   if (call !== 'undoing') {
     if (shutdownPromise !== undefined && !['status', 'faults', 'shutdown'].includes(call)) {
       throw new ClusterError('E_KEEPER_GONE', 'the cluster is shutting down', {
@@ -248,15 +255,15 @@ async function handleCall({ method, params }: Call, context: CallContext): Promi
     }
     await ready;
   }
-  return answerCall(handlers, call, params, context);
+  return dispatchCall(handlers, call, params, context);
 }
 
 /** The cluster works without its dashboard, so an error is only logged. */
 async function openDashboard(): Promise<void> {
   const home = dirname(dirname(stateDir));
   const command = [process.execPath, findInstallation().page, home, state.name] as const;
-  const options = { folder: stateDir, command, environment: process.env, logger };
-  await listenForPage(options).catch((error: unknown) => {
+  const options = { dir: stateDir, command, environment: process.env, logger };
+  await listenForDashboard(options).catch((error: unknown) => {
     logger.error('cannot serve the dashboard', { error: errorMessage(error) });
   });
 }
@@ -271,14 +278,14 @@ async function main(): Promise<void> {
   controller = new Controller({
     ...dependencies,
     writePlan: (newPlan) => state.writePlan(newPlan),
-    tell: (event, at) => monitor.tell(event, at),
+    recordEvent: (event, at) => monitor.record(event, at),
     runtime: plan.runtime === 'docker' ? await createDockerRuntime() : await createProcessRuntime(),
   });
   process.on('SIGTERM', () => exitDaemon(true));
   process.on('SIGINT', () => undefined);
   process.on('SIGHUP', () => undefined);
   try {
-    await serveControl(state, handleCall);
+    await serveControlSocket(state, handleCall);
     await openDashboard();
     if (mode === 'adopt') await controller.adopt();
     markReady();
@@ -290,13 +297,13 @@ async function main(): Promise<void> {
   // daemon then has nothing left to manage.
   const secret = tryReadSecret();
   systemClock.every(500, () => {
-    if (shutdownPromise === undefined && !(state.holds(plan) && tryReadSecret() === secret))
+    if (shutdownPromise === undefined && !(state.matchesPlan(plan) && tryReadSecret() === secret))
       exitDaemon(false);
   });
   // Shut down if no boot is ever requested, which means that the command that started this daemon
   // was killed early.
   systemClock.setTimer(Number(bootRequestTimeoutMs), () => {
-    if (!boot.isAskedFor && mode !== 'adopt') void shutDown(isNew, false);
+    if (!boot.isRequested && mode !== 'adopt') void shutDown(isNew, false);
   });
 }
 

@@ -1,7 +1,7 @@
 // Identifies a daemon through /proc, which shows whose process listens on the control socket. This
 // is the fallback for daemons that are too old or too busy to authenticate themselves.
 import { readFileSync, statSync } from 'node:fs';
-import { holderOf, safely } from '../nodes/machine/socket-holder.js';
+import { findSocketOwner, tryOrUndefined } from '../nodes/machine/socket-holder.js';
 import type { ClusterState } from '../model/home/state.js';
 
 /**
@@ -9,15 +9,16 @@ import type { ClusterState } from '../model/home/state.js';
  * was started by the cluster's owner or by root. Returns undefined if another program or nothing
  * listens there, or if /proc does not show the process.
  */
-export function knownKeeper(state: ClusterState): string | undefined {
+export function findTrustedDaemonSocket(state: ClusterState): string | undefined {
   const inode = findListeningInode(state.socketPath());
   if (inode === undefined) return undefined;
-  const { pid } = holderOf(new Set([inode])) ?? {};
+  const { pid } = findSocketOwner(new Set([inode])) ?? {};
   if (pid === undefined) return undefined;
-  const command = safely(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')) ?? [];
-  const user = safely(() => statSync(`/proc/${pid}`).uid);
-  const isTrustedUser = user === 0 || user === safely(() => statSync(state.folder).uid);
-  return isTrustedUser && command[2] === state.folder ? inode : undefined;
+  const command =
+    tryOrUndefined(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')) ?? [];
+  const user = tryOrUndefined(() => statSync(`/proc/${pid}`).uid);
+  const isTrustedUser = user === 0 || user === tryOrUndefined(() => statSync(state.dir).uid);
+  return isTrustedUser && command[2] === state.dir ? inode : undefined;
 }
 
 /**
@@ -25,7 +26,7 @@ export function knownKeeper(state: ClusterState): string | undefined {
  * socket. See proc_net_unix(5).
  */
 function findListeningInode(name: string): string | undefined {
-  const table = safely(() => readFileSync('/proc/net/unix', 'latin1').split('\n')) ?? [];
+  const table = tryOrUndefined(() => readFileSync('/proc/net/unix', 'latin1').split('\n')) ?? [];
   for (const line of table) {
     const [, , , flags, , , inode, path] = line.split(/\s+/);
     if (flags === '00010000' && path === name.replace('\0', '@')) return inode;

@@ -9,16 +9,16 @@ import type { AddressInfo, Server, Socket } from 'node:net';
 import { systemErrorCode } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import {
-  newPageToken,
-  pageTokenVariable,
-  readPageAddress,
-  writePageAddress,
+  newDashboardToken,
+  dashboardTokenVariable,
+  readDashboardAddress,
+  writeDashboardAddress,
 } from '../model/home/page-address.js';
 import type { Environment } from '../model/runtime/provider.js';
 
 export type DashboardListenerOptions = {
   /** The cluster's state directory. */
-  readonly folder: string;
+  readonly dir: string;
   /** The command that starts the dashboard server. */
   readonly command: readonly [string, ...string[]];
   readonly environment: Environment;
@@ -29,12 +29,12 @@ export type DashboardListenerOptions = {
  * Sent by the dashboard server after it has had no connection for a while. `idleAfter` is the
  * number of connections that it has received in total.
  */
-export type PageIdle = { readonly idleAfter: number };
+export type DashboardIdleMessage = { readonly idleAfter: number };
 
 type DashboardServer = {
   readonly process: ChildProcess;
-  readonly onTheWay: Set<Socket>;
-  sent: number;
+  readonly inTransit: Set<Socket>;
+  sentCount: number;
 };
 
 /**
@@ -42,22 +42,22 @@ type DashboardServer = {
  * taken. The token is always new, because browsers and scripts may have sent the old one to another
  * process that used the port in the meantime.
  */
-export async function listenForPage(options: DashboardListenerOptions): Promise<() => void> {
-  const { folder, command, environment, logger } = options;
-  const previousAddress = readPageAddress(folder);
-  const token = newPageToken();
+export async function listenForDashboard(options: DashboardListenerOptions): Promise<() => void> {
+  const { dir, command, environment, logger } = options;
+  const previousAddress = readDashboardAddress(dir);
+  const token = newDashboardToken();
   let current: DashboardServer | undefined;
 
   const startServer = (): DashboardServer => {
     const [program, ...args] = command;
     const child = spawn(program, args, {
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
-      env: { ...environment, [pageTokenVariable]: token },
+      env: { ...environment, [dashboardTokenVariable]: token },
     });
-    const started: DashboardServer = { process: child, onTheWay: new Set(), sent: 0 };
+    const started: DashboardServer = { process: child, inTransit: new Set(), sentCount: 0 };
     const release = (): void => {
       if (current === started) current = undefined;
-      for (const socket of started.onTheWay) socket.destroy();
+      for (const socket of started.inTransit) socket.destroy();
     };
     child.on('error', (error) => {
       logger.error('cannot serve the dashboard', { error: error.message });
@@ -66,8 +66,8 @@ export async function listenForPage(options: DashboardListenerOptions): Promise<
     child.on('exit', release);
     // If the counts differ, a connection is still in transit to the server, so the server must keep
     // running.
-    child.on('message', (message: PageIdle) => {
-      if (message.idleAfter !== started.sent) return;
+    child.on('message', (message: DashboardIdleMessage) => {
+      if (message.idleAfter !== started.sentCount) return;
       release();
       child.disconnect();
     });
@@ -75,22 +75,22 @@ export async function listenForPage(options: DashboardListenerOptions): Promise<
   };
   const onConnection = (socket: Socket): void => {
     if (current?.process.connected !== true) current = startServer();
-    const { process, onTheWay } = current;
-    current.sent += 1;
-    onTheWay.add(socket);
+    const { process, inTransit } = current;
+    current.sentCount += 1;
+    inTransit.add(socket);
     // The spawn failed because the host is out of file descriptors. An `error` event follows.
     if (!process.connected) return;
     // Keep the socket open until it has been sent. If the server exits first, Node loses track of
     // the sockets that were queued for it.
     process.send('connection', socket, { keepOpen: true }, () => {
-      onTheWay.delete(socket);
+      inTransit.delete(socket);
       socket.destroy();
     });
   };
 
   const server = await listen(previousAddress?.port ?? 0, onConnection);
   const { port } = server.address() as AddressInfo;
-  writePageAddress(folder, { port, token });
+  writeDashboardAddress(dir, { port, token });
   return () => {
     server.close();
     if (current?.process.connected === true) current.process.disconnect();

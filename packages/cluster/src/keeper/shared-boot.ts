@@ -16,7 +16,7 @@ export class SharedBoot {
     this.#boot = boot;
   }
 
-  get isAskedFor(): boolean {
+  get isRequested(): boolean {
     return this.#running !== undefined;
   }
 

@@ -5,8 +5,8 @@ import { closeSync, openSync } from 'node:fs';
 import { ClusterError, poll, systemClock } from '@corral/kit';
 import { findInstallation, requirePrograms } from '../model/programs/installation.js';
 import type { ClusterState } from '../model/home/state.js';
-import { bootLimitMs } from '../model/runtime/time-limit.js';
-import { hasKeeper } from './control.js';
+import { bootTimeoutMs } from '../model/runtime/time-limit.js';
+import { isDaemonListening } from './control.js';
 
 /**
  * `up` creates a new cluster, `start` starts a stopped one, and `adopt` takes over nodes that are
@@ -18,30 +18,30 @@ type DaemonMode = 'up' | 'start' | 'adopt';
  * Resolves when a daemon is listening for the cluster. Throws ClusterError E_INSTALLATION, or
  * E_FAILED with the end of the daemon's log.
  */
-export async function startKeeper(state: ClusterState, mode: DaemonMode): Promise<void> {
+export async function startDaemon(state: ClusterState, mode: DaemonMode): Promise<void> {
   if (state.readPlan().runtime === 'process') requirePrograms();
-  const log = openSync(state.keeperLog, 'a', 0o600);
-  const child = spawn(process.execPath, [findInstallation().keeper, state.folder, mode], {
+  const log = openSync(state.daemonLog, 'a', 0o600);
+  const child = spawn(process.execPath, [findInstallation().keeper, state.dir, mode], {
     detached: true,
     stdio: ['ignore', 'ignore', log],
   });
   closeSync(log);
   let exitMessage: string | undefined;
   child.once('exit', (code) => {
-    const logTail = state.lastKeeperLines(3).join('\n');
+    const logTail = state.lastDaemonLogLines(3).join('\n');
     exitMessage = `the cluster daemon exited with ${code ?? 'a signal'}: ${logTail}`;
   });
   await poll(
     async () => {
       // Another command's daemon may have won the race, which is just as good.
-      if (await hasKeeper(state)) return true;
+      if (await isDaemonListening(state)) return true;
       if (exitMessage !== undefined) throw new ClusterError('E_FAILED', exitMessage);
       return undefined;
     },
     {
       clock: systemClock,
       what: 'the cluster daemon to start',
-      timeoutMs: bootLimitMs,
+      timeoutMs: bootTimeoutMs,
       intervalMs: 5,
       intervalMaxMs: 20,
     },

@@ -2,7 +2,7 @@
 // node access that match a cluster's runtime.
 import type { Hint } from '@corral/kit';
 import { findEngine } from '@corral/images/engine';
-import { readInfo } from './docker/engine/control-groups.js';
+import { readEngineInfo } from './docker/engine/control-groups.js';
 import { DockerProvider } from './docker/provider.js';
 import { engineVariables } from '../model/plan/cluster-plan.js';
 import type { ClusterPlan, ClusterSpec, RuntimeKind } from '../model/plan/cluster-plan.js';
@@ -44,7 +44,7 @@ export async function chooseRuntime(environment: Environment): Promise<ChosenRun
     const reason = 'container nodes need the node image: corral image build node' satisfies Hint;
     return { runtime: 'process', why: reason };
   }
-  const { CgroupDriver: driver } = await readInfo(engine);
+  const { CgroupDriver: driver } = await readEngineInfo(engine);
   return driver === 'none'
     ? { runtime: 'process', why: 'the Docker daemon has no cgroup support' }
     : { runtime: 'docker', why: `found ${image}; use --runtime process for process nodes` };
@@ -54,7 +54,7 @@ export async function chooseRuntime(environment: Environment): Promise<ChosenRun
  * Creates the provider for the cluster's runtime. `environment` selects the Docker daemon of a new
  * cluster. An existing cluster uses the daemon that is recorded in its plan.
  */
-export function providerOf(
+export function createProvider(
   cluster: Pick<ClusterSpec | ClusterPlan, 'runtime'> &
     Pick<ClusterPlan, 'engine' | 'engineSettings'>,
   environment: Environment = {},
@@ -74,9 +74,9 @@ class FallbackProvider extends ProcessProvider {
 }
 
 /** Creates the provider for the stored plan, or a `FallbackProvider` if the plan cannot be read. */
-export function providerOfState(state: ClusterState): ClusterProvider {
+export function createProviderFromState(state: ClusterState): ClusterProvider {
   try {
-    return providerOf(state.readPlan());
+    return createProvider(state.readPlan());
   } catch {
     return new FallbackProvider();
   }

@@ -4,7 +4,7 @@ import { Cluster } from '../../src/client/cluster.js';
 import { makePlan } from '../../src/model/make-plan/plan.js';
 import type { ClusterSpec } from '../../src/model/plan/cluster-plan.js';
 import { ClusterState } from '../../src/model/home/state.js';
-import { temporaryFolder } from '../support/folder.js';
+import { createTempDir } from '../support/folder.js';
 
 const spec: ClusterSpec = {
   name: 'old',
@@ -24,7 +24,7 @@ it.each([
     /^192\.0\.2\.1 is not an address of this machine/,
   ],
 ])('rejects a central cloud-config that %s', async (_, section, message) => {
-  const home = temporaryFolder();
+  const home = createTempDir();
   const planInputs = { number: 251, discoveryPort: 4000, token: 't', createdAt: '' };
   new ClusterState(home, 'old').createPlan(makePlan(spec, planInputs).plan, process.pid);
   const central = { file: 'c.yaml', text: `#cloud-config\ncoreos:\n  ${section}\n` };

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { stoppedStatus } from '../../src/model/status/status.js';
 import { hasKey } from '../../src/client/store-clients.js';
-import { planOf } from '../support/plan.js';
+import { testPlan } from '../support/plan.js';
 import { serve } from '../support/serve.js';
 
 /** Starts a fake etcd server that holds the single v3 key `name`, and returns its URL. */
@@ -27,7 +27,7 @@ it.each([
 ])(
   'looks up /hello with v3 key %s stored and enableV3=%s, and returns %s',
   async (name, enableV3, expected) => {
-    const plan = planOf({ name: 'k', enableV3 });
+    const plan = testPlan({ name: 'k', enableV3 });
     const stopped = stoppedStatus(plan);
     const clientUrls = [await startFakeStore(name)];
     const status = { ...stopped, nodes: stopped.nodes.map((node) => ({ ...node, clientUrls })) };

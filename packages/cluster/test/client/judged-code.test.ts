@@ -3,14 +3,14 @@
 import { mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { judgedCode, requireNewBuild } from '../../src/client/check/judged-code.js';
-import { codeOfStore } from '../../src/model/programs/store-code.js';
+import { identifyCodeUnderTest, requireFreshBuild } from '../../src/client/check/judged-code.js';
+import { hashStoreCode } from '../../src/model/programs/store-code.js';
 import { findInstallation } from '../../src/model/programs/installation.js';
 import type { Installation } from '../../src/model/programs/installation.js';
 import type { NodeStatus } from '../../src/model/status/status.js';
 import { stoppedStatus } from '../../src/model/status/status.js';
-import { temporaryFolder } from '../support/folder.js';
-import { planOf } from '../support/plan.js';
+import { createTempDir } from '../support/folder.js';
+import { testPlan } from '../support/plan.js';
 
 let dir: string;
 let installation: Installation;
@@ -22,18 +22,20 @@ const writeFile = (path: string, text: string, mtimeSeconds: number): void => {
   utimesSync(file, mtimeSeconds, mtimeSeconds);
 };
 
-function createStatus(nodes: readonly Partial<NodeStatus>[]): Parameters<typeof judgedCode>[0] {
-  const { name, nodes: plannedNodes } = stoppedStatus(planOf({ name: 'one' }));
+function createStatus(
+  nodes: readonly Partial<NodeStatus>[],
+): Parameters<typeof identifyCodeUnderTest>[0] {
+  const { name, nodes: plannedNodes } = stoppedStatus(testPlan({ name: 'one' }));
   const [firstNode] = plannedNodes;
   if (firstNode === undefined) throw new Error('the plan has no nodes');
   return { name, nodes: nodes.map((node) => ({ ...firstNode, state: 'running', ...node })) };
 }
 
-const installedCode = (): string => codeOfStore(installation) ?? 'none';
+const installedCode = (): string => hashStoreCode(installation) ?? 'none';
 
 /** Creates a fake working tree with the store (kv-raft), its dependency (raft) and an unrelated package (cli). */
 beforeEach(() => {
-  dir = temporaryFolder();
+  dir = createTempDir();
   const dependenciesByPackage = { 'kv-raft': { '@corral/raft': '1' }, raft: {}, cli: {} };
   for (const [name, dependencies] of Object.entries(dependenciesByPackage)) {
     writeFile(`packages/${name}/package.json`, JSON.stringify({ dependencies }), 1_000);
@@ -48,30 +50,32 @@ describe('code under test in a working tree', () => {
   it('accepts nodes that run the current build and returns its hash', async () => {
     const code = installedCode();
 
-    expect(() => requireNewBuild(installation)).not.toThrow();
+    expect(() => requireFreshBuild(installation)).not.toThrow();
     expect(code).toMatch(/^[0-9a-f]{12}$/);
-    expect(await judgedCode(createStatus([{ code }, { code }]), installation)).toBe(
+    expect(await identifyCodeUnderTest(createStatus([{ code }, { code }]), installation)).toBe(
       `etcd2 ${code}`,
     );
   });
 
   it('accepts nodes that run the packaged bundle instead of the compiled files', async () => {
     writeFile('dist/programs/etcd2.mjs', 'package', 1_002);
-    const code = codeOfStore(findInstallation(join(dir, 'dist'))) ?? 'none';
+    const code = hashStoreCode(findInstallation(join(dir, 'dist'))) ?? 'none';
 
     expect(code).not.toBe(installedCode());
-    expect(await judgedCode(createStatus([{ code }]), installation)).toBe(`etcd2 ${code}`);
+    expect(await identifyCodeUnderTest(createStatus([{ code }]), installation)).toBe(
+      `etcd2 ${code}`,
+    );
   });
 
   it('requires a rebuild only when a source file of the store has changed', async () => {
     const code = installedCode();
     writeFile('packages/cli/src/main.ts', '//', 1_002);
-    expect(() => requireNewBuild(installation)).not.toThrow();
+    expect(() => requireFreshBuild(installation)).not.toThrow();
 
     writeFile('packages/raft/src/main.ts', '//', 1_002);
 
     const reason = 'packages/raft/src/main.ts has changed since the last build';
-    expect(() => requireNewBuild(installation)).toThrow(
+    expect(() => requireFreshBuild(installation)).toThrow(
       expect.objectContaining({
         code: 'E_INSTALLATION',
         message: `nodes would run older code than the sources: ${reason}`,
@@ -79,7 +83,7 @@ describe('code under test in a working tree', () => {
       }),
     );
     await expect(
-      judgedCode(createStatus([{ name: 'n1', code }]), installation),
+      identifyCodeUnderTest(createStatus([{ name: 'n1', code }]), installation),
     ).rejects.toMatchObject({
       code: 'E_INSTALLATION',
       message: `n1 runs code that differs from the sources: ${reason}`,
@@ -90,7 +94,7 @@ describe('code under test in a working tree', () => {
   it('accepts a container only if its image matches the sources', async () => {
     const nodes = createStatus([{ name: 'n1', container: 'c', code: '0123456789ab' }]);
     const checkWithImageCode = (code: string): Promise<string | undefined> =>
-      judgedCode(nodes, installation, () => Promise.resolve(code));
+      identifyCodeUnderTest(nodes, installation, () => Promise.resolve(code));
 
     expect(await checkWithImageCode('0123456789ab')).toBe('etcd2 0123456789ab');
     await expect(checkWithImageCode('ba9876543210')).rejects.toMatchObject({
@@ -107,7 +111,7 @@ describe('code under test in a working tree', () => {
     writeFile('packages/raft/dist/.tsbuildinfo', 'new', 1_003);
     const code = installedCode();
 
-    const result = judgedCode(
+    const result = identifyCodeUnderTest(
       createStatus([
         { name: 'n1', code },
         { name: 'n2', code: oldCode },
@@ -125,7 +129,7 @@ it('reports whatever code is running when the installation has no sources', asyn
   rmSync(join(dir, 'packages/kv-raft/src'), { recursive: true });
   const nodes = [{ code: 'a' }, { dev: { etcd2: 'b' } }, { state: 'killed', code: 'c' }] as const;
 
-  expect(() => requireNewBuild(installation)).not.toThrow();
-  expect(await judgedCode(createStatus(nodes), installation)).toBe('etcd2 a, b');
-  expect(await judgedCode(createStatus([{}]), installation)).toBe(undefined);
+  expect(() => requireFreshBuild(installation)).not.toThrow();
+  expect(await identifyCodeUnderTest(createStatus(nodes), installation)).toBe('etcd2 a, b');
+  expect(await identifyCodeUnderTest(createStatus([{}]), installation)).toBe(undefined);
 });

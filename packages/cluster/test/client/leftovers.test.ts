@@ -6,11 +6,11 @@ import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { collectGarbage } from '../../src/client/leftovers.js';
-import { callKeeper, serveControl } from '../../src/keeper/control.js';
+import { sendControlCall, serveControlSocket } from '../../src/keeper/control.js';
 import { findLeftovers, killLeftovers } from '../../src/nodes/process/sweep.js';
 import { ClusterState, listClusters } from '../../src/model/home/state.js';
-import { temporaryFolder } from '../support/folder.js';
-import { planOf } from '../support/plan.js';
+import { createTempDir } from '../support/folder.js';
+import { testPlan } from '../support/plan.js';
 
 async function spawnOrphan(dir: string): Promise<ChildProcess> {
   // The shell must not exec another program after it prints "up", because a process has no readable
@@ -26,7 +26,7 @@ async function spawnOrphan(dir: string): Promise<ChildProcess> {
 
 describe('leftover processes', () => {
   it('finds processes by cluster or parent directory, not by name prefix', async () => {
-    const home = temporaryFolder();
+    const home = createTempDir();
     const orphanA = await spawnOrphan(join(home, 'clusters/a'));
     const orphanAb = await spawnOrphan(join(home, 'clusters/ab'));
 
@@ -40,7 +40,7 @@ describe('leftover processes', () => {
   });
 
   it('kills them with SIGKILL', async () => {
-    const home = temporaryFolder();
+    const home = createTempDir();
     const child = await spawnOrphan(join(home, 'clusters/a'));
     const exited = once(child, 'exit');
 
@@ -53,7 +53,7 @@ describe('leftover processes', () => {
 
 describe('garbage collection', () => {
   it('kills orphaned processes and removes never-started clusters, except in a dry run', async () => {
-    const home = temporaryFolder();
+    const home = createTempDir();
     const dir = join(home, 'clusters/unfinished');
     mkdirSync(dir, { recursive: true });
     writeFileSync(join(dir, 'plan.json'), '{}');
@@ -84,8 +84,8 @@ describe('garbage collection', () => {
 
 describe('garbage collection of unfinished work', () => {
   it('removes half-created clusters only if their creator is dead', async () => {
-    const home = temporaryFolder();
-    const plan = planOf({ name: 'new' });
+    const home = createTempDir();
+    const plan = testPlan({ name: 'new' });
     const deadPid = spawnSync('true').pid;
     new ClusterState(home, 'living').createPlan(plan, process.pid);
     new ClusterState(home, 'killed').createPlan(plan, deadPid);
@@ -103,7 +103,7 @@ describe('garbage collection of unfinished work', () => {
   });
 
   it('removes only the temporary directories of killed commands', async () => {
-    const home = temporaryFolder();
+    const home = createTempDir();
     const [deadPid, livePid] = [spawnSync('true').pid, process.pid];
     const names = [`corral-work.${deadPid}.a`, `corral-work.${livePid}.b`, `other.${deadPid}.c`];
     for (const name of names) mkdirSync(join(home, name, 'root'), { recursive: true });
@@ -118,17 +118,17 @@ describe('garbage collection of unfinished work', () => {
   });
 
   it('kills the processes of a killed test, but not others that read its directory', async () => {
-    const home = temporaryFolder();
+    const home = createTempDir();
     const [deadPid, livePid] = [spawnSync('true').pid, process.pid];
     const [abandonedDir, activeDir] = [deadPid, livePid].map((pid) =>
       join(home, `corral-work.${pid}.a`),
     );
     const spawnSpecs = [
-      { folder: abandonedDir, env: { TMPDIR: abandonedDir }, words: [] },
-      { folder: abandonedDir, env: {}, words: [`${abandonedDir}/log`] },
-      { folder: activeDir, env: { TMPDIR: activeDir }, words: [] },
+      { dir: abandonedDir, env: { TMPDIR: abandonedDir }, args: [] },
+      { dir: abandonedDir, env: {}, args: [`${abandonedDir}/log`] },
+      { dir: activeDir, env: { TMPDIR: activeDir }, args: [] },
     ];
-    const children = spawnSpecs.map(({ folder: dir = '', env, words: args }) => {
+    const children = spawnSpecs.map(({ dir = '', env, args }) => {
       mkdirSync(dir, { recursive: true });
       const shellArgs = ['-c', 'echo up; read end', 'sh', ...args];
       const child = spawn('/bin/sh', shellArgs, { env, stdio: ['pipe', 'pipe', 'ignore'] });
@@ -138,7 +138,7 @@ describe('garbage collection of unfinished work', () => {
     await Promise.all(children.map((child) => once(child.stdout, 'data')));
     const exited = once(children[0]!, 'exit');
 
-    await collectGarbage(temporaryFolder(), { dryRun: false, environment: { TMPDIR: home } });
+    await collectGarbage(createTempDir(), { dryRun: false, environment: { TMPDIR: home } });
 
     expect(await exited).toEqual([null, 'SIGKILL']);
     for (const child of children.slice(1)) expect(child.exitCode ?? child.signalCode).toBe(null);
@@ -146,11 +146,11 @@ describe('garbage collection of unfinished work', () => {
   });
 
   it('skips and reports a cluster that its daemon is already tearing down', async () => {
-    const home = temporaryFolder();
+    const home = createTempDir();
     for (const name of ['dying', 'living']) {
       const state = new ClusterState(home, name);
-      mkdirSync(state.folder, { recursive: true });
-      const server = await serveControl(state, ({ method }) =>
+      mkdirSync(state.dir, { recursive: true });
+      const server = await serveControlSocket(state, ({ method }) =>
         Promise.resolve(method === 'undoing' && name === 'dying'),
       );
       onTestFinished(() => server.close());
@@ -170,8 +170,8 @@ describe('garbage collection of unfinished work', () => {
   });
 
   it('keeps a cluster whose Docker daemon is unreachable', async () => {
-    const home = temporaryFolder();
-    const plan = planOf({ name: 'away', runtime: 'docker' });
+    const home = createTempDir();
+    const plan = testPlan({ name: 'away', runtime: 'docker' });
     const engine = `unix://${join(home, 'none.sock')}`;
     new ClusterState(home, 'away').createPlan({ ...plan, engine }, spawnSync('true').pid);
 
@@ -187,22 +187,22 @@ describe('garbage collection of unfinished work', () => {
 
 describe('cluster state on disk', () => {
   it('does not recreate a deleted home directory when the control socket is used', async () => {
-    const home = temporaryFolder();
+    const home = createTempDir();
     const state = new ClusterState(home, 'demo');
-    mkdirSync(state.folder, { recursive: true });
-    const server = await serveControl(state, () => Promise.resolve('here'));
+    mkdirSync(state.dir, { recursive: true });
+    const server = await serveControlSocket(state, () => Promise.resolve('here'));
     onTestFinished(() => server.close());
     rmSync(home, { recursive: true });
 
-    await expect(callKeeper(state, 'status')).rejects.toMatchObject({ code: 'E_KEEPER_GONE' });
-    await expect(async () => serveControl(new ClusterState(home, 'late'), vi.fn())).rejects.toThrow(
-      'ENOENT',
-    );
+    await expect(sendControlCall(state, 'status')).rejects.toMatchObject({ code: 'E_KEEPER_GONE' });
+    await expect(async () =>
+      serveControlSocket(new ClusterState(home, 'late'), vi.fn()),
+    ).rejects.toThrow('ENOENT');
     expect(existsSync(home)).toBe(false);
   });
 
   it('gives each cluster a distinct abstract socket name of 108 bytes', () => {
-    const home = temporaryFolder();
+    const home = createTempDir();
     const socketA = new ClusterState(home, 'a').socketPath();
     const socketB = new ClusterState(home, 'b').socketPath();
 

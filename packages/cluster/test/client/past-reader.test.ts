@@ -3,27 +3,27 @@ import { systemClock } from '@corral/kit';
 import { Timeline } from '@corral/trials';
 import { expect, it } from 'vitest';
 import type { ClusterEvent } from '../../src/model/news/news.js';
-import { PastReader } from '../../src/client/news.js';
+import { EventReader } from '../../src/client/news.js';
 
 const spec = { kind: 'kill', node: 'n1' } as const;
 
 /** Returns a fake daemon connection that serves `events`. */
 function createFakeDaemon(
   events: readonly ClusterEvent[],
-): ConstructorParameters<typeof PastReader>[0] {
+): ConstructorParameters<typeof EventReader>[0] {
   const callIfHeld = (_call: string, { after = 0 }: { readonly after?: number }) =>
     Promise.resolve({ events: events.filter(({ id }) => id > after), isWhole: true });
-  return { callIfHeld } as ConstructorParameters<typeof PastReader>[0];
+  return { callIfHeld } as ConstructorParameters<typeof EventReader>[0];
 }
 
 it('adds each event once when two reads run concurrently', async () => {
   const timeline = new Timeline();
   const events: ClusterEvent[] = [];
-  const reader = new PastReader(createFakeDaemon(events), timeline);
+  const reader = new EventReader(createFakeDaemon(events), timeline);
   const eventTime = systemClock.wallTime() + 1_000;
   events.push({ kind: 'fault', fault: 1, spec, id: 1, at: eventTime });
 
-  await Promise.all([reader.learn(false), reader.learn(false)]);
+  await Promise.all([reader.syncTimeline(false), reader.syncTimeline(false)]);
 
   expect(timeline.marks.map(({ text }) => text)).toEqual(['kill n1']);
 });
@@ -39,7 +39,7 @@ it('matches each heal to its fault when fault IDs repeat after a restart', async
     at: startTime + i * 1_000,
   }));
 
-  await new PastReader(createFakeDaemon(events), timeline).learn(false);
+  await new EventReader(createFakeDaemon(events), timeline).syncTimeline(false);
 
   const durationsMs = timeline.marks.map(({ at, until }) => until && Math.round(until - at));
   expect(durationsMs).toEqual([1_000, undefined, 1_000]);
@@ -51,7 +51,7 @@ it('marks the full duration of a membership change', async () => {
   const added = { kind: 'member', node: 'n2', role: 'central', change: 'added' } as const;
   const events = [{ ...added, id: 1, at: systemClock.wallTime() + 1_000, tookMs: 13_000 }];
 
-  await new PastReader(createFakeDaemon(events), timeline).learn(false);
+  await new EventReader(createFakeDaemon(events), timeline).syncTimeline(false);
 
   expect(timeline.marks.map(({ at, until = at }) => Math.round(until - at))).toEqual([13_000]);
 });

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { Witnessed } from '../../src/client/witnessed.js';
+import { LazyFaultProxy } from '../../src/client/witnessed.js';
 
 it('waits for a pending leader kill before the next test starts', async () => {
   const member = createServer((_, response) => response.end('{}'));
@@ -13,7 +13,7 @@ it('waits for a pending leader kill before the next test starts', async () => {
   let finishKill = (): void => undefined;
   let onKillRequested = (): void => undefined;
   const killRequested = new Promise<void>((resolve) => (onKillRequested = resolve));
-  const proxy = new Witnessed(async () => {
+  const proxy = new LazyFaultProxy(async () => {
     onKillRequested();
     await new Promise<void>((resolve) => (finishKill = resolve));
     steps.push('dead');
@@ -26,7 +26,7 @@ it('waits for a pending leader kill before the next test starts', async () => {
   const putSettled = put.catch(() => undefined);
   await killRequested;
 
-  const started = proxy.begin().then(() => steps.push('begun'));
+  const started = proxy.reset().then(() => steps.push('begun'));
   // Starting the next test closes the previous test's connections, which settles the request.
   await putSettled;
   finishKill();

@@ -1,14 +1,14 @@
 // Tests how the daemon validates and dispatches the parameters of RPC calls.
 import { describe, expect, it } from 'vitest';
-import { answerCall, callOf } from '../../src/keeper/calls.js';
-import type { Answers } from '../../src/keeper/calls.js';
+import { dispatchCall, parseCallName } from '../../src/keeper/calls.js';
+import type { CallHandlers } from '../../src/keeper/calls.js';
 
 /** RPC handlers that each return their parameters. */
-const echoHandlers = new Proxy({} as Answers, { get: () => (params: unknown) => params });
+const echoHandlers = new Proxy({} as CallHandlers, { get: () => (params: unknown) => params });
 const context = { signal: new AbortController().signal, emit: () => true, onRead: () => undefined };
 
 function send(method: string, params: Readonly<Record<string, unknown>>): Promise<unknown> {
-  return answerCall(echoHandlers, callOf(method), params, context);
+  return dispatchCall(echoHandlers, parseCallName(method), params, context);
 }
 
 describe('daemon RPC dispatch', () => {
@@ -41,6 +41,8 @@ describe('daemon RPC dispatch', () => {
   });
 
   it('attributes an unknown method to a version mismatch', () => {
-    expect(() => callOf('toString')).toThrow('it was started by a different version of Corral');
+    expect(() => parseCallName('toString')).toThrow(
+      'it was started by a different version of Corral',
+    );
   });
 });

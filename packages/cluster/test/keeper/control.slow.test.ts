@@ -10,19 +10,23 @@ import { text } from 'node:stream/consumers';
 import type { CallHandler } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ClusterError } from '../../src/model/errors.js';
-import { callKeeper, hasKeeper, serveControl } from '../../src/keeper/control.js';
+import {
+  sendControlCall,
+  isDaemonListening,
+  serveControlSocket,
+} from '../../src/keeper/control.js';
 import { ClusterState } from '../../src/model/home/state.js';
-import { temporaryFolder } from '../support/folder.js';
+import { createTempDir } from '../support/folder.js';
 
 function createState(): ClusterState {
-  const home = temporaryFolder();
+  const home = createTempDir();
   const state = new ClusterState(home, 'demo');
-  mkdirSync(state.folder, { recursive: true });
+  mkdirSync(state.dir, { recursive: true });
   return state;
 }
 
 async function serve(state: ClusterState, handler: CallHandler): Promise<void> {
-  const server = await serveControl(state, handler);
+  const server = await serveControlSocket(state, handler);
   onTestFinished(() => server.close());
 }
 
@@ -36,7 +40,7 @@ describe('the control socket', () => {
     });
     const events: unknown[] = [];
 
-    const result = await callKeeper(
+    const result = await sendControlCall(
       state,
       'echo',
       { word: 'hello' },
@@ -54,7 +58,7 @@ describe('the control socket', () => {
       Promise.reject(new ClusterError('E_UNKNOWN_NODE', 'no node "x"', options)),
     );
 
-    const error = await callKeeper(state, 'act').catch((thrown: unknown) => thrown);
+    const error = await sendControlCall(state, 'act').catch((thrown: unknown) => thrown);
 
     expect(error).toBeInstanceOf(ClusterError);
     expect(error).toMatchObject({ code: 'E_UNKNOWN_NODE', message: 'no node "x"', ...options });
@@ -63,7 +67,7 @@ describe('the control socket', () => {
   it('rejects an oversized request and names the limit', async () => {
     const state = createState();
     await serve(state, () => Promise.resolve('accepted'));
-    const send = (length: number) => callKeeper(state, 'dev', { text: 'x'.repeat(length) });
+    const send = (length: number) => sendControlCall(state, 'dev', { text: 'x'.repeat(length) });
 
     expect(await send(4_000_000)).toBe('accepted');
     await expect(send(5_000_000)).rejects.toMatchObject({
@@ -78,7 +82,7 @@ describe('the control socket', () => {
       Promise.reject(new Error(`the keeper knows no method ${method}`)),
     );
 
-    await expect(callKeeper(state, 'watch')).rejects.toMatchObject({
+    await expect(sendControlCall(state, 'watch')).rejects.toMatchObject({
       message: expect.stringContaining('it was started by a different version of Corral') as string,
       remedies: [expect.stringContaining('corral stop && corral start') as string],
     });
@@ -95,7 +99,7 @@ describe('the control socket', () => {
         }
       });
     });
-    await expect.poll(() => hasKeeper(state)).toBe(true);
+    await expect.poll(() => isDaemonListening(state)).toBe(true);
 
     const stalledClient = connect({ path: state.socketPath() });
     onTestFinished(() => void stalledClient.destroy());
@@ -108,7 +112,7 @@ describe('the control socket', () => {
     const state = createState();
     await serve(state, () => Promise.reject(new Error('broken')));
 
-    await expect(callKeeper(state, 'act')).rejects.toMatchObject({
+    await expect(sendControlCall(state, 'act')).rejects.toMatchObject({
       code: 'E_FAILED',
       message: 'broken',
     });
@@ -125,9 +129,9 @@ describe('the control socket', () => {
         });
       });
     });
-    await expect.poll(() => hasKeeper(state)).toBe(true);
+    await expect.poll(() => isDaemonListening(state)).toBe(true);
 
-    const call = callKeeper(state, 'boot', {}, { signal: abortController.signal });
+    const call = sendControlCall(state, 'boot', {}, { signal: abortController.signal });
 
     await expect(call).rejects.toThrow('cancelled');
     expect(await abortReason).toBe('the caller is gone');
@@ -141,10 +145,10 @@ describe('the control socket', () => {
       return Promise.resolve(null);
     });
 
-    const call = callKeeper(state, 'dev', {}, { signal: AbortSignal.abort() });
+    const call = sendControlCall(state, 'dev', {}, { signal: AbortSignal.abort() });
 
     await expect(call).rejects.toThrow('cancelled');
-    await callKeeper(state, 'status');
+    await sendControlCall(state, 'status');
     expect(handledMethods).toEqual(['status']);
   });
 
@@ -168,7 +172,7 @@ describe('the control socket', () => {
     client.on('data', (data: Buffer) => (received += data.toString()));
     client.write(line);
     await closed;
-    await callKeeper(state, 'status');
+    await sendControlCall(state, 'status');
 
     expect(received).toBe('');
     expect(handledMethods).toEqual(['status']);
@@ -176,7 +180,7 @@ describe('the control socket', () => {
 
   it('writes a new secret on each start, readable only by its owner', async () => {
     const state = createState();
-    const firstServer = await serveControl(state, () => Promise.resolve(1));
+    const firstServer = await serveControlSocket(state, () => Promise.resolve(1));
     const oldSecret = state.secret();
     await firstServer.close();
 
@@ -184,8 +188,8 @@ describe('the control socket', () => {
 
     expect(state.secret()).toMatch(/^[0-9a-f]{32}$/);
     expect(state.secret()).not.toBe(oldSecret);
-    expect(statSync(join(state.folder, 'secret')).mode & 0o777).toBe(0o600);
-    expect(await callKeeper(state, 'status')).toBe(2);
+    expect(statSync(join(state.dir, 'secret')).mode & 0o777).toBe(0o600);
+    expect(await sendControlCall(state, 'status')).toBe(2);
   });
 
   it('accepts older clients that send the secret without a handshake', async () => {
@@ -204,17 +208,19 @@ describe('the control socket', () => {
 
     const secret = state.secret();
 
-    await expect(serveControl(state, () => Promise.resolve(null))).rejects.toThrow('EADDRINUSE');
+    await expect(serveControlSocket(state, () => Promise.resolve(null))).rejects.toThrow(
+      'EADDRINUSE',
+    );
     expect(state.secret()).toBe(secret);
-    expect(await hasKeeper(state)).toBe(true);
+    expect(await isDaemonListening(state)).toBe(true);
   });
 
   it('reports E_KEEPER_GONE with remedies when no daemon is running', async () => {
     const state = createState();
 
-    const error = await callKeeper(state, 'status').catch((thrown: unknown) => thrown);
+    const error = await sendControlCall(state, 'status').catch((thrown: unknown) => thrown);
 
-    expect(await hasKeeper(state)).toBe(false);
+    expect(await isDaemonListening(state)).toBe(false);
     expect(error).toMatchObject({ code: 'E_KEEPER_GONE' });
     expect((error as ClusterError).message).toContain(
       'the cluster daemon is not running for the cluster in',
@@ -231,7 +237,7 @@ describe('an impostor listening on the control socket', () => {
 
   async function startImpostor(onLine: (socket: Socket) => void) {
     const state = createState();
-    writeFileSync(join(state.folder, 'secret'), `${secret}\n`);
+    writeFileSync(join(state.dir, 'secret'), `${secret}\n`);
     const received: string[] = [];
     const impostor = createServer((socket) => {
       socket.on('error', () => undefined);
@@ -242,7 +248,7 @@ describe('an impostor listening on the control socket', () => {
     });
     await new Promise<void>((resolve) => impostor.listen({ path: state.socketPath() }, resolve));
     onTestFinished(() => void impostor.close());
-    return { state, heard: received };
+    return { state, received };
   }
 
   it.each<[string, (socket: Socket) => void]>([
@@ -254,9 +260,9 @@ describe('an impostor listening on the control socket', () => {
     ],
     ['sends invalid JSON', (socket) => socket.write('hello\n')],
   ])('receives neither the secret nor the command when it %s', async (_label, onLine) => {
-    const { state, heard: received } = await startImpostor(onLine);
+    const { state, received } = await startImpostor(onLine);
 
-    await expect(callKeeper(state, 'status')).rejects.toMatchObject({
+    await expect(sendControlCall(state, 'status')).rejects.toMatchObject({
       code: 'E_FAILED',
       message: expect.stringContaining('no command was sent to it') as string,
     });
@@ -289,8 +295,8 @@ server.listen({ path: '\\0' + path }, () => console.log('here'));
 
 it('sends the secret to a legacy daemon only if its command line matches', async () => {
   const state = createState();
-  writeFileSync(join(state.folder, 'secret'), `${'f00d'.repeat(8)}\n`);
-  const script = join(temporaryFolder(), 'keeper.cjs');
+  writeFileSync(join(state.dir, 'secret'), `${'f00d'.repeat(8)}\n`);
+  const script = join(createTempDir(), 'keeper.cjs');
   writeFileSync(script, legacyDaemonSource);
   const startDaemon = async (dir: string) => {
     const args = [script, dir, state.socketPath().slice(1)];
@@ -300,10 +306,10 @@ it('sends the secret to a legacy daemon only if its command line matches', async
     return daemon;
   };
 
-  const daemon = await startDaemon(state.folder);
-  expect(await callKeeper(state, 'status')).toBe('status');
+  const daemon = await startDaemon(state.dir);
+  expect(await sendControlCall(state, 'status')).toBe('status');
   daemon.kill();
   await once(daemon, 'exit');
-  await startDaemon(`${state.folder}/.`);
-  await expect(callKeeper(state, 'status')).rejects.toThrow('no command was sent to it');
+  await startDaemon(`${state.dir}/.`);
+  await expect(sendControlCall(state, 'status')).rejects.toThrow('no command was sent to it');
 });

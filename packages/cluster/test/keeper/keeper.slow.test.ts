@@ -8,14 +8,14 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Cluster } from '../../src/client/cluster.js';
 import { ClusterState } from '../../src/model/home/state.js';
-import { temporaryFolder } from '../support/folder.js';
-import { planOf } from '../support/plan.js';
+import { createTempDir } from '../support/folder.js';
+import { testPlan } from '../support/plan.js';
 
 const daemonMain = join(import.meta.dirname, '../../dist/keeper/keeper-main.js');
-const plan = planOf({ name: 'k' }, { number: 244, discoveryPort: 0 });
+const plan = testPlan({ name: 'k' }, { number: 244, discoveryPort: 0 });
 
 function createState(): ClusterState {
-  const home = temporaryFolder();
+  const home = createTempDir();
   return new ClusterState(home, 'k');
 }
 
@@ -27,13 +27,13 @@ describe('a daemon that receives no boot request', () => {
     const state = createState();
     expect(state.createPlan(plan, process.pid)).toBe(true);
 
-    const daemon = spawn(process.execPath, [daemonMain, state.folder, mode, '100'], {
+    const daemon = spawn(process.execPath, [daemonMain, state.dir, mode, '100'], {
       stdio: 'ignore',
     });
     onTestFinished(() => void daemon.kill('SIGKILL'));
 
     expect(await once(daemon, 'exit')).toEqual([0, null]);
-    expect(existsSync(state.folder)).toBe(keepsDir);
+    expect(existsSync(state.dir)).toBe(keepsDir);
   });
 });
 
@@ -54,7 +54,7 @@ describe('a daemon that exits during a request', () => {
     daemon.listen({ path: state.socketPath() });
     await once(daemon, 'listening');
     onTestFinished(() => void daemon.close());
-    return { state, cluster: Cluster.attach(join(state.folder, '../..'), 'k') };
+    return { state, cluster: Cluster.attach(join(state.dir, '../..'), 'k') };
   }
 
   it('reports the cluster as stopped instead of throwing', async () => {
@@ -75,18 +75,18 @@ describe('a daemon that exits during a request', () => {
 describe('creating the cluster state', () => {
   it('keeps the first plan when two commands create the same cluster', () => {
     const state = createState();
-    const secondState = new ClusterState(join(state.folder, '../..'), 'k');
+    const secondState = new ClusterState(join(state.dir, '../..'), 'k');
 
     expect(state.createPlan(plan, process.pid)).toBe(true);
     expect(secondState.createPlan({ ...plan, token: 'other' }, process.pid)).toBe(false);
 
     expect(secondState.readPlan().token).toBe('t');
-    expect(readdirSync(state.folder).sort()).toEqual(['maker', 'plan.json']);
+    expect(readdirSync(state.dir).sort()).toEqual(['maker', 'plan.json']);
   });
 
   it('resolves a relative home to an absolute directory', () => {
     const state = new ClusterState('home', 'k');
 
-    expect(state.folder).toBe(join(process.cwd(), 'home/clusters/k'));
+    expect(state.dir).toBe(join(process.cwd(), 'home/clusters/k'));
   });
 });

@@ -8,10 +8,10 @@ import { text } from 'node:stream/consumers';
 import { poll, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
-import { readPageAddress } from '../../src/model/home/page-address.js';
-import type { PageAddress } from '../../src/model/home/page-address.js';
-import { listenForPage } from '../../src/keeper/page-listener.js';
-import { temporaryFolder } from '../support/folder.js';
+import { readDashboardAddress } from '../../src/model/home/page-address.js';
+import type { DashboardAddress } from '../../src/model/home/page-address.js';
+import { listenForDashboard } from '../../src/keeper/page-listener.js';
+import { createTempDir } from '../support/folder.js';
 
 /**
  * A fake dashboard server. It responds to each connection with its PID and the token, then reports
@@ -28,16 +28,16 @@ process.on('message', (_message, socket) => {
 });`;
 
 function createFixture(source = fakeServerSource): {
-  folder: string;
-  options: Parameters<typeof listenForPage>[0];
+  dir: string;
+  options: Parameters<typeof listenForDashboard>[0];
 } {
-  const dir = temporaryFolder();
+  const dir = createTempDir();
   const script = join(dir, 'server.cjs');
   writeFileSync(script, source);
   return {
-    folder: dir,
+    dir,
     options: {
-      folder: dir,
+      dir,
       command: [process.execPath, script],
       environment: {},
       logger: new RecordingLog(),
@@ -45,13 +45,13 @@ function createFixture(source = fakeServerSource): {
   };
 }
 
-const visit = ({ port }: PageAddress): Promise<string> => text(connect(port, '127.0.0.1'));
+const visit = ({ port }: DashboardAddress): Promise<string> => text(connect(port, '127.0.0.1'));
 
 it('starts the server on demand, and again after it has gone idle', async () => {
-  const { folder: dir, options } = createFixture();
-  const close = await listenForPage(options);
+  const { dir, options } = createFixture();
+  const close = await listenForDashboard(options);
   onTestFinished(close);
-  const address = readPageAddress(dir)!;
+  const address = readDashboardAddress(dir)!;
 
   const [pid = '', token] = (await visit(address)).split(' ');
   expect(token).toBe(address.token);
@@ -66,20 +66,20 @@ it('starts the server on demand, and again after it has gone idle', async () => 
 });
 
 it('closes waiting connections when the server exits', async () => {
-  const { folder: dir, options } = createFixture('process.exit(1)');
-  onTestFinished(await listenForPage(options));
-  const address = readPageAddress(dir)!;
+  const { dir, options } = createFixture('process.exit(1)');
+  onTestFinished(await listenForDashboard(options));
+  const address = readDashboardAddress(dir)!;
 
   const visits = [1, 2, 3].map(() => visit(address).catch(() => ''));
   expect(await Promise.all(visits)).toEqual(['', '', '']);
 });
 
 it('reuses its port after a restart if free, but generates a new token', async () => {
-  const { folder: dir, options } = createFixture();
-  const addresses: PageAddress[] = [];
+  const { dir, options } = createFixture();
+  const addresses: DashboardAddress[] = [];
   const restart = async (): Promise<void> => {
-    (await listenForPage(options))();
-    addresses.push(readPageAddress(dir)!);
+    (await listenForDashboard(options))();
+    addresses.push(readDashboardAddress(dir)!);
   };
   await restart();
   await restart();

@@ -2,7 +2,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { LinkName } from '@corral/trials';
+import type { DirectedLink } from '@corral/trials';
 import type { ClusterError } from '../../src/model/errors.js';
 import { passRule } from '../../src/model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../src/model/runtime/runtime.js';
@@ -15,7 +15,7 @@ export type RuntimeUnderTest = AsyncDisposable & {
    * The result of probing a node that is down. It is 'silent' where a node behaves like a machine
    * that is powered off.
    */
-  readonly down: 'refused' | 'silent';
+  readonly probeResultWhenDown: 'refused' | 'silent';
 };
 
 const cutRule: LinkRule = { ...passRule, cut: true };
@@ -134,8 +134,8 @@ export function describeRuntime(
 
     it('runs code from the dev directory until it is removed, and reports its failure', async () => {
       const [node] = await startFirstNodeOnly();
-      const devFile = join(node.devFolder, 'etcd2.mjs');
-      mkdirSync(node.devFolder, { recursive: true });
+      const devFile = join(node.devDir, 'etcd2.mjs');
+      mkdirSync(node.devDir, { recursive: true });
 
       writeFileSync(devFile, "console.error('broken on purpose'); process.exit(1);\n");
       const failure = await node.restartUnit('etcd2.service').catch((error: unknown) => error);
@@ -196,7 +196,7 @@ export function describeRuntime(
       await second.kill();
 
       const link = { from: first.plan.name, to: second.plan.name };
-      expect(await fixture.runtime.probeLink(link)).toBe(fixture.down);
+      expect(await fixture.runtime.probeLink(link)).toBe(fixture.probeResultWhenDown);
     });
 
     it('exposes the discovery URL only while the service is running', async () => {
@@ -229,8 +229,8 @@ const expectedProbeResults = [
 /** Probes `forward` initially, and again after each change to the rule of `forward` or `backward`. */
 async function probeAfterEachRule(
   runtime: NodeRuntime,
-  forward: LinkName,
-  backward: LinkName,
+  forward: DirectedLink,
+  backward: DirectedLink,
 ): Promise<readonly string[]> {
   const results: string[] = [await runtime.probeLink(forward)];
   for (const [link, rule] of [

@@ -2,12 +2,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { containersHere } from './docker/engine-here.js';
+import { detectContainerSupport } from './docker/engine-here.js';
 import { startDockerRuntime } from '../support/docker-runtime.js';
 import { MemoryRuntime } from '../support/memory-runtime.js';
 import { describeRuntime } from './runtime.contract.js';
 import type { RuntimeUnderTest } from './runtime.contract.js';
-import { alone, planOf } from '../support/plan.js';
+import { singleMemberConfig, testPlan } from '../support/plan.js';
 import { startProcessRuntime } from '../support/process-runtime.js';
 
 const spec = { central: 2, workers: 0, ignoreUnknown: false };
@@ -15,13 +15,13 @@ const spec = { central: 2, workers: 0, ignoreUnknown: false };
 describeRuntime('memory', async (): Promise<RuntimeUnderTest> => {
   const home = mkdtempSync(join(tmpdir(), 'corral-runtime-'));
   const runtime = new MemoryRuntime(home);
-  const plan = planOf({ central: 2, name: 'memory' });
+  const plan = testPlan({ central: 2, name: 'memory' });
   await runtime.discovery.start();
   const [first, second] = plan.nodes.map((node) => runtime.create(node));
   return {
     runtime,
     nodes: [first!, second!],
-    down: 'refused',
+    probeResultWhenDown: 'refused',
     [Symbol.asyncDispose]: async () => {
       await runtime.close();
       rmSync(home, { recursive: true, force: true });
@@ -32,14 +32,14 @@ describeRuntime('memory', async (): Promise<RuntimeUnderTest> => {
 let clusterCount = 0;
 
 describeRuntime('process', async (): Promise<RuntimeUnderTest> => {
-  const cloudConfigs = { central: alone() };
+  const cloudConfigs = { central: singleMemberConfig() };
   const { runtime, plan, close } = await startProcessRuntime('runtime', { ...spec, cloudConfigs });
   await runtime.setPlan(plan);
   const [first, second] = plan.nodes.map((node) => runtime.create(node));
   return {
     runtime,
     nodes: [first!, second!],
-    down: 'refused',
+    probeResultWhenDown: 'refused',
     [Symbol.asyncDispose]: async () => {
       await Promise.all([first!.kill(), second!.kill()]);
       await close();
@@ -47,7 +47,7 @@ describeRuntime('process', async (): Promise<RuntimeUnderTest> => {
   };
 });
 
-const containers = await containersHere();
+const containers = await detectContainerSupport();
 if (containers !== undefined) {
   const { engine } = containers;
   describeRuntime('docker', async (): Promise<RuntimeUnderTest> => {
@@ -56,13 +56,13 @@ if (containers !== undefined) {
     const fixture = await startDockerRuntime(engine, {
       ...spec,
       name,
-      cloudConfigs: { central: alone() },
+      cloudConfigs: { central: singleMemberConfig() },
     });
     const [first, second] = fixture.plan.nodes.map((node) => fixture.runtime.create(node));
     return {
       runtime: fixture.runtime,
       nodes: [first!, second!],
-      down: 'silent',
+      probeResultWhenDown: 'silent',
       [Symbol.asyncDispose]: () => fixture[Symbol.asyncDispose](),
     };
   });

@@ -1,9 +1,9 @@
 // Tests units that take longer to stop than Docker's default timeout, such as a database that saves
 // its data.
 import { describe, expect, it } from 'vitest';
-import { containersHere } from './docker/engine-here.js';
+import { detectContainerSupport } from './docker/engine-here.js';
 import { startDockerRuntime } from '../support/docker-runtime.js';
-import { alone } from '../support/plan.js';
+import { singleMemberConfig } from '../support/plan.js';
 import { startProcessRuntime } from '../support/process-runtime.js';
 import type { NodeHandle } from '../../src/model/runtime/runtime.js';
 
@@ -22,7 +22,7 @@ const units = `  units:
         TimeoutStopSec=1
 `;
 const spec = { central: 1, workers: 0, ignoreUnknown: false };
-const cloudConfigs = { central: alone(units) };
+const cloudConfigs = { central: singleMemberConfig(units) };
 
 async function stopAndRestart(node: NodeHandle): Promise<unknown> {
   await node.start();
@@ -30,11 +30,11 @@ async function stopAndRestart(node: NodeHandle): Promise<unknown> {
   const { state } = await node.inspect();
   await node.start();
   const logLines = await node.lastLogLines(20, 'slow.service');
-  return { end: stopResult, state, isSaved: logLines.includes('all is saved') };
+  return { stopResult, state, isSaved: logLines.includes('all is saved') };
 }
 
 const expectedResult = {
-  end: { killedUnits: ['stuck.service'], isKilled: false },
+  stopResult: { killedUnits: ['stuck.service'], isKilled: false },
   state: 'stopped',
   isSaved: true,
 };
@@ -55,7 +55,7 @@ describe('stopping a node with a slow unit and a stuck unit', () => {
   it.concurrent('waits for the slow unit and reports killing the stuck one, on a container node', async ({
     skip,
   }) => {
-    const containers = await containersHere();
+    const containers = await detectContainerSupport();
     if (containers === undefined) return skip('container nodes are not available');
     const name = `slow-${process.pid}`;
     await using fixture = await startDockerRuntime(containers.engine, {

@@ -6,7 +6,7 @@ import type { Engine } from '@corral/images/engine';
 import { systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import { chooseDockerPlan } from '../../src/nodes/docker/choose-plan.js';
-import { keyOf } from '../../src/nodes/docker/engine/labels.js';
+import { toClusterKey } from '../../src/nodes/docker/engine/labels.js';
 import { DockerRuntime } from '../../src/nodes/docker/runtime.js';
 import { ClusterState } from '../../src/model/home/state.js';
 import type { ClusterPlan, ClusterSpec } from '../../src/model/plan/cluster-plan.js';
@@ -28,9 +28,9 @@ export async function startDockerRuntime(
   state.writePlan(plan);
   const runtime = new DockerRuntime({
     engine,
-    key: keyOf(state),
+    key: toClusterKey(state),
     plan,
-    folder: state.folder,
+    clusterDir: state.dir,
     isNew: true,
     clock: systemClock,
     logger: new RecordingLog(),

@@ -1,17 +1,17 @@
 // Fake stdio for a command on a node, which supplies its input and captures its output.
 import { Readable, Writable } from 'node:stream';
-import type { Ends } from '../../src/nodes/access/access.js';
+import type { Stdio } from '../../src/nodes/access/access.js';
 
-export type CapturedStdio = Ends & {
+export type CapturedStdio = Stdio & {
   readonly out: () => string;
   readonly err: () => string;
   /** Simulates a signal that is sent to the calling process. */
   readonly signal: (signal: NodeJS.Signals) => void;
   /** Resolves when stdout matches the pattern. */
-  readonly said: (pattern: RegExp) => Promise<void>;
+  readonly waitForOutput: (pattern: RegExp) => Promise<void>;
 };
 
-export function keptEnds(stdin?: string | Readable): CapturedStdio {
+export function captureStdio(stdin?: string | Readable): CapturedStdio {
   let [out, err] = ['', ''];
   const waiters = new Set<() => void>();
   const listeners = new Set<(signal: NodeJS.Signals) => void>();
@@ -36,7 +36,7 @@ export function keptEnds(stdin?: string | Readable): CapturedStdio {
     signal: (signal) => {
       for (const listener of listeners) listener(signal);
     },
-    said: (pattern) =>
+    waitForOutput: (pattern) =>
       new Promise((resolve) => {
         const check = (): void => {
           if (pattern.test(out)) resolve();

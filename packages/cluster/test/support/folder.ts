@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 
-export function temporaryFolder(): string {
+export function createTempDir(): string {
   const dir = mkdtempSync(join(tmpdir(), 'corral-test-'));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
   return dir;

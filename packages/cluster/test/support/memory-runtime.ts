@@ -1,24 +1,24 @@
 // A fake runtime whose nodes and links exist only in memory, and merely record what is done to them.
-import type { LinkName } from '@corral/trials';
+import type { DirectedLink } from '@corral/trials';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { endedWell, passRule } from '../../src/model/runtime/runtime.js';
+import { cleanStop, passRule } from '../../src/model/runtime/runtime.js';
 import type {
   DiscoveryHandle,
   LinkProbe,
   LinkRule,
-  NodeEnd,
-  NodeFacts,
+  NodeStopResult,
+  NodeInfo,
   NodeHandle,
   NodeRuntime,
   NodeState,
 } from '../../src/model/runtime/runtime.js';
 import { ClusterError } from '../../src/model/errors.js';
 import type {
-  FailureOrder,
-  FailureOutcome,
+  RequestFaultSpec,
+  RequestFaultOutcome,
   KillLeader,
-  RequestFailures,
+  RequestFaultInjector,
 } from '../../src/model/runtime/request-failures.js';
 import type { ClusterPlan, NodePlan } from '../../src/model/plan/cluster-plan.js';
 
@@ -33,9 +33,9 @@ export class MemoryNode implements NodeHandle {
   startError: Error | undefined;
   /** Units that are slow to stop. If there are any, `stop` blocks until the test calls `finishStop`. */
   slowUnits: readonly string[] = [];
-  release: (result: NodeEnd) => void = () => undefined;
+  finishStop: (result: NodeStopResult) => void = () => undefined;
   isStopping = false;
-  readonly devFolder: string;
+  readonly devDir: string;
   /** The code that the fake etcd last started with. Undefined means the installed code. */
   code: string | undefined;
   pid = 0;
@@ -45,7 +45,7 @@ export class MemoryNode implements NodeHandle {
 
   constructor(plan: NodePlan, devRoot = '') {
     this.plan = plan;
-    this.devFolder = join(devRoot, plan.name, 'dev');
+    this.devDir = join(devRoot, plan.name, 'dev');
   }
 
   start(): Promise<void> {
@@ -54,10 +54,10 @@ export class MemoryNode implements NodeHandle {
     return this.#setState('running');
   }
 
-  async stop(): Promise<NodeEnd> {
-    const slowStop = new Promise<NodeEnd>((resolve) => (this.release = resolve));
+  async stop(): Promise<NodeStopResult> {
+    const slowStop = new Promise<NodeStopResult>((resolve) => (this.finishStop = resolve));
     this.isStopping = true;
-    const result = this.slowUnits.length === 0 ? endedWell : await slowStop;
+    const result = this.slowUnits.length === 0 ? cleanStop : await slowStop;
     this.isStopping = false;
     await this.#setState('stopped');
     return result;
@@ -67,14 +67,14 @@ export class MemoryNode implements NodeHandle {
     return Promise.resolve(this.slowUnits);
   }
 
-  async reboot(onStopped?: (result: NodeEnd) => void): Promise<void> {
+  async reboot(onStopped?: (result: NodeStopResult) => void): Promise<void> {
     const result = await this.stop();
     onStopped?.(result);
     await this.start();
   }
 
   kill(): Promise<void> {
-    this.release({ killedUnits: [], isKilled: true });
+    this.finishStop({ killedUnits: [], isKilled: true });
     return this.#setState('killed');
   }
 
@@ -102,7 +102,7 @@ export class MemoryNode implements NodeHandle {
     return Promise.resolve();
   }
 
-  inspect(): Promise<NodeFacts> {
+  inspect(): Promise<NodeInfo> {
     const isUp = this.state === 'running' || this.state === 'paused';
     return Promise.resolve({
       state: this.state,
@@ -127,7 +127,7 @@ export class MemoryNode implements NodeHandle {
    * are interpreted.
    */
   #startStore(): string | undefined {
-    const codePath = join(this.devFolder, 'etcd2.mjs');
+    const codePath = join(this.devDir, 'etcd2.mjs');
     this.code = existsSync(codePath) ? readFileSync(codePath, 'utf8') : undefined;
     this.pid += 1;
     const isBroken = this.code?.includes('process.exit(1)') === true;
@@ -139,10 +139,10 @@ export class MemoryNode implements NodeHandle {
 }
 
 /** A fake injector of request faults, whose outcomes the test provides. */
-export class MemoryRequests implements RequestFailures {
-  readonly orders: FailureOrder[] = [];
+export class MemoryRequestFaults implements RequestFaultInjector {
+  readonly specs: RequestFaultSpec[] = [];
   /** Resolves the most recently registered fault with an outcome. */
-  end: (outcome: FailureOutcome) => void = () => undefined;
+  resolveLast: (outcome: RequestFaultOutcome) => void = () => undefined;
   killLeader: KillLeader | undefined;
 
   watch(killLeader: KillLeader): Promise<void> {
@@ -150,13 +150,13 @@ export class MemoryRequests implements RequestFailures {
     return Promise.resolve();
   }
 
-  failNext(spec: FailureOrder): Promise<FailureOutcome> {
-    this.orders.push(spec);
-    return new Promise((resolve) => (this.end = resolve));
+  failNext(spec: RequestFaultSpec): Promise<RequestFaultOutcome> {
+    this.specs.push(spec);
+    return new Promise((resolve) => (this.resolveLast = resolve));
   }
 
   forget(): Promise<void> {
-    this.end({ hit: null, problem: 'undone' });
+    this.resolveLast({ hit: null, problem: 'undone' });
     return Promise.resolve();
   }
 
@@ -167,12 +167,12 @@ export class MemoryRequests implements RequestFailures {
 
 export class MemoryRuntime implements NodeRuntime {
   readonly kind = 'process';
-  readonly requests = new MemoryRequests();
+  readonly requests = new MemoryRequestFaults();
   readonly nodes = new Map<string, MemoryNode>();
   readonly rules = new Map<string, LinkRule>();
   readonly resets: string[] = [];
   /** Links that ignore their rules, to simulate a fault that has no effect. */
-  readonly broken = new Set<string>();
+  readonly ineffectiveLinks = new Set<string>();
   plan: ClusterPlan | undefined;
   closed = false;
   adopted = false;
@@ -219,19 +219,19 @@ export class MemoryRuntime implements NodeRuntime {
     return Promise.resolve();
   }
 
-  setLink(link: LinkName, rule: LinkRule): Promise<void> {
+  setLink(link: DirectedLink, rule: LinkRule): Promise<void> {
     this.rules.set(linkKey(link), rule);
     return Promise.resolve();
   }
 
-  resetLink(link: LinkName): Promise<void> {
+  resetLink(link: DirectedLink): Promise<void> {
     this.resets.push(linkKey(link));
     return Promise.resolve();
   }
 
-  probeLink(link: LinkName): Promise<LinkProbe> {
+  probeLink(link: DirectedLink): Promise<LinkProbe> {
     const rules = [linkKey(link), linkKey({ from: link.to, to: link.from })].map((name) =>
-      this.broken.has(name) ? passRule : this.rules.get(name),
+      this.ineffectiveLinks.has(name) ? passRule : this.rules.get(name),
     );
     const states = [link.from, link.to].map((name) => this.nodes.get(name)?.state);
     if (rules.some((rule) => rule?.refuse === true)) return Promise.resolve('refused');
@@ -251,6 +251,6 @@ export class MemoryRuntime implements NodeRuntime {
   }
 }
 
-function linkKey({ from, to }: LinkName): string {
+function linkKey({ from, to }: DirectedLink): string {
   return `${from}>${to}`;
 }

@@ -1,7 +1,7 @@
 // Builds a `NodeStatus`. By default it is a running central node without a leader.
 import type { NodeStatus } from '../../src/model/status/status.js';
 
-export function node(name: string, overrides: Partial<NodeStatus> = {}): NodeStatus {
+export function nodeStatus(name: string, overrides: Partial<NodeStatus> = {}): NodeStatus {
   return {
     name,
     role: 'central',

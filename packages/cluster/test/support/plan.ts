@@ -9,7 +9,7 @@ import type {
 type Allocation = Parameters<typeof makePlan>[1];
 
 /** By default, the plan has a single central process node. */
-export function planOf(
+export function testPlan(
   spec: Partial<ClusterSpec> = {},
   allocation: Partial<Allocation> = {},
 ): ClusterPlan {
@@ -23,7 +23,7 @@ export function planOf(
  * Returns the cloud-config of a single-member cluster, in which one node can become ready on its
  * own. `extraYaml` is appended.
  */
-export function alone(extraYaml = ''): CloudConfigFile {
+export function singleMemberConfig(extraYaml = ''): CloudConfigFile {
   const text = `#cloud-config
 coreos:
   etcd2:

@@ -8,28 +8,28 @@ import { RecordingLog, uniqueProcessNumber } from '@corral/kit/testing';
 import { onTestFinished } from 'vitest';
 import type { ClusterPlan, NodePlan } from '../../src/model/plan/cluster-plan.js';
 import { findInstallation } from '../../src/model/programs/installation.js';
-import { Refusals } from '../../src/nodes/process/inside/node-holder.js';
-import { authorityFileOf } from '../../src/nodes/process/environment/node-environment.js';
+import { NamespaceSupport } from '../../src/nodes/process/inside/node-holder.js';
+import { caCertPath } from '../../src/nodes/process/environment/node-environment.js';
 import { ProcessNode } from '../../src/nodes/process/node.js';
-import type { NodeHandle, UnitFacts } from '../../src/model/runtime/runtime.js';
+import type { NodeHandle, NodeUnitInfo } from '../../src/model/runtime/runtime.js';
 import { ClusterState } from '../../src/model/home/state.js';
-import { planOf } from './plan.js';
+import { testPlan } from './plan.js';
 
 export type TestNode = {
   readonly node: NodeHandle;
-  readonly refusals: Refusals;
+  readonly refusals: NamespaceSupport;
   readonly root: string;
   readonly home: string;
-  readonly unit: (name: string) => Promise<UnitFacts | undefined>;
+  readonly unit: (name: string) => Promise<NodeUnitInfo | undefined>;
   /** Returns the output of a unit's programs, without the supervisor's own lines. */
   readonly log: (unit: string) => string;
   /** Resolves with the unit's log once it contains `text`. */
-  readonly said: (unit: string, text: string | RegExp) => Promise<string>;
+  readonly waitForLog: (unit: string, text: string | RegExp) => Promise<string>;
 };
 
 export type TestNodeOptions = {
-  readonly refused?: string;
-  readonly files?: (root: string) => void;
+  readonly sandboxError?: string;
+  readonly prepareFiles?: (root: string) => void;
   /** Set to false to simulate a kernel that does not allow overlay file systems. */
   readonly overlays?: boolean;
 };
@@ -56,30 +56,30 @@ export async function startNode(
       return `    - name: ${isFullUnit ? name : `${name}.service`}\n      command: start\n      content: |\n${lines.join('')}`;
     })
     .join('')}`;
-  const planText = JSON.stringify(planOf({ name: 'a' }, { number: 9 }));
+  const planText = JSON.stringify(testPlan({ name: 'a' }, { number: 9 }));
   const plan = JSON.parse(planText.replaceAll('127.9.0.', network)) as ClusterPlan;
   const state = new ClusterState(home, 'a');
   state.writePlan(plan);
-  writeFileSync(authorityFileOf(state.folder), 'certificate\n');
+  writeFileSync(caCertPath(state.dir), 'certificate\n');
   const nodePlan: NodePlan = { ...plan.nodes[0]!, cloudConfig: { file: 'n.yaml', text } };
-  const refusals = new Refusals();
-  refusals.reason = options.refused;
-  options.files?.(state.nodeRoot('n1'));
+  const refusals = new NamespaceSupport();
+  refusals.deniedReason = options.sandboxError;
+  options.prepareFiles?.(state.nodeRoot('n1'));
   const node = new ProcessNode({
     plan,
     node: nodePlan,
     nodes: () => [nodePlan, { ...nodePlan, hostname: 'other', address: `${network}2` }],
-    refusals,
+    namespaceSupport: refusals,
     overlays: options.overlays ?? true,
     root: state.nodeRoot('n1'),
-    logFolder: state.nodeLogs('n1'),
-    clusterFolder: state.folder,
+    logDir: state.nodeLogs('n1'),
+    clusterDir: state.dir,
     programs: findInstallation().programs,
-    stateOfPrograms: () => '',
-    codeOfStore: () => undefined,
+    programsFingerprint: () => '',
+    storeBuildId: () => undefined,
     nodeBinary: process.execPath,
-    machinePath: process.env['PATH'] ?? '',
-    onOrder: () => undefined,
+    hostPath: process.env['PATH'] ?? '',
+    onShutdown: () => undefined,
     discoveryProxy: () => '127.0.0.1:1',
     clock: systemClock,
     logger: new RecordingLog(),
@@ -107,7 +107,7 @@ export async function startNode(
     log,
     unit: async (name) =>
       (await node.inspect()).units.find((unit) => unit.name === `${name}.service`),
-    said: (unit, expected) =>
+    waitForLog: (unit, expected) =>
       poll(
         () => {
           const text = log(unit);
@@ -125,7 +125,7 @@ export async function startNode(
   };
 }
 
-export function until(
+export function waitUntil(
   description: string,
   check: () => boolean | Promise<boolean>,
 ): Promise<unknown> {
@@ -143,7 +143,7 @@ export function oneshot(...commands: readonly string[]): string {
 }
 
 /** Returns the PIDs of the host's processes that have exactly this command line. */
-export function running(commandLine: string): readonly number[] {
+export function findProcesses(commandLine: string): readonly number[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
     .filter((pid) => {
@@ -159,7 +159,7 @@ export function running(commandLine: string): readonly number[] {
 }
 
 /** Returns the PIDs of the host's processes that have something from under `dir` mounted. */
-export function mountsOf(dir: string): readonly string[] {
+export function findProcessesMounting(dir: string): readonly string[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
     .filter((pid) => {

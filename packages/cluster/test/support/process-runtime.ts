@@ -38,10 +38,10 @@ export async function startProcessRuntime(
     logger: new RecordingLog(),
     pid: process.pid,
     nodeBinary: process.execPath,
-    machinePath: '/usr/bin:/bin',
+    hostPath: '/usr/bin:/bin',
     programs: findInstallation().programs,
-    stateOfPrograms: () => '',
-    codeOfStore: () => undefined,
+    programsFingerprint: () => '',
+    storeBuildId: () => undefined,
   });
   await runtime.discovery.start();
   const close = async (): Promise<void> => {

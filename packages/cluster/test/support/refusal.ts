@@ -2,7 +2,7 @@
 import { ClusterError } from '../../src/model/errors.js';
 
 /** Fails the test if `action` does not throw, or throws another kind of error. */
-export function refusalOf(action: () => unknown): ClusterError {
+export function catchClusterError(action: () => unknown): ClusterError {
   try {
     action();
   } catch (error) {

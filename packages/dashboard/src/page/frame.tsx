@@ -3,15 +3,15 @@ import { signal } from '@preact/signals';
 import type { ComponentType } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { ErrorLine } from './common/pieces.js';
-import { standing } from './common/state.js';
-import { refusal } from './orders/give.js';
+import { clusterState } from './common/state.js';
+import { actionError } from './orders/give.js';
 import { Overview } from './overview/overview.js';
-import { Discovery } from './panels/discovery.js';
-import { Keys } from './panels/keys/panel.js';
-import { Locks } from './panels/locks.js';
-import { Logs } from './panels/logs/logs.js';
-import { Units } from './panels/units/units.js';
-import { Verdict } from './verdict/verdict.js';
+import { DiscoveryPanel } from './panels/discovery.js';
+import { KeysPanel } from './panels/keys/panel.js';
+import { LocksPanel } from './panels/locks.js';
+import { LogsPanel } from './panels/logs/logs.js';
+import { UnitsPanel } from './panels/units/units.js';
+import { VerdictBanner } from './verdict/verdict.js';
 
 type View = {
   readonly hash: string;
@@ -24,17 +24,17 @@ const overview: View = { hash: '', title: 'Overview', Content: Overview };
 /** The views in navigation order. The URL fragment selects the view with that `hash`. */
 const views: readonly View[] = [
   overview,
-  { hash: 'keys', title: 'Keys', Content: Keys },
-  { hash: 'logs', title: 'Logs', Content: Logs },
-  { hash: 'units', title: 'Units', Content: Units },
-  { hash: 'locks', title: 'Locks', Content: Locks },
-  { hash: 'discovery', title: 'Discovery', Content: Discovery },
+  { hash: 'keys', title: 'Keys', Content: KeysPanel },
+  { hash: 'logs', title: 'Logs', Content: LogsPanel },
+  { hash: 'units', title: 'Units', Content: UnitsPanel },
+  { hash: 'locks', title: 'Locks', Content: LocksPanel },
+  { hash: 'discovery', title: 'Discovery', Content: DiscoveryPanel },
   { hash: 'cloud-config', title: 'Cloud-config', Content: CloudConfig },
 ];
 
 const currentView = signal(findView(location.hash));
 
-export function Frame() {
+export function Layout() {
   useEffect(() => {
     const onHashChange = (): void => {
       currentView.value = findView(location.hash);
@@ -49,8 +49,8 @@ export function Frame() {
         <Brand />
         <Navigation />
       </header>
-      <Verdict />
-      {currentView.value !== overview && <ErrorLine error={refusal.value} />}
+      <VerdictBanner />
+      {currentView.value !== overview && <ErrorLine error={actionError.value} />}
       <main aria-label={title}>
         <Content />
       </main>
@@ -61,7 +61,7 @@ export function Frame() {
 function Brand() {
   return (
     <p class="brand">
-      <b>Corral</b> {standing.value?.status.name}
+      <b>Corral</b> {clusterState.value?.status.name}
     </p>
   );
 }

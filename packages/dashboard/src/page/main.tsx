@@ -1,17 +1,17 @@
 // The entry point of the web app. It feeds the server's updates into the shared state, and renders
 // the UI from that state.
-import type { ClusterNews } from '@corral/cluster';
+import type { ClusterUpdate } from '@corral/cluster';
 import { effect } from '@preact/signals';
 import { render } from 'preact';
-import type { Standing } from '../server/wire.js';
-import { ask } from './common/ask.js';
-import { follow } from './common/follow.js';
-import { Frame } from './frame.js';
-import { keepSteps } from './orders/steps.js';
-import { events, lost, now, takeNews } from './common/state.js';
+import type { StatusResponse } from '../server/wire.js';
+import { callApi } from './common/ask.js';
+import { subscribe } from './common/follow.js';
+import { Layout } from './frame.js';
+import { persistSteps } from './orders/steps.js';
+import { events, connectionError, now, applyUpdates } from './common/state.js';
 import { tabTitle } from './verdict/verdict.js';
 
-let pendingUpdates: ClusterNews[] = [];
+let pendingUpdates: ClusterUpdate[] = [];
 /** Updates are collected for this long before they are rendered. The delay is too short to notice. */
 const batchDelayMs = 40;
 /**
@@ -28,17 +28,17 @@ function scheduleFlush(previousCount: number, rounds: number): void {
     }
     const updates = pendingUpdates;
     pendingUpdates = [];
-    takeNews(updates);
+    applyUpdates(updates);
   }, batchDelayMs);
 }
 
-follow(() => `api/v1/events?after=${events.value.at(-1)?.id ?? 0}`, {
-  onOpen: () => (lost.value = null),
+subscribe(() => `api/v1/events?after=${events.value.at(-1)?.id ?? 0}`, {
+  onOpen: () => (connectionError.value = null),
   onMessage(json) {
     if (pendingUpdates.length === 0) scheduleFlush(0, 1);
-    pendingUpdates.push(JSON.parse(json) as ClusterNews);
+    pendingUpdates.push(JSON.parse(json) as ClusterUpdate);
   },
-  onLost: (reason) => (lost.value = reason),
+  onDisconnect: (reason) => (connectionError.value = reason),
 });
 
 /** A hidden tab polls the status at this interval, so that its title keeps showing the verdict. */
@@ -49,13 +49,13 @@ const isHidden = (): boolean => document.hidden;
 async function pollWhileHidden(): Promise<void> {
   if (!isHidden()) return;
   try {
-    const response = await ask<Standing>('api/v1/status');
+    const response = await callApi<StatusResponse>('api/v1/status');
     // If the tab became visible during the request, the event stream delivers newer data.
     if (!isHidden()) return;
-    takeNews([{ kind: 'status', ...response }]);
-    lost.value = null;
+    applyUpdates([{ kind: 'status', ...response }]);
+    connectionError.value = null;
   } catch (reason) {
-    if (isHidden()) lost.value = reason;
+    if (isHidden()) connectionError.value = reason;
   }
 }
 
@@ -66,8 +66,8 @@ tick();
 setInterval(tick, 1_000);
 void pollWhileHidden();
 setInterval(() => void pollWhileHidden(), hiddenPollIntervalMs);
-keepSteps(sessionStorage);
+persistSteps(sessionStorage);
 effect(() => {
   document.title = tabTitle.value;
 });
-render(<Frame />, document.body);
+render(<Layout />, document.body);

@@ -4,9 +4,9 @@
 import { Readable } from 'node:stream';
 import type { Clock } from '@corral/kit';
 import type { FastifyReply } from 'fastify';
-import { refusalOf } from './refusals.js';
+import { toErrorResponse } from './refusals.js';
 
-export type Message = {
+export type StreamMessage = {
   readonly data: unknown;
   /** The event ID, which a client uses to resume after a reconnection. */
   readonly id?: number;
@@ -36,11 +36,11 @@ const queuedLengthMax = 4 * 1024 * 1024;
 export function sendEvents(
   reply: FastifyReply,
   { clock, whenFull }: StreamOptions,
-  subscribe: (signal: AbortSignal) => AsyncIterable<Message>,
+  subscribe: (signal: AbortSignal) => AsyncIterable<StreamMessage>,
 ): FastifyReply {
   const controller = new AbortController();
   const queue = new SendQueue();
-  const timer = clock.every(keepAliveIntervalMs, () => queue.comment());
+  const timer = clock.every(keepAliveIntervalMs, () => queue.addKeepAlive());
   reply.raw.once('close', () => {
     timer.cancel();
     controller.abort(new Error('the client disconnected'));
@@ -50,22 +50,22 @@ export function sendEvents(
   return reply
     .type('text/event-stream; charset=utf-8')
     .header('X-Accel-Buffering', 'no')
-    .send(Readable.from(queue.texts(), { objectMode: false }));
+    .send(Readable.from(queue.chunks(), { objectMode: false }));
 }
 
 async function fillQueue(
   queue: SendQueue,
   whenFull: StreamOptions['whenFull'],
-  messages: AsyncIterable<Message>,
+  messages: AsyncIterable<StreamMessage>,
 ): Promise<void> {
   try {
     for await (const message of messages) {
-      if (queue.isFull && whenFull === 'wait') await queue.room();
+      if (queue.isFull && whenFull === 'wait') await queue.waitForDrain();
       if (queue.isFull || queue.hasEnded) break;
       queue.add(message);
     }
   } catch (error) {
-    queue.refuse(error);
+    queue.addError(error);
   }
   queue.end();
 }
@@ -93,25 +93,25 @@ class SendQueue {
   }
 
   /** Resolves when the queue is empty or the stream has ended. */
-  async room(): Promise<void> {
+  async waitForDrain(): Promise<void> {
     if (this.hasEnded) return;
     await new Promise<void>((resolve) => {
       this.#onDrain = resolve;
     });
   }
 
-  add({ data, id, replaces }: Message): void {
+  add({ data, id, replaces }: StreamMessage): void {
     const idLine = id === undefined ? '' : `id: ${id}\n`;
     this.#push(`${idLine}data: ${JSON.stringify(data)}\n\n`, replaces);
   }
 
-  comment(): void {
+  addKeepAlive(): void {
     if (this.#chunks.size === 0) this.#push(':\n\n');
   }
 
-  refuse(error: unknown): void {
+  addError(error: unknown): void {
     if (this.hasEnded) return;
-    this.#push(`event: refusal\ndata: ${JSON.stringify(refusalOf(error).refusal)}\n\n`);
+    this.#push(`event: refusal\ndata: ${JSON.stringify(toErrorResponse(error).body)}\n\n`);
   }
 
   end(): void {
@@ -120,7 +120,7 @@ class SendQueue {
     this.#onDrain();
   }
 
-  async *texts(): AsyncGenerator<string> {
+  async *chunks(): AsyncGenerator<string> {
     for (;;) {
       // A Map iterator also visits entries that are added during the iteration.
       for (const [key, text] of this.#chunks) {

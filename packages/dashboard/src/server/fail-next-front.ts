@@ -3,20 +3,20 @@
 import { request as httpRequest } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream';
-import type { FailureOrder } from '@corral/cluster';
+import type { RequestFaultSpec } from '@corral/cluster';
 import { noSchemaController } from '@corral/kit';
 import fastify from 'fastify';
 import type { FastifyInstance } from 'fastify';
 import { failNextRoutes } from './fail-next.js';
-import { guard, takeEmptyBodies } from './guard.js';
+import { addAccessControl, allowEmptyBodies } from './guard.js';
 import { bodyBytesMax } from './refusals.js';
-import type { Source } from './source.js';
+import type { ClusterSource } from './source.js';
 
 /** Starts the server, and returns a URL to use instead of `page`, which is the URL of the cluster's dashboard. */
-export async function startFailNextFront(options: {
+export async function startFailNextServer(options: {
   readonly page: string;
-  readonly requests: Source['requests'];
-  readonly kinds: readonly FailureOrder['kind'][];
+  readonly requests: ClusterSource['requests'];
+  readonly kinds: readonly RequestFaultSpec['kind'][];
 }): Promise<{ readonly url: string; close(): Promise<void> }> {
   const { requests, kinds } = options;
   const dashboardUrl = new URL(options.page);
@@ -27,8 +27,8 @@ export async function startFailNextFront(options: {
     bodyLimit: bodyBytesMax,
   };
   const app = fastify(settings) as unknown as FastifyInstance;
-  guard(app, { token });
-  takeEmptyBodies(app);
+  addAccessControl(app, { token });
+  allowEmptyBodies(app);
   app.addHook('onRequest', (request, reply, done) => {
     if (request.is404) {
       const { method, url: path, headers } = request.raw;
@@ -57,3 +57,9 @@ export async function startFailNextFront(options: {
   const { port } = app.server.address() as AddressInfo;
   return { url: `http://127.0.0.1:${port}/${token}/`, close: () => app.close() };
 }
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `startFailNextServer`. */
+  startFailNextServer as startFailNextFront,
+};

@@ -1,22 +1,22 @@
 // The `fail-next` routes, which inject a fault into an application's next matching request and
 // report when it was hit. Tests in any language can call them.
-import { requestFailureKinds } from '@corral/cluster';
-import type { FailureOrder } from '@corral/cluster';
+import { supportedRequestFaultKinds } from '@corral/cluster';
+import type { RequestFaultSpec } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
 import type { FastifyInstance } from 'fastify';
-import { count, fieldsOf } from './orders.js';
-import { refuseRequest } from './refusals.js';
-import type { Source } from './source.js';
+import { requireCount, requireObject } from './orders.js';
+import { sendUsageError } from './refusals.js';
+import type { ClusterSource } from './source.js';
 
-type FaultKinds = readonly FailureOrder['kind'][];
+type FaultKinds = readonly RequestFaultSpec['kind'][];
 
 const waitMsMax = 600_000;
 const example = '{"name":"Put /jobs/*","kind":"answer-lost"}';
 
 export function failNextRoutes(
   app: FastifyInstance,
-  { requests }: Pick<Source, 'requests'>,
-  kinds: FaultKinds = requestFailureKinds,
+  { requests }: Pick<ClusterSource, 'requests'>,
+  kinds: FaultKinds = supportedRequestFaultKinds,
 ): void {
   app.post('/api/v1/fail-next', ({ body }) => requests.fail(parseFaultRequest(body, kinds)));
   app.delete('/api/v1/fail-next', async () => {
@@ -32,7 +32,7 @@ export function failNextRoutes(
       ? await requests.look(Number(id), { waitMs, signal: controller.signal })
       : undefined;
     if (fault !== undefined) return fault;
-    return refuseRequest(
+    return sendUsageError(
       reply,
       404,
       `no request fault has the ID ${id}: use the ID that POST fail-next returned`,
@@ -41,8 +41,8 @@ export function failNextRoutes(
 }
 
 /** Validates the body of a POST. Throws a `ClusterError` with code E_CONFIG if it is invalid. */
-function parseFaultRequest(body: unknown, kinds: FaultKinds): FailureOrder {
-  const { name, kind: requestedKind, count: rawCount = 1 } = fieldsOf(body, example);
+function parseFaultRequest(body: unknown, kinds: FaultKinds): RequestFaultSpec {
+  const { name, kind: requestedKind, count: rawCount = 1 } = requireObject(body, example);
   if (typeof name !== 'string' || name === '') {
     throw new ClusterError('E_CONFIG', `"name" must be a request name, as in ${example}`);
   }
@@ -50,7 +50,7 @@ function parseFaultRequest(body: unknown, kinds: FaultKinds): FailureOrder {
   if (kind === undefined) {
     throw new ClusterError('E_CONFIG', `"kind" must be one of ${kinds.join(', ')}`);
   }
-  const faultRequest = { name, kind, count: count('count', rawCount) };
+  const faultRequest = { name, kind, count: requireCount('count', rawCount) };
   if (faultRequest.count > 0) return faultRequest;
   throw new ClusterError('E_CONFIG', '"count" must be 1 or more: 1 is the next request');
 }

@@ -5,11 +5,11 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { checkHostAndOrigin } from '@corral/kit';
 import { securityHeaders } from '@corral/validator';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import { refuse, refuseRequest } from './refusals.js';
+import { sendError, sendUsageError } from './refusals.js';
 
 const safeMethods = ['GET', 'HEAD'];
 
-export function guard(
+export function addAccessControl(
   app: FastifyInstance,
   {
     token,
@@ -28,7 +28,7 @@ export function guard(
     const rejection =
       checkHostAndOrigin(request.headers, allowedHosts, getAdvice) ?? checkFetchSite(request);
     if (rejection !== undefined) {
-      await refuseRequest(reply, 403, rejection);
+      await sendUsageError(reply, 403, rejection);
       return;
     }
     const [, requestToken = ''] = request.url.split(/[/?]/, 2);
@@ -36,18 +36,18 @@ export function guard(
     if (timingSafeEqual(digest(requestToken), expectedDigest)) return;
     if (request.headers.accept?.includes('text/html') === true) {
       await reply.code(404).type('text/plain; charset=utf-8').send(`${staleUrlMessage}\n`);
-    } else await refuseRequest(reply, 404, staleUrlMessage, [remedy]);
+    } else await sendUsageError(reply, 404, staleUrlMessage, [remedy]);
   });
   app.setNotFoundHandler((request, reply) => {
     const path = request.url.replace(/^\/[^/?]*|\?.*/g, '');
     const message = `unknown route ${request.method} ${path}: api/v1/openapi.json lists all routes`;
-    return refuseRequest(reply, 404, message);
+    return sendUsageError(reply, 404, message);
   });
-  app.setErrorHandler((error, _request, reply) => refuse(reply, error));
+  app.setErrorHandler((error, _request, reply) => sendError(reply, error));
 }
 
 /** Ignores the content type of a request without a body, since many clients set one anyway. */
-export function takeEmptyBodies(app: FastifyInstance): void {
+export function allowEmptyBodies(app: FastifyInstance): void {
   app.addHook('onRequest', ({ headers }, _reply, done) => {
     const { 'content-length': length = '0', 'transfer-encoding': encoding } = headers;
     if (length === '0' && encoding === undefined) delete headers['content-type'];

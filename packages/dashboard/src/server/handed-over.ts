@@ -1,20 +1,20 @@
 // Serves connections that the parent process passes over IPC. The server never listens itself.
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
-import type { PageIdle } from '@corral/cluster';
+import type { DashboardIdleMessage } from '@corral/cluster';
 import type { Clock, Timer } from '@corral/kit';
 
 /** The subset of `process` that is used here. */
 export type ParentChannel = {
   on(event: 'message', listener: (message: unknown, handle: unknown) => void): unknown;
-  readonly send?: ((message: PageIdle) => unknown) | undefined;
+  readonly send?: ((message: DashboardIdleMessage) => unknown) | undefined;
 };
 
 /**
  * Hands each incoming connection to `server`. After `idleMs` without an open connection, reports
  * the number of connections received so far to the parent.
  */
-export function serveHandedOver(
+export function serveParentConnections(
   server: Server,
   parent: ParentChannel,
   { clock, idleMs }: { readonly clock: Clock; readonly idleMs: number },

@@ -3,7 +3,7 @@ import { request as httpRequest } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { Source } from './source.js';
+import type { ClusterSource } from './source.js';
 
 /** The only request headers that a member needs. */
 const forwardedHeaders = [
@@ -16,7 +16,7 @@ const forwardedHeaders = [
 /** Hop-by-hop headers, which apply to a single connection and are not forwarded. */
 const hopByHopHeaders = ['connection', 'keep-alive', 'transfer-encoding'];
 
-export function keyRoutes(app: FastifyInstance, source: Source): void {
+export function keyRoutes(app: FastifyInstance, source: ClusterSource): void {
   app.register((scope, _options, done) => {
     // Leave the body unparsed, so that it can be streamed to the member.
     scope.removeAllContentTypeParsers();
@@ -33,7 +33,7 @@ export function keyRoutes(app: FastifyInstance, source: Source): void {
 }
 
 async function forward(
-  source: Source,
+  source: ClusterSource,
   root: string,
   request: FastifyRequest,
   reply: FastifyReply,
@@ -67,7 +67,7 @@ async function forward(
  * Returns the client URLs of the running nodes. The leader comes first, because it needs no other
  * member to respond, and the workers' proxies come last.
  */
-async function listEndpoints(source: Source): Promise<readonly string[]> {
+async function listEndpoints(source: ClusterSource): Promise<readonly string[]> {
   const { nodes, leader } = await source.status({ units: false });
   const priority = ({ name, role }: (typeof nodes)[number]): number =>
     name === leader ? 0 : role === 'central' ? 1 : 2;

@@ -5,11 +5,11 @@ import { ClusterError } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { FastifyInstance } from 'fastify';
 import { sendEvents } from './event-stream.js';
-import type { Message } from './event-stream.js';
-import type { Source } from './source.js';
+import type { StreamMessage } from './event-stream.js';
+import type { ClusterSource } from './source.js';
 
 type LogContext = {
-  readonly source: Source;
+  readonly source: ClusterSource;
   readonly clock: Clock;
   readonly environment: UnitLogsOptions['environment'];
 };
@@ -31,7 +31,7 @@ async function* streamLines(
   options: UnitLogsOptions,
   { source, clock }: LogContext,
   signal: AbortSignal,
-): AsyncGenerator<Message> {
+): AsyncGenerator<StreamMessage> {
   const { since = '' } = options;
   const logs = new UnitLogs(source, options);
   try {
@@ -53,7 +53,7 @@ async function* streamLines(
 }
 
 /** Picks the public fields. Journal lines have further fields that only the journal reader uses. */
-function toMessage({ node, text, time }: LogLine): Message {
+function toMessage({ node, text, time }: LogLine): StreamMessage {
   return { data: { node, text, time } };
 }
 

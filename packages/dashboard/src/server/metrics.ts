@@ -1,18 +1,18 @@
 // The Prometheus endpoint. It merges the metrics of all nodes and adds two cluster-wide metrics.
 // See "Exposition formats" in the Prometheus documentation, text format 0.0.4.
 import type { NodeStatus } from '@corral/cluster';
-import { lastIdOf } from '@corral/cluster/words';
+import { highestEventId } from '@corral/cluster/words';
 import { DurationHistogram, exponentialBuckets, renderMetricFamily } from '@corral/kit';
 import type { FastifyInstance } from 'fastify';
-import type { Source } from './source.js';
+import type { ClusterSource } from './source.js';
 
 const requestTimeoutMs = 1_000;
 
-export function metricRoutes(app: FastifyInstance, source: Source): void {
+export function metricRoutes(app: FastifyInstance, source: ClusterSource): void {
   const failovers = new FailoverHistogram(source);
   app.get('/metrics', async (_request, reply) => {
     const { nodes } = await source.status({ units: false });
-    const [members] = await Promise.all([Promise.all(nodes.map(scrapeNode)), failovers.learn()]);
+    const [members] = await Promise.all([Promise.all(nodes.map(scrapeNode)), failovers.update()]);
     const lines = [
       '# HELP corral_node_up Whether the node is running.',
       ...renderMetricFamily('corral_node_up', 'gauge', nodes.map(toUpSample)),
@@ -46,22 +46,22 @@ async function scrapeNode({
 
 /** A histogram of the time without a leader, for each leader change in the daemon's event history. */
 class FailoverHistogram {
-  readonly #source: Source;
+  readonly #source: ClusterSource;
   readonly #durations = new DurationHistogram(
     exponentialBuckets(0.01, 12),
     'corral_failover_seconds',
   );
   #lastEventId = 0;
 
-  constructor(source: Source) {
+  constructor(source: ClusterSource) {
     this.#source = source;
   }
 
-  async learn(): Promise<void> {
+  async update(): Promise<void> {
     const { events } = await this.#source.events(this.#lastEventId);
     // Filter again, because a concurrent scrape may have counted these events during the await.
     const newEvents = events.filter(({ id }) => id > this.#lastEventId);
-    this.#lastEventId = lastIdOf(newEvents, this.#lastEventId);
+    this.#lastEventId = highestEventId(newEvents, this.#lastEventId);
     for (const event of newEvents) {
       if (event.kind === 'election' && event.waitedMs !== null) this.#durations.add(event.waitedMs);
     }
@@ -75,7 +75,7 @@ class FailoverHistogram {
   }
 }
 
-type MetricFamily = { head: Map<string, string>; samples: string[] };
+type MetricFamily = { metadata: Map<string, string>; samples: string[] };
 
 export type NodeMetrics = { readonly node: string; readonly text: string };
 
@@ -86,7 +86,7 @@ export type NodeMetrics = { readonly node: string; readonly text: string };
 export function mergeMetrics(members: readonly NodeMetrics[]): readonly string[] {
   const families = new Map<string, MetricFamily>();
   const getFamily = (name: string): MetricFamily => {
-    const family = families.get(name) ?? { head: new Map<string, string>(), samples: [] };
+    const family = families.get(name) ?? { metadata: new Map<string, string>(), samples: [] };
     families.set(name, family);
     return family;
   };
@@ -97,7 +97,7 @@ export function mergeMetrics(members: readonly NodeMetrics[]): readonly string[]
       const [, kind, familyName] = /^# (HELP|TYPE) ([\w:]+) /.exec(line) ?? [];
       if (kind !== undefined && familyName !== undefined) {
         currentFamily = familyName;
-        const { head: metadata } = getFamily(familyName);
+        const { metadata } = getFamily(familyName);
         if (!metadata.has(kind)) metadata.set(kind, line);
         continue;
       }
@@ -112,7 +112,7 @@ export function mergeMetrics(members: readonly NodeMetrics[]): readonly string[]
       );
     }
   }
-  return [...families.values()].flatMap(({ head: metadata, samples }) => [
+  return [...families.values()].flatMap(({ metadata, samples }) => [
     ...['HELP', 'TYPE'].flatMap((kind) => metadata.get(kind) ?? []),
     ...samples,
   ]);

@@ -1,15 +1,15 @@
 // The status route and the event stream.
-import type { ClusterNews } from '@corral/cluster';
+import type { ClusterUpdate } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import type { Standing } from './wire.js';
+import type { StatusResponse } from './wire.js';
 import { sendEvents } from './event-stream.js';
-import type { Message } from './event-stream.js';
-import type { Source } from './source.js';
+import type { StreamMessage } from './event-stream.js';
+import type { ClusterSource } from './source.js';
 
-export function newsRoutes(app: FastifyInstance, source: Source, clock: Clock): void {
-  app.get('/api/v1/status', () => standing(source));
+export function statusRoutes(app: FastifyInstance, source: ClusterSource, clock: Clock): void {
+  app.get('/api/v1/status', () => readStatus(source));
   app.get('/api/v1/events', (request, reply) => {
     const after = parseLastEventId(request);
     // The daemon's stream cannot be paused, so a slow client is disconnected.
@@ -18,12 +18,12 @@ export function newsRoutes(app: FastifyInstance, source: Source, clock: Clock): 
   });
 }
 
-export async function standing(source: Source): Promise<Standing> {
+export async function readStatus(source: ClusterSource): Promise<StatusResponse> {
   const [status, faults] = await Promise.all([source.status(), source.faults()]);
   return { status, faults };
 }
 
-async function* toMessages(updates: AsyncIterable<ClusterNews>): AsyncGenerator<Message> {
+async function* toMessages(updates: AsyncIterable<ClusterUpdate>): AsyncGenerator<StreamMessage> {
   for await (const update of updates) {
     if (update.kind === 'event') yield { data: update, id: update.resume ?? update.event.id };
     else

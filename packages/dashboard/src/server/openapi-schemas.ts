@@ -1,12 +1,12 @@
 // JSON Schemas for the HTTP API, mirroring the types in wire.ts. They allow additional fields,
 // which later versions may add.
-import { requestFailureKinds } from '@corral/cluster';
+import { supportedRequestFaultKinds } from '@corral/cluster';
 import {
   linkFaultKinds,
   linkFaults,
-  measures,
+  faultParameters,
   nodeFaultKinds,
-  wholeFaultKinds,
+  clusterFaultKinds,
 } from '@corral/trials/faults';
 
 type Schema = Readonly<Record<string, unknown>>;
@@ -39,8 +39,8 @@ const kind = (...values: readonly string[]): Schema => ({ enum: values });
 const links = { ...list(ref('Link')), minItems: 1 };
 
 /** Returns the schema property for one of a link fault's numeric parameters, such as its delay. */
-function toMeasureProperty(name: keyof typeof measures): readonly [string, Schema] {
-  const { isOptional, max } = measures[name];
+function toMeasureProperty(name: keyof typeof faultParameters): readonly [string, Schema] {
+  const { isOptional, max } = faultParameters[name];
   const schema = max === undefined ? nonNegativeNumber : { ...nonNegativeNumber, maximum: max };
   return [isOptional === true ? `${name}?` : name, schema];
 }
@@ -122,7 +122,7 @@ export const schemas: Readonly<Record<string, Schema>> = {
   FaultSpec: {
     oneOf: [
       objectSchema({ kind: kind(...nodeFaultKinds), node: string }),
-      objectSchema({ kind: kind(...wholeFaultKinds) }),
+      objectSchema({ kind: kind(...clusterFaultKinds) }),
       ...linkFaultKinds.map((name) => {
         const amounts = Object.fromEntries(linkFaults[name].measures.map(toMeasureProperty));
         return objectSchema({ kind: kind(name), links, ...amounts });
@@ -154,7 +154,7 @@ export const schemas: Readonly<Record<string, Schema>> = {
       description:
         'The request name, as `corral try` prints it. `*` matches any text: `Put /jobs/*`.',
     },
-    kind: { enum: requestFailureKinds },
+    kind: { enum: supportedRequestFaultKinds },
     'count?': {
       ...integer,
       minimum: 1,
@@ -165,7 +165,7 @@ export const schemas: Readonly<Record<string, Schema>> = {
     ...objectSchema({
       id: integer,
       name: string,
-      kind: { enum: requestFailureKinds },
+      kind: { enum: supportedRequestFaultKinds },
       count: integer,
       hit: {
         ...orNull(objectSchema({ request: string, answer: orNull(string) })),

@@ -2,24 +2,24 @@
 // here.
 import type { HealTarget, NodeAction } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
-import { readFault } from '@corral/trials';
+import { parseFault } from '@corral/trials';
 import type { FastifyInstance } from 'fastify';
-import type { FaultOrder } from './wire.js';
-import { standing } from './news.js';
-import type { Source } from './source.js';
+import type { FaultRequest } from './wire.js';
+import { readStatus } from './news.js';
+import type { ClusterSource } from './source.js';
 
 type Fields = Readonly<Record<string, unknown>>;
 
 const actions: readonly NodeAction[] = ['start', 'stop', 'restart', 'reboot'];
 
-export function orderRoutes(app: FastifyInstance, source: Source): void {
+export function actionRoutes(app: FastifyInstance, source: ClusterSource): void {
   app.post('/api/v1/faults', async ({ body }) => {
     const { spec, ...options } = parseFaultRequest(body);
     return (await source.inject(spec, options)) ?? null;
   });
   app.post('/api/v1/heal', async ({ body }) => {
     await source.heal(parseHealTarget(body));
-    return standing(source);
+    return readStatus(source);
   });
   app.post('/api/v1/nodes/:name/:action', async ({ params }) => {
     const { name, action: requestedAction } = params as {
@@ -34,36 +34,36 @@ export function orderRoutes(app: FastifyInstance, source: Source): void {
       );
     }
     await source.act(name, action);
-    return standing(source);
+    return readStatus(source);
   });
 }
 
-function parseFaultRequest(body: unknown): FaultOrder {
-  const { spec, forMs } = fieldsOf(body, '{"spec":{"kind":"kill","node":"n1"},"forMs":5000}');
+function parseFaultRequest(body: unknown): FaultRequest {
+  const { spec, forMs } = requireObject(body, '{"spec":{"kind":"kill","node":"n1"},"forMs":5000}');
   return {
-    spec: readFault(spec),
-    ...(forMs === undefined ? {} : { forMs: count('forMs', forMs) }),
+    spec: parseFault(spec),
+    ...(forMs === undefined ? {} : { forMs: requireCount('forMs', forMs) }),
   };
 }
 
 /** Parses the body of a heal request. A request without a body heals all faults. */
 function parseHealTarget(body: unknown): HealTarget {
   if (body === undefined || body === null) return {};
-  const { id, node } = fieldsOf(body, '{"id":1}, {"node":"n1"} or {}');
+  const { id, node } = requireObject(body, '{"id":1}, {"node":"n1"} or {}');
   if (node !== undefined && typeof node !== 'string')
     throw invalidFieldError('node', 'a node name');
   return {
-    ...(id === undefined ? {} : { id: count('id', id) }),
+    ...(id === undefined ? {} : { id: requireCount('id', id) }),
     ...(node === undefined ? {} : { node }),
   };
 }
 
-export function fieldsOf(body: unknown, example: string): Fields {
+export function requireObject(body: unknown, example: string): Fields {
   if (typeof body === 'object' && body !== null && !Array.isArray(body)) return body as Fields;
   throw new ClusterError('E_CONFIG', `the request body must be a JSON object, such as ${example}`);
 }
 
-export function count(name: string, value: unknown): number {
+export function requireCount(name: string, value: unknown): number {
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
   throw invalidFieldError(name, 'a non-negative integer');
 }

@@ -6,11 +6,11 @@ import type { Clock } from '@corral/kit';
 import { LocksmithError, RebootLock, listLockGroups } from '@corral/locksmith';
 import type { FastifyInstance } from 'fastify';
 import type { Discovery, Locks } from './wire.js';
-import type { Source } from './source.js';
+import type { ClusterSource } from './source.js';
 
 const requestTimeoutMs = 1_000;
 
-export function panelRoutes(app: FastifyInstance, source: Source, clock: Clock): void {
+export function panelRoutes(app: FastifyInstance, source: ClusterSource, clock: Clock): void {
   app.get('/api/v1/fleet', async () => {
     const status = await source.fleet().status();
     return status.nodes.length + status.units.length === 0 ? null : status;
@@ -19,7 +19,7 @@ export function panelRoutes(app: FastifyInstance, source: Source, clock: Clock):
   app.get('/api/v1/discovery', async () => (await readDiscovery(source)) ?? null);
 }
 
-async function readLocks(source: Source, clock: Clock): Promise<Locks> {
+async function readLocks(source: ClusterSource, clock: Clock): Promise<Locks> {
   const etcd = await source.client({ role: 'central', timeoutMs: requestTimeoutMs });
   try {
     const groups = await listLockGroups(etcd);
@@ -42,7 +42,7 @@ async function readLocks(source: Source, clock: Clock): Promise<Locks> {
 async function readLock(
   group: string,
   lock: RebootLock,
-  nodes: Source['plan']['nodes'],
+  nodes: ClusterSource['plan']['nodes'],
 ): Promise<Locks[number]> {
   try {
     const { max, holders, problem = null } = await lock.status();
@@ -64,7 +64,7 @@ async function readLock(
 }
 
 /** Returns undefined if the cluster was bootstrapped without a discovery token. */
-async function readDiscovery(source: Source): Promise<Discovery | undefined> {
+async function readDiscovery(source: ClusterSource): Promise<Discovery | undefined> {
   const { discovery: service } = await source.status({ units: false });
   if (service === null) return undefined;
   const { url, token, size } = service;

@@ -2,7 +2,7 @@
 import { ClusterError, describeLimit, errorMessage } from '@corral/kit';
 import type { ClusterErrorCode, Remedy } from '@corral/kit';
 import type { FastifyError, FastifyReply } from 'fastify';
-import type { Refusal } from './wire.js';
+import type { ErrorResponse } from './wire.js';
 
 /** The size limit for JSON bodies. Key requests are streamed to a member, which has its own limit. */
 export const bodyBytesMax = 2 * 1024 * 1024;
@@ -21,10 +21,13 @@ const statusByErrorCode: Partial<Readonly<Record<ClusterErrorCode, number>>> = {
   E_TIMEOUT: 504,
 };
 
-export function refusalOf(error: unknown): { readonly status: number; readonly refusal: Refusal } {
+export function toErrorResponse(error: unknown): {
+  readonly status: number;
+  readonly body: ErrorResponse;
+} {
   if (error instanceof ClusterError) {
     const { code: id, message, remedies } = error;
-    return { status: statusByErrorCode[id] ?? 500, refusal: { id, message, remedies } };
+    return { status: statusByErrorCode[id] ?? 500, body: { id, message, remedies } };
   }
   // Other errors normally come from Fastify, for example for a body that is too large or not JSON.
   const { statusCode: status = 500 } = error as Partial<FastifyError>;
@@ -33,20 +36,20 @@ export function refusalOf(error: unknown): { readonly status: number; readonly r
     status === 413
       ? `the request body is larger than the limit of ${describeLimit(bodyBytesMax)}`
       : errorMessage(error);
-  return { status, refusal: { id, message, remedies: [] } };
+  return { status, body: { id, message, remedies: [] } };
 }
 
-export function refuse(reply: FastifyReply, error: unknown): FastifyReply {
-  const { status, refusal: body } = refusalOf(error);
+export function sendError(reply: FastifyReply, error: unknown): FastifyReply {
+  const { status, body } = toErrorResponse(error);
   return reply.code(status).send(body);
 }
 
 /** Rejects a request that is forbidden or names something that does not exist. */
-export function refuseRequest(
+export function sendUsageError(
   reply: FastifyReply,
   status: 403 | 404,
   message: string,
   remedies: readonly Remedy[] = [],
 ): FastifyReply {
-  return reply.code(status).send({ id: 'E_USAGE', message, remedies } satisfies Refusal);
+  return reply.code(status).send({ id: 'E_USAGE', message, remedies } satisfies ErrorResponse);
 }

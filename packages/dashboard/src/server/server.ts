@@ -8,19 +8,19 @@ import fastify from 'fastify';
 import type { FastifyInstance, RouteOptions } from 'fastify';
 import { page } from '#page';
 import { failNextRoutes } from './fail-next.js';
-import { guard, takeEmptyBodies } from './guard.js';
+import { addAccessControl, allowEmptyBodies } from './guard.js';
 import { keyRoutes } from './keys.js';
 import { logRoutes } from './logs.js';
 import { metricRoutes } from './metrics.js';
-import { newsRoutes } from './news.js';
+import { statusRoutes } from './news.js';
 import { openapiRoutes } from './openapi.js';
-import { orderRoutes } from './orders.js';
+import { actionRoutes } from './orders.js';
 import { panelRoutes } from './panels.js';
 import { bodyBytesMax } from './refusals.js';
-import type { Source } from './source.js';
+import type { ClusterSource } from './source.js';
 
 export type DashboardOptions = {
-  readonly source: Source;
+  readonly source: ClusterSource;
   /** The access token, which may contain letters, digits, `-` and `_`. */
   readonly token: string;
   /**
@@ -53,7 +53,7 @@ export async function startDashboard(
   options: DashboardOptions & { readonly host?: string; readonly port?: number },
 ): Promise<RunningDashboard> {
   const { token, host = '127.0.0.1', port = 0 } = options;
-  const app = dashboardServer(options);
+  const app = createDashboardServer(options);
   await app.listen({ host, port });
   const { port: boundPort } = app.server.address() as AddressInfo;
   return {
@@ -66,7 +66,7 @@ export async function startDashboard(
  * Creates the server without listening. It can serve requests once its `ready()` resolves.
  * `onRoute` is called for every registered route.
  */
-export function dashboardServer(
+export function createDashboardServer(
   options: DashboardOptions,
   onRoute: (route: RouteOptions) => void = () => undefined,
 ): FastifyInstance {
@@ -81,8 +81,8 @@ export function dashboardServer(
   // which JSON requires.
   app.removeContentTypeParser('text/plain');
   app.addHook('onRoute', onRoute);
-  guard(app, options);
-  takeEmptyBodies(app);
+  addAccessControl(app, options);
+  allowEmptyBodies(app);
   app.get('/:token', (_request, reply) => reply.redirect(`/${token}/`, 308));
   app.register(
     (scope, _options, done) => {
@@ -92,8 +92,8 @@ export function dashboardServer(
           .header('Content-Security-Policy', contentSecurityPolicy)
           .send(page.html),
       );
-      newsRoutes(scope, source, clock);
-      orderRoutes(scope, source);
+      statusRoutes(scope, source, clock);
+      actionRoutes(scope, source);
       failNextRoutes(scope, source);
       keyRoutes(scope, source);
       logRoutes(scope, { source, clock, environment });

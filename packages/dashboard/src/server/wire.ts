@@ -25,18 +25,18 @@ import type { ClusterStatus } from '@corral/cluster';
 import type { FaultRecord, FaultSpec } from '@corral/trials';
 
 /** The cluster's status and its active faults. The OpenAPI schema is named `StatusResponse`. */
-export type Standing = {
+export type StatusResponse = {
   readonly status: ClusterStatus;
   readonly faults: readonly FaultRecord[];
 };
 
-export type FaultOrder = {
+export type FaultRequest = {
   readonly spec: FaultSpec;
   /** Heal the fault automatically after this many milliseconds. */
   readonly forMs?: number;
 };
 
-export type Refusal = {
+export type ErrorResponse = {
   /** The error code that the CLI also prints, such as E_UNKNOWN_NODE. */
   readonly id: string;
   readonly message: string;

@@ -8,7 +8,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { startDashboard } from '../../src/index.js';
 import type { RunningDashboard } from '../../src/index.js';
 import { FakeSource } from '../support/fake-source.js';
-import { giveLongPast, longPastTerm } from '../support/long-past.js';
+import { addLongHistory, longHistoryLastTerm } from '../support/long-past.js';
 
 describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () => {
   let browser: Browser;
@@ -24,7 +24,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
   afterAll(() => browser.close());
   beforeEach(async () => {
     source = new FakeSource();
-    source.at = Date.now() - 10_000;
+    source.now = Date.now() - 10_000;
     server = await startDashboard({ source, token: 'fake', port: 0 });
     page = await openDashboard();
   });
@@ -123,7 +123,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
   it('injects faults on client links when the cluster has client proxies', async () => {
     expect(await node('client').count()).toBe(0);
     const { nodes } = await source.status();
-    source.change({
+    source.updateStatus({
       nodes: nodes.map((member) => ({ ...member, doorUrls: [`http://${member.name}`] })),
     });
     await node('client').hover();
@@ -200,12 +200,12 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
         what: `${count} watchers`,
         timeoutMs: 10_000,
       });
-    source.tell({ kind: 'rollout', text: 'seen' });
+    source.emit({ kind: 'rollout', text: 'seen' });
     await eventEntry('seen').waitFor();
     await setHidden(true);
     await waitForWatchers(0);
-    for (const text of ['forgotten', 'remembered']) source.tell({ kind: 'rollout', text });
-    source.told.splice(0, 2);
+    for (const text of ['forgotten', 'remembered']) source.emit({ kind: 'rollout', text });
+    source.history.splice(0, 2);
     await setHidden(false);
 
     await eventEntry('remembered').waitFor();
@@ -233,7 +233,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     await button('Heal all').click();
     await verdict('Healthy').waitFor();
 
-    expect(source.told.filter(({ kind }) => kind === 'fault')).toHaveLength(1);
+    expect(source.history.filter(({ kind }) => kind === 'fault')).toHaveLength(1);
   });
 
   it('clears the selection when the selected node leaves the cluster', async () => {
@@ -241,14 +241,14 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     await page.getByLabel('Link from w2 to').selectOption('n1');
     await page.getByRole('heading', { name: 'w2 ⇄ n1' }).waitFor();
     const { nodes } = await source.status();
-    source.change({ nodes: nodes.filter(({ name }) => name !== 'w2') });
+    source.updateStatus({ nodes: nodes.filter(({ name }) => name !== 'w2') });
 
     await button('Kill the leader').waitFor();
   });
 
   it('escapes HTML in event text', async () => {
     const markup = '<img src=x onerror="document.title=1">';
-    source.tell({ kind: 'rollout', text: markup });
+    source.emit({ kind: 'rollout', text: markup });
 
     await eventEntry(markup).waitFor();
     expect(await page.locator('img').count()).toBe(0);
@@ -279,12 +279,12 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
 
   it('uses little CPU per update with 60 nodes and 10,000 events', async () => {
     source = new FakeSource({ central: 5, workers: 55 });
-    giveLongPast(source, Date.now());
+    addLongHistory(source, Date.now());
     await page.goto('about:blank');
     await server.close();
     server = await startDashboard({ source, token: 'fake', port: 0 });
     await page.goto(server.url);
-    await eventEntry(`n1 became leader, term ${longPastTerm}`).waitFor();
+    await eventEntry(`n1 became leader, term ${longHistoryLastTerm}`).waitFor();
     await button('All').click();
     const devtools = await page.context().newCDPSession(page);
     // Measure CPU time, which other processes on the machine do not inflate.
@@ -297,10 +297,10 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     const startMs = await cpuTimeMs();
     const rounds = 10;
     for (let round = 0; round < rounds; round += 1) {
-      source.rates({ writesPerSecond: round, writeMs: { p50: 1, p99: 4 } });
-      source.change({ tolerates: round });
-      source.at = Date.now();
-      source.tell({ kind: 'rollout', text: `round ${round}` });
+      source.emitRates({ writesPerSecond: round, writeMs: { p50: 1, p99: 4 } });
+      source.updateStatus({ tolerates: round });
+      source.now = Date.now();
+      source.emit({ kind: 'rollout', text: `round ${round}` });
       await eventEntry(`round ${round}`).waitFor();
     }
     const cpuMsPerRound = ((await cpuTimeMs()) - startMs) / rounds;

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { linksBetween } from '@corral/trials';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { commandOf } from '../../src/page/orders/command.js';
-import type { Order } from '../../src/page/orders/order.js';
+import { formatCommand } from '../../src/page/orders/command.js';
+import type { UserAction } from '../../src/page/orders/order.js';
 
 const link = { from: 'n1', to: 'n3' };
-const cases: readonly (readonly [Order, string])[] = [
+const cases: readonly (readonly [UserAction, string])[] = [
   [{ kind: 'fault', spec: { kind: 'kill', node: 'n2' } }, 'fault kill n2'],
   [
     { kind: 'fault', spec: { kind: 'pause', node: 'n2' }, forMs: 1_500 },
@@ -45,13 +45,13 @@ const cases: readonly (readonly [Order, string])[] = [
 
 describe('formatCommand', () => {
   it.each(cases)('formats the command for %j', (action, args) => {
-    expect(commandOf(action, 'default')).toBe(`corral ${args}`);
-    expect(commandOf(action, 'demo')).toBe(`corral ${args} -n demo`);
+    expect(formatCommand(action, 'default')).toBe(`corral ${args}`);
+    expect(formatCommand(action, 'demo')).toBe(`corral ${args} -n demo`);
   });
 
   it('joins two commands to slow a link in both directions', () => {
     const spec = { kind: 'slow', links: linksBetween(['n1'], ['n2']), delayMs: 80, jitterMs: 0 };
-    expect(commandOf({ kind: 'fault', spec } as Order, 'default')).toBe(
+    expect(formatCommand({ kind: 'fault', spec } as UserAction, 'default')).toBe(
       'corral fault slow n1:n2 --delay 80ms && corral fault slow n2:n1 --delay 80ms',
     );
   });
@@ -63,7 +63,7 @@ describe('formatCommand', () => {
     const name = '@corral/cli';
     const { runCommand } = (await import(name)) as { runCommand: RunCommand };
     for (const [action] of cases) {
-      const [, ...args] = commandOf(action, 'none').split(' ');
+      const [, ...args] = formatCommand(action, 'none').split(' ');
       let output = '';
       const appendOutput = (text: string) => (output += text);
       const code = await runCommand(args, {

@@ -2,8 +2,8 @@
 import { linksBetween } from '@corral/trials';
 import type { Fault, FaultRecord } from '@corral/trials';
 import { describe, expect, it } from 'vitest';
-import { layoutOf } from '../../src/page/picture/layout.js';
-import { brokenLinks } from '../../src/page/picture/links.js';
+import { computeLayout } from '../../src/page/picture/layout.js';
+import { findFaultyLinks } from '../../src/page/picture/links.js';
 
 const createNames = (letter: string, count: number): readonly string[] =>
   Array.from({ length: count }, (_, i) => `${letter}${i + 1}`);
@@ -20,7 +20,7 @@ describe('computeLayout', () => {
   ])(
     'keeps %i central nodes and %i workers apart in a width of %i pixels',
     (central, workers, width) => {
-      const { height, places: positions } = layoutOf(
+      const { height, positions } = computeLayout(
         createNames('n', central),
         createNames('w', workers),
         width,
@@ -52,7 +52,7 @@ describe('findFaultyLinks', () => {
 
   it('merges both directions into one link when they have the same fault', () => {
     const cut = { kind: 'cut', links: linksBetween(['n2'], ['n1', 'n3']) } as const;
-    const links = brokenLinks(toRecords(cut), []);
+    const links = findFaultyLinks(toRecords(cut), []);
 
     expect(links.map(({ from, to, isMutual }) => [from, to, isMutual])).toEqual([
       ['n1', 'n2', true],
@@ -61,7 +61,7 @@ describe('findFaultyLinks', () => {
   });
 
   it('shows a no-leader fault as cuts between all central nodes', () => {
-    const links = brokenLinks(toRecords({ kind: 'no-leader' }), ['n1', 'n2', 'n3']);
+    const links = findFaultyLinks(toRecords({ kind: 'no-leader' }), ['n1', 'n2', 'n3']);
 
     expect(links.map(({ from, to, kind }) => `${from}-${to} ${kind}`)).toEqual([
       'n1-n2 cut',
@@ -73,7 +73,9 @@ describe('findFaultyLinks', () => {
   it('keeps directions with different faults apart, and shows the worse fault', () => {
     const oneWay = { kind: 'cut', links: [{ from: 'n2', to: 'n1' }] } as const;
     const describeLinks = (...specs: readonly Fault[]): readonly string[] =>
-      brokenLinks(toRecords(...specs), []).map((link) => `${link.from}>${link.to} ${link.words}`);
+      findFaultyLinks(toRecords(...specs), []).map(
+        (link) => `${link.from}>${link.to} ${link.description}`,
+      );
 
     expect(describeLinks(slow, oneWay)).toEqual(['n1>n2 slow, 80 ms', 'n2>n1 cut']);
     expect(describeLinks({ ...oneWay, links: slow.links }, slow)).toEqual(['n1>n2 cut']);

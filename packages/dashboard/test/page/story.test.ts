@@ -1,17 +1,17 @@
 // Tests the dashboard's descriptions of faults, elections and cluster health.
-import type { ClusterEvent, ElectionStep, Happening } from '@corral/cluster';
+import type { ClusterEvent, ElectionStep, ClusterEventData } from '@corral/cluster';
 import { linksBetween } from '@corral/trials';
 import type { Fault, FaultRecord } from '@corral/trials';
 import { describe, expect, it } from 'vitest';
-import { headlineOf } from '../../src/page/words/condition.js';
-import { faultTitle, titleOf } from '@corral/cluster/words';
-import { storyOf } from '../../src/page/words/story.js';
-import { statusOf } from './support/status.js';
+import { buildHeadline } from '../../src/page/words/condition.js';
+import { formatFaultLabel, formatEventTitle } from '@corral/cluster/words';
+import { describeElection } from '../../src/page/words/story.js';
+import { createStatus } from './support/status.js';
 
 type Election = Extract<ClusterEvent, { readonly kind: 'election' }>;
 
 function createEvents(
-  ...entries: readonly (readonly [at: number, Happening])[]
+  ...entries: readonly (readonly [at: number, ClusterEventData])[]
 ): readonly ClusterEvent[] {
   return entries.map(([at, eventData], index) => ({ ...eventData, id: 100 + index, at }));
 }
@@ -23,7 +23,7 @@ const steps: readonly ElectionStep[] = [
   { at: 1_027, node: 'n3', did: 'voted', about: 'n1' },
   { at: 1_033, node: 'n1', did: 'won' },
 ];
-const election: Happening = {
+const election: ClusterEventData = {
   kind: 'election',
   term: 8,
   leader: 'n1',
@@ -32,7 +32,7 @@ const election: Happening = {
   steps,
 };
 const describeLast = (events: readonly ClusterEvent[]): string =>
-  storyOf(events.at(-1) as Election, events);
+  describeElection(events.at(-1) as Election, events);
 
 describe('describeElection', () => {
   it('names the cause, the candidate, the voters and the write delay', () => {
@@ -74,7 +74,7 @@ describe('describeElection', () => {
   it('describes competing candidates and repeated campaigns', () => {
     const campaign = (at: number, node: string): ElectionStep => ({ at, node, did: 'stood' });
     const vote: ElectionStep = { at: 10, node: 'n3', did: 'voted', about: 'n1' };
-    const contested: Happening = {
+    const contested: ClusterEventData = {
       ...election,
       steps: [campaign(1, 'n3'), campaign(2, 'n1'), campaign(9, 'n1'), vote],
     };
@@ -85,7 +85,7 @@ describe('describeElection', () => {
   });
 
   it('omits details that were not recorded', () => {
-    const sparseElection: Happening = { ...election, waitedMs: null, steps: [] };
+    const sparseElection: ClusterEventData = { ...election, waitedMs: null, steps: [] };
 
     expect(describeLast(createEvents([1_033, sparseElection]))).toBe('n1 became leader in term 8.');
     expect(describeLast(createEvents([1_033, { ...sparseElection, before: null }]))).toBe(
@@ -111,14 +111,14 @@ describe('fault descriptions', () => {
     ],
     [{ kind: 'discovery' }, 'discovery service down', 'The discovery service was taken down'],
   ])('gives %j a title and a sentence', (spec, title, description) => {
-    expect(faultTitle(spec)).toBe(title);
+    expect(formatFaultLabel(spec)).toBe(title);
     const [event] = createEvents([1, { kind: 'fault', fault: 1, spec }]);
-    expect(titleOf(event!)).toBe(description);
+    expect(formatEventTitle(event!)).toBe(description);
   });
 });
 
 describe('buildHeadline', () => {
-  const healthy = statusOf({ central: 3 });
+  const healthy = createStatus({ central: 3 });
   const since = '2026-01-01T00:00:00Z';
   const kill = (id: number, node: string): FaultRecord => ({
     id,
@@ -131,7 +131,7 @@ describe('buildHeadline', () => {
       names.includes(node.name) ? { ...node, state: 'killed' as const, raft: null } : node,
     );
   const headline = (...[status, faults = []]: Parameters<typeof toStatusResponse>): string => {
-    const { title, rest: suffix } = headlineOf(
+    const { title, suffix } = buildHeadline(
       toStatusResponse(status, faults),
       Date.parse(since) + 12_000,
     );

@@ -6,14 +6,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { linksBetween } from '@corral/trials';
 import { expect, it, onTestFinished } from 'vitest';
-import type { Moment, Step } from '../../src/page/orders/steps.js';
-import { testFileName, testFileOf } from '../../src/page/record/test-file.js';
-import { statusOf } from './support/status.js';
+import type { StepContext, Step } from '../../src/page/orders/steps.js';
+import { testFileName, generateTestFile } from '../../src/page/record/test-file.js';
+import { createStatus } from './support/status.js';
 
 it('generates a test that passes on a real cluster', { timeout: 120_000 }, () => {
-  const healthy: Moment = { leader: 'n1', state: 'healthy' };
-  const degraded: Moment = { leader: 'n1', state: 'degraded' };
-  const n2Leads: Moment = { leader: 'n2', state: 'degraded' };
+  const healthy: StepContext = { leader: 'n1', state: 'healthy' };
+  const degraded: StepContext = { leader: 'n1', state: 'degraded' };
+  const n2Leads: StepContext = { leader: 'n2', state: 'degraded' };
   const cut = { kind: 'cut', links: linksBetween(['n2'], ['n3']) } as const;
   const recorded: readonly Omit<Step, 'at'>[] = [
     { order: { kind: 'fault', spec: cut }, before: healthy, fault: 1 },
@@ -29,7 +29,10 @@ it('generates a test that passes on a real cluster', { timeout: 120_000 }, () =>
   const steps = recorded.map((step) => ({ ...step, at: 0 }));
   const dir = mkdtempSync(join(tmpdir(), 'corral-by-hand-'));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
-  writeFileSync(join(dir, testFileName), testFileOf(statusOf({ central: 3 }), steps, n2Leads));
+  writeFileSync(
+    join(dir, testFileName),
+    generateTestFile(createStatus({ central: 3 }), steps, n2Leads),
+  );
   const { resolve } = createRequire(import.meta.url);
   const alias = { 'corral/vitest': resolve('@corral/cluster/vitest') };
   const config = `export default ${JSON.stringify({ resolve: { alias } })};\n`;

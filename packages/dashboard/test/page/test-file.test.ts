@@ -1,14 +1,18 @@
 // Tests the source code that is generated from recorded actions.
 import { linksBetween } from '@corral/trials';
 import { expect, it } from 'vitest';
-import type { Order } from '../../src/page/orders/order.js';
-import type { Moment, Step } from '../../src/page/orders/steps.js';
-import { testFileOf } from '../../src/page/record/test-file.js';
-import { statusOf } from './support/status.js';
+import type { UserAction } from '../../src/page/orders/order.js';
+import type { StepContext, Step } from '../../src/page/orders/steps.js';
+import { generateTestFile } from '../../src/page/record/test-file.js';
+import { createStatus } from './support/status.js';
 
-const n1Leads: Moment = { leader: 'n1', state: 'healthy' };
-const degraded: Moment = { leader: 'n1', state: 'degraded' };
-const createStep = (action: Order, before: Moment, fault: number | null = null): Step => ({
+const n1Leads: StepContext = { leader: 'n1', state: 'healthy' };
+const degraded: StepContext = { leader: 'n1', state: 'degraded' };
+const createStep = (
+  action: UserAction,
+  before: StepContext,
+  fault: number | null = null,
+): Step => ({
   order: action,
   before,
   fault,
@@ -20,7 +24,10 @@ it('targets the current leader and waits for the recorded cluster states', () =>
     createStep({ kind: 'fault', spec: { kind: 'kill', node: 'n1' } }, n1Leads, 1),
     createStep({ kind: 'heal', target: { id: 1 } }, { leader: 'n2', state: 'degraded' }),
   ];
-  const text = testFileOf(statusOf({ central: 3 }), steps, { leader: 'n2', state: 'healthy' });
+  const text = generateTestFile(createStatus({ central: 3 }), steps, {
+    leader: 'n2',
+    state: 'healthy',
+  });
 
   expect(text).toMatchInlineSnapshot(`
     "// Replays the actions recorded in the dashboard of the cluster "demo" while a workload runs.
@@ -63,8 +70,8 @@ it('refers to central nodes by role and to workers by name', () => {
       2,
     ),
   ];
-  const status = statusOf({ central: 3, workers: 1 });
-  const text = testFileOf(status, steps, {
+  const status = createStatus({ central: 3, workers: 1 });
+  const text = generateTestFile(status, steps, {
     leader: null,
     state: 'no-quorum',
   });
@@ -112,7 +119,7 @@ it("keeps a fault's duration, and skips healing a fault injected elsewhere", () 
     createStep({ kind: 'fault', spec: { kind: 'no-leader' }, forMs: 5_000 }, n1Leads, 1),
     createStep({ kind: 'heal', target: { id: 9 } }, n1Leads),
   ];
-  const text = testFileOf(statusOf({ central: 3 }), steps, n1Leads);
+  const text = generateTestFile(createStatus({ central: 3 }), steps, n1Leads);
 
   expect(text).toContain('\n  await cluster.loseLeader({ forMs: 5_000 });\n');
   expect(text).toContain(

@@ -1,12 +1,12 @@
 // Tests the timeline's lanes, their layout as boxes, and the time range.
-import type { ClusterEvent, Happening } from '@corral/cluster';
+import type { ClusterEvent, ClusterEventData } from '@corral/cluster';
 import { describe, expect, it } from 'vitest';
-import { boxesOf, lanesOf, withSteps } from '../../src/page/timeline/lanes.js';
-import type { Item } from '../../src/page/timeline/lanes.js';
-import { moved, ticksOf, zoomed } from '../../src/page/timeline/stretch.js';
+import { layOutBoxes, buildLanes, addElectionLanes } from '../../src/page/timeline/lanes.js';
+import type { LaneItem } from '../../src/page/timeline/lanes.js';
+import { panRange, computeTicks, zoomRange } from '../../src/page/timeline/stretch.js';
 
 let events: ClusterEvent[] = [];
-const addEvent = (timestamp: number, eventData: Happening): void => {
+const addEvent = (timestamp: number, eventData: ClusterEventData): void => {
   events = [...events, { ...eventData, id: events.length + 1, at: timestamp }];
 };
 const kill = (node: string) => ({ kind: 'kill', node }) as const;
@@ -34,7 +34,7 @@ describe('buildLanes', () => {
   addEvent(200, { kind: 'healed', fault: 1, spec: kill('n1') });
   addEvent(300, { kind: 'fault', fault: 3, spec: kill('n1') });
   addEvent(310, { kind: 'order', node: 'w1', action: 'restart' });
-  const lanes = lanesOf(events, { inForce: [2], hasLeader: true });
+  const lanes = buildLanes(events, { activeFaultIds: [2], hasLeader: true });
   const spans = (lane: number, layer = 0): readonly string[] =>
     lanes[lane]?.layers[layer]?.map(({ text, from, to }) => `${text} ${from}-${to}`) ?? [];
 
@@ -44,7 +44,7 @@ describe('buildLanes', () => {
   });
 
   it('shows an open-ended gap while there is no leader', () => {
-    const [leaderLane] = lanesOf(events, { inForce: [2], hasLeader: false });
+    const [leaderLane] = buildLanes(events, { activeFaultIds: [2], hasLeader: false });
     const gap = leaderLane?.layers[1]?.at(-1);
     expect(gap).toMatchObject({ text: 'writes are waiting', from: 310, to: Infinity });
   });
@@ -52,7 +52,10 @@ describe('buildLanes', () => {
   it('starts the gap only after a stop fault has completed', () => {
     const spec = { kind: 'stop', node: 'n2' } as const;
     const stopFault = { kind: 'fault', fault: 4, spec, id: 99, at: 400, tookMs: 200 } as const;
-    const [leaderLane] = lanesOf([...events, stopFault], { inForce: [4], hasLeader: false });
+    const [leaderLane] = buildLanes([...events, stopFault], {
+      activeFaultIds: [4],
+      hasLeader: false,
+    });
     expect(leaderLane?.layers[1]?.at(-1)).toMatchObject({ text: 'writes are waiting', from: 600 });
   });
 
@@ -65,7 +68,7 @@ describe('buildLanes', () => {
 
   it('adds lanes with election steps only when zoomed in', () => {
     const titles = (to: number) =>
-      withSteps(lanes, events, { from: 0, to }).map(({ title }) => title);
+      addElectionLanes(lanes, events, { from: 0, to }).map(({ title }) => title);
 
     expect(titles(1_000)).toEqual(['Leader', 'n2', 'Faults', '', 'Changes']);
     expect(titles(100_000)).toEqual(['Leader', 'Faults', '', 'Changes']);
@@ -73,15 +76,15 @@ describe('buildLanes', () => {
 });
 
 describe('layOutBoxes', () => {
-  const createItem = (from: number, to = from): Item => ({
+  const createItem = (from: number, to = from): LaneItem => ({
     from,
     to,
-    look: 'fault',
+    kind: 'fault',
     text: '',
-    event: from,
+    eventId: from,
   });
-  const layOut = (items: readonly Item[]) =>
-    boxesOf(items, { from: 1_000, to: 2_000 }, { width: 500, now: 1_800 }).map(
+  const layOut = (items: readonly LaneItem[]) =>
+    layOutBoxes(items, { from: 1_000, to: 2_000 }, { width: 500, now: 1_800 }).map(
       ({ x, width, count }) => [x, width, count],
     );
 
@@ -120,14 +123,14 @@ describe('layOutBoxes', () => {
 
 describe('time range', () => {
   it('zooms around an anchor and pans by a fraction', () => {
-    expect(zoomed({ from: 0, to: 1_000 }, 0.5, 0.25)).toEqual({ from: 125, to: 625 });
-    expect(moved({ from: 0, to: 1_000 }, -0.5)).toEqual({ from: -500, to: 500 });
+    expect(zoomRange({ from: 0, to: 1_000 }, 0.5, 0.25)).toEqual({ from: 125, to: 625 });
+    expect(panRange({ from: 0, to: 1_000 }, -0.5)).toEqual({ from: -500, to: 500 });
   });
 
   it('places ticks at round times, more precisely for shorter ranges', () => {
     const from = new Date(2026, 0, 1, 12, 0, 0, 250).getTime();
     const tickLabels = (length: number) =>
-      ticksOf({ from, to: from + length }, 400).map(({ text }) => text);
+      computeTicks({ from, to: from + length }, 400).map(({ text }) => text);
 
     expect(tickLabels(200)).toEqual([
       '12:00:00.250',

@@ -1,12 +1,12 @@
 // Tests the event stream: its messages, resuming after a reconnection, and slow clients.
-import type { ClusterNews } from '@corral/cluster';
+import type { ClusterUpdate } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
 import { ManualClock, rawFetch } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { startDashboard } from '../../src/index.js';
 import type { RunningDashboard } from '../../src/index.js';
 import { FakeSource } from '../support/fake-source.js';
-import { nextOf, readEvents } from '../support/read-events.js';
+import { nextEvent, readEvents } from '../support/read-events.js';
 
 const source = new FakeSource();
 const clock = new ManualClock();
@@ -29,14 +29,14 @@ const waitForWatchers = (watchers: number) =>
 it('sends the current status first, then events and status changes', async () => {
   const events = readEvents(url);
 
-  expect(await nextOf(events)).toMatchObject({
+  expect(await nextEvent(events)).toMatchObject({
     id: undefined,
     type: 'message',
     data: { kind: 'status', status: { leader: 'n1' }, faults: [] },
   });
 
   await source.inject({ kind: 'kill', node: 'n1' });
-  const received = [await nextOf(events), await nextOf(events), await nextOf(events)];
+  const received = [await nextEvent(events), await nextEvent(events), await nextEvent(events)];
   expect(received).toMatchObject([
     { id: '1', data: { kind: 'event', event: { id: 1, kind: 'fault', fault: 1 } } },
     { id: undefined, data: { kind: 'status', status: { leader: 'n2' } } },
@@ -52,9 +52,9 @@ it.each([
   ['Last-Event-ID, which overrides the query string', '?after=0', { 'last-event-id': '1' }],
 ])('resumes after the event ID in %s', async (_label, query, headers) => {
   const events = readEvents(`${url}${query}`, headers);
-  await nextOf(events);
+  await nextEvent(events);
 
-  expect(await nextOf(events)).toMatchObject({ id: '2' });
+  expect(await nextEvent(events)).toMatchObject({ id: '2' });
   await events.return();
 });
 
@@ -67,19 +67,19 @@ it('rejects an event ID that is not a number', async () => {
 
 it('sends a keep-alive comment every 15 seconds', async () => {
   const events = readEvents(url);
-  await nextOf(events);
+  await nextEvent(events);
   await clock.advance(15_000);
 
-  expect(await nextOf(events)).toMatchObject({ type: 'comment' });
+  expect(await nextEvent(events)).toMatchObject({ type: 'comment' });
   await events.return();
 });
 
 it('sends the error as the last message when the daemon exits', async () => {
   const events = readEvents(url);
-  await nextOf(events);
-  source.end();
+  await nextEvent(events);
+  source.stopDaemon();
 
-  expect(await nextOf(events)).toMatchObject({ type: 'refusal', data: { id: 'E_KEEPER_GONE' } });
+  expect(await nextEvent(events)).toMatchObject({ type: 'refusal', data: { id: 'E_KEEPER_GONE' } });
   expect(await events.next()).toMatchObject({ done: true });
 });
 
@@ -88,19 +88,19 @@ it('coalesces status updates for a slow client but delivers every event', async 
   const largeServer = await startDashboard({ source: largeSource, token: 'secret', clock });
   onTestFinished(() => largeServer.close());
   const events = readEvents(`${largeServer.url}api/v1/events`);
-  await nextOf(events);
+  await nextEvent(events);
   const rounds = 2_000;
   for (let round = 1; round <= rounds; round += 1) {
-    largeSource.change({ timings: { total: round, steps: [] } });
-    if (round % 100 === 0) largeSource.tell({ kind: 'rollout', text: `round ${round}` });
+    largeSource.updateStatus({ timings: { total: round, steps: [] } });
+    if (round % 100 === 0) largeSource.emit({ kind: 'rollout', text: `round ${round}` });
     // Yield to the event loop, so that the server can write.
     await new Promise(setImmediate);
   }
 
-  const updates: ClusterNews[] = [];
-  const isLast = (update: ClusterNews | undefined) =>
+  const updates: ClusterUpdate[] = [];
+  const isLast = (update: ClusterUpdate | undefined) =>
     update?.kind === 'event' && update.event.id === rounds / 100;
-  while (!isLast(updates.at(-1))) updates.push((await nextOf(events)).data as ClusterNews);
+  while (!isLast(updates.at(-1))) updates.push((await nextEvent(events)).data as ClusterUpdate);
   await events.return();
 
   expect(updates.filter(({ kind }) => kind === 'status').length).toBeLessThan(rounds / 2);

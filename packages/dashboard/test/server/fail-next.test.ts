@@ -3,7 +3,7 @@ import { rawFetch } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { startDashboard } from '../../src/index.js';
 import type { RunningDashboard } from '../../src/index.js';
-import { startFailNextFront } from '../../src/server/fail-next-front.js';
+import { startFailNextServer } from '../../src/server/fail-next-front.js';
 import { FakeSource } from '../support/fake-source.js';
 
 const source = new FakeSource();
@@ -59,7 +59,7 @@ it.each([
 
 it('rejects a body over 2 MiB on both servers, naming the limit', async () => {
   const { requests } = source;
-  const failNextServer = await startFailNextFront({
+  const failNextServer = await startFailNextServer({
     page: server.url,
     requests,
     kinds: ['answer-lost'],

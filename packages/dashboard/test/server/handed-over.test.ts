@@ -4,13 +4,13 @@ import { createServer } from 'node:http';
 import { Duplex } from 'node:stream';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { serveHandedOver } from '../../src/server/handed-over.js';
+import { serveParentConnections } from '../../src/server/handed-over.js';
 
 class FakeParent extends EventEmitter<{ message: [unknown, unknown] }> {
-  readonly told: unknown[] = [];
+  readonly sentMessages: unknown[] = [];
 
   send(message: unknown): void {
-    this.told.push(message);
+    this.sentMessages.push(message);
   }
 }
 
@@ -20,24 +20,24 @@ const createIdleSocket = () =>
 it('reports the connection count after each minute without an open connection', async () => {
   const parent = new FakeParent();
   const clock = new ManualClock();
-  serveHandedOver(createServer(), parent, { clock, idleMs: 60_000 });
+  serveParentConnections(createServer(), parent, { clock, idleMs: 60_000 });
 
   await clock.advance(59_000);
   const socket = createIdleSocket();
   parent.emit('message', 'connection', socket);
   await clock.advance(600_000);
-  expect(parent.told).toEqual([]);
+  expect(parent.sentMessages).toEqual([]);
 
   socket.destroy();
   await clock.advance(59_000);
   // A connection that was closed in transit arrives without a handle.
   parent.emit('message', 'connection', undefined);
   await clock.advance(59_000);
-  expect(parent.told).toEqual([]);
+  expect(parent.sentMessages).toEqual([]);
 
   await clock.advance(1_000);
-  expect(parent.told).toEqual([{ idleAfter: 2 }]);
+  expect(parent.sentMessages).toEqual([{ idleAfter: 2 }]);
 
   await clock.advance(60_000);
-  expect(parent.told).toEqual([{ idleAfter: 2 }, { idleAfter: 2 }]);
+  expect(parent.sentMessages).toEqual([{ idleAfter: 2 }, { idleAfter: 2 }]);
 });

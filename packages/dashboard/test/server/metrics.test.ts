@@ -72,9 +72,9 @@ it('counts a failover whose cause has a higher event ID', async () => {
   const server = await startDashboard({ source, token: 'secret' });
   onTestFinished(() => server.close());
   await source.inject({ kind: 'kill', node: 'n1' });
-  const election = source.told.find(({ kind }) => kind === 'election')!;
-  const cause = { ...source.told[0]!, id: election.id + 1 };
-  source.told.splice(0, Infinity, cause, election);
+  const election = source.history.find(({ kind }) => kind === 'election')!;
+  const cause = { ...source.history[0]!, id: election.id + 1 };
+  source.history.splice(0, Infinity, cause, election);
 
   const { body } = await rawFetch(`${server.url}metrics`);
 

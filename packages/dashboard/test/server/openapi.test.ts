@@ -4,7 +4,7 @@ import type { RouteOptions } from 'fastify';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { startDashboard } from '../../src/index.js';
 import type { RunningDashboard } from '../../src/index.js';
-import { dashboardServer } from '../../src/server/server.js';
+import { createDashboardServer } from '../../src/server/server.js';
 import { rawFetch } from '@corral/kit/testing';
 import { FakeSource } from '../support/fake-source.js';
 import { addStore } from '../support/fake-store.js';
@@ -43,7 +43,7 @@ afterAll(async () => {
 
 it('documents exactly the routes that the server has', async () => {
   const routes: RouteOptions[] = [];
-  const app = dashboardServer({ source, token: 'secret' }, (route) => routes.push(route));
+  const app = createDashboardServer({ source, token: 'secret' }, (route) => routes.push(route));
   await app.ready();
   await app.close();
 
@@ -88,9 +88,9 @@ it('has schemas that match the real responses', async () => {
   expectValid('Locks', await get('locks'));
   expectValid('Discovery', await get('discovery'));
   expectValid('Refusal', await get('nothing'));
-  for (const event of source.told) expectValid('ClusterNews', { kind: 'event', event });
-  expect(source.told.map(({ kind }) => kind)).toContain('election');
+  for (const event of source.history) expectValid('ClusterNews', { kind: 'event', event });
+  expect(source.history.map(({ kind }) => kind)).toContain('election');
 
-  const invalidUpdate = { kind: 'event', event: { ...source.told[0], fault: 'one' } };
+  const invalidUpdate = { kind: 'event', event: { ...source.history[0], fault: 'one' } };
   expect(ajv.validate({ $ref: 'api#/components/schemas/ClusterNews' }, invalidUpdate)).toBe(false);
 });

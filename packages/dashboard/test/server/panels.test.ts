@@ -7,7 +7,7 @@ import { startDashboard } from '../../src/index.js';
 import type { RunningDashboard } from '../../src/index.js';
 import { FakeSource } from '../support/fake-source.js';
 import { addStore } from '../support/fake-store.js';
-import { nextOf, readEvents } from '../support/read-events.js';
+import { nextEvent, readEvents } from '../support/read-events.js';
 
 const source = new FakeSource();
 const formHeaders = { 'content-type': 'application/x-www-form-urlencoded' };
@@ -113,10 +113,10 @@ describe('logs route', () => {
 
   it('follows the log of one node', async () => {
     const events = readEvents(apiUrl('logs?node=n2&follow=1'));
-    expect(await nextOf(events)).toMatchObject({ data: line('n2', 1) });
+    expect(await nextEvent(events)).toMatchObject({ data: line('n2', 1) });
     source.logLines.push(line('n1', 4), line('n2', 5));
 
-    expect(await nextOf(events)).toMatchObject({ data: line('n2', 5) });
+    expect(await nextEvent(events)).toMatchObject({ data: line('n2', 5) });
     await events.return();
   });
 

@@ -4,10 +4,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
-import type { ClusterEvent, ClusterNews } from '@corral/cluster';
+import type { ClusterEvent, ClusterUpdate } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { Discovery, Standing } from '../../src/index.js';
+import type { Discovery, StatusResponse } from '../../src/index.js';
 import { rawFetch } from '@corral/kit/testing';
 import { readEvents } from '../support/read-events.js';
 
@@ -32,8 +32,8 @@ afterAll(async () => {
   rmSync(home, { recursive: true });
 });
 
-const getStatus = async (): Promise<Standing> =>
-  JSON.parse((await rawFetch(`${url}api/v1/status`)).body) as Standing;
+const getStatus = async (): Promise<StatusResponse> =>
+  JSON.parse((await rawFetch(`${url}api/v1/status`)).body) as StatusResponse;
 
 async function post(path: string, payload: unknown): Promise<unknown> {
   const headers = { 'content-type': 'application/json' };
@@ -50,7 +50,7 @@ async function eventsUntil(
 ): Promise<readonly ClusterEvent[]> {
   const events: ClusterEvent[] = [];
   for await (const { id, data } of readEvents(`${url}api/v1/events?after=${after}`)) {
-    const update = data as ClusterNews;
+    const update = data as ClusterUpdate;
     if (update.kind !== 'event') continue;
     expect(id).toBe(String(update.event.id));
     events.push(update.event);
@@ -83,7 +83,7 @@ it('kills and heals the leader, and loses no events across reconnections', async
   expect(untilFault.at(-1)).toMatchObject({ kind: 'fault', fault: 1, spec });
   expect(untilElection.at(-1)).toMatchObject({ kind: 'election', before: leader });
 
-  const healed = (await post('heal', {})) as Standing;
+  const healed = (await post('heal', {})) as StatusResponse;
   expect(healed.faults).toEqual([]);
   const isHealthy = async () => ((await getStatus()).status.state === 'healthy' ? true : undefined);
   await poll(isHealthy, { clock: systemClock, what: 'a healthy cluster', timeoutMs: 20_000 });

@@ -33,7 +33,7 @@ export function fakeNode(name: string, role: NodeStatus['role'], index: number):
  * The leader stays as long as it can reach a majority. Otherwise the first node that can reach a
  * majority takes over.
  */
-export function settledNodes(
+export function applyFaults(
   previous: Pick<ClusterStatus, 'nodes' | 'leader'>,
   faults: readonly FaultRecord[],
 ): ClusterHealth {

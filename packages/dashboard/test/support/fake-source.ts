@@ -3,57 +3,57 @@
 import type {
   ClientOptions,
   ClusterEvent,
-  ClusterNews,
+  ClusterUpdate,
   ClusterPlan,
   ClusterStatus,
   Fault,
   FaultRecord,
   FleetStatus,
-  Happening,
+  ClusterEventData,
   HealTarget,
   LogLine,
-  NextFailure,
+  RequestFaultStatus,
   NodeAccess,
   NodeAction,
   NodeStatus,
-  Past,
-  Rates,
+  EventHistory,
+  WriteRates,
   WatchOptions,
 } from '@corral/cluster';
 import { EtcdClient } from '@corral/etcd-client';
 import { ClusterError } from '@corral/kit';
-import { nodesOf } from '@corral/trials/faults';
-import type { Source } from '../../src/index.js';
-import { fakeNode, settledNodes } from './fake-nodes.js';
+import { getAffectedNodes } from '@corral/trials/faults';
+import type { ClusterSource } from '../../src/index.js';
+import { fakeNode, applyFaults } from './fake-nodes.js';
 
 const startedAt = Date.parse('2026-01-01T12:00:00Z');
 
-export class FakeSource implements Source {
+export class FakeSource implements ClusterSource {
   readonly name = 'fake';
   readonly plan: ClusterPlan;
   /**
    * All emitted events, like the daemon's history. A test may remove the oldest ones, but must
    * leave at least one.
    */
-  readonly told: ClusterEvent[] = [];
+  readonly history: ClusterEvent[] = [];
   /** The log lines of all nodes. Readers also receive lines that are appended later. */
   readonly logLines: LogLine[] = [];
   fleetStatus: FleetStatus = { nodes: [], units: [] };
   /** The timestamp of the next event, in Unix milliseconds. */
-  at = startedAt;
+  now = startedAt;
   /** All request faults by ID, both pending and finished. */
-  readonly failures = new Map<number, NextFailure>();
-  readonly requests: Source['requests'] = {
+  readonly requestFaults = new Map<number, RequestFaultStatus>();
+  readonly requests: ClusterSource['requests'] = {
     fail: (request) => {
-      const id = this.failures.size + 1;
+      const id = this.requestFaults.size + 1;
       const requestFault = { id, ...request, hit: null, problem: null, unwatched: 0 };
-      this.failures.set(id, requestFault);
+      this.requestFaults.set(id, requestFault);
       return Promise.resolve(requestFault);
     },
-    look: (id) => Promise.resolve(this.failures.get(id)),
+    look: (id) => Promise.resolve(this.requestFaults.get(id)),
     forget: () => {
-      for (const [id, requestFault] of this.failures) {
-        this.failures.set(id, { ...requestFault, problem: 'undone' });
+      for (const [id, requestFault] of this.requestFaults) {
+        this.requestFaults.set(id, { ...requestFault, problem: 'undone' });
       }
       return Promise.resolve();
     },
@@ -61,7 +61,7 @@ export class FakeSource implements Source {
   #status: ClusterStatus;
   #faults: readonly FaultRecord[] = [];
   #lastFaultId = 0;
-  readonly #listeners = new Set<(update: ClusterNews | Error) => void>();
+  readonly #listeners = new Set<(update: ClusterUpdate | Error) => void>();
 
   constructor({ central = 3, workers = 2 } = {}) {
     const nodes = Array.from({ length: central + workers }, (_, index) =>
@@ -75,7 +75,7 @@ export class FakeSource implements Source {
       name: this.name,
       runtime: 'process',
       discovery: null,
-      ...settledNodes({ nodes, leader: 'n1' }, []),
+      ...applyFaults({ nodes, leader: 'n1' }, []),
       timings: { total: 1_200, steps: [] },
     };
   }
@@ -97,17 +97,17 @@ export class FakeSource implements Source {
     spec: Fault,
     { forMs = 0 }: { readonly forMs?: number } = {},
   ): Promise<FaultRecord | undefined> {
-    for (const name of nodesOf(spec)) this.#findNode(name);
+    for (const name of getAffectedNodes(spec)) this.#findNode(name);
     if (spec.kind === 'reset') {
-      this.tell({ kind: 'fault', fault: null, spec });
+      this.emit({ kind: 'fault', fault: null, spec });
       return undefined;
     }
     const id = (this.#lastFaultId += 1);
-    const since = new Date(this.at).toISOString();
-    const until = forMs === 0 ? null : new Date(this.at + forMs).toISOString();
+    const since = new Date(this.now).toISOString();
+    const until = forMs === 0 ? null : new Date(this.now + forMs).toISOString();
     const record = { id, spec, since, until };
     this.#faults = [...this.#faults, record];
-    this.tell({ kind: 'fault', fault: id, spec });
+    this.emit({ kind: 'fault', fault: id, spec });
     this.#recomputeStatus();
     return Promise.resolve(record);
   }
@@ -115,10 +115,10 @@ export class FakeSource implements Source {
   heal({ id, node }: HealTarget = {}): Promise<ClusterStatus> {
     const matches = (fault: FaultRecord): boolean =>
       (id === undefined || fault.id === id) &&
-      (node === undefined || nodesOf(fault.spec).includes(node));
+      (node === undefined || getAffectedNodes(fault.spec).includes(node));
     const healed = this.#faults.filter(matches);
     this.#faults = this.#faults.filter((fault) => !healed.includes(fault));
-    for (const fault of healed) this.tell({ kind: 'healed', fault: fault.id, spec: fault.spec });
+    for (const fault of healed) this.emit({ kind: 'healed', fault: fault.id, spec: fault.spec });
     this.#recomputeStatus();
     return this.status();
   }
@@ -130,21 +130,21 @@ export class FakeSource implements Source {
     } as const;
     const nodes = this.#status.nodes.map((node) => (node.name === name ? updatedNode : node));
     this.#status = { ...this.#status, nodes };
-    this.tell({ kind: 'order', node: name, action });
+    this.emit({ kind: 'order', node: name, action });
     this.#recomputeStatus();
     return this.status();
   }
 
   async *watch({ after, signal }: WatchOptions = {}) {
-    const queue: (ClusterNews | Error)[] = [{ kind: 'status', ...this.#snapshot() }];
-    const backlog = after === undefined ? [] : this.told.filter(({ id }) => id > after);
-    const firstId = this.told[0]?.id ?? 1;
+    const queue: (ClusterUpdate | Error)[] = [{ kind: 'status', ...this.#snapshot() }];
+    const backlog = after === undefined ? [] : this.history.filter(({ id }) => id > after);
+    const firstId = this.history[0]?.id ?? 1;
     if (after !== undefined && after > 0 && after < firstId - 1) {
       queue.push({ kind: 'missed', first: firstId });
     }
     queue.push(...backlog.map((event) => ({ kind: 'event', event }) as const));
     let wake = (): void => undefined;
-    const listener = (update: ClusterNews | Error): void => {
+    const listener = (update: ClusterUpdate | Error): void => {
       queue.push(update);
       wake();
     };
@@ -164,8 +164,8 @@ export class FakeSource implements Source {
     }
   }
 
-  events(after = 0): Promise<Past> {
-    const events = this.told.filter(({ id }) => id > after);
+  events(after = 0): Promise<EventHistory> {
+    const events = this.history.filter(({ id }) => id > after);
     return Promise.resolve({ events, isWhole: true });
   }
 
@@ -180,7 +180,9 @@ export class FakeSource implements Source {
 
   /** Points every node's client URL at `url`. */
   useStore(url: string): void {
-    this.change({ nodes: this.#status.nodes.map((node) => ({ ...node, clientUrls: [url] })) });
+    this.updateStatus({
+      nodes: this.#status.nodes.map((node) => ({ ...node, clientUrls: [url] })),
+    });
   }
 
   fleet() {
@@ -213,29 +215,29 @@ export class FakeSource implements Source {
   }
 
   /** Records an event and sends it to all watchers. */
-  tell(eventData: Happening): ClusterEvent {
-    const event = { ...eventData, id: (this.told.at(-1)?.id ?? 0) + 1, at: this.at };
-    this.told.push(event);
+  emit(eventData: ClusterEventData): ClusterEvent {
+    const event = { ...eventData, id: (this.history.at(-1)?.id ?? 0) + 1, at: this.now };
+    this.history.push(event);
     this.#broadcast({ kind: 'event', event });
     return event;
   }
 
-  rates(rates: Omit<Rates, 'at'>): void {
-    this.#broadcast({ kind: 'rates', rates: { at: this.at, ...rates } });
+  emitRates(rates: Omit<WriteRates, 'at'>): void {
+    this.#broadcast({ kind: 'rates', rates: { at: this.now, ...rates } });
   }
 
   /** Merges `status` into the current status and notifies the watchers. */
-  change(status: Partial<ClusterStatus>): void {
+  updateStatus(status: Partial<ClusterStatus>): void {
     this.#status = { ...this.#status, ...status };
     this.#broadcast({ kind: 'status', ...this.#snapshot() });
   }
 
   /** Fails all watches, as if the daemon had exited. */
-  end(): void {
+  stopDaemon(): void {
     this.#broadcast(new ClusterError('E_KEEPER_GONE', 'no keeper runs for the cluster "fake"'));
   }
 
-  #broadcast(update: ClusterNews | Error): void {
+  #broadcast(update: ClusterUpdate | Error): void {
     for (const listener of this.#listeners) listener(update);
   }
 
@@ -253,23 +255,23 @@ export class FakeSource implements Source {
 
   #recomputeStatus(): void {
     const previousLeader = this.#status.leader;
-    const health = settledNodes(this.#status, this.#faults);
-    this.change(health);
+    const health = applyFaults(this.#status, this.#faults);
+    this.updateStatus(health);
     const { leader, nodes } = health;
     if (leader === null || leader === previousLeader) return;
     const follower = nodes.find(({ raft }) => raft?.role === 'follower')?.name ?? leader;
     const lostLeader = previousLeader === null ? {} : { about: previousLeader };
-    this.tell({
+    this.emit({
       kind: 'election',
       term: nodes.find(({ name }) => name === leader)?.raft?.term ?? 0,
       leader,
       before: previousLeader,
       waitedMs: 21,
       steps: [
-        { at: this.at, node: leader, did: 'lost-leader', ...lostLeader },
-        { at: this.at + 9, node: leader, did: 'stood' },
-        { at: this.at + 14, node: follower, did: 'voted', about: leader },
-        { at: this.at + 21, node: leader, did: 'won' },
+        { at: this.now, node: leader, did: 'lost-leader', ...lostLeader },
+        { at: this.now + 9, node: leader, did: 'stood' },
+        { at: this.now + 14, node: follower, did: 'voted', about: leader },
+        { at: this.now + 21, node: leader, did: 'won' },
       ],
     });
   }

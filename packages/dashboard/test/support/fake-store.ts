@@ -34,7 +34,7 @@ export async function addStore(source: FakeSource): Promise<{ close(): Promise<v
     const id = Buffer.from(name.padEnd(8, '0')).toString('hex');
     await keys.set(`${registry}/${token}/${id}`, `${name}=http://${address}:2380`);
   }
-  source.change({ v3: true, discovery: { url: `${url}/v2/keys${registry}`, token, size } });
+  source.updateStatus({ v3: true, discovery: { url: `${url}/v2/keys${registry}`, token, size } });
   etcd.close();
 
   return {

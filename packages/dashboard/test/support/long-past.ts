@@ -1,14 +1,14 @@
 // Fills a fake cluster with a long history of 10,000 events that ends at the present.
 import type { FakeSource } from './fake-source.js';
 
-export const longPastTerm = 3_332;
+export const longHistoryLastTerm = 3_332;
 
-export function giveLongPast(source: FakeSource, now: number): void {
-  for (let fault = 0; fault <= longPastTerm; fault += 1) {
+export function addLongHistory(source: FakeSource, now: number): void {
+  for (let fault = 0; fault <= longHistoryLastTerm; fault += 1) {
     const spec = { kind: 'kill', node: `n${(fault % 60) + 1}` } as const;
-    source.at = now - (longPastTerm + 1 - fault) * 1_000;
-    source.tell({ kind: 'fault', fault, spec });
-    source.tell({
+    source.now = now - (longHistoryLastTerm + 1 - fault) * 1_000;
+    source.emit({ kind: 'fault', fault, spec });
+    source.emit({
       kind: 'election',
       term: fault,
       leader: 'n1',
@@ -16,6 +16,6 @@ export function giveLongPast(source: FakeSource, now: number): void {
       waitedMs: 33,
       steps: [],
     });
-    source.tell({ kind: 'healed', fault, spec });
+    source.emit({ kind: 'healed', fault, spec });
   }
 }

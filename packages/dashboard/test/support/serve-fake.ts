@@ -4,7 +4,7 @@ import { RebootLock } from '@corral/locksmith';
 import { startDashboard } from '../../src/index.js';
 import { FakeSource } from './fake-source.js';
 import { addStore } from './fake-store.js';
-import { giveLongPast } from './long-past.js';
+import { addLongHistory } from './long-past.js';
 
 /**
  * Starts the dashboard and returns its URL. The cluster emits a metrics sample and a log line every
@@ -12,7 +12,7 @@ import { giveLongPast } from './long-past.js';
  */
 export async function serveFake(port: number, isLarge: boolean): Promise<string> {
   const source = new FakeSource(isLarge ? { central: 5, workers: 55 } : {});
-  if (isLarge) giveLongPast(source, systemClock.wallTime());
+  if (isLarge) addLongHistory(source, systemClock.wallTime());
   await addStore(source);
   const etcd = await source.client();
   await etcd.keys.set('/app/web/config', '{"workers":4}');
@@ -37,12 +37,12 @@ export async function serveFake(port: number, isLarge: boolean): Promise<string>
     ],
   };
   systemClock.every(1_000, () => {
-    source.at = systemClock.wallTime();
-    const second = Math.round(source.at / 1_000);
+    source.now = systemClock.wallTime();
+    const second = Math.round(source.now / 1_000);
     const writesPerSecond = 900 + (second % 7) * 30;
     const writeMs = { p50: 1.2 + (second % 5) / 10, p99: 4 + (second % 11) };
-    source.rates({ writesPerSecond, writeMs });
-    const time = new Date(source.at).toISOString();
+    source.emitRates({ writesPerSecond, writeMs });
+    const time = new Date(source.now).toISOString();
     const text = JSON.stringify({ time, level: 'info', message: 'took a snapshot', second });
     source.logLines.push({ node: source.plan.nodes[second % 5]?.name ?? '', time, text });
   });

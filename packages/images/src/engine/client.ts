@@ -5,7 +5,7 @@ import type Docker from 'dockerode';
 
 const unusedModules = ['docker-modem/lib/ssh.js', 'dockerode/lib/session.js'];
 
-export function loadClient(): typeof Docker {
+export function loadDockerode(): typeof Docker {
   const localRequire = createRequire(import.meta.url);
   const dockerodeRequire = createRequire(localRequire.resolve('dockerode'));
   for (const name of unusedModules) {

@@ -5,7 +5,7 @@ import { ClusterError, TooLargeError, readLimitedSync } from '@corral/kit';
 const bytesMax = 16 * 1024 * 1024;
 
 /** Throws ClusterError E_NO_DOCKER if the file exceeds the size limit. Other file system errors pass through. */
-export function readDockerFile(file: string): string {
+export function readDockerCliFile(file: string): string {
   try {
     return readLimitedSync(file, bytesMax).toString('utf8');
   } catch (error) {

@@ -13,13 +13,19 @@ export const nodeEngineVariable = 'CORRAL_NODE_ENGINE';
 export const outerEngineVariable = 'CORRAL_OUTER_ENGINE';
 
 /** Whether DOCKER_HOST points to the Docker daemon inside a node, where no nodes should be created. */
-export function leadsIntoNode(environment: Environment): boolean {
+export function pointsToNodeEngine(environment: Environment): boolean {
   const host = environment['DOCKER_HOST'] ?? '';
   return host !== '' && host === environment[nodeEngineVariable];
 }
 
 /** Returns DOCKER_HOST as the user set it before any `corral env NODE`, or an empty string if it was unset. */
 export function outerDockerHost(environment: Environment): string {
-  const name = leadsIntoNode(environment) ? outerEngineVariable : 'DOCKER_HOST';
+  const name = pointsToNodeEngine(environment) ? outerEngineVariable : 'DOCKER_HOST';
   return environment[name] ?? '';
 }
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `pointsToNodeEngine`. */
+  pointsToNodeEngine as leadsIntoNode,
+};

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import type Docker from 'dockerode';
 
-export type Versions = {
+export type EngineVersions = {
   readonly version: string;
   readonly apiVersion: string;
   /** Whether the engine is Podman, which serves the Docker API but handles some requests differently. */
@@ -21,7 +21,7 @@ type Modem = {
  * Docker reports both versions in the headers of the cheap `/_ping` response. `/version` makes the
  * daemon run programs, so it is only the fallback for other engines.
  */
-export async function askVersions(docker: Docker): Promise<Versions> {
+export async function queryVersions(docker: Docker): Promise<EngineVersions> {
   const { server, 'api-version': apiVersion } = await fetchPingHeaders(docker.modem as Modem);
   const version = /^Docker\/(\S+)/.exec(String(server))?.[1];
   if (version !== undefined && typeof apiVersion === 'string')
@@ -37,7 +37,7 @@ export async function askVersions(docker: Docker): Promise<Versions> {
  * Returns the oldest API version that the daemon accepts. It varies by release and can be
  * configured, and only `/version` reports it.
  */
-export async function askOldestApi(docker: Docker): Promise<string | undefined> {
+export async function queryMinApiVersion(docker: Docker): Promise<string | undefined> {
   return (await docker.version()).MinAPIVersion;
 }
 

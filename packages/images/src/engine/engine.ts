@@ -12,11 +12,11 @@ import {
   systemErrorCode,
   unbracketHost,
 } from '@corral/kit';
-import { readDockerFile } from './docker-files.js';
-import { askOldestApi, askVersions } from './engine-version.js';
-import type { Versions } from './engine-version.js';
-import { placesToTry } from './places.js';
-import type { EnginePlace, EngineSettings } from './places.js';
+import { readDockerCliFile } from './docker-files.js';
+import { queryMinApiVersion, queryVersions } from './engine-version.js';
+import type { EngineVersions } from './engine-version.js';
+import { candidateEndpoints } from './places.js';
+import type { EngineEndpoint, EngineSettings } from './places.js';
 
 export type Engine = {
   readonly docker: Docker;
@@ -36,10 +36,10 @@ export type Engine = {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-type FailedAttempt = EnginePlace & { readonly error: Error };
+type FailedAttempt = EngineEndpoint & { readonly error: Error };
 
 /** The remedy suggested to users who have no usable Docker daemon. */
-export const withoutEngine = 'corral up --runtime process  # does not need Docker';
+export const processRuntimeRemedy = 'corral up --runtime process  # does not need Docker';
 
 /** The first API version with private cgroup namespaces (Docker 20.10). */
 const apiVersionMin = '1.41';
@@ -51,7 +51,7 @@ const connectTimeoutMs = 5_000;
  * Throws ClusterError E_NO_DOCKER, E_DOCKER_PERMISSION or E_DOCKER_OLD.
  */
 export async function connectEngine(environment: Environment): Promise<Engine> {
-  const endpoints = placesToTry(environment);
+  const endpoints = candidateEndpoints(environment);
   const attempts: FailedAttempt[] = [];
   for (const endpoint of endpoints) {
     try {
@@ -83,13 +83,13 @@ export async function findEngine(
 }
 
 /** Returns the HTTP status of a Docker API error, such as 404 or 409, or `undefined` if there was no response. */
-export function statusOf(error: unknown): number | undefined {
+export function engineStatusCode(error: unknown): number | undefined {
   const status = (error as { readonly statusCode?: unknown } | null)?.statusCode;
   return typeof status === 'number' ? status : undefined;
 }
 
 /** Returns the Docker daemon's error message without dockerode's prefix. */
-export function engineMessage(error: unknown): string {
+export function engineErrorMessage(error: unknown): string {
   const { json } = (error ?? {}) as { readonly json?: { readonly message?: string } };
   // For streamed responses there is no `json`, and dockerode puts its own prefix before the message.
   return (
@@ -100,24 +100,24 @@ export function engineMessage(error: unknown): string {
   );
 }
 
-async function connectTo({ address, settings }: EnginePlace): Promise<Engine> {
+async function connectTo({ address, settings }: EngineEndpoint): Promise<Engine> {
   // Check the socket first, to avoid loading dockerode when there is none.
   if (address.startsWith('unix://')) {
     accessSync(address.slice('unix://'.length), constants.R_OK | constants.W_OK);
   }
-  const { loadClient } = await import('./client.js');
-  const DockerClient = loadClient();
+  const { loadDockerode } = await import('./client.js');
+  const DockerClient = loadDockerode();
   // Only the first request has a timeout. Later ones may take as long as they need.
   const connection = connectionOptions(address, settings);
   const probeClient = new DockerClient({ ...connection, timeout: connectTimeoutMs });
-  const versions = await askVersions(probeClient);
+  const versions = await queryVersions(probeClient);
   const { version, apiVersion, isPodman } = versions;
   checkMinVersion(address, versions);
   // Always send an API version. Without one, the daemon uses its newest version and reports the
   // request as deprecated.
   const requestedApiVersion = settings?.['DOCKER_API_VERSION'] ?? apiVersion;
   if (requestedApiVersion !== apiVersion)
-    checkRequestedApiVersion(requestedApiVersion, versions, await askOldestApi(probeClient));
+    checkRequestedApiVersion(requestedApiVersion, versions, await queryMinApiVersion(probeClient));
   const docker = new DockerClient({ ...connection, version: `v${requestedApiVersion}` });
   return {
     docker,
@@ -130,13 +130,13 @@ async function connectTo({ address, settings }: EnginePlace): Promise<Engine> {
   };
 }
 
-function checkMinVersion(address: string, { version, apiVersion }: Versions): void {
+function checkMinVersion(address: string, { version, apiVersion }: EngineVersions): void {
   if (compareVersions(apiVersion, apiVersionMin) < 0) {
     throw new ClusterError(
       'E_DOCKER_OLD',
       `the Docker daemon at ${address} is version ${version} (API ${apiVersion}), but Corral ` +
         `needs 20.10 (API ${apiVersionMin}) or later for private cgroup namespaces`,
-      { remedies: ['upgrade Docker', withoutEngine] },
+      { remedies: ['upgrade Docker', processRuntimeRemedy] },
     );
   }
 }
@@ -147,13 +147,16 @@ function checkMinVersion(address: string, { version, apiVersion }: Versions): vo
  */
 function checkRequestedApiVersion(
   requested: string,
-  versions: Versions,
+  versions: EngineVersions,
   daemonMin = apiVersionMin,
 ): void {
   const { version, apiVersion, isPodman } = versions;
   const reject = (reason: string): never => {
     throw new ClusterError('E_DOCKER_OLD', `DOCKER_API_VERSION=${requested}: ${reason}`, {
-      remedies: [`set DOCKER_API_VERSION=${apiVersion}, which this daemon supports`, withoutEngine],
+      remedies: [
+        `set DOCKER_API_VERSION=${apiVersion}, which this daemon supports`,
+        processRuntimeRemedy,
+      ],
     });
   };
   if (!/^\d+(\.\d+)+$/.test(requested)) reject(`not a valid API version (example: ${apiVersion})`);
@@ -187,7 +190,7 @@ function connectionOptions(address: string, settings: EngineSettings = {}): Dock
   const certDir = settings['DOCKER_CERT_PATH'] ?? '';
   const readPem = (name: string): string => {
     const file = join(certDir, name);
-    return certDir !== '' && existsSync(file) ? readDockerFile(file) : '';
+    return certDir !== '' && existsSync(file) ? readDockerCliFile(file) : '';
   };
   const tlsFiles = { ca: readPem('ca.pem'), cert: readPem('cert.pem'), key: readPem('key.pem') };
   const agent = isVerified ? {} : { agent: new Agent({ rejectUnauthorized: false }) };
@@ -199,11 +202,9 @@ function createConnectError(
   environment: Environment,
 ): ClusterError {
   const tried = [
-    ...(attempts.some(({ rule: source }) => source === 'DOCKER_HOST')
-      ? []
-      : ['DOCKER_HOST (unset)']),
+    ...(attempts.some(({ source }) => source === 'DOCKER_HOST') ? [] : ['DOCKER_HOST (unset)']),
     ...attempts.map(
-      (attempt) => `${attempt.rule} ${attempt.address} (${describeFailure(attempt)})`,
+      (attempt) => `${attempt.source} ${attempt.address} (${describeFailure(attempt)})`,
     ),
   ].join(' · ');
   const deniedAttempt = attempts.find(({ error }) => systemErrorCode(error) === 'EACCES');
@@ -218,18 +219,18 @@ function createConnectError(
         remedies: [
           `sudo usermod -aG docker ${shellQuote(user)}  # then log in again`,
           'use rootless Docker',
-          withoutEngine,
+          processRuntimeRemedy,
         ],
       },
     );
   }
-  const isContext = attempts.some(({ rule: source }) => source.startsWith('context '));
+  const isContext = attempts.some(({ source }) => source.startsWith('context '));
   return new ClusterError('E_NO_DOCKER', `cannot connect to a Docker daemon. Tried: ${tried}`, {
     details: { tried },
     remedies: [
       'start Docker',
       ...(isContext ? (['use another context: docker context use default'] as const) : []),
-      withoutEngine,
+      processRuntimeRemedy,
     ],
   });
 }

@@ -5,14 +5,14 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { ClusterError, homeDirectory, currentUserId, systemErrorCode } from '@corral/kit';
-import { readDockerFile } from './docker-files.js';
+import { readDockerCliFile } from './docker-files.js';
 import { outerDockerHost } from './docker-host.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-export type EnginePlace = {
+export type EngineEndpoint = {
   /** Where the address came from, such as "DOCKER_HOST", `context "x"` or "rootless socket". */
-  readonly rule: string;
+  readonly source: string;
   readonly address: string;
   /** The connection settings, as Docker environment variables. */
   readonly settings?: EngineSettings | undefined;
@@ -31,15 +31,15 @@ const supportedSchemesMessage = 'only unix:// and tcp:// are supported';
  * Returns the endpoints to try, in order. Throws ClusterError E_NO_DOCKER if the selected host or
  * context is unusable.
  */
-export function placesToTry(
+export function candidateEndpoints(
   environment: Environment,
   home: string = homeDirectory(),
-): readonly EnginePlace[] {
+): readonly EngineEndpoint[] {
   const dockerHost = outerDockerHost(environment);
   if (dockerHost !== '') {
     if (supportedAddressPattern.test(dockerHost)) {
       const settings = readSettings(environment, dockerHost, home);
-      return [{ rule: 'DOCKER_HOST', address: dockerHost, settings }];
+      return [{ source: 'DOCKER_HOST', address: dockerHost, settings }];
     }
     throw new ClusterError('E_NO_DOCKER', `DOCKER_HOST=${dockerHost}: ${supportedSchemesMessage}`, {
       remedies: ['unset DOCKER_HOST', 'export DOCKER_HOST=unix:///var/run/docker.sock'],
@@ -49,8 +49,8 @@ export function placesToTry(
   if (contextEndpoint !== undefined) return [contextEndpoint];
   const runtimeDir = environment['XDG_RUNTIME_DIR'] ?? `/run/user/${currentUserId()}`;
   const sockets = [
-    { rule: 'socket', address: 'unix:///var/run/docker.sock' },
-    { rule: 'rootless socket', address: `unix://${join(runtimeDir, 'docker.sock')}` },
+    { source: 'socket', address: 'unix:///var/run/docker.sock' },
+    { source: 'rootless socket', address: `unix://${join(runtimeDir, 'docker.sock')}` },
   ];
   const settings = readSettings(environment, '', home);
   return sockets.map((socket) => ({ ...socket, settings }));
@@ -83,7 +83,10 @@ function readSettings(
  * Returns the endpoint of the context selected by DOCKER_CONTEXT or `docker context use`, or
  * `undefined` for the default context.
  */
-function selectedContextEndpoint(environment: Environment, home: string): EnginePlace | undefined {
+function selectedContextEndpoint(
+  environment: Environment,
+  home: string,
+): EngineEndpoint | undefined {
   const configDir = environment['DOCKER_CONFIG'] || join(home, '.docker');
   const name = environment['DOCKER_CONTEXT'] || readCurrentContext(configDir) || 'default';
   if (name === 'default') return undefined;
@@ -114,14 +117,14 @@ function selectedContextEndpoint(environment: Environment, home: string): Engine
   const version = environment['DOCKER_API_VERSION'];
   const settings = { ...(version && { DOCKER_API_VERSION: version }), ...tls };
   const hasSettings = Object.keys(settings).length > 0;
-  return { rule: `context "${name}"`, address, settings: hasSettings ? settings : undefined };
+  return { source: `context "${name}"`, address, settings: hasSettings ? settings : undefined };
 }
 
 type ContextEndpoint = { readonly Host?: string; readonly SkipTLSVerify?: boolean };
 
 function readContextEndpoint(file: string, reject: (reason: string) => never): ContextEndpoint {
   try {
-    const meta = JSON.parse(readDockerFile(file)) as {
+    const meta = JSON.parse(readDockerCliFile(file)) as {
       readonly Endpoints?: { readonly docker?: ContextEndpoint };
     };
     return meta.Endpoints?.docker ?? {};
@@ -135,7 +138,7 @@ function readContextEndpoint(file: string, reject: (reason: string) => never): C
 /** Returns the context selected in config.json. Like Docker, it treats an unreadable file as no configuration. */
 function readCurrentContext(configDir: string): string | undefined {
   try {
-    const text = readDockerFile(join(configDir, 'config.json'));
+    const text = readDockerCliFile(join(configDir, 'config.json'));
     return (JSON.parse(text) as { readonly currentContext?: string }).currentContext;
   } catch (error) {
     // Do not ignore an oversized file, which may be valid and select another daemon.

@@ -17,8 +17,11 @@ it('creates a container with only its name in the URL', async () => {
   });
 
   expect(container.id).toBe('c1');
-  expect(fake.asked[0]!.query).toEqual({ name: 'n1' });
-  expect(JSON.parse(fake.asked[0]!.body.toString())).toEqual({ Image: 'i', Labels: secretLabels });
+  expect(fake.requests[0]!.query).toEqual({ name: 'n1' });
+  expect(JSON.parse(fake.requests[0]!.body.toString())).toEqual({
+    Image: 'i',
+    Labels: secretLabels,
+  });
 });
 
 it('creates a network with all options in the body', async () => {
@@ -29,6 +32,9 @@ it('creates a network with all options in the body', async () => {
   const network = await createNetwork(fake.engine, { Name: 'x', Labels: secretLabels });
 
   expect(network.id).toBe('w1');
-  expect(fake.asked[0]!.query).toEqual({});
-  expect(JSON.parse(fake.asked[0]!.body.toString())).toEqual({ Name: 'x', Labels: secretLabels });
+  expect(fake.requests[0]!.query).toEqual({});
+  expect(JSON.parse(fake.requests[0]!.body.toString())).toEqual({
+    Name: 'x',
+    Labels: secretLabels,
+  });
 });

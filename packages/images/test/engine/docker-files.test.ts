@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { connectionRefusedUrl } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { connectEngine } from '../../src/engine/engine.js';
-import { placesToTry } from '../../src/engine/places.js';
+import { candidateEndpoints } from '../../src/engine/places.js';
 
 /**
  * Creates a directory with a sparse file that is one byte too large. Returns the directory and the
@@ -19,24 +19,24 @@ function createOversizedFile(name: string) {
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, '');
   truncateSync(file, 16 * 1024 * 1024 + 1);
-  return { directory: dir, message: `cannot read ${file}: larger than the limit of 16 MiB` };
+  return { dir, message: `cannot read ${file}: larger than the limit of 16 MiB` };
 }
 
 it('rejects an oversized config.json instead of falling back to another daemon', () => {
-  const { directory: dir, message } = createOversizedFile('config.json');
+  const { dir, message } = createOversizedFile('config.json');
 
-  expect(() => placesToTry({ DOCKER_CONFIG: dir })).toThrow(message);
+  expect(() => candidateEndpoints({ DOCKER_CONFIG: dir })).toThrow(message);
 });
 
 it('rejects an oversized context file', () => {
   const id = createHash('sha256').update('big').digest('hex');
-  const { directory: dir, message } = createOversizedFile(`contexts/meta/${id}/meta.json`);
+  const { dir, message } = createOversizedFile(`contexts/meta/${id}/meta.json`);
 
-  expect(() => placesToTry({ DOCKER_CONFIG: dir, DOCKER_CONTEXT: 'big' })).toThrow(message);
+  expect(() => candidateEndpoints({ DOCKER_CONFIG: dir, DOCKER_CONTEXT: 'big' })).toThrow(message);
 });
 
 it('rejects an oversized certificate', async () => {
-  const { directory: dir, message } = createOversizedFile('ca.pem');
+  const { dir, message } = createOversizedFile('ca.pem');
   const environment = {
     DOCKER_HOST: (await connectionRefusedUrl()).replace('http:', 'tcp:'),
     DOCKER_TLS_VERIFY: '1',

@@ -12,7 +12,7 @@ import { issueCertificates } from '@corral/kit';
 import { connectionRefusedUrl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { connectEngine } from '../../src/engine/engine.js';
-import { placesToTry } from '../../src/engine/places.js';
+import { candidateEndpoints } from '../../src/engine/places.js';
 
 function createTempDir(): string {
   const dir = mkdtempSync(join(tmpdir(), 'corral-engine-'));
@@ -92,8 +92,8 @@ function createHomeWithContext(host = 'unix:///far.sock'): string {
 
 describe('choosing Docker endpoints', () => {
   it('uses only DOCKER_HOST if it is set', () => {
-    expect(placesToTry({ DOCKER_HOST: 'tcp://h:2375' }, '/none')).toEqual([
-      { rule: 'DOCKER_HOST', address: 'tcp://h:2375' },
+    expect(candidateEndpoints({ DOCKER_HOST: 'tcp://h:2375' }, '/none')).toEqual([
+      { source: 'DOCKER_HOST', address: 'tcp://h:2375' },
     ]);
   });
 
@@ -101,7 +101,7 @@ describe('choosing Docker endpoints', () => {
     const home = createHomeWithContext();
     const environment = { XDG_RUNTIME_DIR: '/run/me', DOCKER_CONTEXT: '' };
 
-    const addresses = placesToTry(environment, home).map((endpoint) => endpoint.address);
+    const addresses = candidateEndpoints(environment, home).map((endpoint) => endpoint.address);
 
     expect(addresses).toEqual(['unix:///var/run/docker.sock', 'unix:///run/me/docker.sock']);
   });
@@ -110,9 +110,9 @@ describe('choosing Docker endpoints', () => {
     const home = createHomeWithContext();
     writeFileSync(join(home, '.docker/config.json'), '{"currentContext":"far"}');
 
-    const endpoints = placesToTry({ XDG_RUNTIME_DIR: '/run/me' }, home);
+    const endpoints = candidateEndpoints({ XDG_RUNTIME_DIR: '/run/me' }, home);
 
-    expect(endpoints).toEqual([{ rule: 'context "far"', address: 'unix:///far.sock' }]);
+    expect(endpoints).toEqual([{ source: 'context "far"', address: 'unix:///far.sock' }]);
   });
 
   it('uses the certificates of a context', () => {
@@ -121,7 +121,7 @@ describe('choosing Docker endpoints', () => {
     const certDir = join(home, '.docker/contexts/tls', id, 'docker');
     mkdirSync(certDir, { recursive: true });
 
-    const [endpoint] = placesToTry({ DOCKER_CONTEXT: 'far' }, home);
+    const [endpoint] = candidateEndpoints({ DOCKER_CONTEXT: 'far' }, home);
 
     const settings = { DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH: certDir };
     expect(endpoint).toMatchObject({ address: 'tcp://127.0.0.1:2376', settings });
@@ -135,40 +135,40 @@ describe('choosing Docker endpoints', () => {
       'the Docker context "far" (DOCKER_CONTEXT) points to ssh://h: only unix:// and tcp:// are supported',
     ],
   ])('rejects the unusable context %s with host %s', (name, host, message) => {
-    expect(() => placesToTry({ DOCKER_CONTEXT: name }, createHomeWithContext(host))).toThrow(
+    expect(() => candidateEndpoints({ DOCKER_CONTEXT: name }, createHomeWithContext(host))).toThrow(
       expect.objectContaining({ code: 'E_NO_DOCKER', message }),
     );
   });
 
   it('uses the context in DOCKER_CONTEXT without a config.json', () => {
-    const endpoints = placesToTry({ DOCKER_CONTEXT: 'far' }, createHomeWithContext());
+    const endpoints = candidateEndpoints({ DOCKER_CONTEXT: 'far' }, createHomeWithContext());
 
-    expect(endpoints).toEqual([{ rule: 'context "far"', address: 'unix:///far.sock' }]);
+    expect(endpoints).toEqual([{ source: 'context "far"', address: 'unix:///far.sock' }]);
   });
 
   it('skips a daemon inside a node that corral env has selected', () => {
     const nodeEngine = 'tcp://127.0.0.1:23308';
 
-    const withoutOuter = placesToTry(
+    const withoutOuter = candidateEndpoints(
       { DOCKER_HOST: nodeEngine, CORRAL_NODE_ENGINE: nodeEngine },
       '/none',
     );
-    const overridden = placesToTry(
+    const overridden = candidateEndpoints(
       { DOCKER_HOST: 'tcp://h:1', CORRAL_NODE_ENGINE: nodeEngine },
       '/none',
     );
-    const withOuter = placesToTry(
+    const withOuter = candidateEndpoints(
       { DOCKER_HOST: nodeEngine, CORRAL_NODE_ENGINE: nodeEngine, CORRAL_OUTER_ENGINE: 'tcp://h:2' },
       '/none',
     );
 
-    expect(withoutOuter.map(({ rule: source }) => source)).not.toContain('DOCKER_HOST');
-    expect(withOuter).toEqual([{ rule: 'DOCKER_HOST', address: 'tcp://h:2' }]);
-    expect(overridden).toEqual([{ rule: 'DOCKER_HOST', address: 'tcp://h:1' }]);
+    expect(withoutOuter.map(({ source }) => source)).not.toContain('DOCKER_HOST');
+    expect(withOuter).toEqual([{ source: 'DOCKER_HOST', address: 'tcp://h:2' }]);
+    expect(overridden).toEqual([{ source: 'DOCKER_HOST', address: 'tcp://h:1' }]);
   });
 
   it('rejects an unsupported scheme and names the supported ones', () => {
-    expect(() => placesToTry({ DOCKER_HOST: 'ssh://h' }, '/none')).toThrow(
+    expect(() => candidateEndpoints({ DOCKER_HOST: 'ssh://h' }, '/none')).toThrow(
       /DOCKER_HOST=ssh:\/\/h: only unix:\/\/ and tcp:\/\/ are supported/,
     );
   });

@@ -11,7 +11,7 @@ const markerKey = '/corral-marker';
 export class ChangeLog {
   readonly #store: Etcd3Client;
   readonly #progress = new EventEmitter().setMaxListeners(0);
-  #run: { readonly recording: Recording; readonly over: AbortController } | undefined;
+  #run: { readonly recording: Recording; readonly stopped: AbortController } | undefined;
   #markerRevision = 0;
 
   constructor(store: Etcd3Client) {
@@ -19,15 +19,15 @@ export class ChangeLog {
   }
 
   /** Starts recording the server whose keys have `prefix`. */
-  async begin(prefix: string): Promise<void> {
+  async start(prefix: string): Promise<void> {
     this.close();
     const { revision } = await this.#store.list(markerKey);
-    const run = { recording: new Recording(), over: new AbortController() };
+    const run = { recording: new Recording(), stopped: new AbortController() };
     run.recording.include(prefix, { skipsFirstCrds: false });
     this.#run = run;
-    void this.#watch(run.recording, revision + 1, run.over.signal)
-      .catch(() => run.recording.giveUp())
-      .finally(() => run.over.abort());
+    void this.#watch(run.recording, revision + 1, run.stopped.signal)
+      .catch(() => run.recording.invalidate())
+      .finally(() => run.stopped.abort());
   }
 
   /** Also records one of envtest's servers, from now on. */
@@ -41,19 +41,19 @@ export class ChangeLog {
   }
 
   /** Marks the recording as incomplete, because the run has a server whose objects cannot be observed. */
-  giveUp(): void {
-    this.#run?.recording.giveUp();
+  invalidate(): void {
+    this.#run?.recording.invalidate();
   }
 
   /** Stops recording, and returns all changes since `start`. Returns undefined if the recording is incomplete. */
-  async end(): Promise<readonly ObjectChange[] | undefined> {
+  async finish(): Promise<readonly ObjectChange[] | undefined> {
     const recording = await this.#catchUp();
     this.close();
     return recording?.changes;
   }
 
   close(): void {
-    this.#run?.over.abort();
+    this.#run?.stopped.abort();
     this.#run = undefined;
   }
 
@@ -71,14 +71,14 @@ export class ChangeLog {
   async #catchUp(): Promise<Recording | undefined> {
     const run = this.#run;
     if (run === undefined) return undefined;
-    const { recording, over: stopped } = run;
+    const { recording, stopped } = run;
     try {
       const { revision } = await this.#store.put(markerKey, '');
       while (this.#markerRevision < revision)
         await once(this.#progress, 'marker', { signal: stopped.signal });
     } catch {
       // If the recording has already been stopped, it is complete and stays valid.
-      if (this.#run === run) recording.giveUp();
+      if (this.#run === run) recording.invalidate();
     }
     return recording;
   }

@@ -3,14 +3,14 @@
 import type { WatchEvent } from '@corral/etcd-client/v3';
 import type { ObjectChange } from '@corral/witness/kubernetes';
 import {
-  crdKeys,
+  crdKeyPrefix,
   isAutoRegistered,
-  isRenewed,
+  isHeartbeatLease,
   isWrittenByServer,
-  objectIn,
-  parseStored,
+  tryParseObject,
+  parseStoredObject,
 } from './stored.js';
-import type { Stored } from './stored.js';
+import type { StoredObject } from './stored.js';
 
 const [changesMax, bytesMax] = [20_000, 64 * 1024 * 1024];
 /** The keys under which the server allocates IP addresses and ports for services. */
@@ -20,7 +20,7 @@ export class Recording {
   #changes: ObjectChange[] | undefined = [];
   #byteCount = 0;
   /** The recorded servers by key prefix. A server is in setup for as long as it has received only CRDs. */
-  readonly #servers = new Map<string, { isInSetUp: boolean }>();
+  readonly #servers = new Map<string, { isInSetup: boolean }>();
 
   /** Undefined if the recording is incomplete. */
   get changes(): readonly ObjectChange[] | undefined {
@@ -32,14 +32,14 @@ export class Recording {
    * created in one run and already exist in the next.
    */
   include(prefix: string, { skipsFirstCrds }: { readonly skipsFirstCrds: boolean }): void {
-    if (!this.#servers.has(prefix)) this.#servers.set(prefix, { isInSetUp: skipsFirstCrds });
+    if (!this.#servers.has(prefix)) this.#servers.set(prefix, { isInSetup: skipsFirstCrds });
   }
 
   exclude(prefix: string): void {
     this.#servers.delete(prefix);
   }
 
-  giveUp(): void {
+  invalidate(): void {
     this.#changes = undefined;
   }
 
@@ -49,22 +49,22 @@ export class Recording {
     const key = kv.key.slice(prefix.length);
     const server = this.#servers.get(prefix);
     if (this.#changes === undefined || server === undefined) return;
-    if (isRenewed(prefix, key) || allocationKeys.test(key)) return;
+    if (isHeartbeatLease(prefix, key) || allocationKeys.test(key)) return;
     const type = getChangeType(event);
-    const stored = parseStored((type === 'deleted' ? previous : kv)?.value ?? '');
+    const stored = parseStoredObject((type === 'deleted' ? previous : kv)?.value ?? '');
     if (stored === 'unreadable') {
-      this.giveUp();
+      this.invalidate();
       return;
     }
     if (stored === undefined || isAutoRegistered(stored)) return;
     if (type !== 'deleted' && isWrittenByServer(stored)) return;
-    const isCrd = key.startsWith(crdKeys);
-    if (isCrd && (server.isInSetUp || (type === 'changed' && hasSameSpec(stored, event)))) return;
-    server.isInSetUp = false;
+    const isCrd = key.startsWith(crdKeyPrefix);
+    if (isCrd && (server.isInSetup || (type === 'changed' && hasSameSpec(stored, event)))) return;
+    server.isInSetup = false;
     const object = trimObject(stored, isCrd);
     this.#byteCount += JSON.stringify(object).length;
     this.#changes.push({ at: timestamp, type, object });
-    if (this.#changes.length > changesMax || this.#byteCount > bytesMax) this.giveUp();
+    if (this.#changes.length > changesMax || this.#byteCount > bytesMax) this.invalidate();
   }
 }
 
@@ -74,11 +74,11 @@ function getChangeType({ type, kv }: WatchEvent): ObjectChange['type'] {
 }
 
 /** Used to ignore updates of a CRD's status, which the server makes itself. */
-function hasSameSpec({ metadata }: Stored, { previous }: WatchEvent): boolean {
-  return objectIn(previous?.value ?? '')?.metadata.generation === metadata.generation;
+function hasSameSpec({ metadata }: StoredObject, { previous }: WatchEvent): boolean {
+  return tryParseObject(previous?.value ?? '')?.metadata.generation === metadata.generation;
 }
 
-function trimObject(stored: Stored, isCrd: boolean): ObjectChange['object'] {
+function trimObject(stored: StoredObject, isCrd: boolean): ObjectChange['object'] {
   const { managedFields: _, ...metadata } = stored.metadata;
   const { apiVersion, kind } = stored;
   if (!isCrd) return { ...stored, metadata };

@@ -2,7 +2,7 @@
 // itself.
 import type { ObjectChange } from '@corral/witness/kubernetes';
 
-export type Stored = ObjectChange['object'] & {
+export type StoredObject = ObjectChange['object'] & {
   readonly metadata: {
     readonly generation?: number;
     readonly labels?: Readonly<Record<string, string>>;
@@ -10,11 +10,11 @@ export type Stored = ObjectChange['object'] & {
   };
 };
 
-export const jsonStorage = { 'storage-media-type': 'application/json' };
+export const jsonStorageFlags = { 'storage-media-type': 'application/json' };
 /** Like all keys in this package, this is relative to the prefix of its server. */
-export const crdKeys = 'apiextensions.k8s.io/customresourcedefinitions/';
+export const crdKeyPrefix = 'apiextensions.k8s.io/customresourcedefinitions/';
 /** The key prefix of the API server that KUBECONFIG points to. */
-export const ownPrefix = '/registry/';
+export const mainServerPrefix = '/registry/';
 const serverLeasePattern =
   /^(masterleases\/|peerserverleases\/|leases\/kube-system\/(kube-)?apiserver-)/;
 const nodeLeasePattern = /^leases\/kube-node-lease\/node-[123]$/;
@@ -25,36 +25,38 @@ const serverManagerPattern =
  * Whether the key is a lease that the server or a fake node keeps renewing. Restoring an older
  * version would disrupt its owner.
  */
-export function isRenewed(prefix: string, key: string): boolean {
-  return serverLeasePattern.test(key) || (prefix === ownPrefix && nodeLeasePattern.test(key));
+export function isHeartbeatLease(prefix: string, key: string): boolean {
+  return (
+    serverLeasePattern.test(key) || (prefix === mainServerPrefix && nodeLeasePattern.test(key))
+  );
 }
 
 /** Returns `unreadable` if `value` is not JSON, and undefined if it is JSON but not an API object. */
-export function parseStored(value: string): Stored | 'unreadable' | undefined {
-  let parsed: Partial<Stored> | null;
+export function parseStoredObject(value: string): StoredObject | 'unreadable' | undefined {
+  let parsed: Partial<StoredObject> | null;
   try {
-    parsed = JSON.parse(value) as Partial<Stored> | null;
+    parsed = JSON.parse(value) as Partial<StoredObject> | null;
   } catch {
     return 'unreadable';
   }
   const names = [parsed?.apiVersion, parsed?.kind, parsed?.metadata?.name];
-  return names.every((name) => typeof name === 'string') ? (parsed as Stored) : undefined;
+  return names.every((name) => typeof name === 'string') ? (parsed as StoredObject) : undefined;
 }
 
-export function objectIn(value: string): Stored | undefined {
-  const parsed = parseStored(value);
+export function tryParseObject(value: string): StoredObject | undefined {
+  const parsed = parseStoredObject(value);
   return parsed === 'unreadable' ? undefined : parsed;
 }
 
 /** Whether only the server itself has set the object's fields. */
-export function isWrittenByServer({ metadata }: Stored): boolean {
+export function isWrittenByServer({ metadata }: StoredObject): boolean {
   const { managedFields = [] } = metadata;
   if (managedFields.length === 0) return false;
   return managedFields.every(({ manager = '' }) => serverManagerPattern.test(manager));
 }
 
 /** Whether the object is an APIService that the server creates and deletes along with the CRDs of its group. */
-export function isAutoRegistered({ kind, metadata }: Stored): boolean {
+export function isAutoRegistered({ kind, metadata }: StoredObject): boolean {
   return (
     kind === 'APIService' && 'kube-aggregator.kubernetes.io/automanaged' in (metadata.labels ?? {})
   );

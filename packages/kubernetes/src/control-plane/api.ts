@@ -20,14 +20,14 @@ type ObjectList = {
   readonly metadata: { readonly resourceVersion: string };
   readonly items: readonly KubernetesObject[];
 };
-export type Change = {
+export type ApiWatchEvent = {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR';
   readonly object: KubernetesObject;
 };
 type Method = 'GET' | 'POST' | 'PATCH' | 'DELETE';
 
 /** The user name that Corral uses when it has no token. */
-export const ownUser = 'corral-testbed';
+export const testbedUser = 'corral-testbed';
 
 /** An error response from the API server, with its HTTP status. */
 export class Refusal extends Error {
@@ -58,7 +58,7 @@ export class KubernetesApi {
     this.#authHeaders =
       'token' in options
         ? { authorization: `Bearer ${options.token}` }
-        : { 'x-remote-user': ownUser, 'x-remote-group': 'system:masters' };
+        : { 'x-remote-user': testbedUser, 'x-remote-group': 'system:masters' };
     this.#agent = new Agent({
       keepAlive: true,
       ca: options.ca,
@@ -89,7 +89,7 @@ export class KubernetesApi {
    */
   async follow(
     path: string,
-    onEvent: (event: Change) => void,
+    onEvent: (event: ApiWatchEvent) => void,
     { signal }: { readonly signal: AbortSignal },
   ): Promise<void> {
     let resourceVersion: string | undefined;
@@ -123,7 +123,7 @@ export class KubernetesApi {
     path: string,
     resourceVersion: string,
     signal: AbortSignal,
-  ): AsyncGenerator<Change> {
+  ): AsyncGenerator<ApiWatchEvent> {
     const watchQuery = `watch=1&allowWatchBookmarks=true&resourceVersion=${resourceVersion}`;
     const response = await this.#send(
       'GET',
@@ -138,7 +138,7 @@ export class KubernetesApi {
     }
     const lines = new LineSplitter();
     for await (const chunk of response) {
-      for (const { text } of lines.push(chunk as Buffer)) yield JSON.parse(text) as Change;
+      for (const { text } of lines.push(chunk as Buffer)) yield JSON.parse(text) as ApiWatchEvent;
     }
   }
 

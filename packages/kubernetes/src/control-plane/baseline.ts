@@ -4,7 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Etcd3Client, Operation } from '@corral/etcd-client/v3';
 import { ClusterError } from '@corral/kit';
-import { isRenewed, ownPrefix } from '../changes/stored.js';
+import { isHeartbeatLease, mainServerPrefix } from '../changes/stored.js';
 
 /**
  * The limits for one batch: etcd's maximum number of operations per transaction, and far less than
@@ -17,11 +17,15 @@ const roundsMax = 25;
 const reportedKeysMax = 5;
 
 /** An object that a reset has deleted or written. `key` is relative to the prefix. */
-export type Restored = { readonly key: string; readonly value: string; readonly revision: number };
+export type RestoredObject = {
+  readonly key: string;
+  readonly value: string;
+  readonly revision: number;
+};
 
 export type RestoreOptions = {
   /** Returns true to leave an object unchanged although it differs from the baseline. */
-  readonly stays?: (key: string, value: string, isNew: boolean) => boolean;
+  readonly shouldKeep?: (key: string, value: string, isNew: boolean) => boolean;
 };
 
 export class Baseline {
@@ -35,7 +39,7 @@ export class Baseline {
     this.#values = values;
   }
 
-  static async of(store: Etcd3Client, prefix = ownPrefix): Promise<Baseline> {
+  static async capture(store: Etcd3Client, prefix = mainServerPrefix): Promise<Baseline> {
     return new Baseline(store, prefix, await readValues(store, prefix));
   }
 
@@ -43,26 +47,26 @@ export class Baseline {
    * Captures the baseline once nothing has changed during a `pause`. Use this if the server's
    * controllers have only just started.
    */
-  static async whenQuiet(store: Etcd3Client, pause: () => Promise<void>): Promise<Baseline> {
-    let values = await readValues(store, ownPrefix);
+  static async captureWhenQuiet(store: Etcd3Client, pause: () => Promise<void>): Promise<Baseline> {
+    let values = await readValues(store, mainServerPrefix);
     for (let round = 1; round < roundsMax; round += 1) {
       const previous = values;
       await pause();
-      values = await readValues(store, ownPrefix);
+      values = await readValues(store, mainServerPrefix);
       if (isDeepStrictEqual(values, previous)) break;
     }
-    return new Baseline(store, ownPrefix, values);
+    return new Baseline(store, mainServerPrefix, values);
   }
 
   /**
    * Restores the baseline repeatedly until nothing differs, calling `pause` between rounds. Throws
    * `ClusterError` if objects keep changing.
    */
-  async settle(
+  async restore(
     pause: (round: number) => Promise<void>,
     options: RestoreOptions = {},
-  ): Promise<readonly Restored[]> {
-    const allRestored: Restored[] = [];
+  ): Promise<readonly RestoredObject[]> {
+    const allRestored: RestoredObject[] = [];
     for (let round = 1; ; round += 1) {
       const restored = await this.#restoreOnce(options);
       if (restored.length === 0) return allRestored;
@@ -73,10 +77,10 @@ export class Baseline {
   }
 
   async #restoreOnce({
-    stays: shouldKeep = () => false,
-  }: RestoreOptions): Promise<readonly Restored[]> {
+    shouldKeep = () => false,
+  }: RestoreOptions): Promise<readonly RestoredObject[]> {
     const current = await readValues(this.#store, this.#prefix);
-    const restored: Restored[] = [];
+    const restored: RestoredObject[] = [];
     let batch: { operation: Operation; key: string; value: Buffer }[] = [];
     let bytes = 0;
     const flush = async (): Promise<void> => {
@@ -116,5 +120,5 @@ async function readValues(
 ): Promise<ReadonlyMap<string, Buffer>> {
   const { kvs } = await store.list({ prefix });
   const entries = kvs.map(({ key, valueBytes }) => [key.slice(prefix.length), valueBytes] as const);
-  return new Map(entries.filter(([key]) => !isRenewed(prefix, key)));
+  return new Map(entries.filter(([key]) => !isHeartbeatLease(prefix, key)));
 }

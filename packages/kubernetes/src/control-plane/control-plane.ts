@@ -5,13 +5,13 @@ import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { ClusterError, PollTimeoutError, errorMessage, poll, systemClock } from '@corral/kit';
-import { freePort } from '@corral/witness/kubernetes';
+import { findFreePort } from '@corral/witness/kubernetes';
 import { KubernetesApi } from './api.js';
 import { areControllersReady } from './controllers-ready.js';
-import type { Listed } from './controllers-ready.js';
-import { startGuarded } from './guarded.js';
-import { runNodes } from './nodes.js';
-import type { Programs } from './programs.js';
+import type { ListedObject } from './controllers-ready.js';
+import { spawnGuarded } from './guarded.js';
+import { runFakeNodes } from './nodes.js';
+import type { KubernetesBinaries } from './programs.js';
 import { Secrets } from './secrets.js';
 
 /** Generous, because the first start creates all of a cluster's default objects. */
@@ -20,7 +20,7 @@ const nodeNames = ['node-1', 'node-2', 'node-3'];
 const logLinesMax = 8;
 
 export type ControlPlaneOptions = {
-  readonly programs: Programs;
+  readonly programs: KubernetesBinaries;
   readonly etcdServers: readonly string[];
   /** The directory for certificates and logs. It is created if necessary. */
   readonly folder: string;
@@ -52,7 +52,7 @@ export class ControlPlane implements AsyncDisposable {
 
   /** Resolves when the API server is ready and, with controllers, when pods can run. Throws `ClusterError`. */
   static async start(options: ControlPlaneOptions): Promise<ControlPlane> {
-    const controlPlane = new ControlPlane(options, await freePort());
+    const controlPlane = new ControlPlane(options, await findFreePort());
     try {
       const accountsKey = controlPlane.secrets.writeAccountsKey();
       await controlPlane.#startApiServer(accountsKey);
@@ -155,12 +155,12 @@ export class ControlPlane implements AsyncDisposable {
       'flex-volume-plugin-dir': join(this.#options.folder, 'volume-plugins'),
     });
     this.#spawn(controllers.scheduler, commonFlags);
-    runNodes(this.api, nodeNames, {
+    runFakeNodes(this.api, nodeNames, {
       signal: this.#stopped.signal,
-      onProblem: (error) => (this.#nodeError ??= errorMessage(error)),
+      onError: (error) => (this.#nodeError ??= errorMessage(error)),
     });
-    const list = async (path: string): Promise<readonly Listed[]> =>
-      (await this.api.ask<{ items: Listed[] }>('GET', path)).items;
+    const list = async (path: string): Promise<readonly ListedObject[]> =>
+      (await this.api.ask<{ items: ListedObject[] }>('GET', path)).items;
     await this.until('start of the Kubernetes controllers', () =>
       areControllersReady(list, nodeNames.length),
     );
@@ -174,11 +174,11 @@ export class ControlPlane implements AsyncDisposable {
   #spawn(binary: string, flags: Flags): void {
     const log = join(this.#options.folder, `${basename(binary)}.log`);
     const output = openSync(log, 'a');
-    this.#servers.push({ process: startGuarded([binary, ...wordsOf(flags)], output), log });
+    this.#servers.push({ process: spawnGuarded([binary, ...formatFlags(flags)], output), log });
     closeSync(output);
   }
 }
 
-export function wordsOf(flags: Flags): readonly string[] {
+export function formatFlags(flags: Flags): readonly string[] {
   return Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
 }

@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { KubernetesObject } from './api.js';
 
 type Labels = Readonly<Record<string, string>>;
-export type Listed = KubernetesObject & {
+export type ListedObject = KubernetesObject & {
   readonly metadata: { readonly labels?: Labels };
   /** Only cluster roles have `rules` and `aggregationRule`. */
   readonly rules?: readonly unknown[] | null;
@@ -18,7 +18,7 @@ export type Listed = KubernetesObject & {
 const perNamespaceObjects = { serviceaccounts: 'default', configmaps: 'kube-root-ca.crt' };
 
 export async function areControllersReady(
-  list: (path: string) => Promise<readonly Listed[]>,
+  list: (path: string) => Promise<readonly ListedObject[]>,
   nodeCount: number,
 ): Promise<boolean> {
   const nodes = await list('/api/v1/nodes');
@@ -37,13 +37,16 @@ export async function areControllersReady(
  * Whether a role has all the rules that it aggregates. This takes several steps: `view` is
  * aggregated into `edit`, and then `edit` into `admin`.
  */
-function isAggregated({ aggregationRule, rules }: Listed, roles: readonly Listed[]): boolean {
+function isAggregated(
+  { aggregationRule, rules }: ListedObject,
+  roles: readonly ListedObject[],
+): boolean {
   return (aggregationRule?.clusterRoleSelectors ?? [])
     .flatMap(({ matchLabels = {} }) => roles.filter((role) => hasLabels(role, matchLabels)))
     .flatMap((role) => role.rules ?? [])
     .every((expectedRule) => rules?.some((rule) => isDeepStrictEqual(rule, expectedRule)) === true);
 }
 
-function hasLabels({ metadata }: Listed, labels: Labels): boolean {
+function hasLabels({ metadata }: ListedObject, labels: Labels): boolean {
   return Object.entries(labels).every(([name, value]) => metadata.labels?.[name] === value);
 }

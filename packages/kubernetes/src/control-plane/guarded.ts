@@ -9,7 +9,7 @@ import type { ChildProcess } from 'node:child_process';
 const guardScript = '(read -r end <&3; kill -KILL 0) >/dev/null 2>&1 & exec "$@" 3<&-';
 
 /** The child gets its own process group, so that it receives signals only from this process. */
-export function startGuarded(args: readonly string[], output: 'inherit' | number): ChildProcess {
+export function spawnGuarded(args: readonly string[], output: 'inherit' | number): ChildProcess {
   const child = spawn('/bin/sh', ['-c', guardScript, 'sh', ...args], {
     detached: true,
     stdio: ['ignore', output, output, 'pipe'],

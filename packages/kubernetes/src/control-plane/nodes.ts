@@ -2,19 +2,16 @@
 // every pod as running.
 import { systemClock } from '@corral/kit';
 import { Refusal } from './api.js';
-import type { Change, KubernetesApi, KubernetesObject } from './api.js';
+import type { ApiWatchEvent, KubernetesApi, KubernetesObject } from './api.js';
 
 const leaseRenewalMs = 10_000;
 const leasesPath = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 
 /** Runs the nodes until `signal` aborts. `onError` receives the errors that retrying cannot fix. */
-export function runNodes(
+export function runFakeNodes(
   api: KubernetesApi,
   names: readonly string[],
-  {
-    signal,
-    onProblem: onError,
-  }: { readonly signal: AbortSignal; readonly onProblem: (error: unknown) => void },
+  { signal, onError }: { readonly signal: AbortSignal; readonly onError: (error: unknown) => void },
 ): void {
   const heartbeats = names.map(async (name) => {
     await retry(() => register(api, name), signal);
@@ -25,7 +22,7 @@ export function runNodes(
     }
   });
   let podCount = 0;
-  const onPod = ({ type, object }: Change): void => {
+  const onPod = ({ type, object }: ApiWatchEvent): void => {
     if (type === 'DELETED' || object.spec?.['nodeName'] === undefined) return;
     if (object.metadata.deletionTimestamp !== undefined) {
       retry(() => finishDeletion(api, object), signal).catch(onError);

@@ -4,7 +4,7 @@ import { ClusterError, findTool } from '@corral/kit';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-export type Programs = {
+export type KubernetesBinaries = {
   readonly apiServer: string;
   readonly kubectl: string | undefined;
   /** Undefined if the controllers were not requested. */
@@ -19,10 +19,10 @@ const envtestRemedy =
   'install it with Go: go install sigs.k8s.io/controller-runtime/tools/setup-envtest@latest, then export KUBEBUILDER_ASSETS="$(setup-envtest use -p path)"';
 
 /** Searches envtest's locations first, then PATH. Throws `ClusterError` E_PROGRAM_MISSING. */
-export function findPrograms(
+export function findBinaries(
   environment: Environment,
   { hasControllers }: { readonly hasControllers: boolean },
-): Programs {
+): KubernetesBinaries {
   const findRequired = (name: string): string => {
     const path = findBinary(name, environment);
     if (path !== undefined) return path;

@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { issueCertificates, systemClock } from '@corral/kit';
 import type { Certificate } from '@corral/kit';
-import { trustingFlags } from '@corral/witness/kubernetes';
+import { frontProxyFlags } from '@corral/witness/kubernetes';
 
 /** All users are administrators. Their names identify the sender in an audit log. */
 const users = ['admin', 'operator', 'test'] as const;
@@ -39,7 +39,7 @@ export class Secrets {
       'bind-address': '127.0.0.1',
       'tls-cert-file': this.write('server.crt', server.cert),
       'tls-private-key-file': this.write('server.key', server.key),
-      ...trustingFlags(this.caFile),
+      ...frontProxyFlags(this.caFile),
     };
   }
 

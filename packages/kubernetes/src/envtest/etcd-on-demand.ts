@@ -2,7 +2,7 @@
 // health check arrives there. The real etcd is started only for the first other request.
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
-import type { OnDemand } from './messages.js';
+import type { OnDemandPorts } from './messages.js';
 
 const healthBody = '{"health":"true","reason":""}';
 const healthResponse = [
@@ -15,7 +15,7 @@ const healthResponse = [
 ].join('\r\n');
 const retryMs = 20;
 
-export function serveOnDemand({ host, port, realPort }: OnDemand, start: () => void): Server {
+export function serveOnDemand({ host, port, realPort }: OnDemandPorts, start: () => void): Server {
   let isStarted = false;
   const server = createServer({ noDelay: true, allowHalfOpen: true }, (client) => {
     client.on('error', () => client.destroy());

@@ -1,13 +1,13 @@
 // Parses an API server's command line, whose flags have the form `--name=value` or `--name value`.
 
 /** Returns the value of the flag's last occurrence. Only for flags that take a value. */
-export function valueOf(args: readonly string[], name: string): string | undefined {
+export function getFlagValue(args: readonly string[], name: string): string | undefined {
   const index = args.findLastIndex((arg) => arg === `--${name}` || arg.startsWith(`--${name}=`));
   const arg = args[index];
   return arg === `--${name}` ? args[index + 1] : arg?.slice(name.length + 3);
 }
 
-export function without(args: readonly string[], names: readonly string[]): readonly string[] {
+export function removeFlags(args: readonly string[], names: readonly string[]): readonly string[] {
   const isRemoved = (arg = ''): boolean => names.some((name) => arg === `--${name}`);
   return args.filter((arg, i) => !isRemoved(arg.split('=')[0]) && !isRemoved(args[i - 1]));
 }
@@ -15,7 +15,7 @@ export function without(args: readonly string[], names: readonly string[]): read
 export type Flag = { readonly name: string; readonly value: string | undefined };
 
 /** Returns the flags in order, or undefined if an argument is neither a long flag nor a flag's value. */
-export function flagsOf(args: readonly string[]): readonly Flag[] | undefined {
+export function parseFlags(args: readonly string[]): readonly Flag[] | undefined {
   const flags: { name: string; value: string | undefined }[] = [];
   for (const arg of args.filter((arg) => arg !== '')) {
     const [, name, value] = /^-(?:-|(?=v\b))([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];

@@ -1,6 +1,6 @@
 // The messages between a shim and the Corral process that runs the tests. Each is one line of JSON.
 
-export type Question = {
+export type ShimRequest = {
   readonly secret: string;
   readonly program: string;
   readonly words: readonly string[];
@@ -10,11 +10,15 @@ export type Question = {
 };
 
 /** The shim listens on `host` and `port`. The real etcd will listen on `realPort` of 127.0.0.1. */
-export type OnDemand = { readonly host: string; readonly port: number; readonly realPort: number };
+export type OnDemandPorts = {
+  readonly host: string;
+  readonly port: number;
+  readonly realPort: number;
+};
 
-export type Answer =
+export type ShimResponse =
   /** The command to start. With `onDemand`, it starts only when a client needs it. */
-  | { readonly words: readonly string[]; readonly onDemand?: OnDemand }
+  | { readonly words: readonly string[]; readonly onDemand?: OnDemandPorts }
   /** A pooled server serves this start, so the shim only waits for a signal. */
   | { readonly isServed: true }
   | { readonly problem: string };

@@ -1,10 +1,10 @@
 // Decides whether a pooled API server can serve an envtest start, and which starts can share a server.
 import { dirname, resolve } from 'node:path';
-import type { Recipe } from '../kept/kept-server.js';
+import type { ServerSpec } from '../kept/kept-server.js';
 import { readFlagFile } from './flag-files.js';
-import { flagsOf, valueOf } from './flags.js';
+import { parseFlags, getFlagValue } from './flags.js';
 import type { Flag } from './flags.js';
-import type { Question } from './messages.js';
+import type { ShimRequest } from './messages.js';
 
 /**
  * Flags that rule out reuse. They make the server write files that the test reads, depend on the
@@ -23,11 +23,11 @@ const inputFileFlagPattern =
   /-file$|-manifest$|^kubelet-(certificate-authority|client-(certificate|key))$/;
 
 /** Returns undefined if this start needs a new server. */
-export function recipeOf({ words: args, cwd, variables }: Question): Recipe | undefined {
-  const allFlags = flagsOf(args);
+export function toServerSpec({ words: args, cwd, variables }: ShimRequest): ServerSpec | undefined {
+  const allFlags = parseFlags(args);
   if (allFlags === undefined || allFlags.some(rulesOutReuse)) return undefined;
-  const certDir = resolve(cwd, valueOf(args, 'cert-dir') ?? '/var/run/kubernetes');
-  const port = valueOf(args, 'secure-port');
+  const certDir = resolve(cwd, getFlagValue(args, 'cert-dir') ?? '/var/run/kubernetes');
+  const port = getFlagValue(args, 'secure-port');
   const isPerRun = ({ name, value = '' }: Flag): boolean =>
     name === 'client-ca-file' ||
     (name === 'service-account-issuer' && value.endsWith(`:${port}/`)) ||

@@ -6,9 +6,9 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { constants } from 'node:os';
 import { createInterface } from 'node:readline';
-import { startGuarded } from '../control-plane/guarded.js';
+import { spawnGuarded } from '../control-plane/guarded.js';
 import { serveOnDemand } from './etcd-on-demand.js';
-import type { Answer, Question } from './messages.js';
+import type { ShimResponse, ShimRequest } from './messages.js';
 
 const [program = '', ...args] = process.argv.slice(2);
 const [port, secret = ''] = (process.env['CORRAL_STAND_IN'] ?? '').split(' ');
@@ -24,7 +24,7 @@ for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const) {
 }
 
 function start(command: readonly string[]): void {
-  child = startGuarded(command, 'inherit');
+  child = spawnGuarded(command, 'inherit');
   child.once('exit', (code, signal) => {
     process.exit(signal === null ? (code ?? 0) : 128 + constants.signals[signal]);
   });
@@ -35,7 +35,7 @@ corral.on('error', () => fail('the corral process that started these tests has e
 // When this process exits, the child's guard kills the child.
 corral.on('close', () => process.exit(1));
 const variables = Object.entries(process.env).filter(([name]) => name.startsWith('KUBE_'));
-const request: Question = {
+const request: ShimRequest = {
   secret,
   program,
   words: args,
@@ -44,7 +44,7 @@ const request: Question = {
 };
 corral.write(`${JSON.stringify(request)}\n`);
 const [line] = (await once(createInterface(corral), 'line')) as [string];
-const response = JSON.parse(line) as Answer;
+const response = JSON.parse(line) as ShimResponse;
 if ('problem' in response) fail(response.problem);
 if ('words' in response) {
   const { words: command, onDemand } = response;

@@ -10,22 +10,22 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { errorMessage, shellQuote } from '@corral/kit';
-import type { Programs } from '../control-plane/programs.js';
-import type { Answer, Question } from './messages.js';
-import type { OwnFiles } from './starts.js';
+import type { KubernetesBinaries } from '../control-plane/programs.js';
+import type { ShimResponse, ShimRequest } from './messages.js';
+import type { ShimFiles } from './starts.js';
 
 export type ShimOptions = {
-  readonly programs: Programs;
-  readonly files: OwnFiles;
+  readonly programs: KubernetesBinaries;
+  readonly files: ShimFiles;
   /** Decides what a shim should do. `signal` aborts when the shim exits. */
-  readonly answer: (request: Question, signal: AbortSignal) => Promise<Answer>;
+  readonly handleRequest: (request: ShimRequest, signal: AbortSignal) => Promise<ShimResponse>;
   /** The directory for the shims. It is created, and becomes KUBEBUILDER_ASSETS. */
   readonly folder: string;
 };
 
 const shimNames = ['kube-apiserver', 'etcd'];
 
-export class StandIns {
+export class ShimServer {
   readonly #options: ShimOptions;
   readonly #secret = randomUUID();
   readonly #server: Server = createServer((socket) => void this.#serve(socket));
@@ -35,8 +35,8 @@ export class StandIns {
     this.#options = options;
   }
 
-  static async open(options: ShimOptions): Promise<StandIns> {
-    const server = new StandIns(options);
+  static async open(options: ShimOptions): Promise<ShimServer> {
+    const server = new ShimServer(options);
     await once(server.#server.listen({ host: '127.0.0.1', port: 0 }), 'listening');
     server.#writeShims();
     return server;
@@ -66,12 +66,12 @@ export class StandIns {
   }
 
   /** Stops the shims that tests have left running. */
-  clear(): void {
+  stopAll(): void {
     for (const socket of this.#sockets) socket.destroy();
   }
 
   close(): void {
-    this.clear();
+    this.stopAll();
     this.#server.close();
   }
 
@@ -101,12 +101,12 @@ export class StandIns {
       exited.abort();
     });
     const lines = createInterface(socket).on('error', () => undefined);
-    const response: Answer = await once(lines, 'line', { signal: exited.signal })
+    const response: ShimResponse = await once(lines, 'line', { signal: exited.signal })
       .then(([line]) => {
-        const request = JSON.parse(line as string) as Question;
+        const request = JSON.parse(line as string) as ShimRequest;
         if (request.secret !== this.#secret)
           throw new Error('it belongs to another corral process');
-        return this.#options.answer(request, exited.signal);
+        return this.#options.handleRequest(request, exited.signal);
       })
       .catch((error: unknown) => ({ problem: errorMessage(error) }));
     socket.write(`${JSON.stringify(response)}\n`);

@@ -3,34 +3,34 @@
 // proxy takes the port and the certificate that envtest chose.
 import { once } from 'node:events';
 import { join, resolve } from 'node:path';
-import { freePort } from '@corral/witness/kubernetes';
-import type { KubernetesWitness } from '@corral/witness/kubernetes';
+import { findFreePort } from '@corral/witness/kubernetes';
+import type { KubernetesFaultProxy } from '@corral/witness/kubernetes';
 import type { ChangeLog } from '../changes/change-log.js';
-import { jsonStorage } from '../changes/stored.js';
-import { wordsOf } from '../control-plane/control-plane.js';
-import type { Programs } from '../control-plane/programs.js';
+import { jsonStorageFlags } from '../changes/stored.js';
+import { formatFlags } from '../control-plane/control-plane.js';
+import type { KubernetesBinaries } from '../control-plane/programs.js';
 import type { Secrets } from '../control-plane/secrets.js';
-import type { KeptServer } from '../kept/kept-server.js';
-import type { Pool } from '../kept/pool.js';
+import type { PooledServer } from '../kept/kept-server.js';
+import type { ServerPool } from '../kept/pool.js';
 import { readFlagFile } from './flag-files.js';
-import { valueOf, without } from './flags.js';
-import type { Answer, Question } from './messages.js';
-import { recipeOf } from './recipe.js';
+import { getFlagValue, removeFlags } from './flags.js';
+import type { ShimResponse, ShimRequest } from './messages.js';
+import { toServerSpec } from './recipe.js';
 
 /** The scripts that Node runs in place of envtest's binaries. */
-export type OwnFiles = {
+export type ShimFiles = {
   /** The built form of shim-main.ts. */
   readonly standIn: string;
   readonly etcd: string;
 };
 
 export type LauncherOptions = {
-  readonly programs: Programs;
-  readonly files: OwnFiles;
+  readonly programs: KubernetesBinaries;
+  readonly files: ShimFiles;
   readonly etcdServers: readonly string[];
   readonly secrets: Secrets;
-  readonly witness: KubernetesWitness;
-  readonly pool: Pool;
+  readonly proxy: KubernetesFaultProxy;
+  readonly pool: ServerPool;
   readonly log: ChangeLog;
 };
 
@@ -43,29 +43,29 @@ type EtcdInstance = {
   /** The key prefix for an API server that is not pooled. */
   readonly prefix: string;
   /** The exit signals of this etcd's shim and of its API servers' shims. */
-  readonly standIns: AbortSignal[];
+  readonly shimExits: AbortSignal[];
   /** The pooled server, if any. This is decided when the first API server starts. */
-  kept?: Promise<KeptServer | undefined>;
+  pooled?: Promise<PooledServer | undefined>;
 };
 
 /** The key prefix shared by all API servers that are not pooled. */
 export const envtestPrefix = '/envtest-';
 const clientCaFlag = 'requestheader-client-ca-file';
 
-export class Starts {
+export class EnvtestLauncher {
   readonly #options: LauncherOptions;
   readonly #etcds = new Set<EtcdInstance>();
   #etcdCount = 0;
   /** Undefined outside of a search. */
-  #run: { readonly keepsServers: boolean; hasReusedServer: boolean } | undefined;
+  #run: { readonly reusesServers: boolean; hasReusedServer: boolean } | undefined;
 
   constructor(options: LauncherOptions) {
     this.#options = options;
   }
 
   /** Called at the start of each run of a search. */
-  begin({ keepsServers }: { readonly keepsServers: boolean }): void {
-    this.#run = { keepsServers, hasReusedServer: false };
+  startRun({ reusesServers }: { readonly reusesServers: boolean }): void {
+    this.#run = { reusesServers, hasReusedServer: false };
   }
 
   /** Whether a pooled server has been used since `startRun`. */
@@ -73,7 +73,7 @@ export class Starts {
     return this.#run?.hasReusedServer ?? false;
   }
 
-  async answer(request: Question, exited: AbortSignal): Promise<Answer> {
+  async handleRequest(request: ShimRequest, exited: AbortSignal): Promise<ShimResponse> {
     const { program, words: args } = request;
     const { files, programs: binaries } = this.#options;
     const command = program === 'etcd' ? [process.execPath, files.etcd] : [binaries.apiServer];
@@ -89,46 +89,51 @@ export class Starts {
     command: readonly string[],
     args: readonly string[],
     exited: AbortSignal,
-  ): Promise<Answer> {
-    const urls = valueOf(args, 'listen-client-urls') ?? '';
+  ): Promise<ShimResponse> {
+    const urls = getFlagValue(args, 'listen-client-urls') ?? '';
     const prefix = `${envtestPrefix}${this.#etcdCount++}/`;
-    const etcd = { urls: urls.split(','), prefix, standIns: [exited] };
+    const etcd = { urls: urls.split(','), prefix, shimExits: [exited] };
     this.#etcds.add(etcd);
     void this.#releaseAfterExit(etcd);
     const [, host, port] = /^http:\/\/([\d.]+):([1-9]\d*)$/.exec(urls) ?? [];
-    if (this.#run?.keepsServers !== true || host === undefined || !args.every(isStandardEtcdFlag)) {
+    if (
+      this.#run?.reusesServers !== true ||
+      host === undefined ||
+      !args.every(isStandardEtcdFlag)
+    ) {
       return { words: [...command, ...args] };
     }
-    const realPort = await freePort();
+    const realPort = await findFreePort();
     const listenFlag = `--listen-client-urls=http://127.0.0.1:${realPort}`;
     return {
-      words: [...command, ...without(args, ['listen-client-urls']), listenFlag],
+      words: [...command, ...removeFlags(args, ['listen-client-urls']), listenFlag],
       onDemand: { host, port: Number(port), realPort },
     };
   }
 
   /** Returns the etcd's pooled server to the pool once all of its shims have exited. */
   async #releaseAfterExit(etcd: EtcdInstance): Promise<void> {
-    for (const exited of etcd.standIns) if (!exited.aborted) await once(exited, 'abort');
+    for (const exited of etcd.shimExits) if (!exited.aborted) await once(exited, 'abort');
     this.#etcds.delete(etcd);
-    const server = await etcd.kept;
+    const server = await etcd.pooled;
     if (server !== undefined) this.#options.pool.release(server);
   }
 
-  async #startServer(request: Question, exited: AbortSignal): Promise<Answer> {
+  async #startServer(request: ShimRequest, exited: AbortSignal): Promise<ShimResponse> {
     const { pool, log, etcdServers } = this.#options;
     const run = this.#run;
-    const [url = ''] = valueOf(request.words, 'etcd-servers')?.split(',') ?? [];
+    const [url = ''] = getFlagValue(request.words, 'etcd-servers')?.split(',') ?? [];
     const etcd = [...this.#etcds].findLast(({ urls }) => urls.includes(url));
-    if (etcd === undefined || valueOf(request.words, 'etcd-servers-overrides')) log.giveUp();
+    if (etcd === undefined || getFlagValue(request.words, 'etcd-servers-overrides'))
+      log.invalidate();
     if (etcd === undefined) return this.#startNewServer(request, exited, {});
-    etcd.standIns.push(exited);
-    const spec = run?.keepsServers === true ? recipeOf(request) : undefined;
-    etcd.kept ??= spec ? pool.lease(spec, request.cwd, exited) : Promise.resolve(undefined);
-    const pooled = await etcd.kept;
+    etcd.shimExits.push(exited);
+    const spec = run?.reusesServers === true ? toServerSpec(request) : undefined;
+    etcd.pooled ??= spec ? pool.lease(spec, request.cwd, exited) : Promise.resolve(undefined);
+    const pooled = await etcd.pooled;
     // The shim exited without getting a server, so let the next API server on this etcd try the
     // pool again.
-    if (exited.aborted && pooled === undefined) delete etcd.kept;
+    if (exited.aborted && pooled === undefined) delete etcd.pooled;
     exited.throwIfAborted();
     if (run !== undefined && pooled !== undefined) run.hasReusedServer = true;
     const prefix = pooled?.prefix ?? etcd.prefix;
@@ -139,26 +144,26 @@ export class Starts {
     }
     // A server with different flags is about to use the pooled server's objects, so that server
     // must not be reused.
-    pooled?.spoil();
-    const hasMediaType = valueOf(request.words, 'storage-media-type') !== undefined;
+    pooled?.retire();
+    const hasMediaType = getFlagValue(request.words, 'storage-media-type') !== undefined;
     // Replace envtest's etcd with the Corral cluster, so that cluster faults affect this API server.
     return this.#startNewServer(request, exited, {
       'etcd-servers': etcdServers.join(),
       'etcd-prefix': prefix.slice(0, -1),
-      ...(run !== undefined && !hasMediaType && jsonStorage),
+      ...(run !== undefined && !hasMediaType && jsonStorageFlags),
     });
   }
 
   async #startNewServer(
-    request: Question,
+    request: ShimRequest,
     exited: AbortSignal,
     storageFlags: Readonly<Record<string, string>>,
-  ): Promise<Answer> {
+  ): Promise<ShimResponse> {
     const { secrets, programs: binaries } = this.#options;
-    const port = await freePort();
+    const port = await findFreePort();
     const testProxyCa = readFlagText(request, clientCaFlag);
     await this.#openProxyPort(request, exited, port);
-    const allowedNames = valueOf(request.words, 'requestheader-allowed-names') ?? '';
+    const allowedNames = getFlagValue(request.words, 'requestheader-allowed-names') ?? '';
     const flags = {
       ...secrets.servingFlags,
       'secure-port': String(port),
@@ -171,18 +176,20 @@ export class Starts {
     };
     // The header name lists are additive. For all other flags, Corral's value replaces envtest's.
     const replaced = Object.keys(flags).filter((name) => !name.endsWith('-headers'));
-    return { words: [binaries.apiServer, ...without(request.words, replaced), ...wordsOf(flags)] };
+    return {
+      words: [binaries.apiServer, ...removeFlags(request.words, replaced), ...formatFlags(flags)],
+    };
   }
 
   /** Opens the fault proxy on envtest's port, in front of the real server at `port`. */
-  async #openProxyPort(request: Question, exited: AbortSignal, port: number): Promise<void> {
-    const { secrets, witness: proxy } = this.#options;
+  async #openProxyPort(request: ShimRequest, exited: AbortSignal, port: number): Promise<void> {
+    const { secrets, proxy } = this.#options;
     const { words: args } = request;
-    const certDir = valueOf(args, 'cert-dir') ?? '/var/run/kubernetes';
+    const certDir = getFlagValue(args, 'cert-dir') ?? '/var/run/kubernetes';
     const proxyPort = await proxy.standBefore({
       server: { port, ca: secrets.ca, front: secrets.front },
-      host: valueOf(args, 'bind-address') ?? '127.0.0.1',
-      port: Number(valueOf(args, 'secure-port') ?? 6443),
+      host: getFlagValue(args, 'bind-address') ?? '127.0.0.1',
+      port: Number(getFlagValue(args, 'secure-port') ?? 6443),
       certificate: {
         cert: readFlagText(request, 'tls-cert-file', join(certDir, 'apiserver.crt')) ?? '',
         key: readFlagText(request, 'tls-private-key-file', join(certDir, 'apiserver.key')) ?? '',
@@ -195,11 +202,11 @@ export class Starts {
 }
 
 function readFlagText(
-  { words: args, cwd }: Question,
+  { words: args, cwd }: ShimRequest,
   flag: string,
   defaultPath?: string,
 ): string | undefined {
-  const file = valueOf(args, flag) ?? defaultPath;
+  const file = getFlagValue(args, flag) ?? defaultPath;
   return file === undefined ? undefined : readFlagFile(flag, resolve(cwd, file)).toString();
 }
 

@@ -3,9 +3,9 @@ import { truncateSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { ownUser } from '../control-plane/api.js';
+import { testbedUser } from '../control-plane/api.js';
 
-export type Audited = {
+export type AuditedRequest = {
   readonly verb: string;
   /** Undefined for discovery and health checks. */
   readonly resource?: string | undefined;
@@ -16,7 +16,7 @@ export type Audited = {
 type AuditLine = {
   readonly verb: string;
   readonly requestURI: string;
-  readonly objectRef?: Pick<Audited, 'resource' | 'name'>;
+  readonly objectRef?: Pick<AuditedRequest, 'resource' | 'name'>;
 };
 
 const policy = {
@@ -25,7 +25,7 @@ const policy = {
   // Log only the RequestReceived stage, whose order is the order of arrival.
   omitStages: ['ResponseStarted', 'ResponseComplete', 'Panic'],
   rules: [
-    { level: 'None', users: ['system:apiserver', 'system:kube-aggregator', ownUser] },
+    { level: 'None', users: ['system:apiserver', 'system:kube-aggregator', testbedUser] },
     { level: 'Metadata' },
   ],
 };
@@ -51,12 +51,12 @@ export class AuditLog {
     };
   }
 
-  forget(): void {
+  clear(): void {
     truncateSync(this.#logFile);
   }
 
   /** Returns the requests since the last `clear`, in order. */
-  async read(): Promise<readonly Audited[]> {
+  async read(): Promise<readonly AuditedRequest[]> {
     // Skip the last line, which the server may still be writing.
     const lines = (await readFile(this.#logFile, 'utf8')).split('\n').slice(0, -1);
     return lines.map((line) => {

@@ -1,10 +1,10 @@
 // Waits until an API server's caches reflect a reset, which was written directly to the store.
 import { poll, systemClock } from '@corral/kit';
-import { crdKeys, objectIn } from '../changes/stored.js';
+import { crdKeyPrefix, tryParseObject } from '../changes/stored.js';
 import { Refusal } from '../control-plane/api.js';
 import type { KubernetesApi } from '../control-plane/api.js';
-import type { Restored } from '../control-plane/baseline.js';
-import type { Audited } from './audit-log.js';
+import type { RestoredObject } from '../control-plane/baseline.js';
+import type { AuditedRequest } from './audit-log.js';
 
 type Resource = { readonly name: string; readonly kind: string };
 type Crd = {
@@ -23,18 +23,18 @@ const policyRefreshMs = 1_200;
 const removalTimeoutMs = 10_000;
 
 /** Waits until the watch caches and discovery reflect the restored objects. */
-export async function awaitCaches(
+export async function waitForCaches(
   api: KubernetesApi,
-  restored: readonly Restored[],
+  restored: readonly RestoredObject[],
   signal: AbortSignal,
 ): Promise<void> {
-  const crds = restored.filter(({ key }) => key.startsWith(crdKeys));
+  const crds = restored.filter(({ key }) => key.startsWith(crdKeyPrefix));
   await Promise.all(
     crds.map(({ value }) => waitForCrdRemoval(api, JSON.parse(value) as Crd, signal)),
   );
   const kinds = new Map<string, { apiVersion: string; kind: string; revision: number }>();
   for (const { key, value, revision } of restored) {
-    const object = key.startsWith(crdKeys) ? undefined : objectIn(value);
+    const object = key.startsWith(crdKeyPrefix) ? undefined : tryParseObject(value);
     if (object !== undefined)
       kinds.set(`${object.apiVersion} ${object.kind}`, { ...object, revision });
   }
@@ -56,8 +56,8 @@ export async function awaitCaches(
  * Call this after `waitForCaches`. Rejects if admission controllers may still act on objects that
  * `requests` created.
  */
-export async function awaitAdmission(
-  requests: readonly Audited[],
+export async function waitForAdmission(
+  requests: readonly AuditedRequest[],
   signal: AbortSignal,
 ): Promise<void> {
   const hasWritten = (resources: RegExp): boolean =>

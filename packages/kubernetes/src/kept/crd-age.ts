@@ -3,7 +3,7 @@
 // not later ones.
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { systemClock } from '@corral/kit';
-import { crdKeys } from '../changes/stored.js';
+import { crdKeyPrefix } from '../changes/stored.js';
 
 type Crd = {
   readonly metadata: { readonly name: string };
@@ -19,11 +19,11 @@ export async function backdateCrds(
   store: Etcd3Client,
   prefix: string,
   {
-    isWanted: shouldBackdate,
+    shouldBackdate,
     signal,
-  }: { readonly isWanted: (name: string) => Promise<boolean>; readonly signal: AbortSignal },
+  }: { readonly shouldBackdate: (name: string) => Promise<boolean>; readonly signal: AbortSignal },
 ): Promise<void> {
-  for await (const { type, kv } of store.watch({ prefix: prefix + crdKeys }, { signal })) {
+  for await (const { type, kv } of store.watch({ prefix: prefix + crdKeyPrefix }, { signal })) {
     if (type === 'delete') continue;
     const crd = JSON.parse(kv.value) as Crd;
     const established = crd.status?.conditions?.find(

@@ -1,7 +1,7 @@
 // Finds the CRDs that envtest installed at startup. They can stay for the next lease, because
 // envtest updates existing CRDs. Only the request pattern distinguishes them from CRDs that a test
 // creates as its first step.
-import type { Audited } from './audit-log.js';
+import type { AuditedRequest } from './audit-log.js';
 
 const crdResource = 'customresourcedefinitions';
 
@@ -10,8 +10,8 @@ const crdResource = 'customresourcedefinitions';
  * turn, and then polls discovery for their groups. A CRD that is written again later is excluded,
  * because envtest's update would not undo every change.
  */
-export function installedBy(requests: readonly Audited[]): ReadonlySet<string> {
-  const { names, rest } = firstWritesOf(requests);
+export function findInstalledCrds(requests: readonly AuditedRequest[]): ReadonlySet<string> {
+  const { names, rest } = findInitialCrdWrites(requests);
   const polledGroup = /^\/apis\/([^/?]+)\/[^/?]+(?:\?|$)/.exec(rest[0]?.uri ?? '')?.[1];
   if (![...names].some((name) => name.slice(name.indexOf('.') + 1) === polledGroup))
     return new Set();
@@ -25,9 +25,9 @@ export function installedBy(requests: readonly Audited[]): ReadonlySet<string> {
  * Returns the CRDs that were read and written before any other work, and the requests after the
  * last of those writes.
  */
-export function firstWritesOf(requests: readonly Audited[]): {
+export function findInitialCrdWrites(requests: readonly AuditedRequest[]): {
   readonly names: Set<string>;
-  readonly rest: readonly Audited[];
+  readonly rest: readonly AuditedRequest[];
 } {
   const names = new Set<string>();
   let lastReadName: string | undefined;

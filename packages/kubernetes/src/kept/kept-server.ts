@@ -5,26 +5,26 @@ import { closeSync, mkdirSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { poll, systemClock } from '@corral/kit';
-import { freePort } from '@corral/witness/kubernetes';
+import { findFreePort } from '@corral/witness/kubernetes';
 import {
-  crdKeys,
+  crdKeyPrefix,
   isAutoRegistered,
   isWrittenByServer,
-  jsonStorage,
-  objectIn,
+  jsonStorageFlags,
+  tryParseObject,
 } from '../changes/stored.js';
 import { KubernetesApi } from '../control-plane/api.js';
 import { Baseline } from '../control-plane/baseline.js';
-import { wordsOf } from '../control-plane/control-plane.js';
-import { startGuarded } from '../control-plane/guarded.js';
-import type { Programs } from '../control-plane/programs.js';
+import { formatFlags } from '../control-plane/control-plane.js';
+import { spawnGuarded } from '../control-plane/guarded.js';
+import type { KubernetesBinaries } from '../control-plane/programs.js';
 import type { Secrets } from '../control-plane/secrets.js';
 import { AuditLog } from './audit-log.js';
-import { awaitAdmission, awaitCaches } from './caches.js';
+import { waitForAdmission, waitForCaches } from './caches.js';
 import { backdateCrds } from './crd-age.js';
-import { firstWritesOf, installedBy } from './installed-crds.js';
+import { findInitialCrdWrites, findInstalledCrds } from './installed-crds.js';
 
-export type Recipe = {
+export type ServerSpec = {
   /** Starts that have the same key can share a server. */
   readonly key: string;
   /** If a flag names an input file, `content` holds that file's data. */
@@ -36,8 +36,8 @@ export type Recipe = {
   readonly variables: Readonly<Record<string, string | undefined>>;
 };
 
-export type KeptOptions = {
-  readonly programs: Programs;
+export type PooledServerOptions = {
+  readonly programs: KubernetesBinaries;
   readonly etcdServers: readonly string[];
   readonly secrets: Secrets;
   readonly store: Etcd3Client;
@@ -52,7 +52,7 @@ const bootObjects = [
   'namespaces/default/services/kubernetes',
 ];
 
-export class KeptServer {
+export class PooledServer {
   readonly key: string;
   /** The prefix of the server's keys in the store. */
   readonly prefix: string;
@@ -60,8 +60,8 @@ export class KeptServer {
   port = 0;
   /** The working directory of the most recent lease. */
   cwd: string | undefined;
-  readonly #options: KeptOptions;
-  readonly #spec: Recipe;
+  readonly #options: PooledServerOptions;
+  readonly #spec: ServerSpec;
   readonly #dir: string;
   readonly #audit: AuditLog;
   readonly #stopped = new AbortController();
@@ -71,7 +71,7 @@ export class KeptServer {
   #keptCrds: ReadonlySet<string> = new Set();
   #isRetired = false;
 
-  constructor(options: KeptOptions, spec: Recipe, index: number) {
+  constructor(options: PooledServerOptions, spec: ServerSpec, index: number) {
     this.#options = options;
     this.#spec = spec;
     this.key = spec.key;
@@ -83,7 +83,7 @@ export class KeptServer {
   async boot(): Promise<void> {
     const { secrets, store } = this.#options;
     const { signal } = this.#stopped;
-    this.port = await freePort();
+    this.port = await findFreePort();
     signal.throwIfAborted();
     this.#spawn();
     const { ca, front } = secrets;
@@ -101,13 +101,11 @@ export class KeptServer {
       signal,
     };
     await poll(() => isReady().catch(() => undefined), pollOptions);
-    this.#baseline = await Baseline.of(store, this.prefix);
+    this.#baseline = await Baseline.capture(store, this.prefix);
     // Do not wait for envtest's discovery poll, because a CRD may be established before it.
     const shouldBackdate = async (name: string): Promise<boolean> =>
-      firstWritesOf(await this.#audit.read()).names.has(name);
-    backdateCrds(store, this.prefix, { isWanted: shouldBackdate, signal }).catch(() =>
-      this.spoil(),
-    );
+      findInitialCrdWrites(await this.#audit.read()).names.has(name);
+    backdateCrds(store, this.prefix, { shouldBackdate, signal }).catch(() => this.retire());
   }
 
   /**
@@ -118,19 +116,19 @@ export class KeptServer {
     if (cwd !== this.cwd) this.#keptCrds = new Set();
     this.cwd = cwd;
     await this.#reset();
-    this.#audit.forget();
+    this.#audit.clear();
   }
 
   /** Resets the server after a lease. Rejects if the server cannot be reused. */
   async cleanUp(): Promise<void> {
     const requests = await this.#audit.read();
-    if (requests.length > 0) this.#keptCrds = installedBy(requests);
+    if (requests.length > 0) this.#keptCrds = findInstalledCrds(requests);
     await this.#reset();
-    await awaitAdmission(requests, this.#stopped.signal);
+    await waitForAdmission(requests, this.#stopped.signal);
   }
 
   /** Makes the current lease the server's last. */
-  spoil(): void {
+  retire(): void {
     this.#isRetired = true;
   }
 
@@ -154,9 +152,9 @@ export class KeptServer {
       writeFileSync(copy, content, { mode: 0o600 });
       return `--${name}=${copy}`;
     });
-    const corralArgs = wordsOf({
+    const corralArgs = formatFlags({
       ...secrets.servingFlags,
-      ...jsonStorage,
+      ...jsonStorageFlags,
       ...this.#audit.writeFlags(),
       'secure-port': String(this.port),
       'cert-dir': this.#dir,
@@ -165,7 +163,7 @@ export class KeptServer {
     });
     const log = openSync(join(this.#dir, 'kube-apiserver.log'), 'a');
     const variables = Object.entries(this.#spec.variables).map((variable) => variable.join('='));
-    this.#process = startGuarded(
+    this.#process = spawnGuarded(
       ['env', ...variables, binaries.apiServer, ...suiteArgs, ...corralArgs],
       log,
     );
@@ -180,19 +178,19 @@ export class KeptServer {
     }
     const { signal } = this.#stopped;
     const restore = async (): Promise<true> => {
-      const restored = await baseline.settle(
+      const restored = await baseline.restore(
         (round) => (round === 1 ? Promise.resolve() : systemClock.sleep(50)),
-        { stays: (key, value, isNew) => this.#shouldKeep(key, value, isNew) },
+        { shouldKeep: (key, value, isNew) => this.#shouldKeep(key, value, isNew) },
       );
-      await awaitCaches(api, restored, signal);
+      await waitForCaches(api, restored, signal);
       return true;
     };
     await poll(restore, { clock: systemClock, what: 'a reset', timeoutMs: resetTimeoutMs, signal });
   }
 
   #shouldKeep(key: string, value: string, isNew: boolean): boolean {
-    if (key.startsWith(crdKeys)) return this.#keptCrds.has(key.slice(crdKeys.length));
-    const object = objectIn(value);
+    if (key.startsWith(crdKeyPrefix)) return this.#keptCrds.has(key.slice(crdKeyPrefix.length));
+    const object = tryParseObject(value);
     if (object === undefined) return false;
     if (isAutoRegistered(object)) return true;
     // The server writes a few objects, and the status of a few others, only after it is ready.

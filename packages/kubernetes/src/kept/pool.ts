@@ -2,27 +2,27 @@
 // reset between leases.
 import { once } from 'node:events';
 import type { ChangeLog } from '../changes/change-log.js';
-import { KeptServer } from './kept-server.js';
-import type { KeptOptions, Recipe } from './kept-server.js';
+import { PooledServer } from './kept-server.js';
+import type { PooledServerOptions, ServerSpec } from './kept-server.js';
 
 /** Each server uses about 300 MB of memory. */
 const idleMax = 2;
 /** A single failure may be caused by a busy host. */
 const failuresMax = 2;
 
-export class Pool {
-  readonly #options: KeptOptions & { readonly log: ChangeLog };
+export class ServerPool {
+  readonly #options: PooledServerOptions & { readonly log: ChangeLog };
   /** In order of creation, so that a suite with several servers gets the same ones in every run. */
-  readonly #servers = new Set<KeptServer>();
+  readonly #servers = new Set<PooledServer>();
   /** Idle servers, longest idle first. Each has the promise of its boot or reset, which never rejects. */
-  readonly #idle = new Map<KeptServer, Promise<void>>();
+  readonly #idle = new Map<PooledServer, Promise<void>>();
   readonly #stopping = new Set<Promise<unknown>>();
   /** For each spec key, how many new servers in a row have failed to start. */
   readonly #failureCounts = new Map<string, number>();
   #nextIndex = 0;
   #isClosed = false;
 
-  constructor(options: KeptOptions & { readonly log: ChangeLog }) {
+  constructor(options: PooledServerOptions & { readonly log: ChangeLog }) {
     this.#options = options;
   }
 
@@ -30,7 +30,11 @@ export class Pool {
    * Returns a server in its post-boot state, except for the CRDs installed by tests in `cwd`.
    * Returns undefined if no server starts, or if `signal` aborts. Never rejects.
    */
-  async lease(spec: Recipe, cwd: string, signal: AbortSignal): Promise<KeptServer | undefined> {
+  async lease(
+    spec: ServerSpec,
+    cwd: string,
+    signal: AbortSignal,
+  ): Promise<PooledServer | undefined> {
     const isAborted = (): boolean => signal.aborted;
     const failureCount = (): number => this.#failureCounts.get(spec.key) ?? 0;
     while (!this.#isClosed && failureCount() < failuresMax && !isAborted()) {
@@ -38,7 +42,7 @@ export class Pool {
         (candidate) => this.#idle.has(candidate) && candidate.key === spec.key,
       );
       const idle = matching.find((candidate) => candidate.cwd === cwd) ?? matching[0];
-      const server = idle ?? new KeptServer(this.#options, spec, this.#nextIndex++);
+      const server = idle ?? new PooledServer(this.#options, spec, this.#nextIndex++);
       const ready = this.#idle.get(server) ?? server.boot();
       this.#idle.delete(server);
       this.#servers.add(server);
@@ -61,7 +65,7 @@ export class Pool {
     return undefined;
   }
 
-  release(server: KeptServer): void {
+  release(server: PooledServer): void {
     if (this.#isClosed) return;
     this.#makeIdle(
       server,
@@ -75,7 +79,7 @@ export class Pool {
     await Promise.all(this.#stopping);
   }
 
-  #makeIdle(server: KeptServer, ready: Promise<void>): void {
+  #makeIdle(server: PooledServer, ready: Promise<void>): void {
     this.#idle.set(
       server,
       ready.catch(() => this.#stop(server)),
@@ -83,7 +87,7 @@ export class Pool {
     for (const oldest of [...this.#idle.keys()].slice(0, -idleMax)) this.#stop(oldest);
   }
 
-  #stop(server: KeptServer): void {
+  #stop(server: PooledServer): void {
     this.#idle.delete(server);
     if (!this.#servers.delete(server)) return;
     const stopped: Promise<unknown> = server

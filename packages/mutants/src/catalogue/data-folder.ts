@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.js';
 const recoveryTests = 'kv-raft/test/disk/recovery.test.ts';
 const crashPointTests = 'kv-raft/test/disk/crash-points.test.ts';
 
-export const dataFolder: readonly Mutant[] = [
+export const dataDirMutants: readonly Mutant[] = [
   {
     name: 'compact-too-early',
     rule: 'S8',

@@ -1,7 +1,7 @@
 // Planted bugs in leader election (R1, R2, R9-R13, R16).
 import type { Mutant } from './mutant.js';
 
-export const elections: readonly Mutant[] = [
+export const electionMutants: readonly Mutant[] = [
   {
     name: 'vote-before-save',
     rule: 'R1',

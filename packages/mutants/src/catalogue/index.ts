@@ -1,23 +1,23 @@
 // The catalog of all planted bugs.
 import type { Mutant } from './mutant.js';
-import { dataFolder } from './data-folder.js';
-import { elections } from './elections.js';
-import { logFiles } from './log-files.js';
-import { membership } from './membership.js';
-import { reads } from './reads.js';
-import { replication } from './replication.js';
-import { requests } from './requests.js';
-import { v3 } from './v3.js';
+import { dataDirMutants } from './data-folder.js';
+import { electionMutants } from './elections.js';
+import { walMutants } from './log-files.js';
+import { membershipMutants } from './membership.js';
+import { readMutants } from './reads.js';
+import { replicationMutants } from './replication.js';
+import { requestMutants } from './requests.js';
+import { v3Mutants } from './v3.js';
 
 const unsorted = [
-  elections,
-  replication,
-  membership,
-  reads,
-  requests,
-  logFiles,
-  dataFolder,
-  v3,
+  electionMutants,
+  replicationMutants,
+  membershipMutants,
+  readMutants,
+  requestMutants,
+  walMutants,
+  dataDirMutants,
+  v3Mutants,
 ].flat();
 
 /** All planted bugs, sorted by rule: R1, R2 and so on, then the S rules, then the V rules. */

@@ -3,7 +3,7 @@ import type { Mutant } from './mutant.js';
 
 const recoveryTests = 'kv-raft/test/disk/recovery.test.ts';
 
-export const logFiles: readonly Mutant[] = [
+export const walMutants: readonly Mutant[] = [
   {
     name: 'no-chain',
     rule: 'S1',

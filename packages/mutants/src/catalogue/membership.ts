@@ -1,7 +1,7 @@
 // Planted bugs in membership changes (R14, R15, R17, R18, R31).
 import type { Mutant } from './mutant.js';
 
-export const membership: readonly Mutant[] = [
+export const membershipMutants: readonly Mutant[] = [
   {
     name: 'two-changes',
     rule: 'R14',

@@ -1,7 +1,7 @@
 // Planted bugs in linearizable reads (R19-R22).
 import type { Mutant } from './mutant.js';
 
-export const reads: readonly Mutant[] = [
+export const readMutants: readonly Mutant[] = [
   {
     name: 'read-before-own-entry',
     rule: 'R19',

@@ -11,7 +11,7 @@ const probeInSmallSteps: Edit = {
   to: 'progress.onRejected(message.index, Math.max(0, nextProbe - 4))',
 };
 
-export const replication: readonly Mutant[] = [
+export const replicationMutants: readonly Mutant[] = [
   {
     name: 'leader-cuts-log',
     rule: 'R3',

@@ -1,7 +1,7 @@
 // Planted bugs in the handling of client requests (R26-R30).
 import type { Mutant } from './mutant.js';
 
-export const requests: readonly Mutant[] = [
+export const requestMutants: readonly Mutant[] = [
   {
     name: 'apply-twice',
     rule: 'R26',

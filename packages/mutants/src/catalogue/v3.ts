@@ -3,7 +3,7 @@ import type { Mutant } from './mutant.js';
 
 const aim = 'v3';
 
-export const v3: readonly Mutant[] = [
+export const v3Mutants: readonly Mutant[] = [
   {
     name: 'range-without-barrier',
     rule: 'V1',

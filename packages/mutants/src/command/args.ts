@@ -4,7 +4,7 @@ import { parseArgsErrorMessage } from '@corral/kit';
 import type { Mutant } from '../catalogue/mutant.js';
 
 export type Command = {
-  readonly chosen: readonly Mutant[];
+  readonly selected: readonly Mutant[];
   readonly jobs: number;
   /** The CPU time limit for each mutant, in seconds. */
   readonly budgetS: number;
@@ -15,7 +15,7 @@ export type Command = {
 export type ParseResult =
   | { readonly kind: 'command'; readonly command: Command }
   | { readonly kind: 'help' }
-  | { readonly kind: 'list'; readonly chosen: readonly Mutant[] }
+  | { readonly kind: 'list'; readonly selected: readonly Mutant[] }
   | { readonly kind: 'mistake'; readonly message: string };
 
 export const usage = `corral-mutants: introduce known bugs (mutants) into Corral's etcd, and check that the tests catch them
@@ -67,13 +67,13 @@ function parse(args: readonly string[], mutants: readonly Mutant[]): ParseResult
     },
   });
   if (values.help) return { kind: 'help' };
-  if (values.list) return { kind: 'list', chosen: selectMutants(positionals, mutants) };
+  if (values.list) return { kind: 'list', selected: selectMutants(positionals, mutants) };
   const { output, update } = values;
   if (output !== 'text' && output !== 'json') {
     throw new Error(`unknown output "${output}". Choose one of: text, json`);
   }
   const command = {
-    chosen: selectMutants(positionals, mutants),
+    selected: selectMutants(positionals, mutants),
     jobs: parsePositiveInteger('jobs', values.jobs),
     budgetS: parsePositiveInteger('budget', values.budget),
     update,

@@ -3,11 +3,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { mutants } from '../catalogue/index.js';
 import type { Mutant } from '../catalogue/mutant.js';
-import { PlantError, checkPlanted, repository } from '../trial/plant.js';
-import { runSeeds, runTests, tryMutant } from '../trial/trial.js';
-import type { TrialOptions, Verdict } from '../trial/trial.js';
+import { PlantError, assertPlantable, repository } from '../trial/plant.js';
+import { runSeeds, runTests, runMutant } from '../trial/trial.js';
+import type { RunOptions, Verdict } from '../trial/trial.js';
 import type { Command } from './args.js';
-import { median, withTable } from './table.js';
+import { median, updateTable } from './table.js';
 
 export type CommandContext = {
   readonly out: (text: string) => void;
@@ -21,10 +21,10 @@ export const exitCode = { caught: 0, survived: 1, notPlanted: 8, violation: 9 } 
 
 /** Runs the command and returns the exit code. */
 export async function runCommand(command: Command, context: CommandContext): Promise<number> {
-  const { chosen: selected, output, update } = command;
+  const { selected, output, update } = command;
   const { out, err, signal } = context;
   try {
-    for (const mutant of selected) checkPlanted(mutant);
+    for (const mutant of selected) assertPlantable(mutant);
   } catch (error) {
     if (!(error instanceof PlantError)) throw error;
     err(`corral-mutants: ${error.message}\n`);
@@ -48,15 +48,15 @@ export async function runCommand(command: Command, context: CommandContext): Pro
 
 /** Runs the mutants, `jobs` at a time, and returns their verdicts in catalog order. */
 async function runMutants(
-  { chosen: selected, jobs }: Command,
-  options: TrialOptions,
+  { selected, jobs }: Command,
+  options: RunOptions,
   onVerdict: (verdict: Verdict) => void,
 ): Promise<readonly Verdict[]> {
   const queue = [...selected];
   const verdicts = new Map<Mutant, Verdict>();
   const runWorker = async (): Promise<void> => {
     for (let mutant = queue.shift(); mutant !== undefined; mutant = queue.shift()) {
-      const verdict = await tryMutant(mutant, options);
+      const verdict = await runMutant(mutant, options);
       if (options.signal.aborted) return;
       verdicts.set(mutant, verdict);
       onVerdict(verdict);
@@ -72,7 +72,7 @@ async function runMutants(
  */
 async function checkUnmodifiedCode(
   verdicts: readonly Verdict[],
-  options: TrialOptions,
+  options: RunOptions,
 ): Promise<readonly string[]> {
   const seeds = new Map<string, Set<number>>();
   const files = new Set<string>();
@@ -85,7 +85,7 @@ async function checkUnmodifiedCode(
   const baselineFailures: string[] = [];
   for (const [key, checkerSeeds] of seeds) {
     const [checker, aim = ''] = key.split('/');
-    const seedRun = { judge: checker === 'core' ? 'core' : 'cluster', aim, edits: [] } as const;
+    const seedRun = { checker: checker === 'core' ? 'core' : 'cluster', aim, edits: [] } as const;
     const { seed, failure } = await runSeeds(
       { ...seedRun, seeds: [...checkerSeeds].map(String) },
       options,
@@ -135,5 +135,5 @@ function toJson({ mutant, ...verdict }: Verdict): Record<string, unknown> {
 
 async function updateReadme(verdicts: readonly Verdict[]): Promise<void> {
   const path = join(repository, 'packages/mutants/README.md');
-  writeFileSync(path, await withTable(readFileSync(path, 'utf8'), verdicts, mutants));
+  writeFileSync(path, await updateTable(readFileSync(path, 'utf8'), verdicts, mutants));
 }

@@ -9,7 +9,7 @@ const [startMarker, endMarker] = [
 ];
 
 /** Returns the README with `verdicts` merged into its table, whose rows follow the order of `mutants`. */
-export async function withTable(
+export async function updateTable(
   readme: string,
   verdicts: readonly Verdict[],
   mutants: readonly Mutant[],
@@ -17,7 +17,7 @@ export async function withTable(
   const [from, to] = [readme.indexOf(startMarker), readme.indexOf(endMarker)];
   if (from < 0 || to < from)
     throw new Error(`packages/mutants/README.md lacks the table marker ${startMarker}`);
-  const rows = rowsOf(readme);
+  const rows = parseRows(readme);
   for (const verdict of verdicts) {
     if (verdict.outcome === 'caught') rows.set(verdict.mutant.name, formatRow(verdict));
     else rows.delete(verdict.mutant.name);
@@ -35,7 +35,7 @@ export async function withTable(
 }
 
 /** Returns the README's table rows by mutant name. */
-export function rowsOf(readme: string): Map<string, string> {
+export function parseRows(readme: string): Map<string, string> {
   const rows = readme
     .slice(readme.indexOf(startMarker), readme.indexOf(endMarker))
     .matchAll(/^\|.*`(.+?)`.*$/gm);

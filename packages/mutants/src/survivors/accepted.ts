@@ -2,16 +2,20 @@
 // to be harmless. It has the format in which the command prints survivors, so you can paste one in
 // and add the reason.
 import { readFileSync } from 'node:fs';
-import type { ChangeInFile } from './survey.js';
+import type { FileMutation } from './survey.js';
 
 /** Identifies a mutation independently of its ID and line number. */
-export type MutationIdentity = Pick<ChangeInFile, 'file' | 'lineText' | 'from' | 'to'>;
+export type MutationIdentity = Pick<FileMutation, 'file' | 'lineText' | 'from' | 'to'>;
 
-export type Accepted = { readonly key: string; readonly file: string; readonly why: string };
+export type AcceptedSurvivor = {
+  readonly key: string;
+  readonly file: string;
+  readonly reason: string;
+};
 
 /** Parses the file. Throws if a line has invalid indentation. */
-export function readAccepted(path: string): readonly Accepted[] {
-  const accepted: { key: string; file: string; why: string }[] = [];
+export function readAccepted(path: string): readonly AcceptedSurvivor[] {
+  const accepted: { key: string; file: string; reason: string }[] = [];
   let [file, line] = ['', ''];
   for (const [index, text] of readFileSync(path, 'utf8').split('\n').entries()) {
     if (text.trim() === '' || text.startsWith('#')) continue;
@@ -19,17 +23,19 @@ export function readAccepted(path: string): readonly Accepted[] {
     const last = accepted.at(-1);
     if (depth === 0) file = text.trim();
     else if (depth === 1) line = text.trim();
-    else if (depth === 2) accepted.push({ key: `${file}\n${line}\n${text.trim()}`, file, why: '' });
-    else if (depth === 3 && last !== undefined) last.why = `${last.why} ${text.trim()}`.trim();
+    else if (depth === 2)
+      accepted.push({ key: `${file}\n${line}\n${text.trim()}`, file, reason: '' });
+    else if (depth === 3 && last !== undefined)
+      last.reason = `${last.reason} ${text.trim()}`.trim();
     else throw new Error(`${path}:${index + 1}: lines must be indented by 0, 2, 4 or 6 spaces`);
   }
   return accepted;
 }
 
-export function keyOfChange(mutation: MutationIdentity): string {
-  return `${mutation.file}\n${mutation.lineText}\n${textOfChange(mutation)}`;
+export function mutationKey(mutation: MutationIdentity): string {
+  return `${mutation.file}\n${mutation.lineText}\n${formatMutation(mutation)}`;
 }
 
-export function textOfChange({ from, to }: MutationIdentity): string {
+export function formatMutation({ from, to }: MutationIdentity): string {
   return `${from} -> ${to === '' ? 'nothing' : to}`;
 }

@@ -4,7 +4,7 @@
 import { parseSync } from 'vite';
 
 /** One mutation at one location. */
-export type Change = {
+export type Mutation = {
   readonly id: number;
   readonly line: number;
   /** The text of the source line. */
@@ -13,10 +13,10 @@ export type Change = {
   readonly from: string;
   readonly to: string;
   /** The concrete replacement, for a group of mutations that are reported as one. */
-  readonly such: string | undefined;
+  readonly example: string | undefined;
 };
 
-export type InstrumentedSource = { readonly changes: readonly Change[]; readonly code: string };
+export type InstrumentedSource = { readonly mutations: readonly Mutation[]; readonly code: string };
 
 type AstNode = { readonly type: string; readonly start: number; readonly end: number } & Readonly<
   Record<string, unknown>
@@ -78,31 +78,31 @@ const logMethodPattern = /^(debug|info|warn|error|log)$/;
  * Returns the mutations of a source and its instrumented code. `firstId` must be positive, because
  * ID 0 means no mutation.
  */
-export function changesOf(text: string, firstId: number): InstrumentedSource {
+export function instrument(text: string, firstId: number): InstrumentedSource {
   const { program, errors } = parseSync('source.ts', text);
   if (errors[0] !== undefined) throw new Error(errors[0].message);
-  return new Instrumenter(text, firstId).find(program as unknown as AstNode);
+  return new Instrumenter(text, firstId).run(program as unknown as AstNode);
 }
 
 /** Adds a step counter to every loop, so that a loop that a mutation has made infinite can be stopped. */
-export function countingSteps(text: string): string {
-  const insertions: { readonly at: number; readonly text: string }[] = [];
+export function addStepCounters(text: string): string {
+  const insertions: { readonly offset: number; readonly text: string }[] = [];
   const visit = (node: AstNode): void => {
     const body = node['body'] as AstNode | undefined;
     if (loopPattern.test(node.type) && body !== undefined) {
       const isBlock = body.type === 'BlockStatement';
       insertions.push({
-        at: isBlock ? body.start + 1 : body.start,
+        offset: isBlock ? body.start + 1 : body.start,
         text: `${isBlock ? '' : '{'}$change.step();`,
       });
-      if (!isBlock) insertions.push({ at: body.end, text: '}' });
+      if (!isBlock) insertions.push({ offset: body.end, text: '}' });
     }
     for (const child of getChildren(node)) visit(child);
   };
   visit(parseSync('source.ts', text).program as unknown as AstNode);
   let code = '';
   let copiedUpTo = 0;
-  for (const { at: offset, text: insertion } of insertions.sort((a, b) => a.at - b.at)) {
+  for (const { offset, text: insertion } of insertions.sort((a, b) => a.offset - b.offset)) {
     code += text.slice(copiedUpTo, offset) + insertion;
     copiedUpTo = offset;
   }
@@ -111,7 +111,7 @@ export function countingSteps(text: string): string {
 
 class Instrumenter {
   readonly #text: string;
-  readonly #mutations: Change[] = [];
+  readonly #mutations: Mutation[] = [];
   /**
    * The text to insert before and after nodes, by source offset. Outer nodes are visited first, so
    * their text encloses that of inner nodes.
@@ -131,7 +131,7 @@ class Instrumenter {
     this.#nextId = firstId;
   }
 
-  find(program: AstNode): InstrumentedSource {
+  run(program: AstNode): InstrumentedSource {
     this.#collectPaths(program, program);
     // Mutate only function bodies. Code that runs once at module load cannot be switched afterward.
     for (const node of getChildren(program)) this.#visitFunctions(node);
@@ -143,7 +143,7 @@ class Instrumenter {
       code += (this.#after.get(offset) ?? '') + (this.#before.get(offset) ?? '');
       copiedUpTo = offset;
     }
-    return { changes: this.#mutations, code: code + this.#text.slice(copiedUpTo) };
+    return { mutations: this.#mutations, code: code + this.#text.slice(copiedUpTo) };
   }
 
   #collectPaths(node: AstNode, parent: AstNode): void {
@@ -354,7 +354,7 @@ class Instrumenter {
       lineText,
       from: collapseWhitespace(this.#getText(node)),
       to: collapseWhitespace(to),
-      such: example,
+      example,
     });
     return id;
   }

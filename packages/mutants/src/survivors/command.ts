@@ -4,10 +4,10 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { repository } from '../trial/plant.js';
-import { keyOfChange, readAccepted, textOfChange } from './accepted.js';
-import type { Accepted } from './accepted.js';
-import { survey } from './survey.js';
-import type { ChangeInFile, Survey, SurveyOptions } from './survey.js';
+import { mutationKey, readAccepted, formatMutation } from './accepted.js';
+import type { AcceptedSurvivor } from './accepted.js';
+import { runMutationTests } from './survey.js';
+import type { FileMutation, MutationReport, MutationOptions } from './survey.js';
 
 const acceptedFile = 'packages/mutants/accepted-survivors.txt';
 
@@ -31,7 +31,7 @@ Exit codes: 0 every mutant was killed or is accepted, 1 new survivors or outdate
 `;
 
 /** Runs the command and returns the exit code. */
-export async function runSurvey(
+export async function runMutationCommand(
   args: readonly string[],
   print: (text: string) => void,
 ): Promise<number> {
@@ -57,14 +57,16 @@ export async function runSurvey(
   const tests = values.tests.length > 0 ? values.tests : [...new Set(files.map(findTestPath))];
   const accepted = readAccepted(join(repository, acceptedFile));
   const keys = new Set(accepted.map(({ key }) => key));
-  const isAccepted = (mutation: ChangeInFile): boolean => keys.has(keyOfChange(mutation));
-  const options = { tests, steps: Number(values.steps), isAccepted, say: print };
+  const isAccepted = (mutation: FileMutation): boolean => keys.has(mutationKey(mutation));
+  const options = { tests, steps: Number(values.steps), isAccepted, print };
   const result = await testAllFiles(files, options, (file) =>
     accepted.filter((entry) => entry.file === file),
   );
   if (values.killed || values.noticed) {
-    for (const { where: mutation, test, why: reason } of result.noticed) {
-      print(`${mutation.file}:${mutation.line}: ${textOfChange(mutation)}\n    ${test}: ${reason}`);
+    for (const { mutation, test, why: reason } of result.killed) {
+      print(
+        `${mutation.file}:${mutation.line}: ${formatMutation(mutation)}\n    ${test}: ${reason}`,
+      );
     }
   }
   return printReport(
@@ -81,31 +83,31 @@ export async function runSurvey(
  */
 async function testAllFiles(
   files: readonly string[],
-  options: SurveyOptions,
-  getAccepted: (file: string) => readonly Accepted[],
-): Promise<Survey> {
-  const combined = await survey(files, options);
+  options: MutationOptions,
+  getAccepted: (file: string) => readonly AcceptedSurvivor[],
+): Promise<MutationReport> {
+  const combined = await runMutationTests(files, options);
   if (files.length === 1) return combined;
   const unresolvedFiles = files.filter((file) => {
     const survivors = combined.survivors.filter((mutation) => mutation.file === file);
-    const keys = new Set(survivors.map(keyOfChange));
+    const keys = new Set(survivors.map(mutationKey));
     const hasNewSurvivor = survivors.some((mutation) => !options.isAccepted(mutation));
     return hasNewSurvivor || getAccepted(file).some(({ key }) => !keys.has(key));
   });
-  const isResolved = ({ file }: ChangeInFile): boolean => !unresolvedFiles.includes(file);
-  const results: Survey[] = [
+  const isResolved = ({ file }: FileMutation): boolean => !unresolvedFiles.includes(file);
+  const results: MutationReport[] = [
     {
       ...combined,
       survivors: combined.survivors.filter(isResolved),
-      noticed: combined.noticed.filter(({ where: mutation }) => isResolved(mutation)),
+      killed: combined.killed.filter(({ mutation }) => isResolved(mutation)),
     },
   ];
-  for (const file of unresolvedFiles) results.push(await survey([file], options));
+  for (const file of unresolvedFiles) results.push(await runMutationTests([file], options));
   return {
-    tried: combined.tried,
+    testedCount: combined.testedCount,
     survivors: results.flatMap(({ survivors }) => survivors),
-    unfit: [...new Set(results.flatMap(({ unfit: unreliableTests }) => unreliableTests))],
-    noticed: results.flatMap(({ noticed: killed }) => killed),
+    unreliableTests: [...new Set(results.flatMap(({ unreliableTests }) => unreliableTests))],
+    killed: results.flatMap(({ killed }) => killed),
   };
 }
 
@@ -117,14 +119,14 @@ function findTestPath(file: string): string {
 }
 
 function printReport(
-  { tried: testedCount, survivors, unfit: unreliableTests, noticed: killed }: Survey,
-  accepted: readonly Accepted[],
+  { testedCount, survivors, unreliableTests, killed }: MutationReport,
+  accepted: readonly AcceptedSurvivor[],
   print: (text: string) => void,
 ): number {
   const keys = new Set(accepted.map(({ key }) => key));
-  const unaccepted = new Map<string, ChangeInFile[]>();
+  const unaccepted = new Map<string, FileMutation[]>();
   for (const mutation of survivors) {
-    const key = keyOfChange(mutation);
+    const key = mutationKey(mutation);
     unaccepted.set(key, [...(unaccepted.get(key) ?? []), mutation]);
   }
   // An accepted entry covers only one source line, and the same text may occur on several.
@@ -138,15 +140,13 @@ function printReport(
     const [mutation] = mutations;
     if (mutation === undefined) continue;
     const lines = [...new Set(mutations.map(({ line }) => line))].join(', ');
-    print(`${mutation.file}:${lines}\n  ${mutation.lineText}\n    ${textOfChange(mutation)}`);
-    const examples = mutations.flatMap((mutation) => mutation.such ?? []);
+    print(`${mutation.file}:${lines}\n  ${mutation.lineText}\n    ${formatMutation(mutation)}`);
+    const examples = mutations.flatMap((mutation) => mutation.example ?? []);
     if (examples.length > 0) print(`      such as ${examples.slice(0, 3).join(', ')}`);
   }
-  const survivorKeys = new Set(survivors.map(keyOfChange));
-  const killerByKey = new Map(
-    killed.map(({ where: mutation, test }) => [keyOfChange(mutation), test]),
-  );
-  const outdated = accepted.flatMap(({ key, why: reason }) => {
+  const survivorKeys = new Set(survivors.map(mutationKey));
+  const killerByKey = new Map(killed.map(({ mutation, test }) => [mutationKey(mutation), test]));
+  const outdated = accepted.flatMap(({ key, reason }) => {
     const name = key.replaceAll('\n', '\n  ');
     if (reason === '') return [`has no reason: ${name}`];
     if (survivorKeys.has(key)) return [];

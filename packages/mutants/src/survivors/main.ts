@@ -1,10 +1,10 @@
 // The entry point of `npm run mutation`. It exits explicitly, because vitest would keep the process
 // alive.
 import { errorMessage } from '@corral/kit';
-import { runSurvey } from './command.js';
+import { runMutationCommand } from './command.js';
 
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
-const code = await runSurvey(process.argv.slice(2), print).catch((error: unknown) => {
+const code = await runMutationCommand(process.argv.slice(2), print).catch((error: unknown) => {
   process.stderr.write(`mutation: ${errorMessage(error)}\nSee npm run mutation -- --help\n`);
   return 2;
 });

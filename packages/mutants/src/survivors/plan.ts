@@ -1,7 +1,7 @@
 // The data that the mutation command and its vitest runner exchange through files.
 
 /** The instructions for one vitest run, stored in the file that CORRAL_SURVIVORS names. */
-export type Plan = {
+export type RunPlan = {
   /**
    * The file for the run's results, one per line: `TestCoverage` in the coverage run, and `Kill` in
    * a mutation run.
@@ -15,13 +15,13 @@ export type Plan = {
   /** The step limit for one test. A test that exceeds it is stopped, and does not kill the mutation. */
   readonly steps: number;
   /** The plan for each test, by test ID. Absent in the coverage run. */
-  readonly tests?: Readonly<Record<string, Trial>>;
+  readonly tests?: Readonly<Record<string, TestPlan>>;
 };
 
 /** A test with more steps than this counts as long. */
-export const longSteps = 40_000;
+export const longTestSteps = 40_000;
 
-export type Trial = {
+export type TestPlan = {
   /** The IDs of the mutations to run the test with. */
   readonly changes: readonly number[];
   /** The test's duration on the unmodified sources. `steps` is its step count there. */
@@ -32,7 +32,7 @@ export type Trial = {
 };
 
 /** The mutations that one test reaches on the unmodified sources. */
-export type Seen = {
+export type TestCoverage = {
   /** The test's ID. Its name is no stable key, because a randomized test may have a different name on each run. */
   readonly test: string;
   readonly name: string;
@@ -53,7 +53,7 @@ export type Seen = {
   readonly opposites: readonly number[];
 };
 
-export const endOfProcess = 'the test process exited';
+export const processExitReason = 'the test process exited';
 
 /** Records that `test` failed with the mutation whose ID is `change`. `why` is the error message. */
-export type Noticed = { readonly change: number; readonly test: string; readonly why: string };
+export type Kill = { readonly change: number; readonly test: string; readonly why: string };

@@ -5,14 +5,14 @@ import fs from 'node:fs';
 import fc from 'fast-check';
 import { TestRunner } from 'vitest';
 import type { RunnerTestCase } from 'vitest';
-import { endOfProcess, longSteps } from './plan.js';
-import type { Noticed, Plan, Seen } from './plan.js';
-import { Switch } from './switch.js';
+import { processExitReason, longTestSteps } from './plan.js';
+import type { Kill, RunPlan, TestCoverage } from './plan.js';
+import { MutationSwitch } from './switch.js';
 
 // Keep references to the real functions, because tests mock the `fs` module.
 const { appendFileSync, readFileSync, writeFileSync } = fs;
-const plan = JSON.parse(readFileSync(process.env['CORRAL_SURVIVORS'] ?? '', 'utf8')) as Plan;
-const mutationSwitch = new Switch();
+const plan = JSON.parse(readFileSync(process.env['CORRAL_SURVIVORS'] ?? '', 'utf8')) as RunPlan;
+const mutationSwitch = new MutationSwitch();
 Object.assign(globalThis, { $change: mutationSwitch });
 // Make property tests deterministic, and skip shrinking.
 fc.configureGlobal({ seed: 1, endOnFailure: true });
@@ -47,18 +47,18 @@ export default class MutationRunner extends TestRunner {
     this.#startedAt = performance.now();
     uncaughtError = undefined;
     // In the coverage run, cut the repetition of a long test short.
-    if (plan.tests === undefined && round?.repeats === 1 && mutationSwitch.steps > longSteps) {
-      mutationSwitch.begin(-1, 0);
+    if (plan.tests === undefined && round?.repeats === 1 && mutationSwitch.steps > longTestSteps) {
+      mutationSwitch.start(-1, 0);
       return;
     }
     const activeId = this.#mutationIds[round?.repeats ?? 0] ?? 0;
     const testPlan = plan.tests?.[test.id];
     const fitsStepLimit = testPlan?.isOver === false;
     if (activeId > 0) {
-      const kill: Noticed = { change: activeId, test: test.fullName, why: endOfProcess };
+      const kill: Kill = { change: activeId, test: test.fullName, why: processExitReason };
       writeFileSync(plan.awake, JSON.stringify(kill));
     }
-    mutationSwitch.begin(activeId, fitsStepLimit ? testPlan.steps * 20 + 10_000 : plan.steps);
+    mutationSwitch.start(activeId, fitsStepLimit ? testPlan.steps * 20 + 10_000 : plan.steps);
   }
 
   async runTask(test: RunnerTestCase): Promise<void> {
@@ -78,14 +78,14 @@ export default class MutationRunner extends TestRunner {
 
   onTaskFinished(): void {
     // Deactivate the mutation before the test's cleanup hooks run.
-    mutationSwitch.end();
+    mutationSwitch.stop();
     writeFileSync(plan.awake, '');
   }
 
   onAfterRetryTask(test: RunnerTestCase, { repeats }: { repeats: number }): void {
     const { result } = test;
     if (result === undefined) return;
-    const wasStopped = mutationSwitch.isOver && plan.tests?.[test.id]?.isOver !== false;
+    const wasStopped = mutationSwitch.hitStepLimit && plan.tests?.[test.id]?.isOver !== false;
     const failed = !wasStopped && (result.state === 'fail' || uncaughtError !== undefined);
     if (plan.tests === undefined) this.#recordCoverage(test, failed);
     else if (failed) this.#recordKill(test, this.#mutationIds[repeats] ?? 0);
@@ -103,21 +103,21 @@ export default class MutationRunner extends TestRunner {
       isFit: !failed && !test.fails && !test.concurrent,
       ms: Math.round(performance.now() - this.#startedAt),
       steps: mutationSwitch.steps,
-      isOver: mutationSwitch.isOver,
+      isOver: mutationSwitch.hitStepLimit,
       reached: reached.map(([id]) => id),
       visited: [...mutationSwitch.visited.keys()],
       opposites: reached.filter(([, isNegation]) => isNegation).map(([id]) => id),
-    } satisfies Seen);
+    } satisfies TestCoverage);
   }
 
   #recordKill(test: RunnerTestCase, id: number): void {
     const [error] = test.result?.errors ?? [];
     killed.add(id);
     const reason = error?.message ?? String(uncaughtError);
-    writeResult({ change: id, test: test.fullName, why: reason.slice(0, 200) } satisfies Noticed);
+    writeResult({ change: id, test: test.fullName, why: reason.slice(0, 200) } satisfies Kill);
   }
 }
 
-function writeResult(line: Seen | Noticed): void {
+function writeResult(line: TestCoverage | Kill): void {
   appendFileSync(plan.results, `${JSON.stringify(line)}\n`);
 }

@@ -6,46 +6,49 @@ import { join, relative } from 'node:path';
 import { defaultServerConditions } from 'vite';
 import { startVitest } from 'vitest/node';
 import { repository } from '../trial/plant.js';
-import { changesOf, countingSteps } from './changes.js';
-import type { Change } from './changes.js';
-import { endOfProcess, longSteps } from './plan.js';
-import type { Noticed, Plan, Seen, Trial } from './plan.js';
+import { instrument, addStepCounters } from './changes.js';
+import type { Mutation } from './changes.js';
+import { processExitReason, longTestSteps } from './plan.js';
+import type { Kill, RunPlan, TestCoverage, TestPlan } from './plan.js';
 
-export type ChangeInFile = Change & { readonly file: string };
+export type FileMutation = Mutation & { readonly file: string };
 
-export type Survey = {
-  readonly tried: number;
+export type MutationReport = {
+  readonly testedCount: number;
   /** The mutations with which no test fails. This includes one entry for each line that no test reaches. */
-  readonly survivors: readonly ChangeInFile[];
+  readonly survivors: readonly FileMutation[];
   /** Tests that were ignored because they fail on the unmodified sources, or when they are repeated. */
-  readonly unfit: readonly string[];
-  readonly noticed: readonly (Noticed & { readonly where: ChangeInFile })[];
+  readonly unreliableTests: readonly string[];
+  readonly killed: readonly (Kill & { readonly mutation: FileMutation })[];
 };
 
-export type SurveyOptions = {
+export type MutationOptions = {
   /** Test files or directories, relative to the repository root like the source paths. */
   readonly tests: readonly string[];
   readonly steps: number;
   /** Whether a mutation is an accepted survivor. Those are run only against fast tests. */
-  readonly isAccepted: (mutation: ChangeInFile) => boolean;
-  readonly say: (text: string) => void;
+  readonly isAccepted: (mutation: FileMutation) => boolean;
+  readonly print: (text: string) => void;
 };
 
 /** Slower tests run last. */
 const fastTestMaxMs = 3_000;
 
-export async function survey(files: readonly string[], options: SurveyOptions): Promise<Survey> {
-  const { steps, say: print } = options;
+export async function runMutationTests(
+  files: readonly string[],
+  options: MutationOptions,
+): Promise<MutationReport> {
+  const { steps, print } = options;
   const sources = new Map<string, string>();
-  const mutations: ChangeInFile[] = [];
+  const mutations: FileMutation[] = [];
   for (const file of files) {
     const path = join(repository, file);
-    const instrumented = changesOf(readFileSync(path, 'utf8'), mutations.length + 1);
+    const instrumented = instrument(readFileSync(path, 'utf8'), mutations.length + 1);
     sources.set(path, instrumented.code);
-    mutations.push(...instrumented.changes.map((mutation) => ({ ...mutation, file })));
+    mutations.push(...instrumented.mutations.map((mutation) => ({ ...mutation, file })));
   }
   const dir = mkdtempSync(join(tmpdir(), 'corral-survivors-'));
-  const run = async <Line>(tests: readonly string[], plan: Partial<Plan>): Promise<Line[]> => {
+  const run = async <Line>(tests: readonly string[], plan: Partial<RunPlan>): Promise<Line[]> => {
     const [results, activeFile] = [join(dir, 'results'), join(dir, 'awake')];
     for (const file of [results, activeFile]) writeFileSync(file, '');
     process.env['CORRAL_SURVIVORS'] = join(dir, 'plan');
@@ -57,17 +60,17 @@ export async function survey(files: readonly string[], options: SurveyOptions): 
     return readJsonLines<Line>(results).concat(readJsonLines<Line>(activeFile));
   };
   try {
-    const coverage = mergeRepetitions(await run<Seen>(options.tests, {}));
+    const coverage = mergeRepetitions(await run<TestCoverage>(options.tests, {}));
     const reliable = coverage.filter(({ isFit: isReliable }) => isReliable);
     const negations = new Set(reliable.flatMap((test) => test.opposites));
     const reached = new Set(reliable.flatMap((test) => test.reached));
     print(`${files.join(' ')}: ${reached.size} mutants, ${reliable.length} tests`);
-    const killed = new Map<number, Noticed>();
+    const killed = new Map<number, Kill>();
     const labeled = mutations.map((mutation) => labelNegation(mutation, negations));
     const accepted = new Set(labeled.filter(options.isAccepted).map(({ id }) => id));
     for (const isFast of [true, false]) {
       const selected = reliable.filter(
-        ({ ms, steps: n }) => (ms <= fastTestMaxMs && n <= longSteps) === isFast,
+        ({ ms, steps: n }) => (ms <= fastTestMaxMs && n <= longTestSteps) === isFast,
       );
       const tests = Object.fromEntries(
         selected.map((test) => [test.test, planTest(test, isFast ? [killed] : [killed, accepted])]),
@@ -78,22 +81,24 @@ export async function survey(files: readonly string[], options: SurveyOptions): 
       // A mutation can crash the process before the remaining tests run. That counts as a kill, and
       // the run is repeated without it.
       for (let isComplete = false; !isComplete;) {
-        const lines = await run<Noticed>([...paths], { tests: omitKilled(tests, killed) });
+        const lines = await run<Kill>([...paths], { tests: omitKilled(tests, killed) });
         for (const line of lines) killed.set(line.change, line);
-        isComplete = lines.every(({ why: reason }) => reason !== endOfProcess);
+        isComplete = lines.every(({ why: reason }) => reason !== processExitReason);
       }
     }
     const visited = new Set(reliable.flatMap((test) => [...test.reached, ...test.visited]));
     return {
-      tried: reached.size,
+      testedCount: reached.size,
       survivors: [
         ...labeled.filter(({ id }) => reached.has(id) && !killed.has(id)),
         ...findUnreachedLines(labeled, visited),
       ],
-      unfit: coverage.filter(({ isFit: isReliable }) => !isReliable).map(({ name }) => name),
-      noticed: labeled.flatMap((mutation) => {
+      unreliableTests: coverage
+        .filter(({ isFit: isReliable }) => !isReliable)
+        .map(({ name }) => name),
+      killed: labeled.flatMap((mutation) => {
         const kill = killed.get(mutation.id);
-        return kill === undefined ? [] : [{ ...kill, where: mutation }];
+        return kill === undefined ? [] : [{ ...kill, mutation }];
       }),
     };
   } finally {
@@ -107,9 +112,9 @@ function readJsonLines<Line>(file: string): Line[] {
 }
 
 function omitKilled(
-  tests: Readonly<Record<string, Trial>>,
-  killed: ReadonlyMap<number, Noticed>,
-): Readonly<Record<string, Trial>> {
+  tests: Readonly<Record<string, TestPlan>>,
+  killed: ReadonlyMap<number, Kill>,
+): Readonly<Record<string, TestPlan>> {
   return Object.fromEntries(
     Object.entries(tests).map(([id, testPlan]) => {
       const mutationIds = testPlan.changes.filter((mutation) => !killed.has(mutation));
@@ -119,8 +124,8 @@ function omitKilled(
 }
 
 /** Merges the two results of each test, which is reliable only if it passed both times. */
-function mergeRepetitions(lines: readonly Seen[]): readonly Seen[] {
-  const tests = new Map<string, Seen>();
+function mergeRepetitions(lines: readonly TestCoverage[]): readonly TestCoverage[] {
+  const tests = new Map<string, TestCoverage>();
   for (const line of lines) {
     const first = tests.get(line.test);
     tests.set(line.test, { ...(first ?? line), isFit: line.isFit && first?.isFit !== false });
@@ -128,7 +133,7 @@ function mergeRepetitions(lines: readonly Seen[]): readonly Seen[] {
   return [...tests.values()];
 }
 
-function planTest(test: Seen, excluded: readonly { has(id: number): boolean }[]): Trial {
+function planTest(test: TestCoverage, excluded: readonly { has(id: number): boolean }[]): TestPlan {
   const { ms, steps, isOver: hitStepLimit, reached } = test;
   const mutationIds = reached.filter((id) => !excluded.some((ids) => ids.has(id)));
   return { ms, steps, isOver: hitStepLimit, changes: mutationIds };
@@ -136,10 +141,10 @@ function planTest(test: Seen, excluded: readonly { has(id: number): boolean }[])
 
 /** Returns one placeholder mutation for each line that no test reaches. */
 function findUnreachedLines(
-  mutations: readonly ChangeInFile[],
+  mutations: readonly FileMutation[],
   visited: ReadonlySet<number>,
-): readonly ChangeInFile[] {
-  const lineKey = ({ file, line }: ChangeInFile): string => `${file}:${line}`;
+): readonly FileMutation[] {
+  const lineKey = ({ file, line }: FileMutation): string => `${file}:${line}`;
   const visitedLines = new Set(mutations.filter(({ id }) => visited.has(id)).map(lineKey));
   const unreached = new Map(mutations.map((mutation) => [lineKey(mutation), mutation]));
   for (const line of visitedLines) unreached.delete(line);
@@ -147,11 +152,11 @@ function findUnreachedLines(
     ...mutation,
     from: 'this line',
     to: 'never runs',
-    such: undefined,
+    example: undefined,
   }));
 }
 
-function labelNegation(mutation: ChangeInFile, negations: ReadonlySet<number>): ChangeInFile {
+function labelNegation(mutation: FileMutation, negations: ReadonlySet<number>): FileMutation {
   return negations.has(mutation.id) ? { ...mutation, to: `!(${mutation.from})` } : mutation;
 }
 
@@ -186,7 +191,7 @@ async function runTests(
           name: 'changed',
           enforce: 'pre',
           transform: (text, id) =>
-            isPackageSource(id) ? countingSteps(sources.get(id) ?? text) : null,
+            isPackageSource(id) ? addStepCounters(sources.get(id) ?? text) : null,
         },
       ],
     },

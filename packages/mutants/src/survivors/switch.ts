@@ -2,14 +2,14 @@
 // which mutations a test reaches, and stops a test that exceeds its step limit.
 
 /** Thrown from instrumented code when a test exceeds its step limit. */
-export class EndOfTry extends Error {}
+export class StepLimitError extends Error {}
 
 /** Instrumented code accesses the instance through the global `$change`. */
-export class Switch {
+export class MutationSwitch {
   /** The ID of the active mutation. 0 records coverage without a mutation, and -1 does neither. */
   #activeId = -1;
   /** Whether the test was stopped for exceeding its step limit. */
-  isOver = false;
+  hitStepLimit = false;
   /**
    * The mutations that would have had an effect since `start`. The value is true for those that
    * negate a boolean.
@@ -20,9 +20,9 @@ export class Switch {
   #stepLimit = Infinity;
   #isReading = false;
 
-  begin(activeId: number, stepLimit: number): void {
+  start(activeId: number, stepLimit: number): void {
     this.#activeId = activeId;
-    this.isOver = false;
+    this.hitStepLimit = false;
     this.steps = 0;
     this.#stepLimit = stepLimit;
     this.reached.clear();
@@ -30,12 +30,12 @@ export class Switch {
   }
 
   /** Deactivates the mutation, so that a test's cleanup runs on the unmodified code. */
-  end(): void {
+  stop(): void {
     this.#activeId = -1;
     this.#stepLimit = Infinity;
   }
 
-  readonly isAwake = (id: number): boolean => {
+  readonly isActive = (id: number): boolean => {
     if (this.#isReading) return false;
     this.step();
     if (this.#activeId === 0) this.reached.set(id, false);
@@ -106,7 +106,7 @@ export class Switch {
   step(): void {
     this.steps += 1;
     if (this.steps <= this.#stepLimit) return;
-    this.isOver = true;
-    throw new EndOfTry('the test exceeded its step limit');
+    this.hitStepLimit = true;
+    throw new StepLimitError('the test exceeded its step limit');
   }
 }

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { rolldown } from 'rolldown';
 import type { Edit } from '../catalogue/mutant.js';
-import { planted, repository } from './plant.js';
+import { applyEdits, repository } from './plant.js';
 
 /** The entry module of each checker. Each exports `failureOf` (see hunt.ts). */
 const checkerModules = {
@@ -13,7 +13,7 @@ const checkerModules = {
 
 const entry = 'checker-entry';
 
-export async function bundleJudge(
+export async function bundleChecker(
   checker: keyof typeof checkerModules,
   edits: readonly Edit[],
   file: string,
@@ -38,7 +38,7 @@ export async function bundleJudge(
         name: 'planted',
         resolveId: (id) => (id === entry ? id : null),
         load: (id) => (id === entry ? program : null),
-        transform: (text, id) => planted(id, text, edits) ?? null,
+        transform: (text, id) => applyEdits(id, text, edits) ?? null,
       },
     ],
   });

@@ -11,7 +11,7 @@ export type SeedRunner = (
   aim: string,
 ) => Failure | undefined | Promise<Failure | undefined>;
 
-export type Found = {
+export type SeedResult = {
   /** The first failing seed, whose failure is in `failure`. Both are undefined if no seed failed. */
   readonly seed?: number;
   readonly failure?: Failure;
@@ -26,7 +26,7 @@ export async function runUntilFailure(
   runSeed: SeedRunner,
 ): Promise<void> {
   let seeds = 0;
-  let firstFailure: Pick<Found, 'seed' | 'failure'> = {};
+  let firstFailure: Pick<SeedResult, 'seed' | 'failure'> = {};
   for (const seed of expandSeeds(seedArgs)) {
     const failure = await runSeed(seed, aim);
     seeds += 1;

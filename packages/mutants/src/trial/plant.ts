@@ -20,14 +20,14 @@ function findRepository(dir: string): string {
   return existsSync(join(dir, 'package-lock.json')) ? dir : findRepository(dirname(dir));
 }
 
-export function editsOf(mutant: Mutant): readonly Edit[] {
+export function listEdits(mutant: Mutant): readonly Edit[] {
   const { file, from, to, also = [] } = mutant;
   return [{ file, from, to }, ...also];
 }
 
 /** Throws a `PlantError` unless the text of each edit occurs exactly once in its file. */
-export function checkPlanted(mutant: Mutant): void {
-  for (const { file, from } of editsOf(mutant)) {
+export function assertPlantable(mutant: Mutant): void {
+  for (const { file, from } of listEdits(mutant)) {
     const occurrences = readFileSync(join(packagesDir, file), 'utf8').split(from).length - 1;
     if (occurrences === 1) continue;
     throw new PlantError(
@@ -39,7 +39,7 @@ export function checkPlanted(mutant: Mutant): void {
 }
 
 /** Returns a source file's text with its edits applied, or undefined if no edit applies to the file. */
-export function planted(id: string, text: string, edits: readonly Edit[]): string | undefined {
+export function applyEdits(id: string, text: string, edits: readonly Edit[]): string | undefined {
   const file = relative(packagesDir, id).split(sep).join('/');
   const fileEdits = edits.filter((edit) => edit.file === file);
   if (fileEdits.length === 0) return undefined;

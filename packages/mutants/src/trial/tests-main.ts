@@ -5,9 +5,9 @@
 import { defaultServerConditions } from 'vite';
 import { startVitest } from 'vitest/node';
 import type { Edit } from '../catalogue/mutant.js';
-import { planted } from './plant.js';
+import { applyEdits } from './plant.js';
 
-export type TestsFound = { readonly failed: readonly string[]; readonly cpuMs: number };
+export type TestResult = { readonly failed: readonly string[]; readonly cpuMs: number };
 
 const [file = '', editsJson = '[]', namePattern = ''] = process.argv.slice(2);
 const edits = JSON.parse(editsJson) as readonly Edit[];
@@ -29,7 +29,7 @@ const vitest = await startVitest(
   {
     ssr: { resolve: { conditions: ['@corral/source', ...defaultServerConditions] } },
     plugins: [
-      { name: 'planted', enforce: 'pre', transform: (text, id) => planted(id, text, edits) },
+      { name: 'planted', enforce: 'pre', transform: (text, id) => applyEdits(id, text, edits) },
     ],
   },
 );
@@ -39,6 +39,6 @@ const failed = vitest.state
   .map((test) => test.fullName);
 await vitest.close();
 const { user, system } = process.cpuUsage();
-const result: TestsFound = { failed, cpuMs: Math.round((user + system) / 1_000) };
+const result: TestResult = { failed, cpuMs: Math.round((user + system) / 1_000) };
 console.log(JSON.stringify(result));
 process.exit(0);

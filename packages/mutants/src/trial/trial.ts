@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { Edit, Mutant } from '../catalogue/mutant.js';
-import { bundleJudge } from './bundle.js';
-import type { Found } from './hunt.js';
-import { checkPlanted, editsOf, repository } from './plant.js';
-import type { TestsFound } from './tests-main.js';
+import { bundleChecker } from './bundle.js';
+import type { SeedResult } from './hunt.js';
+import { assertPlantable, listEdits, repository } from './plant.js';
+import type { TestResult } from './tests-main.js';
 
 export type Verdict = {
   readonly mutant: Mutant;
@@ -24,15 +24,15 @@ export type Verdict = {
   readonly cpuMs: number;
 };
 
-export type TrialOptions = {
+export type RunOptions = {
   /** The checker's CPU time limit, in seconds. */
   readonly budgetS: number;
   readonly signal: AbortSignal;
 };
 
 /** Runs a mutant and returns its verdict. Throws a `PlantError` if the bug no longer matches the source. */
-export async function tryMutant(mutant: Mutant, options: TrialOptions): Promise<Verdict> {
-  checkPlanted(mutant);
+export async function runMutant(mutant: Mutant, options: RunOptions): Promise<Verdict> {
+  assertPlantable(mutant);
   const check = mutant.judge === 'tests' ? checkWithTests : checkWithSeeds;
   const result = await check(mutant, options).catch(toUnfinishedResult);
   const { invariant, ...rest } = result;
@@ -60,13 +60,10 @@ function toUnfinishedResult(error: unknown): CheckerResult {
   };
 }
 
-async function checkWithSeeds(mutant: Mutant, options: TrialOptions): Promise<CheckerResult> {
+async function checkWithSeeds(mutant: Mutant, options: RunOptions): Promise<CheckerResult> {
   const { judge: checker = 'cluster', aim = '' } = mutant;
   if (checker === 'tests') throw new Error('tests have no seeds');
-  const result = await runSeeds(
-    { judge: checker, aim, edits: editsOf(mutant), seeds: ['1-'] },
-    options,
-  );
+  const result = await runSeeds({ checker, aim, edits: listEdits(mutant), seeds: ['1-'] }, options);
   const { failure, seed, seeds, cpuMs } = result;
   return { invariant: failure?.invariant, message: failure?.message ?? '', seed, seeds, cpuMs };
 }
@@ -74,30 +71,30 @@ async function checkWithSeeds(mutant: Mutant, options: TrialOptions): Promise<Ch
 /** Runs seeds of a simulation with `edits` applied. */
 export async function runSeeds(
   seedRun: {
-    readonly judge: 'cluster' | 'core';
+    readonly checker: 'cluster' | 'core';
     readonly aim: string;
     readonly edits: readonly Edit[];
     readonly seeds: readonly string[];
   },
-  options: TrialOptions,
-): Promise<Found> {
+  options: RunOptions,
+): Promise<SeedResult> {
   const dir = mkdtempSync(join(tmpdir(), 'corral-mutants-'));
   try {
     const file = join(dir, 'checker.mjs');
-    await bundleJudge(seedRun.judge, seedRun.edits, file);
+    await bundleChecker(seedRun.checker, seedRun.edits, file);
     return (await runChecker(
       [file, seedRun.aim, String(options.budgetS), ...seedRun.seeds],
       options,
-    )) as Found;
+    )) as SeedResult;
   } finally {
     rmSync(dir, { recursive: true, force: true });
   }
 }
 
-async function checkWithTests(mutant: Mutant, options: TrialOptions): Promise<CheckerResult> {
+async function checkWithTests(mutant: Mutant, options: RunOptions): Promise<CheckerResult> {
   // Run only the expected tests, because others might fail first.
   const tests = { file: mutant.tests ?? '', names: mutant.violates.source };
-  const { failed, cpuMs } = await runTests(tests, editsOf(mutant), options);
+  const { failed, cpuMs } = await runTests(tests, listEdits(mutant), options);
   const [invariant] = failed;
   return { invariant, message: '', seed: undefined, seeds: undefined, cpuMs };
 }
@@ -109,18 +106,15 @@ async function checkWithTests(mutant: Mutant, options: TrialOptions): Promise<Ch
 export async function runTests(
   { file, names = '' }: { readonly file: string; readonly names?: string },
   edits: readonly Edit[],
-  options: TrialOptions,
-): Promise<TestsFound> {
+  options: RunOptions,
+): Promise<TestResult> {
   const program = ['tools/run-sources.js', 'packages/mutants/src/trial/tests-main.ts'];
   const args = [...program, join('packages', file), JSON.stringify(edits), names];
-  return (await runChecker(args, options)) as TestsFound;
+  return (await runChecker(args, options)) as TestResult;
 }
 
 /** Runs a checker process, and returns the JSON on the last line of its output. */
-function runChecker(
-  command: readonly string[],
-  { budgetS, signal }: TrialOptions,
-): Promise<unknown> {
+function runChecker(command: readonly string[], { budgetS, signal }: RunOptions): Promise<unknown> {
   return new Promise((resolve, reject) => {
     // This timeout is in wall time. It is much longer than the CPU budget, because other processes
     // may compete for the CPU.

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { take } from './cautious.js';
+import { increment } from './cautious.js';
 
 it('increments a small count', () => {
-  expect(take(1)).toBe(2);
+  expect(increment(1)).toBe(2);
 });
 
 it('returns 0 for a large count', () => {
-  expect(take(4)).toBe(0);
+  expect(increment(4)).toBe(0);
 });

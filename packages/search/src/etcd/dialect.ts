@@ -1,6 +1,6 @@
 // Faults of etcd in words for people.
 import { conditionUnmet } from '@corral/witness';
-import type { FailureKind, Seen } from '@corral/witness';
+import type { RequestFaultKind, RecordedRequest } from '@corral/witness';
 import { retryOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
 import type { Dialect, FailureWords } from '../runs/dialect.js';
@@ -10,7 +10,7 @@ const keepRetrying = 'Retry with backoff until your own deadline expires.';
 const inOneWrite =
   'Put related writes in one transaction, and attach a lease to keys that must not outlive the process.';
 
-const failureWords: Readonly<Record<FailureKind<'etcd'>, FailureWords>> = {
+const failureWords: Readonly<Record<RequestFaultKind<'etcd'>, FailureWords>> = {
   'answer-lost': {
     short: 'response lost',
     story: 'The response to this request was lost after etcd had applied the request:',
@@ -100,7 +100,7 @@ export const etcdDialect: Dialect = {
     'If this request comes from the test code, send it to CORRAL_DIRECT_ENDPOINTS, where no faults are injected.',
   hasTestLibrary: true,
   wordsOf(kind, hit) {
-    const words = (failureWords as Partial<Record<FailureKind, FailureWords>>)[kind];
+    const words = (failureWords as Partial<Record<RequestFaultKind, FailureWords>>)[kind];
     return words && { ...words, ...(hit && fitted(kind, hit)) };
   },
   looseName,
@@ -109,7 +109,7 @@ export const etcdDialect: Dialect = {
 };
 
 /** Where the usual words are about another sort of request. */
-function fitted(kind: FailureKind, { sort, name }: Seen): Partial<FailureWords> {
+function fitted(kind: RequestFaultKind, { sort, name }: RecordedRequest): Partial<FailureWords> {
   if (kind === 'overtaken' && sort === 'watch') {
     return {
       story: 'While this watch was in flight, another request wrote one of its keys:',
@@ -160,7 +160,7 @@ function looseName(name: string, { seen }: Attempt): string {
   const [, key] = /^Txn: .* ([^\s*]+)$/.exec(name) ?? [];
   const hit = seen.findIndex(({ failure }) => failure !== undefined);
   if (key === undefined || hit === -1) return name;
-  const isOther = (one: Seen): boolean =>
+  const isOther = (one: RecordedRequest): boolean =>
     one.name !== name && one.name.startsWith('Txn: ') && one.name.endsWith(key);
   return seen.slice(0, hit).some(isOther) ? name : `Txn: *${key}`;
 }

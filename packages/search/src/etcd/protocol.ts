@@ -1,7 +1,7 @@
 // Which faults of etcd a search tries, and in which order.
 import { ClusterError } from '@corral/kit';
-import { casesOf, racesOf, similarCasesOf } from '@corral/witness';
-import type { Failure, FailureKind, Seen } from '@corral/witness';
+import { selectFaults, selectRaceFaults, selectSimilarFaults } from '@corral/witness';
+import type { RequestFault, RequestFaultKind, RecordedRequest } from '@corral/witness';
 import type { Protocol } from '../runs/protocol.js';
 import { signsOf } from './signs.js';
 
@@ -15,7 +15,7 @@ const unreachable: NonNullable<Protocol['unreachable']> = {
 };
 
 /** By how often they have exposed a bug; among the rest, those that take seconds come last. */
-const tiers: Readonly<Record<FailureKind<'etcd'>, number>> = {
+const tiers: Readonly<Record<RequestFaultKind<'etcd'>, number>> = {
   // They are planned only where the user has asked for them.
   'killed-before': 1,
   'killed-after': 1,
@@ -34,16 +34,16 @@ const tiers: Readonly<Record<FailureKind<'etcd'>, number>> = {
 
 /** `canLoseLeader`: enough members are left to elect another one. */
 export function etcdProtocol({ canLoseLeader }: { readonly canLoseLeader: boolean }): Protocol {
-  const isPossible = ({ kind }: Failure): boolean => canLoseLeader || kind !== 'leader-killed';
+  const isPossible = ({ kind }: RequestFault): boolean => canLoseLeader || kind !== 'leader-killed';
   return {
     name: 'etcd',
     run: 'corral run',
     choose(plain, vocabulary) {
       const seen = plain.at(-1)?.seen ?? [];
       return {
-        cases: casesOf(seen, vocabulary).filter(isPossible),
-        similar: similarCasesOf(seen, vocabulary),
-        races: racesOf(seen, vocabulary),
+        cases: selectFaults(seen, vocabulary).filter(isPossible),
+        similar: selectSimilarFaults(seen, vocabulary),
+        races: selectRaceFaults(seen, vocabulary),
         tierOf,
       };
     },
@@ -60,8 +60,8 @@ export function etcdProtocol({ canLoseLeader }: { readonly canLoseLeader: boolea
   };
 }
 
-function tierOf({ kind, name }: Failure, request: Seen | undefined): number {
-  const tier = tiers[kind as FailureKind<'etcd'>];
+function tierOf({ kind, name }: RequestFault, request: RecordedRequest | undefined): number {
+  const tier = tiers[kind as RequestFaultKind<'etcd'>];
   if (request?.sort === 'read' || /^Lease(Grant|Revoke)/.test(name)) return tier + 3;
   // The retry of a conditional write meets its own first attempt.
   return kind === 'answer-lost' && request?.answer !== undefined && / if /.test(name) ? 0 : tier;

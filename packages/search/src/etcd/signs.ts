@@ -1,6 +1,6 @@
 // What the requests of a failed run show about a client of etcd.
 import { conditionUnmet, injectedMark, outageMs } from '@corral/witness';
-import type { EtcdSeen, FailureKind } from '@corral/witness';
+import type { EtcdRequestRecord, RequestFaultKind } from '@corral/witness';
 import { hitOf, linesOf, retryOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
 import type { Signs } from '../runs/protocol.js';
@@ -29,7 +29,7 @@ const anyOf = (...words: readonly string[]): RegExp => new RegExp(words.join('|'
 const connection = anyOf(...connectionErrors);
 const outage = { nature: 'outage', error: anyOf(...connectionErrors, ...outageErrors) } as const;
 
-const natures: Readonly<Record<FailureKind<'etcd'>, Signs>> = {
+const natures: Readonly<Record<RequestFaultKind<'etcd'>, Signs>> = {
   'answer-lost': { nature: 'error', error: connection },
   refused: { nature: 'error', error: connection },
   'lease-expired': { nature: 'loss', error: leaseError },
@@ -46,7 +46,7 @@ const natures: Readonly<Record<FailureKind<'etcd'>, Signs>> = {
 };
 
 export function signsOf(shown: Attempt): Signs {
-  const kind = shown.failure?.kind as FailureKind<'etcd'>;
+  const kind = shown.failure?.kind as RequestFaultKind<'etcd'>;
   const harm = ownWrite(shown) ?? lostLease(shown);
   const hasGivenUp = kind === 'leader-killed' && shown.seen.at(-1) === hitOf(shown);
   const excuse = excuseFor(shown, natures[kind].nature);
@@ -82,14 +82,14 @@ function ownWrite(shown: Attempt): Signs['harm'] {
 }
 
 function lostLease(shown: Attempt): Signs['harm'] {
-  const seen: readonly EtcdSeen[] = shown.seen;
+  const seen: readonly EtcdRequestRecord[] = shown.seen;
   if (shown.failure?.kind !== 'lease-expired') return undefined;
   const late = seen.find(({ isAfterLeaseLoss }) => isAfterLeaseLoss === true);
   if (late !== undefined) {
     const said = `The application kept writing after it had lost its lease: ${late.text}`;
     return { evidence: 'lost-lease', said };
   }
-  const isRefused = ({ sort, name, answer = '' }: EtcdSeen): boolean =>
+  const isRefused = ({ sort, name, answer = '' }: EtcdRequestRecord): boolean =>
     sort === 'write' && !name.startsWith('Lease') && leaseError.test(answer);
   // Some tests have such a write refused on purpose.
   const isUsual = shown.baseline?.seen.some(isRefused) === true;

@@ -1,5 +1,5 @@
 // Which failed runs an entry of corral-try.json accepts.
-import { classOf } from '@corral/witness';
+import { getRequestClass } from '@corral/witness';
 import { formerKinds } from '../etcd/former-kinds.js';
 import { masked } from '../plan/shapes.js';
 import { failedTests } from '../runners/output.js';
@@ -41,7 +41,7 @@ export function isAcceptedIn(accepted: ReadonlySet<string>, outcome: Outcome): b
   // Where the file says which tests fail at this request, an id must not accept it in others.
   const hit = hitOf(outcome.shown);
   const namesTests =
-    hit !== undefined && entries.some((entry) => entry.endsWith(`: ${classOf(hit)}`));
+    hit !== undefined && entries.some((entry) => entry.endsWith(`: ${getRequestClass(hit)}`));
   if (namesTests && outcome.shown.test !== undefined) return false;
   return entries.some((entry) => hasId(entry, outcome));
 }
@@ -61,7 +61,7 @@ function hasId(entry: string, { failure, shown }: Outcome): boolean {
 /** Version 1: `TEST, TEST: CLASS OF THE REQUEST`, with the names in the runner's output, for any kind of fault. */
 function hasTestsAndClass(entry: string, { shown }: Outcome): boolean {
   const hit = hitOf(shown);
-  const end = hit && `: ${classOf(hit)}`;
+  const end = hit && `: ${getRequestClass(hit)}`;
   if (end === undefined || !entry.endsWith(end)) return false;
   const tests = failedTests(linesOf(shown)).toSorted();
   const names = entry.slice(0, -end.length);

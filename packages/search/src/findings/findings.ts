@@ -1,5 +1,5 @@
 // What a whole search has found.
-import type { Failure } from '@corral/witness';
+import type { RequestFault } from '@corral/witness';
 import type { Aside } from '../plan/subject.js';
 import type { Attempt } from '../runs/attempt.js';
 import { isSilent, isSuspect } from '../runs/examine.js';
@@ -21,7 +21,7 @@ export type Finding = {
 };
 
 /** `test` is undefined for the whole command. */
-export type Untried = Failure & { readonly test?: string | undefined };
+export type Untried = RequestFault & { readonly test?: string | undefined };
 
 export type Coverage = {
   /** Undefined where the whole command is the unit. */
@@ -61,7 +61,7 @@ export type Findings = {
   /** The same for requests like those that were tried. */
   readonly similar: readonly Untried[];
   /** They hit, or would have hit, requests that the test itself seems to send. */
-  readonly ofTest: readonly Failure[];
+  readonly ofTest: readonly RequestFault[];
   /** Every test that got faults is flaky. */
   readonly failsAlone: boolean;
   /** Each ended the search on one stage. */

@@ -1,5 +1,5 @@
 // Faults of a Kubernetes API server in words for people.
-import type { FailureKind } from '@corral/witness';
+import type { RequestFaultKind } from '@corral/witness';
 import type { Attempt } from '../runs/attempt.js';
 import type { Dialect, FailureWords } from '../runs/dialect.js';
 
@@ -8,7 +8,7 @@ const reconcileAgain =
 const inAnyOrder =
   'Make each reconciliation read the current state and complete any work that an earlier one left unfinished.';
 
-const failureWords: Readonly<Record<FailureKind<'kubernetes'>, FailureWords>> = {
+const failureWords: Readonly<Record<RequestFaultKind<'kubernetes'>, FailureWords>> = {
   'answer-lost': {
     short: 'response lost',
     story: 'The response to this request was lost after the API server had applied the request:',
@@ -89,7 +89,7 @@ export const kubernetesDialect: Dialect = {
   server: 'Server',
   hasTestLibrary: false,
   wordsOf(kind, hit) {
-    const words = (failureWords as Partial<Record<FailureKind, FailureWords>>)[kind];
+    const words = (failureWords as Partial<Record<RequestFaultKind, FailureWords>>)[kind];
     // A subresource, such as an eviction, is no object with a name to choose.
     const [, verb = ''] =
       /^(\w+) (?!\w+ of )/.exec(kind === 'answer-lost' ? (hit?.name ?? '') : '') ?? [];

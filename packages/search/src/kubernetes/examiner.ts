@@ -1,6 +1,6 @@
 // Whether a fault has harmed an operator. Operators converge, so a failed check is not enough: the test may not have
 // waited. Nor is a passed one: the objects may have ended differently.
-import { isOfTest } from '@corral/witness/kubernetes';
+import { isTestRequest } from '@corral/witness/kubernetes';
 import type { Roles } from '@corral/witness/kubernetes';
 import type { Attempt } from '../runs/attempt.js';
 import type { Assessment, Examiner, Runs } from '../runs/examiner.js';
@@ -15,7 +15,9 @@ export function examinerFor(roles: Roles): Examiner {
   const withRoles = (run: Attempt): Attempt => {
     const marked = known.get(run) ?? {
       ...run,
-      seen: seenIn(run).map((one) => (isOfTest(roles, one) ? { ...one, isSpared: true } : one)),
+      seen: seenIn(run).map((one) =>
+        isTestRequest(roles, one) ? { ...one, isSpared: true } : one,
+      ),
     };
     known.set(run, marked);
     return marked;

@@ -1,5 +1,5 @@
 // Whether the operator is to blame for a test that has failed with a fault.
-import { watchesEndIn } from '@corral/witness/kubernetes';
+import { findWatchesEnd } from '@corral/witness/kubernetes';
 import { assertionOf, placeOf } from '../findings/assertion.js';
 import { masked } from '../plan/shapes.js';
 import { hasCrashedOutsideTest } from '../runners/output.js';
@@ -100,7 +100,7 @@ export function crashIn(run: Attempt, baselines: readonly Attempt[]): string | u
   const hasStopped = (one: Attempt): boolean => {
     const failedAt = one.result?.failure?.at;
     const end = failedAt === undefined ? checkTimeOf(one) : failedAt - one.from;
-    return end - watchesEndIn(seenIn(one)) >= stoppedMs;
+    return end - findWatchesEnd(seenIn(one)) >= stoppedMs;
   };
   return hasStopped(run) && !baselines.some(hasStopped)
     ? 'The operator stopped: it closed all its watches and did not reopen them.'

@@ -1,22 +1,22 @@
 // Which faults of an API server a search tries, for whom, and in which order.
 import { ClusterError } from '@corral/kit';
-import type { Failure, FailureKind, Seen } from '@corral/witness';
+import type { RequestFault, RequestFaultKind, RecordedRequest } from '@corral/witness';
 import {
-  bypass,
-  casesOf,
-  isAside,
-  isOfInformer,
-  isOfTest,
-  rolesOf,
+  bypassHelp,
+  selectFaults,
+  isBackgroundResource,
+  isInformerRequest,
+  isTestRequest,
+  inferRoles,
 } from '@corral/witness/kubernetes';
-import type { KubernetesSeen, Roles } from '@corral/witness/kubernetes';
+import type { KubernetesRequestRecord, Roles } from '@corral/witness/kubernetes';
 import type { Attempt } from '../runs/attempt.js';
 import type { Protocol } from '../runs/protocol.js';
 import { examinerFor } from './examiner.js';
 import { seenIn } from './timeline.js';
 
 /** By how often they expose a bug. Those that take seconds, and that libraries handle by themselves, come last. */
-const tiers: Readonly<Record<FailureKind<'kubernetes'>, number>> = {
+const tiers: Readonly<Record<RequestFaultKind<'kubernetes'>, number>> = {
   'killed-before': 1,
   'killed-after': 1,
   'answer-lost': 2,
@@ -39,21 +39,22 @@ export function kubernetesProtocol({
 }): Protocol {
   const rolesIn = (plain: readonly Attempt[]): Roles => {
     const usesDirect = plain.some((run) => run.usesDirect === true);
-    return rolesOf(plain.flatMap(seenIn), { usesDirect, word: operator });
+    return inferRoles(plain.flatMap(seenIn), { usesDirect, word: operator });
   };
   return {
     name: 'kubernetes',
     run: 'corral run --kubernetes',
     choose(plain, vocabulary) {
       const roles = rolesIn(plain);
-      const { shared, ...cases } = casesOf(plain.map(seenIn), vocabulary, roles);
+      const { shared, ...cases } = selectFaults(plain.map(seenIn), vocabulary, roles);
       const all = plain.flatMap(seenIn);
-      const spares = (request: object): boolean => isOfTest(roles, request as KubernetesSeen);
+      const spares = (request: object): boolean =>
+        isTestRequest(roles, request as KubernetesRequestRecord);
       // A manager that only starts has nothing to survive.
-      const isWork = (one: KubernetesSeen): boolean =>
+      const isWork = (one: KubernetesRequestRecord): boolean =>
         one.isSpared !== true &&
         !spares(one) &&
-        !isAside(one) &&
+        !isBackgroundResource(one) &&
         (one.sort === 'event' || (one.verb !== 'list' && one.verb !== 'watch'));
       return {
         ...(all.some(isWork) ? cases : { cases: [], similar: [], races: [] }),
@@ -63,27 +64,27 @@ export function kubernetesProtocol({
         examiner: examinerFor(roles),
       };
     },
-    unreachable: bypass,
+    unreachable: bypassHelp,
     // An API server has to boot first.
     silenceMs: 30_000,
     adviceOnPort: (port) =>
       port === 8080
         ? 'in controller-runtime, Metrics: metricsserver.Options{BindAddress: "0"} turns that listener off'
         : undefined,
-    shapeOf: (request) => (request as KubernetesSeen).class,
+    shapeOf: (request) => (request as KubernetesRequestRecord).class,
     unasked: (plain) => noOperator(plain.flatMap(seenIn), rolesIn(plain), operator),
   };
 }
 
 function tierOf(
-  { kind, name }: Failure,
-  seen: Seen | undefined,
-  { shared, all }: { shared: ReadonlySet<string>; all: readonly KubernetesSeen[] },
+  { kind, name }: RequestFault,
+  seen: RecordedRequest | undefined,
+  { shared, all }: { shared: ReadonlySet<string>; all: readonly KubernetesRequestRecord[] },
 ): number {
-  const tier = tiers[kind as FailureKind<'kubernetes'>];
-  const request = seen as KubernetesSeen | undefined;
+  const tier = tiers[kind as RequestFaultKind<'kubernetes'>];
+  const request = seen as KubernetesRequestRecord | undefined;
   if (request === undefined || request.sort === 'event') return tier;
-  if (isOfInformer(request, all)) return Math.max(tier, informerTier);
+  if (isInformerRequest(request, all)) return Math.max(tier, informerTier);
   // Only a refusal carries a text, which shows whose request it is.
   if (shared.has(name)) return kind === 'refused' ? 1 : tier + 2;
   if (request.sort === 'read') return tier + 1;
@@ -92,7 +93,7 @@ function tierOf(
 
 function saidOf(
   roles: Roles,
-  all: readonly KubernetesSeen[],
+  all: readonly KubernetesRequestRecord[],
   shared: ReadonlySet<string>,
 ): readonly string[] {
   if (roles.isInTest === true && all.some(({ sender }) => sender === 'operator')) {
@@ -112,7 +113,7 @@ function saidOf(
 }
 
 function noOperator(
-  all: readonly KubernetesSeen[],
+  all: readonly KubernetesRequestRecord[],
   { operators }: Roles,
   word: string | undefined,
 ): ClusterError {

@@ -1,8 +1,8 @@
 // Whose request a fault has hit, where test and operator share one client and the test's process cannot be asked. A retry
 // says nothing: tests retry in `Eventually`, and some clients by themselves. Where the error turns up does.
 import { injectedMark } from '@corral/witness';
-import { isInDoubt } from '@corral/witness/kubernetes';
-import type { KubernetesSeen, Roles } from '@corral/witness/kubernetes';
+import { isSenderAmbiguous } from '@corral/witness/kubernetes';
+import type { KubernetesRequestRecord, Roles } from '@corral/witness/kubernetes';
 import { assertionOf } from '../findings/assertion.js';
 import { hitOf, linesOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
@@ -21,12 +21,13 @@ const testFile = /\S*(_test\.go|Test\.java|Test\b)/g;
 const lostResponse = /INTERNAL_ERROR; received from peer|socket hang up/;
 
 export function senderOf({ faulted: [first], siblings }: Runs, roles: Roles): Sender {
-  const hit = hitOf(first) as KubernetesSeen | undefined;
+  const hit = hitOf(first) as KubernetesRequestRecord | undefined;
   if (hit === undefined) return 'application';
   // Code of the operator that a test calls may send from a thread of its own.
   if (hit.sender !== undefined) return senderIn(first) === 'test' ? 'test' : 'application';
   // Late events reach only the operator, whoever has written.
-  if (hit.failure === 'stale-cache' || !isInDoubt(hit, seenIn(first), roles)) return 'application';
+  if (hit.failure === 'stale-cache' || !isSenderAmbiguous(hit, seenIn(first), roles))
+    return 'application';
   return [first, ...siblings].map(senderIn).find((one) => one !== 'unknown') ?? 'unknown';
 }
 

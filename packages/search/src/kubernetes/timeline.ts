@@ -1,6 +1,11 @@
 // When a test stopped looking, and what its operator had done by then. Times are milliseconds since the start of the run.
-import { faultEndIn, isAside, testWritesIn, watchesEndIn } from '@corral/witness/kubernetes';
-import type { KubernetesSeen } from '@corral/witness/kubernetes';
+import {
+  findFaultEnd,
+  isBackgroundResource,
+  findTestWrites,
+  findWatchesEnd,
+} from '@corral/witness/kubernetes';
+import type { KubernetesRequestRecord } from '@corral/witness/kubernetes';
 import { hitOf } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
 import { changeTimesIn } from './objects.js';
@@ -8,8 +13,8 @@ import { changeTimesIn } from './objects.js';
 /** Where no runner tells the phases, the last deletes of a test are its clean-up if the operator ends this soon after. */
 const cleanUpMs = 1_000;
 
-export function seenIn({ seen }: Attempt): readonly KubernetesSeen[] {
-  return seen as readonly KubernetesSeen[];
+export function seenIn({ seen }: Attempt): readonly KubernetesRequestRecord[] {
+  return seen as readonly KubernetesRequestRecord[];
 }
 
 /** The moment at which the objects of a run count: before its clean-up, or where the clean-up failed. */
@@ -23,13 +28,15 @@ export function checkTimeOf(run: Attempt): number {
   }
   const cleanUpAt = cleanUpTimeOf(run);
   if (cleanUpAt < Infinity || seen.some(({ phase }) => phase !== undefined)) {
-    const mayBeCleanUp = (one: KubernetesSeen): boolean =>
-      one.at >= cleanUpAt && one.sort === 'write' && mayBeOfTest(one) && !isAside(one);
+    const mayBeCleanUp = (one: KubernetesRequestRecord): boolean =>
+      one.at >= cleanUpAt && one.sort === 'write' && mayBeOfTest(one) && !isBackgroundResource(one);
     return seen.find(mayBeCleanUp)?.at ?? lengthMs;
   }
-  const known = testWritesIn(seen);
+  const known = findTestWrites(seen);
   const writes =
-    known.length > 0 ? known : seen.filter((one) => one.sort === 'write' && !isAside(one));
+    known.length > 0
+      ? known
+      : seen.filter((one) => one.sort === 'write' && !isBackgroundResource(one));
   const first = writes[writes.findLastIndex(({ verb }) => verb !== 'delete') + 1];
   const end = Math.min(lengthMs, operatorEndOf(run));
   return first !== undefined && end - first.at <= cleanUpMs ? first.at : lengthMs;
@@ -38,12 +45,12 @@ export function checkTimeOf(run: Attempt): number {
 /** How many writes the test had made by then. */
 export function stepsOf(run: Attempt): number {
   const time = checkTimeOf(run);
-  return testWritesIn(seenIn(run)).filter(({ at }) => at < time).length;
+  return findTestWrites(seenIn(run)).filter(({ at }) => at < time).length;
 }
 
 /** The moment in a baseline run at which its test was as far as that of `run`. */
 export function sameTimeIn(baseline: Attempt, run: Attempt): number {
-  const writes = testWritesIn(seenIn(baseline));
+  const writes = findTestWrites(seenIn(baseline));
   if (run.code === 0 || writes.length === 0) return checkTimeOf(baseline);
   return writes[stepsOf(run)]?.at ?? baseline.lengthMs;
 }
@@ -52,7 +59,7 @@ export function sameTimeIn(baseline: Attempt, run: Attempt): number {
 export function quietMsOf(run: Attempt): number {
   const seen = seenIn(run);
   const until = Math.min(checkTimeOf(run), operatorEndOf(run));
-  const faultEnd = faultEndIn(seen);
+  const faultEnd = findFaultEnd(seen);
   // A watch that is never resumed is the operator's doing.
   const healed = faultEnd === Infinity ? (hitOf(run)?.at ?? 0) : faultEnd;
   const last = changeTimesIn(run).findLast((at) => at < until) ?? 0;
@@ -71,8 +78,8 @@ export function lateMsOf(run: Attempt): number | undefined {
 /** Until when the operator is known to have been running. */
 function operatorEndOf(run: Attempt): number {
   const seen = seenIn(run);
-  const watchesEnd = watchesEndIn(seen);
-  if (faultEndIn(seen) < Infinity) return watchesEnd;
+  const watchesEnd = findWatchesEnd(seen);
+  if (findFaultEnd(seen) < Infinity) return watchesEnd;
   // It may be about to resume its watches, but a clean-up often begins by stopping the manager.
   return Math.max(watchesEnd, cleanUpTimeOf(run));
 }
@@ -82,6 +89,6 @@ function cleanUpTimeOf({ result, from }: Attempt): number {
   return (result?.phases?.find(({ phase }) => phase === 'clean-up')?.at ?? Infinity) - from;
 }
 
-function mayBeOfTest({ isSpared, sender, caller }: KubernetesSeen): boolean {
+function mayBeOfTest({ isSpared, sender, caller }: KubernetesRequestRecord): boolean {
   return isSpared === true || (sender === undefined && caller.isTest);
 }

@@ -1,9 +1,9 @@
 // Two faults in a row, for applications that survive each single one: the second hits the retry.
-import type { Failure } from '@corral/witness';
+import type { RequestFault } from '@corral/witness';
 import { hitOf, retryOf } from '../runs/attempt.js';
 import type { Outcome } from '../runs/examine.js';
 
-export function pairOf({ failure, verdict, shown }: Outcome): Failure | undefined {
+export function pairOf({ failure, verdict, shown }: Outcome): RequestFault | undefined {
   const isKnown = failure.kind === 'answer-lost' || failure.kind === 'refused';
   const hit = hitOf(shown);
   const isPair = verdict === 'survived' && isKnown && !failure.times && hit?.sort === 'write';

@@ -1,5 +1,5 @@
 // The order of a search: a fault for every test before a second one for any, the most promising first.
-import type { Failure, Seen } from '@corral/witness';
+import type { RequestFault, RecordedRequest } from '@corral/witness';
 import { idOf } from '../runs/failure-id.js';
 import { masked } from './shapes.js';
 import { sharedAmong } from './shared-requests.js';
@@ -22,7 +22,7 @@ export class Plan {
   /** Faults at shared requests that some test has had. */
   readonly #sharedTried = new Set<string>();
   readonly #underWay = new Set<Target>();
-  #shared: ReadonlySet<Seen> = new Set();
+  #shared: ReadonlySet<RecordedRequest> = new Set();
 
   add(subjects: readonly Subject[]): void {
     // A long list would overflow the stack as arguments.
@@ -198,7 +198,7 @@ function targetsOf(subjects: readonly Subject[]): readonly Target[] {
   );
 }
 
-function sharedKey({ kind, name, times = 1 }: Failure): string {
+function sharedKey({ kind, name, times = 1 }: RequestFault): string {
   return `${kind} ${times} ${masked(name)}`;
 }
 

@@ -1,6 +1,6 @@
 // Names of requests with less and less detail, to tell which are alike across tests.
-import { learn } from '@corral/witness';
-import type { Seen, Vocabulary } from '@corral/witness';
+import { learnVocabulary } from '@corral/witness';
+import type { RecordedRequest, KeyVocabulary } from '@corral/witness';
 
 const uuid = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi;
 const longWithDigit = /\b(?=[a-z]*\d)[\da-z]{8,}\b/gi;
@@ -9,11 +9,13 @@ const longWithDigit = /\b(?=[a-z]*\d)[\da-z]{8,}\b/gi;
  * What the keys of these runs have in common. A single run cannot show what is random, so UUIDs and other long ids are
  * taken for that: it saves most tests a second baseline run.
  */
-export function vocabularyOf(runs: readonly { readonly seen: readonly Seen[] }[]): Vocabulary {
+export function vocabularyOf(
+  runs: readonly { readonly seen: readonly RecordedRequest[] }[],
+): KeyVocabulary {
   const [only, ...more] = runs.map(({ seen }) => seen);
-  if (only === undefined || more.length > 0) return learn(runs.map(({ seen }) => seen));
+  if (only === undefined || more.length > 0) return learnVocabulary(runs.map(({ seen }) => seen));
   const other = (part: string): string => part.replace(uuid, '0').replace(longWithDigit, '0');
-  return learn([only, only.map(({ parts }) => ({ parts: parts.map(other) }))]);
+  return learnVocabulary([only, only.map(({ parts }) => ({ parts: parts.map(other) }))]);
 }
 
 /** Without numbers and ids. */

@@ -1,12 +1,14 @@
 // Which requests of a test are the set-up and clean-up that nearly all tests share.
-import type { Seen } from '@corral/witness';
+import type { RecordedRequest } from '@corral/witness';
 import { masked } from './shapes.js';
 
 const testsLeast = 3;
 const shareLeast = 0.8;
 
 /** For the requests of each test, those at its beginning and end that nearly all tests have. */
-export function sharedAmong(tests: readonly (readonly Seen[])[]): ReadonlySet<Seen> {
+export function sharedAmong(
+  tests: readonly (readonly RecordedRequest[])[],
+): ReadonlySet<RecordedRequest> {
   const asking = tests.filter(({ length }) => length > 0);
   const names = asking.map((requests) => requests.map(({ name }) => masked(name)));
   const counts = new Map<string, number>();

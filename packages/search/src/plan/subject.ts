@@ -1,6 +1,6 @@
 // One test within a search: its baseline runs, the faults that follow from them, and what came of those.
-import { namedBy } from '@corral/witness';
-import type { Failure, Seen, Vocabulary } from '@corral/witness';
+import { applyVocabulary } from '@corral/witness';
+import type { RequestFault, RecordedRequest, KeyVocabulary } from '@corral/witness';
 import type { Test } from '../runners/runner.js';
 import type { Attempt } from '../runs/attempt.js';
 import type { Outcome, PlainRuns } from '../runs/examine.js';
@@ -30,14 +30,14 @@ export type Aside = {
 
 /** A fault that is still to try. */
 export type Planned = {
-  readonly failure: Failure;
+  readonly failure: RequestFault;
   /** `case`: the first of its class in this test. `similar`: another one. `pair`: two in a row. */
   readonly depth: 'case' | 'similar' | 'pair';
   readonly tier: number;
   /** The same for this kind of fault at like requests of all tests. */
   readonly shape: string;
   /** In the baseline; undefined for a fault that hits no request. */
-  readonly request: Seen | undefined;
+  readonly request: RecordedRequest | undefined;
 };
 
 /** A fault that was tried. */
@@ -45,7 +45,7 @@ export type Trial = {
   outcome: Outcome;
   readonly planned: Planned;
   /** The fault has its name by this one. */
-  readonly vocabulary: Vocabulary;
+  readonly vocabulary: KeyVocabulary;
   /** Further runs with the fault, which the protocol's examiner has asked for. */
   readonly repeats: Attempt[];
   /** It has been repeated for a proof, whatever came of that. */
@@ -66,11 +66,11 @@ export class Subject {
   readonly plain: PlainRuns = { tries: 0, failed: 0 };
   readonly trials: Trial[] = [];
   /** Faults that would hit the test's own requests. */
-  readonly ofTest: Failure[] = [];
+  readonly ofTest: RequestFault[] = [];
   planned: Planned[] = [];
   /** Of a passing run, with the names that its faults have. */
-  requests: readonly Seen[] = [];
-  vocabulary: Vocabulary = { paths: [], words: [] };
+  requests: readonly RecordedRequest[] = [];
+  vocabulary: KeyVocabulary = { paths: [], words: [] };
   choice: Choice | undefined;
   aside: Aside | undefined;
   /** Its first baseline runs disagreed, so it only gets other orders of its requests. */
@@ -141,15 +141,16 @@ export class Subject {
   }
 
   /** A search may have named these faults from fewer baseline runs, and so with other stars. */
-  planOnly(only: readonly Failure[]): void {
-    const knows = (vocabulary: Vocabulary): boolean => {
-      const seen = this.passed.flatMap((run) => namedBy(vocabulary, run.seen));
+  planOnly(only: readonly RequestFault[]): void {
+    const knows = (vocabulary: KeyVocabulary): boolean => {
+      const seen = this.passed.flatMap((run) => applyVocabulary(vocabulary, run.seen));
       return only.every(({ name }) => name === '' || seen.some((one) => one.name === name));
     };
     const all = this.baselines.map((_, i) => vocabularyOf(this.baselines.slice(0, i + 1)));
     const { races } = this.#learn(all.findLast(knows) ?? vocabularyOf(this.baselines));
     // The name of a fault does not tell how long a rival takes.
-    const asSeen = (one: Failure): Failure => races.find((race) => idOf(race) === idOf(one)) ?? one;
+    const asSeen = (one: RequestFault): RequestFault =>
+      races.find((race) => idOf(race) === idOf(one)) ?? one;
     // In the order given, whatever a plan would prefer.
     this.planned = only.map((one, i) => ({
       ...this.toPlanned(asSeen(one), 'case', i),
@@ -157,7 +158,7 @@ export class Subject {
     }));
   }
 
-  toPlanned(failure: Failure, depth: Planned['depth'], place: number): Planned {
+  toPlanned(failure: RequestFault, depth: Planned['depth'], place: number): Planned {
     const { name, count, kind } = failure;
     const request = this.requests.find((one) => one.name === name && one.count === count);
     const tier = this.choice?.tierOf?.(failure, request) ?? place;
@@ -165,10 +166,10 @@ export class Subject {
     return { failure, depth, tier, shape: `${kind} ${shape}`, request };
   }
 
-  #learn(vocabulary: Vocabulary): Choice {
+  #learn(vocabulary: KeyVocabulary): Choice {
     this.vocabulary = vocabulary;
     const last = this.passed.at(-1);
-    this.requests = namedBy(vocabulary, last?.seen ?? []);
+    this.requests = applyVocabulary(vocabulary, last?.seen ?? []);
     if (last !== undefined) this.plain.shown = { ...last, seen: this.requests };
     this.choice = this.#protocol.choose(this.passed, vocabulary);
     return this.choice;

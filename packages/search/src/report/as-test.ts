@@ -1,7 +1,7 @@
 // A finding as lines for a test, in the language of the command that was run.
 import { basename } from 'node:path';
 import { shellQuote } from '@corral/kit';
-import type { Failure } from '@corral/witness';
+import type { RequestFault } from '@corral/witness';
 import type { Attempt } from '../runs/attempt.js';
 import { dialectOf } from './words.js';
 
@@ -14,7 +14,7 @@ export type AsTest = {
 type Language = {
   /** Names of programs that run tests in it. */
   readonly programs: RegExp;
-  readonly give: (failure: Failure) => AsTest;
+  readonly give: (failure: RequestFault) => AsTest;
 };
 
 const noneFailed = 'no request with that name was sent, so the fault was not injected';
@@ -28,7 +28,7 @@ const languages: readonly Language[] = [
 
 /** Undefined for what hits no single request, and for the death of a process, which only a search can bring about. */
 export function asTest(
-  failure: Failure,
+  failure: RequestFault,
   command: readonly string[],
   shown: Attempt,
 ): AsTest | undefined {
@@ -56,25 +56,25 @@ function languageOf(command: readonly string[]): Language | undefined {
     .find((language) => language !== undefined);
 }
 
-function inVitest({ name, count, kind }: Failure): AsTest {
+function inVitest({ name, count, kind }: RequestFault): AsTest {
   const more = count > 1 ? `, ${count}` : '';
   const lines = [`await cluster.failNext(${quoted(name)}, '${kind}'${more})`];
   return { where: 'In vitest', lines };
 }
 
-function inGo({ name, count, kind }: Failure): AsTest {
+function inGo({ name, count, kind }: RequestFault): AsTest {
   const more = count > 1 ? `, ${count}` : '';
   const call = `corralFailNext(t, ${quoted(name)}, "${kind}"${more})`;
   return { where: 'In a Go test', lines: [`${call} // from examples/testing/corral_test.go`] };
 }
 
-function inPython({ name, count, kind }: Failure): AsTest {
+function inPython({ name, count, kind }: RequestFault): AsTest {
   const more = count > 1 ? `, count=${count}` : '';
   const call = `corral.fail_next(${quoted(name)}, "${kind}"${more})`;
   return { where: 'In a Python test', lines: [`with ${call}:  # from examples/testing/corral.py`] };
 }
 
-function inJava(failure: Failure): AsTest {
+function inJava(failure: RequestFault): AsTest {
   const lines = [
     'var client = HttpClient.newHttpClient();',
     'var url = System.getenv("CORRAL_API_URL") + "/fail-next";',
@@ -89,7 +89,7 @@ function inJava(failure: Failure): AsTest {
   return { where: 'In a Java test, with java.net.http', lines };
 }
 
-function inJavaScript(failure: Failure): AsTest {
+function inJavaScript(failure: RequestFault): AsTest {
   const lines = [
     'const url = `${process.env.CORRAL_API_URL}/fail-next`;',
     "const headers = { 'Content-Type': 'application/json' };",
@@ -102,13 +102,13 @@ function inJavaScript(failure: Failure): AsTest {
   return { where: 'In a JavaScript test', lines };
 }
 
-function inShell(failure: Failure): AsTest {
+function inShell(failure: RequestFault): AsTest {
   const order = shellQuote(orderOf(failure));
   return { where: 'In a shell', lines: [`curl -f --json ${order} "$CORRAL_API_URL/fail-next"`] };
 }
 
 /** What the HTTP API takes. */
-function orderOf({ name, count, kind }: Failure): string {
+function orderOf({ name, count, kind }: RequestFault): string {
   return quoted({ name, kind, ...(count > 1 && { count }) });
 }
 

@@ -1,6 +1,6 @@
 // The requests that tell how a failure did harm, with the client that sent each.
 import { haveCommonKeys } from '@corral/witness';
-import type { Seen } from '@corral/witness';
+import type { RecordedRequest } from '@corral/witness';
 import { cameFirst } from '../runs/attempt.js';
 import type { Attempt } from '../runs/attempt.js';
 import { dialectOf, retryAfterError, saidOf } from './words.js';
@@ -9,7 +9,7 @@ const before = 3;
 const after = 8;
 
 /** The same again and again. */
-type Row = { readonly first: Seen; last: Seen; times: number };
+type Row = { readonly first: RecordedRequest; last: RecordedRequest; times: number };
 
 type Line = { readonly at: number; readonly text: string };
 
@@ -21,7 +21,7 @@ export function traceOf(shown: Attempt): string {
   const secondMark = isHeld ? '  <- concurrent request' : '  <- retry';
   const dialect = dialectOf(shown);
   const cleanUpAt = marksOf(shown).find(({ text }) => text === '[clean-up]')?.at ?? Infinity;
-  const isMinor = (one: Seen): boolean =>
+  const isMinor = (one: RecordedRequest): boolean =>
     one !== second &&
     (dialect.isRoutine?.(one) === true || (one.at > cleanUpAt && cleanUpAt > (hit?.at ?? 0)));
   const rows = rowsOf(seen, hit);
@@ -67,12 +67,19 @@ export function legendOf({ seen }: Attempt): readonly string[] {
   ];
 }
 
-function senderOf(request: Seen): string {
-  const { client = '?', isSpared, sender } = request as Seen & { readonly sender?: string };
+function senderOf(request: RecordedRequest): string {
+  const {
+    client = '?',
+    isSpared,
+    sender,
+  } = request as RecordedRequest & { readonly sender?: string };
   return isSpared === true ? 'test' : (sender ?? client);
 }
 
-function rowsOf(seen: readonly Seen[], hit: Seen | undefined): readonly Row[] {
+function rowsOf(
+  seen: readonly RecordedRequest[],
+  hit: RecordedRequest | undefined,
+): readonly Row[] {
   const rows: Row[] = [];
   for (const one of seen) {
     const row = rows.at(-1);
@@ -87,8 +94,8 @@ function rowsOf(seen: readonly Seen[], hit: Seen | undefined): readonly Row[] {
 /** The places of the rows to show. Those about the same keys matter most, then those that are nearest. */
 function chosenOf(
   rows: readonly Row[],
-  hit: Seen | undefined,
-  isMinor: (request: Seen) => boolean,
+  hit: RecordedRequest | undefined,
+  isMinor: (request: RecordedRequest) => boolean,
 ): readonly number[] {
   const at = rows.findIndex(({ first }) => first === hit);
   const isAkin = ({ first }: Row): boolean =>
@@ -106,7 +113,7 @@ function chosenOf(
   ].toSorted((a, b) => a - b);
 }
 
-function keysOf({ keys = [], wrote = [] }: Seen): NonNullable<Seen['keys']> {
+function keysOf({ keys = [], wrote = [] }: RecordedRequest): NonNullable<RecordedRequest['keys']> {
   return [...keys, ...wrote];
 }
 
@@ -114,7 +121,7 @@ function lineOf(at: number, text: string): string {
   return `${`${Math.round(at)} ms`.padStart(10)}  ${text}\n`;
 }
 
-function saysSame(one: Seen, other: Seen): boolean {
+function saysSame(one: RecordedRequest, other: RecordedRequest): boolean {
   return (
     one.text === other.text &&
     one.client === other.client &&

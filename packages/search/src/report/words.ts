@@ -1,6 +1,6 @@
 // Faults, and what became of requests, in words for people.
 import { pluralize } from '@corral/kit';
-import type { Failure, ProtocolName, Seen } from '@corral/witness';
+import type { RequestFault, ProtocolName, RecordedRequest } from '@corral/witness';
 import { etcdDialect } from '../etcd/dialect.js';
 import type { Findings, Untried } from '../findings/findings.js';
 import { kubernetesDialect } from '../kubernetes/dialect.js';
@@ -54,7 +54,7 @@ export function ratesOf(outcome: Outcome): string {
 }
 
 /** The JSON report keeps the released values, some of which mislead in a trace. */
-export function responseOf({ answer }: Seen): string | undefined {
+export function responseOf({ answer }: RecordedRequest): string | undefined {
   if (answer === 'taken' || answer === 'answered') return 'OK';
   if (answer === 'lease lives') return 'lease is alive';
   // `refused` is also the name of a fault, and this is an error of the server.
@@ -62,7 +62,7 @@ export function responseOf({ answer }: Seen): string | undefined {
 }
 
 /** Some faults let the request succeed. The same request after that is new work, not a retry. */
-export function retryAfterError(hit: Seen, run: Attempt): Seen | undefined {
+export function retryAfterError(hit: RecordedRequest, run: Attempt): RecordedRequest | undefined {
   const { failure, answer, sort } = hit;
   const { go, back } = (failure && dialectOf(run).wordsOf(failure, hit)?.arrows) ?? {};
   const isError = answer === undefined || /^(refused: |[45]\d\d )/.test(answer);
@@ -70,7 +70,7 @@ export function retryAfterError(hit: Seen, run: Attempt): Seen | undefined {
   return hasFailed && sort !== 'event' ? retryOf(hit, run) : undefined;
 }
 
-export function saidOf(request: Seen, dialect: Dialect): string {
+export function saidOf(request: RecordedRequest, dialect: Dialect): string {
   const { failure } = request;
   const said = [responseOf(request), failure && dialect.wordsOf(failure)?.short];
   return said.filter((one) => one !== undefined).join(', ') || 'no response';
@@ -88,15 +88,15 @@ export function titleOf(one: Outcome | Untried): string {
 }
 
 /** The ID that `--only` accepts, with an explanation if it names no request. */
-export function describeFault(failure: Failure): string {
+export function describeFault(failure: RequestFault): string {
   return idOf(failure) + noteOn(failure);
 }
 
-function noteOn({ kind }: Failure): string {
+function noteOn({ kind }: RequestFault): string {
   return kind === 'late-start' ? ' (etcd starts 2 s late)' : '';
 }
 
-export function occurrenceOf({ count, times }: Failure): string {
+export function occurrenceOf({ count, times }: RequestFault): string {
   return `occurrence #${count}${times === 2 ? ' and its retry' : ''}`;
 }
 

@@ -1,6 +1,6 @@
 // One run of a test or command, with its output and its requests.
 import { haveCommonKeys } from '@corral/witness';
-import type { Failure, ProtocolName, Seen } from '@corral/witness';
+import type { RequestFault, ProtocolName, RecordedRequest } from '@corral/witness';
 import type { ObjectChange, Pause } from '@corral/witness/kubernetes';
 import type { TestResult } from '../runners/runner.js';
 
@@ -9,7 +9,7 @@ export type Said = { readonly at: number; readonly text: string };
 
 export type Attempt = {
   readonly protocol: ProtocolName;
-  readonly failure: Failure | undefined;
+  readonly failure: RequestFault | undefined;
   /** Wall time of its start, in milliseconds. */
   readonly from: number;
   readonly code: number;
@@ -17,7 +17,7 @@ export type Attempt = {
   readonly isHung: boolean;
   readonly lengthMs: number;
   readonly output: readonly Said[];
-  readonly seen: readonly Seen[];
+  readonly seen: readonly RecordedRequest[];
   /** Requests of the tests themselves go where nothing fails. */
   readonly usesDirect?: boolean;
   /** The test has started a server, at an address that tests of another job might take for theirs. */
@@ -45,7 +45,7 @@ export function linesOf({ output }: Pick<Attempt, 'output'>): readonly string[] 
 }
 
 /** The first request that the run's fault hit. */
-export function hitOf({ seen }: Attempt): Seen | undefined {
+export function hitOf({ seen }: Attempt): RecordedRequest | undefined {
   return seen.find(({ failure }) => failure !== undefined);
 }
 
@@ -64,7 +64,10 @@ export function isUntouched({ seen, outage }: Attempt): boolean {
 }
 
 /** The first request after `hit` in which its client asks for the same, unless the test sends that one anyway. */
-export function retryOf(hit: Seen, { seen, baseline }: Attempt): Seen | undefined {
+export function retryOf(
+  hit: RecordedRequest,
+  { seen, baseline }: Attempt,
+): RecordedRequest | undefined {
   const later = seen.filter(({ at }) => at > hit.at);
   // A script starts another process of the same words for it, which is another client.
   const isGone = hit.process !== undefined && later.every(({ client }) => client !== hit.client);
@@ -78,12 +81,12 @@ export function retryOf(hit: Seen, { seen, baseline }: Attempt): Seen | undefine
 
 /** From this request on the run ends as the baseline does, and it has not sent the request more often. */
 function isCleanUp(
-  request: Seen,
-  hit: Seen,
-  seen: readonly Seen[],
-  usual: readonly Seen[],
+  request: RecordedRequest,
+  hit: RecordedRequest,
+  seen: readonly RecordedRequest[],
+  usual: readonly RecordedRequest[],
 ): boolean {
-  const countIn = (run: readonly Seen[]): number =>
+  const countIn = (run: readonly RecordedRequest[]): number =>
     run.filter(({ name }) => name === request.name).length;
   const end = seen.slice(seen.indexOf(request));
   return (
@@ -97,7 +100,7 @@ function isCleanUp(
 }
 
 /** The first request after `hit` that has written one of its keys. */
-export function cameFirst(hit: Seen, { seen }: Attempt): Seen | undefined {
+export function cameFirst(hit: RecordedRequest, { seen }: Attempt): RecordedRequest | undefined {
   const later = seen.slice(seen.indexOf(hit) + 1);
   return later.find(({ wrote = [] }) => haveCommonKeys(wrote, hit.keys ?? []));
 }

@@ -1,5 +1,5 @@
 // How reports speak of a protocol and its faults.
-import type { FailureKind, Seen } from '@corral/witness';
+import type { RequestFaultKind, RecordedRequest } from '@corral/witness';
 import type { Attempt } from './attempt.js';
 
 export type FailureWords = {
@@ -34,13 +34,13 @@ export interface Dialect {
   /** `cluster.failNext` lets its requests fail. */
   readonly hasTestLibrary: boolean;
   /** `hit` is the request that the fault hit. */
-  wordsOf(kind: FailureKind, hit?: Seen): FailureWords | undefined;
+  wordsOf(kind: RequestFaultKind, hit?: RecordedRequest): FailureWords | undefined;
   /** Why the run failed, only where its trace proves that. */
   explain(shown: Attempt): readonly string[];
   /** For a test: with stars for what a fix is likely to change, as far as it still names the request that failed. */
   looseName(name: string, shown: Attempt): string;
   /** A trace has room for such a request only where nothing else happened. */
-  isRoutine?(request: Seen): boolean;
+  isRoutine?(request: RecordedRequest): boolean;
   /** The first one is the fault. */
   momentsOf(shown: Attempt): readonly Moment[];
 }

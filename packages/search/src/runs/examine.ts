@@ -1,12 +1,12 @@
 // Whether a program survives a failure: one that fails with it is tried again, with and without, until it is clear
 // whether the failure is the cause.
-import type { Failure } from '@corral/witness';
+import type { RequestFault } from '@corral/witness';
 import { isReached } from './attempt.js';
 import type { Attempt } from './attempt.js';
 import type { Assessment } from './examiner.js';
 
 export type Outcome = {
-  readonly failure: Failure;
+  readonly failure: RequestFault;
   /** `unclear`: chance explains why it fails with the failure. `missed`: the request did not come. */
   readonly verdict: 'survived' | 'broken' | 'unclear' | 'missed';
   readonly failed: number;
@@ -41,7 +41,7 @@ export type PlainRuns = {
 };
 
 /** The outcome of the first run with a fault. A failure is `unclear` until `confirm` has repeated it. */
-export function outcomeOf(failure: Failure, shown: Attempt, plain: PlainRuns): Outcome {
+export function outcomeOf(failure: RequestFault, shown: Attempt, plain: PlainRuns): Outcome {
   const tries = isReached(shown) ? 1 : 0;
   const failed = shown.code === 0 ? 0 : tries;
   const verdict = tries === 0 ? 'missed' : failed === 0 ? 'survived' : 'unclear';
@@ -54,7 +54,7 @@ export function outcomeOf(failure: Failure, shown: Attempt, plain: PlainRuns): O
  */
 export async function confirm(
   before: Outcome,
-  run: (failure?: Failure) => Promise<Attempt | undefined>,
+  run: (failure?: RequestFault) => Promise<Attempt | undefined>,
   plain: PlainRuns,
 ): Promise<Outcome> {
   let { failed, tries } = before;

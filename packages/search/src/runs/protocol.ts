@@ -1,6 +1,6 @@
 // A search and its reports know the protocol of a program by these interfaces.
 import type { Remedy } from '@corral/kit';
-import type { Failure, ProtocolName, Seen, Vocabulary } from '@corral/witness';
+import type { RequestFault, ProtocolName, RecordedRequest, KeyVocabulary } from '@corral/witness';
 import type { Attempt } from './attempt.js';
 import type { Examiner } from './examiner.js';
 
@@ -9,7 +9,7 @@ export interface Protocol {
   /** Runs a command that speaks it, without failures. */
   readonly run: `corral run${'' | ` ${string}`}`;
   /** The failures that are worth a run, from runs without any. */
-  choose(plain: readonly Attempt[], vocabulary: Vocabulary): Choice;
+  choose(plain: readonly Attempt[], vocabulary: KeyVocabulary): Choice;
   /** For a command that passed, and sent nothing that could fail. */
   unasked(plain: readonly Attempt[]): Error;
   /** What to do when no request arrives at all; undefined where `unasked` says it. */
@@ -19,7 +19,7 @@ export interface Protocol {
   /** How tests get rid of a fixed port that many have. */
   adviceOnPort?(port: number): string | undefined;
   /** The same for like requests of all tests. Default: by the beginnings of their keys. */
-  shapeOf?(request: Seen): string;
+  shapeOf?(request: RecordedRequest): string;
   /** Without it and without an examiner, every failed run is a finding. */
   signsOf?(shown: Attempt): Signs;
 }
@@ -43,16 +43,16 @@ export type Signs = {
 
 export type Choice = {
   /** The best first. */
-  readonly cases: readonly Failure[];
+  readonly cases: readonly RequestFault[];
   /** Of requests like those, for time that is left. */
-  readonly similar: readonly Failure[];
+  readonly similar: readonly RequestFault[];
   /** All orders that another request could change. */
-  readonly races: readonly Failure[];
+  readonly races: readonly RequestFault[];
   /** Lines for people, before the search. */
   readonly said?: readonly string[];
   readonly spares?: Spares;
   /** From 0 for the faults that find most bugs, to about 10. Without it, the order of `cases` counts. */
-  readonly tierOf?: (failure: Failure, request: Seen | undefined) => number;
+  readonly tierOf?: (failure: RequestFault, request: RecordedRequest | undefined) => number;
   readonly examiner?: Examiner;
 };
 

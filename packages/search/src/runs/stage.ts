@@ -1,5 +1,5 @@
 // Where a search runs its commands.
-import type { Failure, Vocabulary } from '@corral/witness';
+import type { RequestFault, KeyVocabulary } from '@corral/witness';
 import type { Pause } from '@corral/witness/kubernetes';
 import type { Inspector, Invocation } from '../runners/runner.js';
 import type { Attempt } from './attempt.js';
@@ -37,8 +37,8 @@ export type RunOptions = {
   readonly inspector?: Inspector | undefined;
   /** Tests that start a server get a new one, not one that earlier runs have used. */
   readonly needsNewServer?: boolean;
-  readonly failure?: Failure | undefined;
-  readonly vocabulary?: Vocabulary | undefined;
+  readonly failure?: RequestFault | undefined;
+  readonly vocabulary?: KeyVocabulary | undefined;
   readonly spares?: Spares | undefined;
   readonly pause?: Pause | undefined;
   /** Ends it when it takes longer. */

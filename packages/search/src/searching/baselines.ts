@@ -1,6 +1,6 @@
 // The runs of a test without a fault: they tell which faults it gets, or why it gets none.
 import { ClusterError } from '@corral/kit';
-import type { Seen } from '@corral/witness';
+import type { RecordedRequest } from '@corral/witness';
 import { vocabularyOf } from '../plan/shapes.js';
 import { Subject } from '../plan/subject.js';
 import type { Aside } from '../plan/subject.js';
@@ -128,8 +128,8 @@ function needsMore({ wishes, plan, deadline, share }: Session, subject: Subject)
 }
 
 /** The command lines with that word that sent a write. Throws ClusterError E_USAGE where there are none. */
-export function mortalIn(seen: readonly Seen[], word: string): readonly string[] {
-  const linesOf = (some: readonly Seen[]): readonly string[] => [
+export function mortalIn(seen: readonly RecordedRequest[], word: string): readonly string[] {
+  const linesOf = (some: readonly RecordedRequest[]): readonly string[] => [
     ...new Set(some.flatMap(({ process: line }) => line ?? [])),
   ];
   const writes = seen.filter(({ sort }) => sort === 'write');

@@ -1,5 +1,5 @@
 // What the steps of a search share, and the one way in which they run a test.
-import type { Failure, Vocabulary } from '@corral/witness';
+import type { RequestFault, KeyVocabulary } from '@corral/witness';
 import type { Pause } from '@corral/witness/kubernetes';
 import { rankerOf, rankingBy, strictRanker } from '../findings/rank.js';
 import type { Ranker } from '../findings/rank.js';
@@ -17,9 +17,9 @@ import { assessedOutcome } from './assessed.js';
 import type { WholeSearch } from './wishes.js';
 
 export type Order = {
-  readonly failure?: Failure | undefined;
+  readonly failure?: RequestFault | undefined;
   /** Default: the test's present one. */
-  readonly vocabulary?: Vocabulary;
+  readonly vocabulary?: KeyVocabulary;
   /** No other run may be under way. */
   readonly isAlone?: boolean;
   readonly pause?: Pause | undefined;

@@ -1,5 +1,5 @@
 // What somebody asks of a search.
-import type { Failure } from '@corral/witness';
+import type { RequestFault } from '@corral/witness';
 import type { Shard } from '../plan/shard.js';
 import type { Runner, Workbench } from '../runners/runner.js';
 import type { Protocol } from '../runs/protocol.js';
@@ -23,7 +23,7 @@ export type WholeSearch = {
   /** So many stages at most. */
   readonly jobs: number;
   /** These faults alone, and each failed run is a finding; without any the search chooses. */
-  readonly only: readonly Failure[];
+  readonly only: readonly RequestFault[];
   /** Each failed run is a finding. */
   readonly isStrict?: boolean;
   readonly shard?: Shard | undefined;

@@ -1,6 +1,6 @@
 // Whole searches of a played operator: a function from the fault and the pause of a run to what happens in it.
-import { namedBy } from '@corral/witness';
-import type { KubernetesSeen, ObjectChange } from '@corral/witness/kubernetes';
+import { applyVocabulary } from '@corral/witness';
+import type { KubernetesRequestRecord, ObjectChange } from '@corral/witness/kubernetes';
 import { searchWhole } from '../../src/index.js';
 import type { Attempt, Findings, RunOptions } from '../../src/index.js';
 import { kubernetesProtocol } from '../../src/kubernetes/protocol.js';
@@ -16,7 +16,7 @@ export class Play {
   readonly options: RunOptions;
   /** Counts the runs of a search from 1. */
   readonly number: number;
-  readonly seen: KubernetesSeen[] = [];
+  readonly seen: KubernetesRequestRecord[] = [];
   readonly changes: ObjectChange[] = [];
   readonly output: string[] = [];
   /** As under Ginkgo: requests have their sender and their phase. */
@@ -92,18 +92,18 @@ export class Play {
 
   #note(
     sender: 'test' | 'operator',
-    verb: KubernetesSeen['verb'],
+    verb: KubernetesRequestRecord['verb'],
     kind: string,
     key: string,
-    rest: Partial<KubernetesSeen>,
-  ): KubernetesSeen {
+    rest: Partial<KubernetesRequestRecord>,
+  ): KubernetesRequestRecord {
     const { failure, vocabulary } = this.options;
     const parts =
       key === '' ? [`${verb} ${kind.toLowerCase()}`] : [`${verb} ${kind.toLowerCase()} `, key];
     const keys = [{ from: `${kind}/${key}`, to: `${kind}/${key}\0` }];
     const at = (this.now += 10);
     const isApart = this.hasOwnProcess && sender === 'operator';
-    const request: KubernetesSeen = {
+    const request: KubernetesRequestRecord = {
       at,
       text: parts.join(''),
       name: '',
@@ -125,9 +125,10 @@ export class Play {
       ...rest,
     };
     if (this.options.spares?.(request) === true) Object.assign(request, { isSpared: true });
-    const named = (namedBy(vocabulary ?? { paths: [key], words: [] }, [...this.seen, request]).at(
-      -1,
-    ) ?? request) as KubernetesSeen;
+    const named = (applyVocabulary(vocabulary ?? { paths: [key], words: [] }, [
+      ...this.seen,
+      request,
+    ]).at(-1) ?? request) as KubernetesRequestRecord;
     const isHit =
       named.isSpared !== true && named.name === failure?.name && named.count === failure.count;
     const isApplied = named.sort === 'write' && !(isHit && failure.kind === 'refused');

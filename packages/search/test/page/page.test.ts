@@ -1,5 +1,5 @@
 // The page of `corral try`, as text: a browser looks at it in browser.slow.test.ts.
-import type { FailureKind } from '@corral/witness';
+import type { RequestFaultKind } from '@corral/witness';
 import { describe, expect, it } from 'vitest';
 import { findingsOf } from '../../src/findings/findings.js';
 import { etcdDialect } from '../../src/etcd/dialect.js';
@@ -115,5 +115,5 @@ it.each<[string, ReturnType<typeof arrowsOf>]>([
 ])('draws the failure %s', (kind, arrows) => {
   const [seen] = runOf('Put a -> taken').seen;
 
-  expect(arrowsOf({ ...seen!, failure: kind as FailureKind }, etcdDialect)).toEqual(arrows);
+  expect(arrowsOf({ ...seen!, failure: kind as RequestFaultKind }, etcdDialect)).toEqual(arrows);
 });

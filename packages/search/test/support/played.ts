@@ -1,6 +1,6 @@
 // Whole searches of played suites: a test is a function from its fault to its requests and its result.
 import { once } from 'node:events';
-import type { Failure, Seen } from '@corral/witness';
+import type { RequestFault, RecordedRequest } from '@corral/witness';
 import { etcdProtocol, searchWhole } from '../../src/index.js';
 import type { Findings, RunOptions, Stage } from '../../src/index.js';
 import type { Runner, Test, TestFailure, TestResult } from '../../src/runners/runner.js';
@@ -20,7 +20,11 @@ export type Play = {
 };
 
 /** `run` counts the runs of this test from 1; `others` are the runs that are under way beside it. */
-export type PlayedTest = (fault: Failure | undefined, run: number, others: () => number) => Play;
+export type PlayedTest = (
+  fault: RequestFault | undefined,
+  run: number,
+  others: () => number,
+) => Play;
 
 export const injected = { kind: 'error', message: '14 UNAVAILABLE: read ECONNRESET' } as const;
 
@@ -71,7 +75,7 @@ export async function searchPlayed(
     return ranOf(play, options);
   };
   const protocol = etcdProtocol({ canLoseLeader: true });
-  const isWanted = ({ kind }: Failure): boolean => kinds.includes(kind);
+  const isWanted = ({ kind }: RequestFault): boolean => kinds.includes(kind);
   const found = await searchWhole({
     protocol: {
       ...protocol,
@@ -125,7 +129,7 @@ function ranOf(play: Play, { failure: fault, vocabulary }: RunOptions) {
   const at = run.seen.findIndex(({ name, count }) => name === fault?.name && count === fault.count);
   const isCut = at !== -1 && play.failure === injected;
   const seen = run.seen
-    .map((one, i): Seen => (i === at && fault ? { ...one, failure: fault.kind } : one))
+    .map((one, i): RecordedRequest => (i === at && fault ? { ...one, failure: fault.kind } : one))
     .slice(0, isCut ? at + 1 : undefined);
   const output = [{ at: 0, text: JSON.stringify(result) }];
   return {

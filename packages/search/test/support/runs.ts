@@ -2,25 +2,35 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { namedBy } from '@corral/witness';
-import type { Failure, FailureKind, Seen, Sort, Vocabulary } from '@corral/witness';
+import { applyVocabulary } from '@corral/witness';
+import type {
+  RequestFault,
+  RequestFaultKind,
+  RecordedRequest,
+  RequestType,
+  KeyVocabulary,
+} from '@corral/witness';
 import type { Findings } from '../../src/findings/findings.js';
 import { findingsOf } from '../../src/findings/findings.js';
 import { writeFindingsPage } from '../../src/report/page/page.js';
 import type { Attempt } from '../../src/runs/attempt.js';
 import type { Outcome } from '../../src/runs/examine.js';
 
-const sorts: Readonly<Record<string, Sort>> = { Get: 'read', Watch: 'watch', Event: 'event' };
+const sorts: Readonly<Record<string, RequestType>> = {
+  Get: 'read',
+  Watch: 'watch',
+  Event: 'event',
+};
 
 /** Each line is a request: `A: Put stock -> taken !answer-lost`. A millisecond lies between two of them. */
 export function runOf(
   text: string,
   given: Partial<Attempt> = {},
-  vocabulary?: Vocabulary,
+  vocabulary?: KeyVocabulary,
 ): Attempt {
   const counts = new Map<string, number>();
   const lines = text.split('\n').filter((line) => line.trim() !== '');
-  const seen = lines.map((line, at): Seen & { readonly client?: string } => {
+  const seen = lines.map((line, at): RecordedRequest & { readonly client?: string } => {
     const [, client, name = '', answer, failure] =
       /^\s*(?:(\w): )?(.+?)(?: -> (.+?))?(?: !([\w-]+))?$/.exec(line) ?? [];
     const count = (counts.get(name) ?? 0) + 1;
@@ -38,7 +48,7 @@ export function runOf(
       parts: key === '' ? [name] : [`${word} `, key, name.slice(word.length + 1 + key.length)],
       keys,
       ...(client === undefined ? {} : { client }),
-      ...(failure === undefined ? {} : { failure: failure as FailureKind }),
+      ...(failure === undefined ? {} : { failure: failure as RequestFaultKind }),
       ...(sort === 'write' && failure !== 'refused' && { wrote: keys }),
     };
   });
@@ -53,7 +63,7 @@ export function runOf(
   return {
     failure: undefined,
     ...ended,
-    seen: vocabulary ? namedBy(vocabulary, seen) : seen,
+    seen: vocabulary ? applyVocabulary(vocabulary, seen) : seen,
     ...given,
   };
 }
@@ -62,7 +72,7 @@ export function runOf(
 export function brokenBy(shown: Attempt): Outcome {
   const hit = shown.seen.find((one) => one.failure !== undefined);
   const { name = '', count = 1, failure: kind = 'late-start' } = hit ?? {};
-  const failure: Failure = { name, count, kind };
+  const failure: RequestFault = { name, count, kind };
   const counts = { failed: 3, tries: 3, plainFailed: 0, plainTries: 4 };
   return { failure, verdict: 'broken', ...counts, shown: { ...shown, failure, code: 1 } };
 }

@@ -3,7 +3,7 @@
 import type { Action, Outcome, KeyVersion } from '@corral/checker';
 import type { WriteOutcome } from '@corral/kv-raft/parts';
 import type { Command, Event } from '@corral/store';
-import type { HttpAnswer, HttpRequest } from '../network/http.js';
+import type { HttpResponseHead, HttpRequest } from '../network/http.js';
 
 const rejectionReasons: Readonly<Record<number, 'not-found' | 'exists' | 'compare-failed'>> = {
   100: 'not-found',
@@ -20,7 +20,7 @@ const notAppliedCodes: ReadonlySet<string> = new Set([
 ]);
 
 /** Builds the v2 request for an action. The simulation's keys and values need no URL escaping. */
-export function requestOf(key: string, action: Action): HttpRequest {
+export function toHttpRequest(key: string, action: Action): HttpRequest {
   const path = `/v2/keys/${key}`;
   const condition = toConditionQuery(action);
   const url = condition === undefined ? path : `${path}?${condition}`;
@@ -39,9 +39,9 @@ function toConditionQuery(action: Action): string | undefined {
   return value === undefined ? `prevIndex=${modifiedIndex}` : `prevValue=${value}`;
 }
 
-export function outcomeOfAnswer(
+export function parseHttpOutcome(
   action: Action,
-  { status, headers }: HttpAnswer,
+  { status, headers }: HttpResponseHead,
   body: string,
 ): Outcome {
   const parsed = JSON.parse(body) as Partial<{
@@ -64,7 +64,7 @@ export function outcomeOfAnswer(
   return { kind: status === 503 ? 'not-taken' : 'unknown' };
 }
 
-export function commandOf(path: string, action: Exclude<Action, { kind: 'get' }>): Command {
+export function toStoreCommand(path: string, action: Exclude<Action, { kind: 'get' }>): Command {
   const content = { path, dir: false, expiration: undefined, refresh: false };
   switch (action.kind) {
     case 'set':
@@ -86,7 +86,7 @@ export function commandOf(path: string, action: Exclude<Action, { kind: 'get' }>
   }
 }
 
-export function outcomeOf(outcome: WriteOutcome): Outcome {
+export function toOutcome(outcome: WriteOutcome): Outcome {
   if (outcome.ok) {
     const { node, prevNode } = outcome.event;
     return { kind: 'ok', node: toKeyVersion(node), previous: toKeyVersion(prevNode) };

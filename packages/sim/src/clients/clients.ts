@@ -2,25 +2,25 @@
 // recorded for the history checker.
 import type { Action, Operation, Outcome, KeyVersion } from '@corral/checker';
 import type { Prng } from '@corral/kit';
-import type { ClientJudge } from '../judges/client-judge.js';
-import type { Cluster, Machine } from '../machine/machine.js';
+import type { ClientChecker } from '../judges/client-judge.js';
+import type { SimContext, Machine } from '../machine/machine.js';
 import { request } from '../network/http.js';
-import { commandOf, outcomeOf, outcomeOfAnswer, requestOf } from './actions.js';
-import { reach } from './reach.js';
+import { toStoreCommand, toOutcome, parseHttpOutcome, toHttpRequest } from './actions.js';
+import { roundTrip } from './reach.js';
 
 const noResponseOutcomes = { nobody: { kind: 'not-taken' }, lost: { kind: 'unknown' } } as const;
 
 export class Clients {
   readonly operations: Operation[] = [];
-  readonly #sim: Cluster;
-  readonly #checker: ClientJudge;
+  readonly #sim: SimContext;
+  readonly #checker: ClientChecker;
   readonly #prng: Prng;
   #pending = 0;
   #valueCount = 0;
   #lastClientId = 0;
   #stopped = false;
 
-  constructor(sim: Cluster, checker: ClientJudge) {
+  constructor(sim: SimContext, checker: ClientChecker) {
     this.#sim = sim;
     this.#checker = checker;
     this.#prng = sim.prng.fork('clients');
@@ -52,7 +52,7 @@ export class Clients {
       const action = { kind: 'set', value: this.#nextValue() } as const;
       this.#send(0, 'probe', action, machine, (outcome) => {
         isAcknowledged = outcome.kind === 'ok';
-        if (!isAcknowledged) this.#sim.later(100, attempt);
+        if (!isAcknowledged) this.#sim.schedule(100, attempt);
       });
     };
     attempt();
@@ -75,10 +75,10 @@ export class Clients {
         if (outcome.kind === 'unknown') client = this.#nextClientId();
         if (outcome.kind === 'unknown' || outcome.kind === 'not-taken') machineIndex += 1;
         machineIndex %= machines.length;
-        this.#sim.later(options.thinkMs * 2 * prng.next(), next);
+        this.#sim.schedule(options.thinkMs * 2 * prng.next(), next);
       });
     };
-    this.#sim.later(options.thinkMs * prng.next(), next);
+    this.#sim.schedule(options.thinkMs * prng.next(), next);
   }
 
   #chooseAction(prng: Prng, lastSeen: KeyVersion | undefined): Action {
@@ -110,12 +110,17 @@ export class Clients {
     const invokedAt = loop.now;
     const path = `/1/${key}`;
     const clientName = `client ${client}`;
-    const invocation = { who: clientName, key: path, action, floor: this.#checker.floor };
+    const invocation = {
+      clientName,
+      key: path,
+      action,
+      observedIndex: this.#checker.observedIndex,
+    };
     // Non-quorum reads from one member never go back in time within a `readEpoch`, so each epoch
     // counts as a separate node.
-    const node = machine === undefined ? 'none' : `${machine.host} ${machine.setbacks}`;
+    const node = machine === undefined ? 'none' : `${machine.host} ${machine.readEpoch}`;
     this.#pending += 1;
-    reach<Outcome>(
+    roundTrip<Outcome>(
       this.#sim,
       machine,
       ({ app, process }, respond) => {
@@ -123,14 +128,14 @@ export class Clients {
           void this.#serve(machine, path, action).then(respond);
           return;
         }
-        request(app, process, requestOf(key, action), {
-          onEnd: (head, body) => respond(outcomeOfAnswer(action, head, body)),
+        request(app, process, toHttpRequest(key, action), {
+          onEnd: (head, body) => respond(parseHttpOutcome(action, head, body)),
         });
       },
       (result) => {
         const outcome = typeof result === 'string' ? noResponseOutcomes[result] : result;
         this.#pending -= 1;
-        this.#checker.answered(invocation, outcome);
+        this.#checker.checkResponse(invocation, outcome);
         const returnedAt = outcome.kind === 'unknown' ? undefined : loop.now;
         this.operations.push({ client, node, key, action, invokedAt, returnedAt, outcome });
         onOutcome(outcome);
@@ -141,12 +146,12 @@ export class Clients {
   async #serve(machine: Machine | undefined, path: string, action: Action): Promise<Outcome> {
     const backend = machine?.backend;
     if (backend === undefined) return { kind: 'unknown' };
-    if (action.kind !== 'get') return outcomeOf(await backend.write(commandOf(path, action)));
+    if (action.kind !== 'get') return toOutcome(await backend.write(toStoreCommand(path, action)));
     if (action.quorum) {
       const barrier = await backend.readBarrier();
       if (!barrier.ok) return { kind: 'not-taken' };
     }
-    const outcome = outcomeOf(backend.store.get(path, { recursive: false, sorted: false }));
+    const outcome = toOutcome(backend.store.get(path, { recursive: false, sorted: false }));
     // For a read, "key not found" is a valid result.
     if (outcome.kind !== 'refused') return outcome;
     return { kind: 'ok', node: undefined, previous: undefined };

@@ -1,10 +1,10 @@
 // A v2 client that repeatedly fills a large directory, lists it recursively, and deletes it with
 // one request.
 import type { Prng } from '@corral/kit';
-import type { Cluster } from '../machine/machine.js';
+import type { SimContext } from '../machine/machine.js';
 import { request } from '../network/http.js';
 import type { HttpRequest } from '../network/http.js';
-import { reach } from './reach.js';
+import { roundTrip } from './reach.js';
 
 const keyCount = 600;
 const valueLength = 2_048;
@@ -14,14 +14,14 @@ const pauseMs = 6_000;
 
 type TextResponse = { readonly status: number; readonly body: string };
 
-export class LargeDirectory {
-  readonly #sim: Cluster;
+export class LargeDirectoryClient {
+  readonly #sim: SimContext;
   readonly #prng: Prng;
   #pending = 0;
   #valueCount = 0;
   #stopped = false;
 
-  constructor(sim: Cluster) {
+  constructor(sim: SimContext) {
     this.#sim = sim;
     this.#prng = sim.prng.fork('large directory');
   }
@@ -34,7 +34,7 @@ export class LargeDirectory {
     this.#stopped = true;
   }
 
-  unsettled(): string | undefined {
+  findRecoveryProblem(): string | undefined {
     return this.#pending === 0 ? undefined : `${this.#pending} large requests got no response`;
   }
 
@@ -44,7 +44,7 @@ export class LargeDirectory {
       await Promise.all(urls.map((url) => this.#write(url)));
       await Promise.all([this.#list(), this.#list()]);
       await this.#send({ method: 'DELETE', url: `${directory}?recursive=true` });
-      await this.#sim.pause(2 * pauseMs * this.#prng.next());
+      await this.#sim.sleep(2 * pauseMs * this.#prng.next());
     }
   }
 
@@ -55,7 +55,7 @@ export class LargeDirectory {
       const body = `value=${`large${this.#valueCount}`.padEnd(valueLength, '-')}`;
       const { status = 0 } = (await this.#send({ method: 'PUT', url, body })) ?? {};
       if (status === 200 || status === 201 || this.#stopped) return;
-      await this.#sim.pause(retryMs);
+      await this.#sim.sleep(retryMs);
     }
   }
 
@@ -77,7 +77,7 @@ export class LargeDirectory {
     const machine = this.#sim.machines[this.#prng.below(this.#sim.machines.length)];
     this.#pending += 1;
     const response = await new Promise<TextResponse | string>((resolve) => {
-      reach<TextResponse>(
+      roundTrip<TextResponse>(
         this.#sim,
         machine,
         ({ app, process }, respond) => {

@@ -1,21 +1,21 @@
 // A v2 client that sets and refreshes keys with a TTL, and lets them expire.
 import type { Prng } from '@corral/kit';
-import type { Cluster, Machine } from '../machine/machine.js';
+import type { SimContext, Machine } from '../machine/machine.js';
 
 const keyCount = 5;
 
-export class Leases {
-  readonly #sim: Cluster;
+export class TtlClient {
+  readonly #sim: SimContext;
   readonly #prng: Prng;
   #writeCount = 0;
 
-  constructor(sim: Cluster) {
+  constructor(sim: SimContext) {
     this.#sim = sim;
     this.#prng = sim.prng.fork('leases');
   }
 
   /** Returns the path of a key that the leader should already have expired by its own clock, if there is one. */
-  overdue({ process, backend }: Machine): string | undefined {
+  findOverdueKey({ process, backend }: Machine): string | undefined {
     for (let i = 0; i < keyCount; i += 1) {
       const path = keyPath(i);
       const result = backend?.store.get(path, { recursive: false, sorted: false });
@@ -43,7 +43,7 @@ export class Leases {
           else void backend.write({ ...content, kind: 'update' });
         });
       }
-      this.#sim.later(options.leaseMs * 2 * this.#prng.next(), next);
+      this.#sim.schedule(options.leaseMs * 2 * this.#prng.next(), next);
     };
     next();
   }

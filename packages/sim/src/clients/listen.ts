@@ -1,29 +1,29 @@
 // Runs a streaming request against a random member. The client reconnects to a random member when
 // the response ends, when the member dies, or after a random time.
 import type { Prng } from '@corral/kit';
-import type { Cluster } from '../machine/machine.js';
+import type { SimContext } from '../machine/machine.js';
 import { request } from '../network/http.js';
-import type { HttpAnswer, HttpRequest } from '../network/http.js';
+import type { HttpResponseHead, HttpRequest } from '../network/http.js';
 
 export type StreamHandler = {
   /** Builds the request for the next connection. */
-  readonly ask: () => HttpRequest;
+  readonly buildRequest: () => HttpRequest;
   readonly onText: (text: string) => void;
   /** Called when the server ends the response. */
-  readonly onEnd?: (response: HttpAnswer) => void;
+  readonly onEnd?: (response: HttpResponseHead) => void;
 };
 
 const retryMs = 100;
 const connectionLifetimeMaxMs = 8_000;
 
 /** Keeps reconnecting until the simulation ends. */
-export function listen(sim: Cluster, prng: Prng, handler: StreamHandler): void {
+export function streamForever(sim: SimContext, prng: Prng, handler: StreamHandler): void {
   const { network, loop, machines } = sim;
   const { process, app } = machines[prng.below(machines.length)] ?? {};
-  const httpRequest = handler.ask();
-  const reconnect = (): void => listen(sim, prng, handler);
+  const httpRequest = handler.buildRequest();
+  const reconnect = (): void => streamForever(sim, prng, handler);
   if (process === undefined || app === undefined) {
-    sim.later(retryMs, reconnect);
+    sim.schedule(retryMs, reconnect);
     return;
   }
   let isFinished = false;
@@ -31,20 +31,20 @@ export function listen(sim: Cluster, prng: Prng, handler: StreamHandler): void {
     if (isFinished) return;
     isFinished = true;
     removeDeathListener();
-    sim.later(retryMs * prng.next(), reconnect);
+    sim.schedule(retryMs * prng.next(), reconnect);
   };
   /** The arrival time of the last chunk. Later chunks must not overtake it. */
   let arrivesAt = 0;
   const deliver = (callback: () => void): void => {
     arrivesAt = Math.max(arrivesAt, loop.now + network.delay());
-    loop.at(arrivesAt, () => {
+    loop.scheduleAt(arrivesAt, () => {
       if (!isFinished) callback();
     });
   };
   const removeDeathListener = process.onDeath(() => deliver(finish));
   process.after(network.delay(), () => {
     const abort = request(app, process, httpRequest, {
-      onPiece: (text) => deliver(() => handler.onText(text)),
+      onChunk: (text) => deliver(() => handler.onText(text)),
       onEnd: (response) =>
         deliver(() => {
           handler.onEnd?.(response);
@@ -52,7 +52,7 @@ export function listen(sim: Cluster, prng: Prng, handler: StreamHandler): void {
         }),
     });
     // The client also disconnects at a random time.
-    sim.later(connectionLifetimeMaxMs * prng.next(), () => {
+    sim.schedule(connectionLifetimeMaxMs * prng.next(), () => {
       if (!isFinished) abort();
       finish();
     });

@@ -1,7 +1,7 @@
 // Simulates a request's round trip between a client and a member. The request or the response is
 // lost if the member dies or the client times out.
 import type { App } from '@corral/kv-raft/parts';
-import type { Cluster, Machine } from '../machine/machine.js';
+import type { SimContext, Machine } from '../machine/machine.js';
 import type { SimProcess } from '../time/process.js';
 
 export type RequestTarget = { readonly app: App | undefined; readonly process: SimProcess };
@@ -10,39 +10,39 @@ export type RequestTarget = { readonly app: App | undefined; readonly process: S
  * Why there was no response. `nobody` means that no member was there to receive the request. `lost`
  * means that the request may have been applied.
  */
-export type Unanswered = 'nobody' | 'lost';
+export type NoResponse = 'nobody' | 'lost';
 
 /** Delivers a request by calling `serve` in the member's process. Calls `onResult` exactly once. */
-export function reach<Response>(
-  sim: Cluster,
+export function roundTrip<Response>(
+  sim: SimContext,
   machine: Machine | undefined,
   serve: (target: RequestTarget, respond: (respond: Response) => void) => void,
-  onResult: (result: Response | Unanswered) => void,
+  onResult: (result: Response | NoResponse) => void,
 ): void {
   const { loop, network, options } = sim;
   const { process, app } = machine ?? {};
   let isFinished = false;
   let cleanUp = (): void => undefined;
-  const finish = (result: Response | Unanswered): void => {
+  const finish = (result: Response | NoResponse): void => {
     if (isFinished) return;
     isFinished = true;
     cleanUp();
     onResult(result);
   };
   if (process === undefined || machine?.backend === undefined) {
-    sim.later(1, () => finish('nobody'));
+    sim.schedule(1, () => finish('nobody'));
     return;
   }
   const onLost = (): void => finish('lost');
-  const removeDeathListener = process.onDeath(() => sim.later(1, onLost));
-  const timeout = loop.at(loop.now + options.patienceMs, onLost);
+  const removeDeathListener = process.onDeath(() => sim.schedule(1, onLost));
+  const timeout = loop.scheduleAt(loop.now + options.patienceMs, onLost);
   cleanUp = () => {
     timeout.run = undefined;
     removeDeathListener();
   };
   process.after(network.delay(), () => {
     serve({ app, process }, (response) => {
-      loop.at(loop.now + network.delay(), () => finish(response));
+      loop.scheduleAt(loop.now + network.delay(), () => finish(response));
     });
   });
 }

@@ -1,10 +1,10 @@
 // A v2 client that watches all keys, reconnecting to any member as needed. It must receive every
 // event once and in order, which is checked against the event sequence that all members share.
 import type { Prng } from '@corral/kit';
-import type { StoreJudge } from '../judges/store-judge.js';
-import type { Cluster } from '../machine/machine.js';
-import type { HttpAnswer } from '../network/http.js';
-import { listen } from './listen.js';
+import type { StoreChecker } from '../judges/store-judge.js';
+import type { SimContext } from '../machine/machine.js';
+import type { HttpResponseHead } from '../network/http.js';
+import { streamForever } from './listen.js';
 
 type WatchEvent = {
   readonly action: string;
@@ -15,8 +15,8 @@ type WatchEvent = {
 const historyMax = 1_000;
 
 export class Watcher {
-  readonly #sim: Cluster;
-  readonly #checker: StoreJudge;
+  readonly #sim: SimContext;
+  readonly #checker: StoreChecker;
   readonly #prng: Prng;
   readonly #name: string;
   /** The first store index that this watcher has not received. */
@@ -24,7 +24,7 @@ export class Watcher {
   /** Whether any body text has arrived on the current connection. */
   #hasReceivedData = false;
 
-  constructor(sim: Cluster, checker: StoreJudge, number: number) {
+  constructor(sim: SimContext, checker: StoreChecker, number: number) {
     this.#sim = sim;
     this.#checker = checker;
     this.#name = `watcher ${number}`;
@@ -32,8 +32,8 @@ export class Watcher {
   }
 
   start(): void {
-    listen(this.#sim, this.#prng, {
-      ask: () => {
+    streamForever(this.#sim, this.#prng, {
+      buildRequest: () => {
         const stream = this.#prng.next() < 0.5;
         const query = `wait=true&recursive=true&waitIndex=${this.#nextIndex}&stream=${stream}`;
         this.#hasReceivedData = false;
@@ -50,7 +50,7 @@ export class Watcher {
   }
 
   /** The index of the next event that this watcher has yet to receive, or undefined if it is up to date. */
-  get missing(): number | undefined {
+  get missingIndex(): number | undefined {
     return this.#checker.nextUserEvent(this.#nextIndex);
   }
 
@@ -74,7 +74,7 @@ export class Watcher {
    * Handles a response without an event. A 200 means that there was no event up to the index in its
    * `X-Etcd-Index` header.
    */
-  #checkEmptyResponse({ status, headers }: HttpAnswer): void {
+  #checkEmptyResponse({ status, headers }: HttpResponseHead): void {
     // A member that is shutting down rejects all requests.
     if (status === 503) return;
     const { verdicts } = this.#sim;

@@ -17,7 +17,7 @@ export type Command = {
   readonly jobs: number;
   readonly profile: ProfileName;
   /** Overrides for the settings that a seed chooses. */
-  readonly world: Partial<SimOptions>;
+  readonly settings: Partial<SimOptions>;
   readonly trace: boolean;
   readonly shrink: boolean;
   readonly output: 'text' | 'json';
@@ -128,7 +128,7 @@ function parse(args: readonly string[], defaultSeed: number): ParseResult {
     minutes: timeLimit,
     jobs: parseNumber('jobs', values.jobs, 1) ?? 1,
     profile: parseChoice('profile', values.profile ?? 'swarm', profileNames),
-    world: parseSettings(values.settings ?? values.world),
+    settings: parseSettings(values.settings ?? values.world),
     trace: values.trace,
     shrink: values.shrink,
     output: parseChoice('output', values.output ?? 'text', ['text', 'json']),

@@ -4,9 +4,9 @@ import { Violation } from '@corral/raft/testing';
 import { faultKinds } from '../options/options.js';
 import { profile } from '../options/profiles.js';
 import { checkCorruption, checkCrashPoints } from '../runs/disk-checks.js';
-import { addReports, emptyReport, runOrder, runSeeds } from '../runs/pool.js';
+import { addReports, emptyReport, runBatch, runSeeds } from '../runs/pool.js';
 import type { Report } from '../runs/pool.js';
-import { ownRule, runSeed } from '../runs/run.js';
+import { simulatorInvariant, runSeed } from '../runs/run.js';
 import type { Failure } from '../runs/run.js';
 import { describeScale, measureScale } from '../runs/scale.js';
 import { shrink } from '../runs/shrink.js';
@@ -20,7 +20,7 @@ export type CommandContext = {
   readonly code: string;
 };
 
-export const exitCode = { fine: 0, violation: 9, ownFault: 10 } as const;
+export const exitCode = { ok: 0, violation: 9, simulatorBug: 10 } as const;
 
 const failuresMax = 10;
 
@@ -29,16 +29,16 @@ export async function runCommand(command: Command, context: CommandContext): Pro
   if (command.kind === 'scale') return runScale(command, context);
   if (command.kind !== 'seeds') return runDiskCheck(command, context);
   if (command.trace) {
-    const change = profile(command.profile, command.world);
+    const change = profile(command.profile, command.settings);
     await runSeed(command.from, { change, onStory: (line) => context.err(`${line}\n`) });
   }
   const total = await runAll(command, context);
   printResult(total, formatReport(total, command), command, context);
   const [firstFailure] = total.failures;
-  if (firstFailure === undefined) return exitCode.fine;
+  if (firstFailure === undefined) return exitCode.ok;
   if (command.shrink) await shrinkFailure(firstFailure, command, context);
-  const isSimulatorBug = total.failures.every(({ invariant }) => invariant === ownRule);
-  return isSimulatorBug ? exitCode.ownFault : exitCode.violation;
+  const isSimulatorBug = total.failures.every(({ invariant }) => invariant === simulatorInvariant);
+  return isSimulatorBug ? exitCode.simulatorBug : exitCode.violation;
 }
 
 /** Prints the result together with the version of the code, since a verdict applies only to that version. */
@@ -56,7 +56,7 @@ async function runScale(command: Command, context: CommandContext): Promise<numb
   try {
     const report = await measureScale({ workers, members, seed });
     printResult(report, describeScale(report), command, context);
-    return exitCode.fine;
+    return exitCode.ok;
   } catch (error) {
     if (!(error instanceof Violation)) throw error;
     context.out(`invariant violated: ${error.message}\ncode: ${context.code}\n`);
@@ -87,20 +87,20 @@ async function runDiskCheck(command: Command, context: CommandContext): Promise<
       : `invariant violated: ${violation}\n  reproduce: corral-sim ${kind} --seed ${seed}`;
   const text = `${points} ${unit}, ${recoveries} recoveries${codes.join('')}\n${verdict}\n`;
   printResult({ seed, ...result }, text, command, context);
-  return violation === undefined ? exitCode.fine : exitCode.violation;
+  return violation === undefined ? exitCode.ok : exitCode.violation;
 }
 
 async function runAll(command: Command, context: CommandContext): Promise<Report> {
-  const { from, to, minutes = Infinity, jobs, profile: name, world: settings } = command;
+  const { from, to, minutes = Infinity, jobs, profile: name, settings } = command;
   const range = { from, to, profile: name, world: settings };
-  if (from === to) return runOrder(range);
+  if (from === to) return runBatch(range);
   const deadline = context.clock.now() + minutes * 60_000;
   let total = emptyReport;
   let lastProgressAt = context.clock.now();
   await runSeeds({
-    order: range,
+    range,
     jobs,
-    more: () => context.clock.now() < deadline && total.failures.length < failuresMax,
+    shouldContinue: () => context.clock.now() < deadline && total.failures.length < failuresMax,
     onReport(report) {
       total = addReports(total, report);
       for (const failure of report.failures) context.err(formatFailure(failure, command));
@@ -120,14 +120,14 @@ async function shrinkFailure(
   err(
     `shrinking: searching for simpler settings with which seed ${seed} still violates "${invariant}"\n`,
   );
-  const smallest = await shrink(seed, command.profile, command.world, (settings) => {
+  const smallest = await shrink(seed, command.profile, command.settings, (settings) => {
     err(`  ${JSON.stringify(settings)}\n`);
   });
-  out(`smallest: ${formatReproduceCommand(seed, { ...command, world: smallest ?? {} })}\n`);
+  out(`smallest: ${formatReproduceCommand(seed, { ...command, settings: smallest ?? {} })}\n`);
 }
 
 /** Returns the command line that replays a seed. */
-function formatReproduceCommand(seed: number, { profile: name, world: settings }: Command): string {
+function formatReproduceCommand(seed: number, { profile: name, settings }: Command): string {
   const profileFlag = name === 'swarm' ? '' : ` --profile ${name}`;
   const settingsFlag =
     Object.keys(settings).length === 0 ? '' : ` --settings '${JSON.stringify(settings)}'`;

@@ -39,7 +39,7 @@ export class FileNode {
   }
 
   /** The number of unsynced writes, which a sync that starts now makes durable. */
-  get unsynced(): number {
+  get unsyncedCount(): number {
     return this.#unsynced.length;
   }
 
@@ -68,7 +68,7 @@ export class FileNode {
   }
 
   /** Marks the first `count` unsynced writes as durable. */
-  synced(count: number): void {
+  markSynced(count: number): void {
     const written = this.#unsynced.splice(0, count);
     this.#lastWriteAt = written.at(-1)?.position ?? this.#lastWriteAt;
     const isFullySynced = this.#unsynced.length === 0;
@@ -76,7 +76,7 @@ export class FileNode {
   }
 
   /** Records a failed sync. The unsynced data is lost in the next crash, even if later syncs succeed. */
-  syncFailed(): void {
+  markSyncFailed(): void {
     const cached = this.read();
     const lostWrites = this.#unsynced.splice(0).reverse();
     for (const { position, length, before } of lostWrites) {
@@ -176,27 +176,27 @@ function listPages(position: number, length: number): number[] {
   return Array.from({ length: last - first + 1 }, (_, i) => first + i);
 }
 
-export type Node = FileNode | FolderNode;
+export type DiskNode = FileNode | DirectoryNode;
 
 /** An undo record for one unsynced directory change, which holds each affected name with its previous node. */
-type DirectoryUndoRecord = readonly (readonly [string, Node | undefined])[];
+type DirectoryUndoRecord = readonly (readonly [string, DiskNode | undefined])[];
 
-export class FolderNode {
+export class DirectoryNode {
   readonly kind = 'folder';
-  readonly names = new Map<string, Node>();
+  readonly entries = new Map<string, DiskNode>();
   #unsynced: DirectoryUndoRecord[] = [];
 
-  get unsynced(): number {
+  get unsyncedCount(): number {
     return this.#unsynced.length;
   }
 
   /** Sets or removes several entries as one atomic change. */
-  change(names: readonly (readonly [string, Node | undefined])[]): void {
-    this.#unsynced.push(names.map(([name]) => [name, this.names.get(name)]));
+  change(names: readonly (readonly [string, DiskNode | undefined])[]): void {
+    this.#unsynced.push(names.map(([name]) => [name, this.entries.get(name)]));
     for (const [name, node] of names) this.#set(name, node);
   }
 
-  synced(count: number): void {
+  markSynced(count: number): void {
     this.#unsynced.splice(0, count);
   }
 
@@ -209,18 +209,18 @@ export class FolderNode {
     for (const change of this.#unsynced.splice(0).reverse().slice(0, lostCount)) {
       for (const [name, node] of change) this.#set(name, node);
     }
-    for (const node of this.names.values()) node.crash(prng);
+    for (const node of this.entries.values()) node.crash(prng);
   }
 
-  copy(): FolderNode {
-    const copied = new FolderNode();
-    const nodes = new Map<Node, Node>();
-    const copyNode = (node: Node): Node => {
+  copy(): DirectoryNode {
+    const copied = new DirectoryNode();
+    const nodes = new Map<DiskNode, DiskNode>();
+    const copyNode = (node: DiskNode): DiskNode => {
       const nodeCopy = nodes.get(node) ?? node.copy();
       nodes.set(node, nodeCopy);
       return nodeCopy;
     };
-    for (const [name, node] of this.names) copied.names.set(name, copyNode(node));
+    for (const [name, node] of this.entries) copied.entries.set(name, copyNode(node));
     copied.#unsynced = this.#unsynced.map((change) =>
       change.map(
         ([name, node]) => [name, node === undefined ? undefined : copyNode(node)] as const,
@@ -229,8 +229,8 @@ export class FolderNode {
     return copied;
   }
 
-  #set(name: string, node: Node | undefined): void {
-    if (node === undefined) this.names.delete(name);
-    else this.names.set(name, node);
+  #set(name: string, node: DiskNode | undefined): void {
+    if (node === undefined) this.entries.delete(name);
+    else this.entries.set(name, node);
   }
 }

@@ -5,8 +5,8 @@ import type { Prng } from '@corral/kit';
 import { toFileContent } from '@corral/kv-raft/parts';
 import type { DiskFile, DiskFs } from '@corral/kv-raft/parts';
 import type { SimProcess } from '../time/process.js';
-import { FileNode, FolderNode } from './disk-tree.js';
-import type { DamageKind, Node } from './disk-tree.js';
+import { FileNode, DirectoryNode } from './disk-tree.js';
+import type { DamageKind, DiskNode } from './disk-tree.js';
 
 export type OperationKind =
   | 'create'
@@ -30,7 +30,7 @@ export type DiskTimes = {
 };
 
 export class SimDisk {
-  #root = new FolderNode();
+  #root = new DirectoryNode();
   readonly #prng: Prng;
   readonly #times: DiskTimes;
   /** Space that the next sync frees. */
@@ -38,20 +38,20 @@ export class SimDisk {
   /** Extra latency for every sync. */
   slowMs = 0;
   /** The number of bytes that can still be written, or undefined for unlimited space. */
-  space: number | undefined;
+  freeBytes: number | undefined;
   /** Called before each modifying operation. Returning an errno name makes the operation fail. */
   fault: (operation: Operation) => string | undefined = () => undefined;
   /** Called before each modifying operation takes effect. */
   onOperation: (operation: Operation) => void = () => undefined;
   /** Whether an operation has failed since the process started. The process may legitimately exit in that case. */
-  troubled = false;
+  hadIoError = false;
   /**
    * Whether a write has hit ENOSPC. That may keep a process from starting, but a running process
    * must survive it.
    */
-  lackedSpace = false;
+  ranOutOfSpace = false;
   /** The number of modifying operations so far. */
-  operations = 0;
+  operationCount = 0;
 
   constructor(prng: Prng, times: DiskTimes) {
     this.#prng = prng;
@@ -70,7 +70,7 @@ export class SimDisk {
   /** Removes all disk faults. */
   heal(): void {
     this.slowMs = 0;
-    this.space = undefined;
+    this.freeBytes = undefined;
     this.fault = () => undefined;
   }
 
@@ -96,13 +96,13 @@ export class SimDisk {
   }
 
   wipe(): void {
-    this.#root = new FolderNode();
+    this.#root = new DirectoryNode();
   }
 
-  node(path: string): Node | undefined {
-    let current: Node | undefined = this.#root;
+  node(path: string): DiskNode | undefined {
+    let current: DiskNode | undefined = this.#root;
     for (const name of splitPath(path))
-      current = current?.kind === 'folder' ? current.names.get(name) : undefined;
+      current = current?.kind === 'folder' ? current.entries.get(name) : undefined;
     return current;
   }
 
@@ -110,7 +110,9 @@ export class SimDisk {
   files(path: string): string[] {
     const node = this.node(path);
     if (node?.kind === 'file') return [path];
-    return [...(node?.names.keys() ?? [])].sort().flatMap((name) => this.files(`${path}/${name}`));
+    return [...(node?.entries.keys() ?? [])]
+      .sort()
+      .flatMap((name) => this.files(`${path}/${name}`));
   }
 
   /** Returns the file system for one process. Pending operations never complete once the process has died. */
@@ -127,7 +129,7 @@ export class SimDisk {
           return read(() => this.#openDurableFile(process, path, this.#getFile(path)));
         return mutate('create', path, () => {
           const directory = this.#getDirectory(dirname(path));
-          if (directory.names.has(basename(path))) throw systemError('EEXIST', 'create', path);
+          if (directory.entries.has(basename(path))) throw systemError('EEXIST', 'create', path);
           const file = new FileNode();
           directory.change([[basename(path), file]]);
           return this.#openFile(process, path, file);
@@ -135,7 +137,7 @@ export class SimDisk {
       },
       readFile: (path) => read(() => toFileContent(this.#getFile(path).read())),
       readNow: (path, length, position) => this.#getFile(path).read(position, length),
-      list: (path) => read(() => [...this.#getDirectory(path).names.keys()]),
+      list: (path) => read(() => [...this.#getDirectory(path).entries.keys()]),
       exists: (path) => read(() => this.node(path) !== undefined),
       rename: (from, to) => mutate('rename', from, () => this.#rename(from, to)),
       remove: (path) =>
@@ -155,8 +157,8 @@ export class SimDisk {
         }),
       syncDirectory: (path) => {
         const directory = this.#getDirectory(path);
-        const count = directory.unsynced;
-        return mutate('syncDirectory', path, () => directory.synced(count));
+        const count = directory.unsyncedCount;
+        return mutate('syncDirectory', path, () => directory.markSynced(count));
       },
     };
   }
@@ -171,8 +173,8 @@ export class SimDisk {
       readAt: (length, position) =>
         runAfter(process, this.#times.writeMs, () => file.read(position, length)),
       sync: () => {
-        const count = file.unsynced;
-        return this.#mutate(process, { kind: 'sync', path }, () => file.synced(count));
+        const count = file.unsyncedCount;
+        return this.#mutate(process, { kind: 'sync', path }, () => file.markSynced(count));
       },
       size: () => runAfter(process, 0, () => file.size),
       close: () => Promise.resolve(),
@@ -203,7 +205,7 @@ export class SimDisk {
     const { syncMs, writeMs } = this.#times;
     const delay = isSync ? syncMs * (0.5 + this.#prng.next()) + this.slowMs : writeMs;
     return runAfter(process, delay, () => {
-      this.operations += 1;
+      this.operationCount += 1;
       this.onOperation(operation);
       this.#throwIfFaulty(operation);
       if (isSync) this.#reclaimSpace();
@@ -216,10 +218,10 @@ export class SimDisk {
     const errno = this.fault(operation);
     if (errno === undefined) return;
     const { kind, path } = operation;
-    this.troubled = true;
+    this.hadIoError = true;
     const file = this.node(path);
     // After a failed sync the OS marks the pages clean anyway, so the next sync reports success.
-    if (kind === 'sync' && file?.kind === 'file') file.syncFailed();
+    if (kind === 'sync' && file?.kind === 'file') file.markSyncFailed();
     throw systemError(errno, kind, path);
   }
 
@@ -228,18 +230,18 @@ export class SimDisk {
    * ENOSPC if there is not enough.
    */
   #allocate(path: string, addedBytes: number, writtenBytes: number): void {
-    if (this.space === undefined) return;
+    if (this.freeBytes === undefined) return;
     const bytes = this.#times.copiesOnWrite === true ? writtenBytes : Math.max(0, addedBytes);
-    if (bytes > this.space) {
-      this.lackedSpace = true;
+    if (bytes > this.freeBytes) {
+      this.ranOutOfSpace = true;
       throw systemError('ENOSPC', 'write', path);
     }
-    this.space -= bytes;
+    this.freeBytes -= bytes;
     this.#reclaimableBytes += bytes - Math.max(0, addedBytes);
   }
 
   #reclaimSpace(): void {
-    if (this.space !== undefined) this.space += this.#reclaimableBytes;
+    if (this.freeBytes !== undefined) this.freeBytes += this.#reclaimableBytes;
     this.#reclaimableBytes = 0;
   }
 
@@ -261,9 +263,9 @@ export class SimDisk {
   #makeDirectory(path: string): void {
     let current = this.#root;
     for (const name of splitPath(path)) {
-      const child = current.names.get(name) ?? new FolderNode();
+      const child = current.entries.get(name) ?? new DirectoryNode();
       if (child.kind === 'file') throw systemError('ENOTDIR', 'mkdir', path);
-      if (!current.names.has(name)) current.change([[name, child]]);
+      if (!current.entries.has(name)) current.change([[name, child]]);
       current = child;
     }
   }
@@ -274,7 +276,7 @@ export class SimDisk {
     throw systemError('ENOENT', 'open', path);
   }
 
-  #getDirectory(path: string): FolderNode {
+  #getDirectory(path: string): DirectoryNode {
     const node = this.node(path);
     if (node?.kind === 'folder') return node;
     throw systemError('ENOENT', 'open', path);

@@ -1,13 +1,13 @@
 // The fault injector. Each kind of fault has its own random stream, from which each single fault
 // forks another. Skipping one fault therefore leaves the others unchanged.
 import type { Prng } from '@corral/kit';
-import type { Cluster, Machine } from '../machine/machine.js';
+import type { SimContext, Machine } from '../machine/machine.js';
 import { faultKinds } from '../options/options.js';
 import type { FaultKind } from '../options/options.js';
 import type { Operator } from './operator.js';
 
 /** The parts of the simulation that faults act on, in addition to the machines and the network. */
-interface NemesisContext extends Cluster {
+interface NemesisContext extends SimContext {
   readonly operator: Operator;
   /** Shifts a machine's wall clock by `deltaMs`. */
   stepClock(machine: Machine, deltaMs: number): void;
@@ -56,14 +56,14 @@ export class Nemesis {
         this.injected.push(name);
         inject(prng.fork(String(faultNumber)));
       }
-      this.later(meanMs * 2 * prng.next(), next);
+      this.schedule(meanMs * 2 * prng.next(), next);
     };
-    this.later(meanMs * 2 * prng.next(), next);
+    this.schedule(meanMs * 2 * prng.next(), next);
   }
 
   /** Runs `run` after a delay, unless the faults have been healed by then. */
-  later(delayMs: number, run: () => void): void {
-    this.#sim.later(delayMs, () => {
+  schedule(delayMs: number, run: () => void): void {
+    this.#sim.schedule(delayMs, () => {
       if (!this.#isHealed) run();
     });
   }
@@ -90,10 +90,12 @@ export class Nemesis {
     if (target === other && linkFaultKinds.has(kind)) return false;
     if (target.process?.paused !== false && processFaultKinds.has(kind)) return false;
     const durationMs = 50 + 4_000 * prng.next() * prng.next();
-    this.#sim.tell(`${kind} ${target.host} for ${Math.round(durationMs)} ms`);
+    this.#sim.log(`${kind} ${target.host} for ${Math.round(durationMs)} ms`);
     switch (kind) {
       case 'stop':
-        target.stop(() => this.#sim.later(this.#isHealed ? 0 : durationMs, () => target.start()));
+        target.stop(() =>
+          this.#sim.schedule(this.#isHealed ? 0 : durationMs, () => target.start()),
+        );
         break;
       case 'kill':
       case 'power':
@@ -121,20 +123,20 @@ export class Nemesis {
       case 'drop':
       case 'duplicate':
       case 'reorder':
-        network.disturb(kind, target.host, other.host, loop.now + durationMs);
+        network.addFrameFault(kind, target.host, other.host, loop.now + durationMs);
         break;
       case 'slowDisk':
         target.disk.slowMs = options.disk.slowMs * prng.next();
-        this.later(durationMs, () => (target.disk.slowMs = 0));
+        this.schedule(durationMs, () => (target.disk.slowMs = 0));
         break;
       case 'membership':
-        return this.#sim.operator.change(prng);
+        return this.#sim.operator.changeMembership(prng);
       case 'diskError':
         target.disk.failOnce(prng.next() < 0.7 ? 'sync' : 'write');
         break;
       case 'diskFull':
-        target.disk.space = Math.floor(nearlyFullBytesMax * prng.next());
-        this.later(durationMs, () => (target.disk.space = undefined));
+        target.disk.freeBytes = Math.floor(nearlyFullBytesMax * prng.next());
+        this.schedule(durationMs, () => (target.disk.freeBytes = undefined));
         break;
       case 'damage':
         return this.#damage(prng, durationMs);
@@ -151,7 +153,7 @@ export class Nemesis {
     if (machine.process === undefined) return;
     machine.kill(mode);
     machine.isOff = mode === 'power';
-    this.later(durationMs, () => machine.start());
+    this.schedule(durationMs, () => machine.start());
   }
 
   /**
@@ -162,14 +164,14 @@ export class Nemesis {
     const [machine] = this.#sim.machines;
     if (machine?.process === undefined) return false;
     const wiped = prng.next() < 0.2;
-    const { isKnown: isKnownToPeers } = machine;
+    const { isKnownToPeers } = machine;
     this.#kill(machine, 'power', durationMs);
-    this.#sim.tell(`${machine.host}: ${wiped ? 'disk wiped' : machine.disk.damage(prng)}`);
+    this.#sim.log(`${machine.host}: ${wiped ? 'disk wiped' : machine.disk.damage(prng)}`);
     if (wiped) machine.disk.wipe();
     machine.damaged = true;
     // A wiped member restarts under its old ID only if the other members know it, and so can reject it.
-    machine.forgot ||= wiped && isKnownToPeers;
-    machine.broken = wiped && !machine.forgot;
+    machine.lostData ||= wiped && isKnownToPeers;
+    machine.needsReplacement = wiped && !machine.lostData;
     return true;
   }
 
@@ -177,8 +179,8 @@ export class Nemesis {
     const { process } = machine;
     if (process === undefined || process.paused) return;
     process.pause();
-    this.#sim.network.quiet(process);
-    this.later(durationMs, () => process.resume());
+    this.#sim.network.onProcessPause(process);
+    this.schedule(durationMs, () => process.resume());
   }
 
   /**
@@ -207,8 +209,8 @@ export class Nemesis {
   #cut(links: readonly (readonly [Machine, Machine])[], durationMs: number): void {
     const { network } = this.#sim;
     for (const [from, to] of links) network.cut(from.host, to.host);
-    this.later(durationMs, () => {
-      for (const [from, to] of links) network.join(from.host, to.host);
+    this.schedule(durationMs, () => {
+      for (const [from, to] of links) network.restore(from.host, to.host);
     });
   }
 }

@@ -5,18 +5,18 @@ import { encodeChangeContext } from '@corral/kv-raft/parts';
 import type { Member, MemberOutcome } from '@corral/kv-raft/parts';
 import type { Entry } from '@corral/raft';
 import type { RaftChecker } from '@corral/raft/testing';
-import type { Cluster, Machine } from '../machine/machine.js';
+import type { SimContext, Machine } from '../machine/machine.js';
 
 const clusterId = 'c1';
 
 export class Operator {
-  readonly #sim: Cluster;
+  readonly #sim: SimContext;
   readonly #checker: RaftChecker;
   #busy = false;
   /** The member IDs that have been started. An ID must not be reused with an empty disk. */
   readonly #startedIds = new Set<string>();
 
-  constructor(sim: Cluster, checker: RaftChecker) {
+  constructor(sim: SimContext, checker: RaftChecker) {
     this.#sim = sim;
     this.#checker = checker;
   }
@@ -39,7 +39,7 @@ export class Operator {
     for (const [i, machine] of initialMachines.entries()) {
       const id = `a${i + 1}`;
       const identity = { clusterId, memberId: id };
-      machine.role = { id, first: { identity, hardState, entries }, seedPeers };
+      machine.memberSpec = { id, initialState: { identity, hardState, entries }, seedPeers };
       this.#startedIds.add(id);
       machine.start();
     }
@@ -49,7 +49,7 @@ export class Operator {
    * Requests one random membership change. Returns false if a change is in progress, no member is
    * serving, or the change would be unsafe.
    */
-  change(prng: Prng): boolean {
+  changeMembership(prng: Prng): boolean {
     const { machines } = this.#sim;
     const servingMachines = machines.filter(({ serving }) => serving);
     const via = servingMachines[prng.below(servingMachines.length)];
@@ -57,9 +57,9 @@ export class Operator {
     if (via === undefined || machine === undefined || this.#busy) return false;
     const members = via.backend?.members() ?? [];
     const learner = members.find(({ isLearner }) => isLearner);
-    const isVoter = machine.role?.id !== learner?.id;
+    const isVoter = machine.memberSpec?.id !== learner?.id;
     if (learner !== undefined && prng.next() < 0.5) this.#promote(learner, via);
-    else if (machine.role === undefined) this.#add(machine, via, prng.next() < 0.5);
+    else if (machine.memberSpec === undefined) this.#add(machine, via, prng.next() < 0.5);
     // Never remove one of only two voters. The last voter might need the other one, which already
     // knows that it was removed (see the README).
     else if (!isVoter || members.filter(({ isLearner }) => !isLearner).length > 2) {
@@ -71,7 +71,7 @@ export class Operator {
   #add(machine: Machine, via: Machine, asLearner = false): void {
     const urls = [peerUrl(machine)];
     const suffix = asLearner ? ' as a learner' : '';
-    this.#sim.tell(`request to ${via.host}: add ${machine.host}${suffix}`);
+    this.#sim.log(`request to ${via.host}: add ${machine.host}${suffix}`);
     this.#request(
       via,
       (backend) => (asLearner ? backend.addLearner(urls) : backend.addMember(urls)),
@@ -84,7 +84,7 @@ export class Operator {
   }
 
   #promote({ id }: Member, via: Machine): void {
-    this.#sim.tell(`request to ${via.host}: promote ${id}`);
+    this.#sim.log(`request to ${via.host}: promote ${id}`);
     this.#request(
       via,
       (backend) => backend.promoteMember(id),
@@ -95,9 +95,9 @@ export class Operator {
   }
 
   #remove(machine: Machine, via: Machine): void {
-    const id = machine.role?.id;
+    const id = machine.memberSpec?.id;
     if (id === undefined) return;
-    this.#sim.tell(`request to ${via.host}: remove ${machine.host} (${id})`);
+    this.#sim.log(`request to ${via.host}: remove ${machine.host} (${id})`);
     this.#request(
       via,
       (backend) => backend.removeMember(id),
@@ -108,11 +108,11 @@ export class Operator {
   /** Starts a newly added member on `machine`. */
   #startMember(machine: Machine, { id }: Pick<Member, 'id'>, via: Machine): void {
     const members = via.backend?.members() ?? [];
-    if (machine.role !== undefined || this.#startedIds.has(id)) return;
+    if (machine.memberSpec !== undefined || this.#startedIds.has(id)) return;
     this.#startedIds.add(id);
-    machine.role = {
+    machine.memberSpec = {
       id,
-      first: {
+      initialState: {
         identity: { clusterId, memberId: id },
         hardState: { term: 0, vote: undefined, commit: 0 },
         entries: [],
@@ -135,8 +135,8 @@ export class Operator {
     const members = mostCurrent?.backend?.members();
     if (mostCurrent === undefined || members === undefined || this.#busy) return;
     for (const machine of machines) {
-      if (!machine.broken) continue;
-      if (members.some(({ id }) => id === machine.role?.id)) {
+      if (!machine.needsReplacement) continue;
+      if (members.some(({ id }) => id === machine.memberSpec?.id)) {
         this.#remove(machine, mostCurrent);
         return;
       }
@@ -171,7 +171,7 @@ export class Operator {
     const removeDeathListener = process.onDeath(() => finish(undefined));
     process.after(
       0,
-      () => void send(backend).then((outcome) => this.#sim.later(0, () => finish(outcome))),
+      () => void send(backend).then((outcome) => this.#sim.schedule(0, () => finish(outcome))),
     );
   }
 }

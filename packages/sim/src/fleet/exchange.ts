@@ -2,14 +2,14 @@
 // time out or be reset. Data that a partition holds back arrives when the partition ends.
 import type { Transport, HttpFailure, HttpRequest, HttpResult } from '@corral/etcd-client';
 import type { Timer } from '@corral/kit';
-import type { Cluster, Machine } from '../machine/machine.js';
+import type { SimContext, Machine } from '../machine/machine.js';
 import { request as dispatchRequest } from '../network/http.js';
 import type { SimProcess } from '../time/process.js';
 
 const dialTimeoutMs = 1_000;
 const resendMs = 200;
 
-export type Answered = {
+export type ResponseRecord = {
   readonly method: string;
   readonly path: string;
   /** The length of the response body, in characters. */
@@ -17,17 +17,17 @@ export type Answered = {
 };
 
 /** The simulation as seen by etcd clients on other machines. */
-export interface UsedCluster extends Cluster {
+export interface ClientContext extends SimContext {
   /** Called for each response that a member sends to such a client. */
-  answers(response: Answered): void;
+  recordResponse(response: ResponseRecord): void;
 }
 
 export class SimExchange implements Transport {
-  readonly #sim: UsedCluster;
+  readonly #sim: ClientContext;
   readonly #host: string;
   readonly #process: SimProcess;
 
-  constructor(sim: UsedCluster, from: { readonly host: string; readonly process: SimProcess }) {
+  constructor(sim: ClientContext, from: { readonly host: string; readonly process: SimProcess }) {
     this.#sim = sim;
     this.#host = from.host;
     this.#process = from.process;
@@ -53,7 +53,7 @@ export class SimExchange implements Transport {
   #dial(member: Machine): SimProcess | 'refusal' | 'silence' {
     const { network } = this.#sim;
     const { process, app, host } = member;
-    const isReachable = network.passes(this.#host, host) && network.passes(host, this.#host);
+    const isReachable = network.isLinkUp(this.#host, host) && network.isLinkUp(host, this.#host);
     if (!isReachable || (process === undefined && member.isOff)) return 'silence';
     return process === undefined || app === undefined ? 'refusal' : process;
   }
@@ -63,9 +63,9 @@ export class SimExchange implements Transport {
     pending.isSent = true;
     const onReset = (): void =>
       this.#deliver(member, () => pending.fail(new Error('socket hang up')));
-    pending.forget = process.onDeath(() => {
+    pending.cleanUp = process.onDeath(() => {
       // `isOff` is set just after the process dies, so check it in a later event.
-      this.#sim.later(0, () => {
+      this.#sim.schedule(0, () => {
         if (!member.isOff) onReset();
       });
     });
@@ -77,7 +77,7 @@ export class SimExchange implements Transport {
       const httpRequest = { method, url: path, body };
       pending.hangUp = dispatchRequest(member.app, process, httpRequest, {
         onEnd: ({ status, headers }, text) => {
-          this.#sim.answers({ method, path, size: text.length });
+          this.#sim.recordResponse({ method, path, size: text.length });
           const response = { status, headers: Object.fromEntries(headers), body: text };
           this.#deliver(member, () => pending.finish({ ok: true, answer: response }));
         },
@@ -89,8 +89,8 @@ export class SimExchange implements Transport {
   /** Delivers data from a member to the client, retrying until any partition between them has healed. */
   #deliver(member: Machine, run: () => void): void {
     const { network } = this.#sim;
-    if (network.passes(member.host, this.#host)) this.#process.after(network.delay(), run);
-    else this.#sim.later(resendMs, () => this.#deliver(member, run));
+    if (network.isLinkUp(member.host, this.#host)) this.#process.after(network.delay(), run);
+    else this.#sim.schedule(resendMs, () => this.#deliver(member, run));
   }
 }
 
@@ -99,7 +99,7 @@ class PendingRequest {
   /** Whether a member may have received the request. */
   isSent = false;
   /** Called when the request finishes, to cancel the dial timeout or the listener for the member's death. */
-  forget = (): void => undefined;
+  cleanUp = (): void => undefined;
   hangUp = (): void => undefined;
   readonly #process: SimProcess;
   readonly #signal: AbortSignal | undefined;
@@ -125,13 +125,13 @@ class PendingRequest {
     const dial = this.#process.setTimer(dialTimeoutMs, () =>
       this.fail(new Error('dial timed out')),
     );
-    this.forget = () => dial.cancel();
+    this.cleanUp = () => dial.cancel();
   }
 
   finish(result: HttpResult): void {
     this.#timeout.cancel();
     this.#signal?.removeEventListener('abort', this.#onAbort);
-    this.forget();
+    this.cleanUp();
     this.hangUp();
     this.#resolve(result);
   }

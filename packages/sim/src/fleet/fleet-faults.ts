@@ -2,7 +2,7 @@
 // for longer than the machines' TTL.
 import type { Prng } from '@corral/kit';
 import type { Nemesis } from '../faults/nemesis.js';
-import type { Cluster, Machine } from '../machine/machine.js';
+import type { SimContext, Machine } from '../machine/machine.js';
 import { fleetFaultKinds } from '../options/options.js';
 import type { FleetFaultKind } from '../options/options.js';
 import type { FleetMachine } from './fleet-machine.js';
@@ -11,7 +11,7 @@ import type { FleetMachine } from './fleet-machine.js';
 const restartMs = 300;
 
 export type FleetFaultOptions = {
-  readonly world: Cluster;
+  readonly sim: SimContext;
   readonly machines: readonly FleetMachine[];
   /** The fault kinds to inject. If undefined, the seed picks some. */
   readonly kinds: readonly FleetFaultKind[] | undefined;
@@ -22,7 +22,7 @@ export type FleetFaultOptions = {
 
 /** Injects fleet faults until `nemesis` heals all faults. */
 export function startFleetFaults(nemesis: Nemesis, options: FleetFaultOptions): void {
-  const { world: sim, machines, kinds, ttlMs, onFault } = options;
+  const { sim, machines, kinds, ttlMs, onFault } = options;
   const prng = sim.prng.fork('fleet faults');
   for (const kind of fleetFaultKinds) {
     const kindPrng = prng.fork(kind);
@@ -34,10 +34,10 @@ export function startFleetFaults(nemesis: Nemesis, options: FleetFaultOptions): 
       if (machine === undefined || member === undefined) return;
       const durationMs = ttlMs * 3 * faultPrng.next() * faultPrng.next();
       const description = kind.startsWith('store') ? kind : `${machine.host}: ${kind}`;
-      sim.tell(`${description} for ${Math.round(durationMs)} ms`);
+      sim.log(`${description} for ${Math.round(durationMs)} ms`);
       sim.verdicts.count(kind);
       onFault(kind, machine);
-      inject(nemesis, { kind, world: sim, machine, member, lasting: durationMs, prng: faultPrng });
+      inject(nemesis, { kind, sim, machine, member, durationMs, prng: faultPrng });
     });
   }
 }
@@ -46,41 +46,41 @@ function inject(
   nemesis: Nemesis,
   fault: {
     readonly kind: FleetFaultKind;
-    readonly world: Cluster;
+    readonly sim: SimContext;
     readonly machine: FleetMachine;
     readonly member: Machine;
-    readonly lasting: number;
+    readonly durationMs: number;
     readonly prng: Prng;
   },
 ): void {
-  const { kind, world: sim, machine, member, lasting: durationMs, prng } = fault;
+  const { kind, sim, machine, member, durationMs, prng } = fault;
   const cut = (...members: readonly Machine[]): void => {
     for (const { host } of members) {
       sim.network.cut(machine.host, host);
-      nemesis.later(durationMs, () => sim.network.join(machine.host, host));
+      nemesis.schedule(durationMs, () => sim.network.restore(machine.host, host));
     }
   };
   switch (kind) {
     case 'machine lost':
       machine.kill();
-      nemesis.later(durationMs, () => machine.boot());
+      nemesis.schedule(durationMs, () => machine.boot());
       break;
     case 'fleetd killed':
       machine.killDaemon();
-      nemesis.later(restartMs, () => machine.startDaemon());
+      nemesis.schedule(restartMs, () => machine.startDaemon());
       break;
     case 'fleetd stopped':
       void machine.stopDaemon().catch(() => undefined);
-      nemesis.later(durationMs, () => machine.startDaemon());
+      nemesis.schedule(durationMs, () => machine.startDaemon());
       break;
     case 'machine cut off':
       cut(...sim.machines);
       break;
     case 'fleetd killed while cut off':
       cut(...sim.machines);
-      nemesis.later(durationMs * prng.next(), () => {
+      nemesis.schedule(durationMs * prng.next(), () => {
         machine.killDaemon();
-        nemesis.later(restartMs, () => machine.startDaemon());
+        nemesis.schedule(restartMs, () => machine.startDaemon());
       });
       break;
     case 'link to a member cut':
@@ -89,7 +89,7 @@ function inject(
     case 'store without majority':
       for (const lostMember of sim.machines.filter((other) => other !== member)) {
         lostMember.kill('process');
-        nemesis.later(durationMs, () => lostMember.start());
+        nemesis.schedule(durationMs, () => lostMember.start());
       }
       break;
     default:

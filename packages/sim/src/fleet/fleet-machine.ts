@@ -5,10 +5,10 @@ import { silentLogger } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
 import { FakeUnits } from '@corral/units/testing';
-import { drawClock } from '../time/process.js';
+import { randomClock } from '../time/process.js';
 import type { ClockState, SimProcess } from '../time/process.js';
 import { SimExchange } from './exchange.js';
-import type { UsedCluster } from './exchange.js';
+import type { ClientContext } from './exchange.js';
 
 export const keyPrefix = '/fleet/';
 /** The longest time that systemd takes to start or stop a unit. */
@@ -28,7 +28,7 @@ export type FleetMachineOptions = {
 export class FleetMachine {
   readonly host: string;
   readonly metadata: ReadonlyMap<string, string>;
-  readonly #sim: UsedCluster;
+  readonly #sim: ClientContext;
   readonly #options: FleetMachineOptions;
   readonly #clock: ClockState;
   /** Undefined while the machine is down. */
@@ -39,13 +39,13 @@ export class FleetMachine {
   #process: SimProcess | undefined;
   #fleetd: Fleetd | undefined;
 
-  constructor(sim: UsedCluster, options: FleetMachineOptions) {
+  constructor(sim: ClientContext, options: FleetMachineOptions) {
     const { host, metadata, prng } = options;
     this.host = host;
     this.metadata = metadata;
     this.#sim = sim;
     this.#options = options;
-    this.#clock = drawClock(prng, sim.options.clockSpread);
+    this.#clock = randomClock(prng, sim.options.clockSpread);
   }
 
   /** The units that are currently running on this machine. */
@@ -72,7 +72,7 @@ export class FleetMachine {
   startDaemon(): void {
     if (this.#process !== undefined || this.#units === undefined) return;
     const { host, metadata, ttlMs, engineIntervalMs, isFencing, prng } = this.#options;
-    const process = this.#sim.begins(this.#clock);
+    const process = this.#sim.spawn(this.#clock);
     this.#process = process;
     const machineNumber = Number(host.slice(1));
     const endpoints = this.#sim.machines.map((machine) => `http://${machine.host}:2379`);

@@ -7,10 +7,10 @@ import { silentLogger } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { SimProcess } from '../time/process.js';
 import { SimExchange } from './exchange.js';
-import type { UsedCluster } from './exchange.js';
+import type { ClientContext } from './exchange.js';
 import { keyPrefix } from './fleet-machine.js';
 
-export type Wish = {
+export type DesiredUnit = {
   readonly isGlobal: boolean;
   /** If set, the unit may run only on machines in this zone. */
   readonly zone: string | undefined;
@@ -23,8 +23,8 @@ const retryMs = 500;
 
 export class FleetUser {
   /** The desired state of each unit, as far as the registry has accepted it. */
-  readonly wishes = new Map<string, Wish>();
-  readonly #sim: UsedCluster;
+  readonly desiredUnits = new Map<string, DesiredUnit>();
+  readonly #sim: ClientContext;
   readonly #prng: Prng;
   readonly #registry: Registry;
   readonly #process: SimProcess;
@@ -33,14 +33,14 @@ export class FleetUser {
   #isBusy = false;
 
   constructor(
-    sim: UsedCluster,
+    sim: ClientContext,
     options: { readonly prng: Prng; readonly zones: readonly string[]; readonly pauseMs: number },
   ) {
     this.#sim = sim;
     this.#prng = options.prng;
     this.#zones = options.zones;
     this.#pauseMs = options.pauseMs;
-    const process = sim.begins({ rate: 1, offsetMs: 0 });
+    const process = sim.spawn({ rate: 1, offsetMs: 0 });
     this.#process = process;
     const etcd = new EtcdClient({
       endpoints: sim.machines.map(({ host }) => `http://${host}:2379`),
@@ -65,7 +65,7 @@ export class FleetUser {
     for (;;) {
       await this.#process.sleep(this.#pauseMs * 2 * this.#prng.next());
       if (loop.now > options.faultyMs) return;
-      const units = [...this.wishes];
+      const units = [...this.desiredUnits];
       const [name, desired] = units[this.#prng.below(units.length)] ?? [];
       if (name === undefined || desired === undefined) continue;
       if (units.length < unitsMax && this.#prng.next() < 0.3) await this.#create();
@@ -74,7 +74,7 @@ export class FleetUser {
   }
 
   async #create(): Promise<void> {
-    const name = `u${this.wishes.size + 1}.service`;
+    const name = `u${this.desiredUnits.size + 1}.service`;
     const roll = this.#prng.next();
     const isGlobal = roll < 0.15;
     const zone = roll > 0.7 ? this.#zones[this.#prng.below(this.#zones.length)] : undefined;
@@ -85,15 +85,15 @@ export class FleetUser {
     const text = `[Service]\nExecStart=/bin/sleep 60\n[X-Fleet]\n${rules.join('\n')}\n`;
     const unit = { name, options: parseUnitText(text), targetState: 'launched' } as const;
     await this.#retryUntilDone(() => this.#registry.createUnit(unit));
-    this.wishes.set(name, { isGlobal, zone, targetState: 'launched' });
-    this.#sim.tell(`the user launches ${name}${isGlobal ? ' on all machines' : ''}`);
+    this.desiredUnits.set(name, { isGlobal, zone, targetState: 'launched' });
+    this.#sim.log(`the user launches ${name}${isGlobal ? ' on all machines' : ''}`);
   }
 
-  async #toggle(name: string, desired: Wish): Promise<void> {
+  async #toggle(name: string, desired: DesiredUnit): Promise<void> {
     const targetState = desired.targetState === 'launched' ? 'loaded' : 'launched';
     await this.#retryUntilDone(() => this.#registry.setTargetState(name, targetState));
-    this.wishes.set(name, { ...desired, targetState });
-    this.#sim.tell(`the user sets the target state of ${name} to ${targetState}`);
+    this.desiredUnits.set(name, { ...desired, targetState });
+    this.#sim.log(`the user sets the target state of ${name} to ${targetState}`);
   }
 
   async #retryUntilDone(operation: () => Promise<unknown>): Promise<void> {

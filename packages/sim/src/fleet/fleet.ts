@@ -3,18 +3,18 @@
 // the faults end.
 import type { Nemesis } from '../faults/nemesis.js';
 import type { FleetOptions } from '../options/options.js';
-import type { UsedCluster } from './exchange.js';
+import type { ClientContext } from './exchange.js';
 import { startFleetFaults } from './fleet-faults.js';
 import { FleetMachine } from './fleet-machine.js';
 import { FleetUser } from './fleet-user.js';
-import type { Wish } from './fleet-user.js';
+import type { DesiredUnit } from './fleet-user.js';
 
 const zones = ['a', 'b'];
 /** How long a lost machine's units may stay down after its TTL has expired. */
 const rescheduleTimeoutMs = 5_000;
 
-export class FleetCluster {
-  readonly #sim: UsedCluster;
+export class FleetWorkload {
+  readonly #sim: ClientContext;
   readonly #machines: readonly FleetMachine[];
   readonly #user: FleetUser;
   readonly #nemesis: Nemesis;
@@ -23,7 +23,7 @@ export class FleetCluster {
   #hasMachineFault = false;
   #lossCount = 0;
 
-  constructor(sim: UsedCluster, nemesis: Nemesis, options: FleetOptions) {
+  constructor(sim: ClientContext, nemesis: Nemesis, options: FleetOptions) {
     this.#sim = sim;
     this.#nemesis = nemesis;
     this.#options = options;
@@ -49,7 +49,7 @@ export class FleetCluster {
     this.#user.start();
     const { ttlMs, faults: kinds } = this.#options;
     startFleetFaults(this.#nemesis, {
-      world: this.#sim,
+      sim: this.#sim,
       machines: this.#machines,
       ttlMs,
       kinds,
@@ -66,9 +66,9 @@ export class FleetCluster {
   }
 
   /** Describes a unit that is not in its desired state, or returns undefined if there is none. */
-  unsettled(): string | undefined {
+  findRecoveryProblem(): string | undefined {
     if (this.#user.isBusy) return 'a change to the fleet registry has not completed';
-    for (const [name, desired] of this.#user.wishes) {
+    for (const [name, desired] of this.#user.desiredUnits) {
       const hosts = this.#findHosts(name);
       const count = this.#expectedHostCount(desired);
       if (hosts.length !== count)
@@ -77,7 +77,7 @@ export class FleetCluster {
     return undefined;
   }
 
-  #expectedHostCount({ targetState, isGlobal, zone }: Wish): number {
+  #expectedHostCount({ targetState, isGlobal, zone }: DesiredUnit): number {
     if (targetState !== 'launched') return 0;
     const eligible = this.#machines.filter(
       ({ metadata }) => zone === undefined || metadata.get('zone') === zone,
@@ -87,8 +87,9 @@ export class FleetCluster {
 
   #checkUnitChange(host: string, unit: string, isActive: boolean): void {
     const { verdicts, options } = this.#sim;
-    this.#sim.tell(`${host} ${isActive ? 'runs' : 'has stopped'} ${unit}`);
-    const shouldRun = this.#user.wishes.get(unit)?.targetState === 'launched' && !this.#user.isBusy;
+    this.#sim.log(`${host} ${isActive ? 'runs' : 'has stopped'} ${unit}`);
+    const shouldRun =
+      this.#user.desiredUnits.get(unit)?.targetState === 'launched' && !this.#user.isBusy;
     const hasOnlyStoreOutages = !this.#hasMachineFault && Object.keys(options.everyMs).length === 0;
     verdicts.expect(
       isActive || !shouldRun || !hasOnlyStoreOutages,
@@ -98,7 +99,7 @@ export class FleetCluster {
     if (!isActive) return;
     verdicts.count('unit started');
     const otherHosts = this.#findHosts(unit).filter((other) => other !== host);
-    const isGlobal = this.#user.wishes.get(unit)?.isGlobal === true;
+    const isGlobal = this.#user.desiredUnits.get(unit)?.isGlobal === true;
     verdicts.expect(
       otherHosts.length === 0 || isGlobal,
       'a unit runs on one machine',
@@ -113,7 +114,7 @@ export class FleetCluster {
   #expectReschedule(lostMachine: FleetMachine): void {
     const { verdicts, options, loop } = this.#sim;
     const { ttlMs, faults } = this.#options;
-    const { wishes: desiredUnits } = this.#user;
+    const { desiredUnits } = this.#user;
     this.#lossCount += 1;
     const lossNumber = this.#lossCount;
     const isOnlyFaultKind = faults?.every((kind) => kind === 'machine lost') === true;
@@ -121,7 +122,7 @@ export class FleetCluster {
     if (!isOnlyFaultKind || !areAllUp || Object.keys(options.everyMs).length > 0) return;
     const units = [...lostMachine.running].map((unit) => [unit, desiredUnits.get(unit)] as const);
     const lostAt = loop.now;
-    this.#sim.later(ttlMs + rescheduleTimeoutMs, () => {
+    this.#sim.schedule(ttlMs + rescheduleTimeoutMs, () => {
       if (this.#lossCount !== lossNumber || this.#user.isBusy) return;
       for (const [unit, desired] of units) {
         if (

@@ -3,29 +3,29 @@
 // is needed during the run.
 import type { Action, Outcome, KeyVersion } from '@corral/checker';
 import type { CheckResults } from '@corral/raft/testing';
-import type { StoreJudge } from './store-judge.js';
+import type { StoreChecker } from './store-judge.js';
 
 export type Invocation = {
-  readonly who: string;
+  readonly clientName: string;
   /** The key's full path in the store. */
   readonly key: string;
   readonly action: Action;
   /** The highest index that any client had observed when this request was sent. */
-  readonly floor: number;
+  readonly observedIndex: number;
 };
 
-export class ClientJudge {
-  readonly #store: StoreJudge;
+export class ClientChecker {
+  readonly #store: StoreChecker;
   readonly #verdicts: CheckResults;
   /** The highest index that any client has observed in a write response or a linearizable read. */
-  floor = 0;
+  observedIndex = 0;
 
-  constructor(store: StoreJudge, verdicts: CheckResults) {
+  constructor(store: StoreChecker, verdicts: CheckResults) {
     this.#store = store;
     this.#verdicts = verdicts;
   }
 
-  answered(invocation: Invocation, outcome: Outcome): void {
+  checkResponse(invocation: Invocation, outcome: Outcome): void {
     const { action } = invocation;
     this.#verdicts.count(`requests ${outcome.kind}`);
     if (outcome.kind === 'not-taken' || outcome.kind === 'unknown') return;
@@ -38,22 +38,22 @@ export class ClientJudge {
     if (outcome.kind === 'refused') {
       const { index } = outcome;
       if (index === undefined) return;
-      const isFresh = index >= invocation.floor;
+      const isFresh = index >= invocation.observedIndex;
       const invariant = 'a refusal judges the present state';
       this.#verdicts.expect(
         isFresh,
         invariant,
         () =>
-          `${invocation.who} was rejected at index ${index}, but ${invocation.floor} had already been observed`,
+          `${invocation.clientName} was rejected at index ${index}, but ${invocation.observedIndex} had already been observed`,
       );
-      this.floor = Math.max(this.floor, index);
+      this.observedIndex = Math.max(this.observedIndex, index);
       return;
     }
     this.#checkWrite(invocation, outcome);
   }
 
   #checkWrite(
-    { who: clientName, key, action, floor: observedIndex }: Invocation,
+    { clientName, key, action, observedIndex }: Invocation,
     { node }: Outcome & { kind: 'ok' },
   ): void {
     if (node === undefined) return;
@@ -74,12 +74,12 @@ export class ClientJudge {
       () =>
         `${clientName} wrote at index ${modifiedIndex}, but ${observedIndex} had already been observed`,
     );
-    this.floor = Math.max(this.floor, modifiedIndex);
+    this.observedIndex = Math.max(this.observedIndex, modifiedIndex);
   }
 
   /** Checks that the key had the returned state at some point between the request and the response. */
   #checkQuorumRead(
-    { who: clientName, key, floor: observedIndex }: Invocation,
+    { clientName, key, observedIndex }: Invocation,
     node: KeyVersion | undefined,
   ): void {
     const invariant = 'quorum reads are linearizable';
@@ -96,7 +96,7 @@ export class ClientJudge {
         invariant,
         () => `${clientName} read ${value}, which was never written`,
       );
-      this.floor = Math.max(this.floor, modifiedIndex);
+      this.observedIndex = Math.max(this.observedIndex, modifiedIndex);
       return;
     }
     const wasAbsent = this.#wasAbsentSince(key, lastChangeIndex);
@@ -108,7 +108,7 @@ export class ClientJudge {
   }
 
   /** A non-quorum read may be stale, but must return a value that was really written. */
-  #checkSerializableRead({ who: clientName, key }: Invocation, node: KeyVersion | undefined): void {
+  #checkSerializableRead({ clientName, key }: Invocation, node: KeyVersion | undefined): void {
     if (node === undefined) return;
     const { modifiedIndex, value } = node;
     const event = this.#store.event(modifiedIndex);

@@ -10,7 +10,7 @@ import type { RecoveredState, SaveBatch, Storage } from '@corral/kv-raft/parts';
  * A member's term, vote and last log entry. By the Log Matching property, an equal last index and
  * term imply an equal log.
  */
-export type Tail = {
+export type LogTail = {
   readonly term: number;
   readonly vote: string | undefined;
   readonly lastIndex: number;
@@ -19,7 +19,7 @@ export type Tail = {
 
 const tailKeys = ['term', 'vote', 'lastIndex', 'lastTerm'] as const;
 
-export class Durable implements DurableLog {
+export class DurabilityTracker implements DurableLog {
   hardState: HardState = { term: 0, vote: undefined, commit: 0 };
   lastIndex = 0;
   /** For each member, the log entry in which it published its URLs. */
@@ -30,7 +30,7 @@ export class Durable implements DurableLog {
   #inFlight: SaveBatch[] = [];
 
   /** Resets the tracker to the state that a starting member has recovered. */
-  recovered({ hardState, entries, snapshot }: RecoveredState): void {
+  reset({ hardState, entries, snapshot }: RecoveredState): void {
     this.hardState = hardState;
     this.#terms = [];
     this.#snapshotIndex = snapshot?.meta.index ?? 0;
@@ -49,10 +49,10 @@ export class Durable implements DurableLog {
   }
 
   /** Returns every tail that a crash could leave now: the durable one, and the one after each in-flight batch. */
-  possibleTails(): readonly Tail[] {
+  possibleTails(): readonly LogTail[] {
     const { term, vote } = this.hardState;
     const lastTerm = this.#terms[this.lastIndex] ?? 0;
-    let tail: Tail = { term, vote, lastIndex: this.lastIndex, lastTerm };
+    let tail: LogTail = { term, vote, lastIndex: this.lastIndex, lastTerm };
     const tails = [tail];
     for (const batch of this.#inFlight) {
       tail = applyBatch(tail, batch);
@@ -62,7 +62,7 @@ export class Durable implements DurableLog {
   }
 
   /** Wraps `storage` so that its writes are tracked. */
-  watch(storage: Storage): Storage {
+  wrap(storage: Storage): Storage {
     return {
       save: async (batch) => {
         this.#inFlight.push(batch);
@@ -108,22 +108,22 @@ export class Durable implements DurableLog {
 }
 
 /** Checks that a member recovered its durable state, possibly with some of its in-flight writes. */
-export function checkTail(
+export function checkRecoveredTail(
   verdicts: CheckResults,
   id: string,
   { hardState: { term, vote }, entries, snapshot }: Recovered,
-  tails: readonly Tail[],
+  tails: readonly LogTail[],
 ): void {
   const last = entries.at(-1) ?? snapshot;
   const lastIndex = Math.max(last?.index ?? 0, snapshot?.index ?? 0);
-  const actual: Tail = { term, vote, lastIndex, lastTerm: last?.term ?? 0 };
+  const actual: LogTail = { term, vote, lastIndex, lastTerm: last?.term ?? 0 };
   const isExpected = tails.some((tail) => tailKeys.every((key) => tail[key] === actual[key]));
   verdicts.expect(isExpected, 'what was durable survives a crash', () => {
     return `${id} recovered ${JSON.stringify(actual)}; expected one of ${JSON.stringify(tails)}`;
   });
 }
 
-function applyBatch(previous: Tail, { hardState, installed, runs }: SaveBatch): Tail {
+function applyBatch(previous: LogTail, { hardState, installed, runs }: SaveBatch): LogTail {
   const last = runs.findLast((run) => run.length > 0)?.at(-1) ?? installed;
   return {
     term: hardState?.term ?? previous.term,

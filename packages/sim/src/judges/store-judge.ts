@@ -4,7 +4,7 @@ import type { Operation } from '@corral/checker';
 import type { CheckResults } from '@corral/raft/testing';
 import type { Event, Store } from '@corral/store';
 
-export class StoreJudge {
+export class StoreChecker {
   readonly #verdicts: CheckResults;
   readonly #wallTimeMax: () => number;
   /** The events by store index. TTL refreshes and hidden keys leave holes. */
@@ -65,7 +65,7 @@ export class StoreJudge {
    * Returns the index at which a write's value was applied, `never` if it was not, or undefined if
    * the operation has no value.
    */
-  fateOf({ action }: Operation): number | 'never' | undefined {
+  findWriteIndex({ action }: Operation): number | 'never' | undefined {
     return 'value' in action ? (this.#indexByValue.get(action.value) ?? 'never') : undefined;
   }
 

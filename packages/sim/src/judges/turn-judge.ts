@@ -10,7 +10,7 @@ const stepsMax = 12_000;
 /** The limit on response bytes per iteration. Long responses are sent in chunks. */
 const responseBytesMax = 1024 * 1024;
 
-export class TurnJudge implements Disposable {
+export class EventLoopChecker implements Disposable {
   readonly #verdicts: CheckResults;
   readonly #stopCounting: () => void;
   #steps = 0;
@@ -21,15 +21,15 @@ export class TurnJudge implements Disposable {
   }
 
   /** Resets the step count. Call it before an iteration, and after other code has read the stores. */
-  begin(): void {
+  reset(): void {
     this.#steps = 0;
   }
 
   /** Checks the iteration that a member has just finished. */
-  ended(host: string, process: SimProcess): void {
+  checkIteration(host: string, process: SimProcess): void {
     const steps = this.#steps;
-    const bytes = process.answeredBytes;
-    process.answeredBytes = 0;
+    const bytes = process.responseBytes;
+    process.responseBytes = 0;
     this.#verdicts.expect(steps <= stepsMax, 'turns of a member are short', () => {
       return `${host} processed ${steps} key versions in one event-loop tick; the limit is ${stepsMax}`;
     });

@@ -14,10 +14,10 @@ export type AnyRequest = { [Name in CheckedCall]: readonly [Name, RequestOf<Name
 export type AnyResponse = { readonly header: { readonly revision: number } | undefined };
 
 /** The key range of the large requests. Their client checks them itself, because the model is too slow for them. */
-export const largeKeys = { key: 'large/', rangeEnd: 'large0' };
+export const largeKeyRange = { key: 'large/', rangeEnd: 'large0' };
 const watchAllRequest = { key: '\0', rangeEnd: '\0', startRevision: 0, prevKv: false, filters: [] };
 
-export class V3Judge {
+export class V3Checker {
   readonly #verdicts: CheckResults;
   /** The changes in each revision, starting at revision 2. */
   readonly #changes: (readonly KeyValue[])[] = [];
@@ -29,7 +29,7 @@ export class V3Judge {
   readonly #onChange: (kv: KeyValue) => void;
   readonly #defer: (run: () => void) => void;
   /** The highest revision that any client has observed in a write response or a linearizable read. */
-  floor = 1;
+  observedRevision = 1;
 
   /**
    * `onChange` is called once per change, when the first member applies it. `defer` must run a
@@ -38,10 +38,7 @@ export class V3Judge {
    */
   constructor(
     verdicts: CheckResults,
-    {
-      onChange,
-      later: defer,
-    }: { onChange: (kv: KeyValue) => void; later: (run: () => void) => void },
+    { onChange, defer }: { onChange: (kv: KeyValue) => void; defer: (run: () => void) => void },
   ) {
     this.#verdicts = verdicts;
     this.#onChange = onChange;
@@ -53,7 +50,7 @@ export class V3Judge {
     return Math.max(1, this.#changes.length - 1);
   }
 
-  changesOf(revision: number): readonly KeyValue[] {
+  getChanges(revision: number): readonly KeyValue[] {
     return this.#changes[revision] ?? [];
   }
 
@@ -64,7 +61,7 @@ export class V3Judge {
       for (const { kv } of events) {
         const changes = revisions.get(kv.modRevision) ?? [];
         revisions.set(kv.modRevision, changes);
-        if (!kv.key.startsWith(largeKeys.key)) changes.push(kv);
+        if (!kv.key.startsWith(largeKeyRange.key)) changes.push(kv);
       }
       for (const [revision, changes] of revisions) this.#checkRevision(host, revision, changes);
     };
@@ -104,7 +101,7 @@ export class V3Judge {
    * Checks a response against the model. `observedRevision` is the highest revision that any client
    * had seen when the request was sent.
    */
-  answered(
+  checkResponse(
     clientName: string,
     observedRevision: number,
     request: AnyRequest,
@@ -119,7 +116,7 @@ export class V3Judge {
       this.#verdicts.expect(revision >= observedRevision, 'v3 calls are linearizable', () => {
         return `${clientName}: ${name} returned revision ${revision}, but revision ${observedRevision} had already been observed`;
       });
-      this.floor = Math.max(this.floor, revision);
+      this.observedRevision = Math.max(this.observedRevision, revision);
     }
     // A call that changes nothing returns the current revision. Any other call must have run on the
     // revision before the one it returns.

@@ -9,9 +9,13 @@ export type VoterState = Pick<RaftNode, 'term' | 'role' | 'leader' | 'inLease'> 
   readonly lastTerm: number;
 };
 
-type ReceivedRequest = { readonly term: number; readonly end: string; readonly why: string };
+type ReceivedRequest = {
+  readonly term: number;
+  readonly logEnd: string;
+  readonly rejectionReason: string;
+};
 
-export class ElectionStory {
+export class ElectionLog {
   readonly #id: NodeId;
   readonly #log: (text: string) => void;
   /** Each candidate's latest request, separately for pre-votes and votes. */
@@ -28,18 +32,18 @@ export class ElectionStory {
   }
 
   /** Records a vote request. Call it before the member processes the request. */
-  asked(core: RaftNode, request: VoteRequest): void {
+  onVoteRequest(core: RaftNode, request: VoteRequest): void {
     const { vote, lastIndex } = core.status();
     const { term, role, leader, inLease, lastTerm } = core;
-    const rejectionReason = whyNot(
+    const rejectionReason = explainRejection(
       { term, role, leader, inLease, vote, lastIndex, lastTerm },
       request,
     );
     const { from, preVote } = request;
     this.#requests.set(requestKey(from, preVote), {
       term: request.term,
-      end: formatLogEnd(lastIndex, lastTerm),
-      why: rejectionReason,
+      logEnd: formatLogEnd(lastIndex, lastTerm),
+      rejectionReason,
     });
     if (preVote || request.transfer || request.term <= term || !inLease) return;
     this.#logOnce(
@@ -49,13 +53,13 @@ export class ElectionStory {
   }
 
   /** Logs the vote requests and vote responses that the member sends. */
-  says(message: Message): void {
+  onSend(message: Message): void {
     if (message.kind === 'voteRequest') this.#logCampaign(message);
     if (message.kind !== 'voteReply') return;
     const { to, preVote, granted } = message;
     const received = this.#requests.get(requestKey(to, preVote));
     if (received === undefined) return;
-    const { term, end: logEnd, why: rejectionReason } = received;
+    const { term, logEnd, rejectionReason } = received;
     const verb = preVote
       ? `would${granted ? '' : ' not'} vote`
       : granted
@@ -80,7 +84,7 @@ export class ElectionStory {
 }
 
 /** Returns the first reason to reject a vote request, in the order in which Raft checks them. */
-export function whyNot(voter: VoterState, request: VoteRequest): string {
+export function explainRejection(voter: VoterState, request: VoteRequest): string {
   const { term, role, leader, inLease, vote, lastIndex, lastTerm } = voter;
   const leaderReason = role === 'leader' ? 'it is the leader' : `it follows ${leader}`;
   if (request.term < term) return `it is in term ${term}`;

@@ -27,17 +27,17 @@ import { RaftNode } from '@corral/raft';
 import type { Message, NodeId, Ready } from '@corral/raft';
 import type { RaftChecker, CheckResults, MemberView } from '@corral/raft/testing';
 import { SimDisk } from '../disk/disk.js';
-import { Durable, checkTail } from '../judges/durable.js';
-import type { Tail } from '../judges/durable.js';
-import type { StoreJudge } from '../judges/store-judge.js';
-import type { V3Judge } from '../judges/v3-judge.js';
+import { DurabilityTracker, checkRecoveredTail } from '../judges/durable.js';
+import type { LogTail } from '../judges/durable.js';
+import type { StoreChecker } from '../judges/store-judge.js';
+import type { V3Checker } from '../judges/v3-judge.js';
 import type { Network } from '../network/network.js';
-import { electionMsOf } from '../options/options.js';
+import { electionTimeoutMs } from '../options/options.js';
 import type { SimOptions } from '../options/options.js';
-import type { Loop } from '../time/loop.js';
-import { drawClock } from '../time/process.js';
+import type { EventLoop } from '../time/loop.js';
+import { randomClock } from '../time/process.js';
 import type { ClockState, SimProcess } from '../time/process.js';
-import { ElectionStory } from './election-story.js';
+import { ElectionLog } from './election-story.js';
 import { SimTransport } from './transport.js';
 
 /** How long a stopping member may take to finish its in-flight requests. */
@@ -47,44 +47,44 @@ const stopGraceMs = 5_000;
  * The state that all parts of a simulation share: virtual time, randomness, settings, the network
  * and the machines.
  */
-export interface Cluster {
+export interface SimContext {
   readonly options: SimOptions;
   readonly prng: Prng;
-  readonly loop: Loop;
+  readonly loop: EventLoop;
   readonly network: Network;
   readonly verdicts: CheckResults;
   readonly machines: readonly Machine[];
   /** The leader with the highest term, or undefined if there is none. */
   readonly leader: Machine | undefined;
   machine(host: string): Machine;
-  later(delayMs: number, run: () => void): void;
-  pause(ms: number): Promise<void>;
+  schedule(delayMs: number, run: () => void): void;
+  sleep(ms: number): Promise<void>;
   /** Starts a process on a machine with the given clock. */
-  begins(clocks: ClockState): SimProcess;
+  spawn(clocks: ClockState): SimProcess;
   /** Returns a number that is unique within the simulation. */
-  nextNumber(): number;
+  nextId(): number;
   /** Adds a line to the event log. */
-  tell(text: string): void;
+  log(text: string): void;
 }
 
 /**
  * What a `Machine` needs from the simulation: the checkers, and handlers for the ways in which its
  * member can exit.
  */
-export interface Supervisor extends Cluster {
-  readonly judge: { readonly raft: RaftChecker; readonly store: StoreJudge };
+export interface MachineSupervisor extends SimContext {
+  readonly checkers: { readonly raft: RaftChecker; readonly store: StoreChecker };
   /** The v3 workload, if it is enabled. */
-  readonly v3: { readonly judge: V3Judge } | undefined;
-  failedToStart(machine: Machine, error: unknown): void;
+  readonly v3: { readonly checker: V3Checker } | undefined;
+  onStartFailed(machine: Machine, error: unknown): void;
   /** Called when the server reports a fatal error and exits. */
-  ended(machine: Machine, error: unknown): void;
-  wasRemoved(machine: Machine, process: SimProcess): void;
+  onFatal(machine: Machine, error: unknown): void;
+  onRemoved(machine: Machine, process: SimProcess): void;
 }
 
 /** The member that a machine is assigned to run. */
 export type MemberSpec = {
   readonly id: NodeId;
-  readonly first: NewMember;
+  readonly initialState: NewMember;
   readonly seedPeers: readonly PeerAddress[];
 };
 
@@ -93,36 +93,36 @@ const dataDir = '/data';
 const v3Settings = readV3Settings((name) => (name === 'max-txn-ops' ? '10000' : ''));
 
 type CoreObservers = {
-  readonly judge: RaftChecker;
+  readonly checker: RaftChecker;
   readonly view: MemberView;
-  readonly tell: (text: string) => void;
+  readonly log: (text: string) => void;
 };
 
 /** The real Raft core, which also passes every `Ready` to the checker. */
 class CheckedRaftNode extends RaftNode {
   readonly #checker: RaftChecker;
   readonly #view: MemberView;
-  readonly #electionLog: ElectionStory;
+  readonly #electionLog: ElectionLog;
 
   constructor(
-    { judge: checker, view, tell: log }: CoreObservers,
+    { checker, view, log }: CoreObservers,
     ...args: ConstructorParameters<typeof RaftNode>
   ) {
     super(...args);
     this.#checker = checker;
     this.#view = view;
-    this.#electionLog = new ElectionStory(view.id, log);
+    this.#electionLog = new ElectionLog(view.id, log);
   }
 
   override step(message: Message): void {
-    if (message.kind === 'voteRequest') this.#electionLog.asked(this, message);
+    if (message.kind === 'voteRequest') this.#electionLog.onVoteRequest(this, message);
     super.step(message);
   }
 
   override ready(): Ready {
     const ready = super.ready();
-    for (const message of ready.messages) this.#electionLog.says(message);
-    for (const message of ready.messagesAfterSave) this.#electionLog.says(message);
+    for (const message of ready.messages) this.#electionLog.onSend(message);
+    for (const message of ready.messagesAfterSave) this.#electionLog.onSend(message);
     this.#checker.readied(this.#view, this, ready);
     return ready;
   }
@@ -132,7 +132,7 @@ export class Machine {
   readonly host: string;
   readonly disk: SimDisk;
   readonly clocks: ClockState;
-  role: MemberSpec | undefined;
+  memberSpec: MemberSpec | undefined;
   process: SimProcess | undefined;
   server: EtcdServer | undefined;
   /** The HTTP handlers. Defined only while the member is serving. */
@@ -146,44 +146,44 @@ export class Machine {
   /** Whether the member's files were corrupted, in which case it may fail to start. */
   damaged = false;
   /** Whether the disk was wiped and the member restarts under its old ID anyway. */
-  forgot = false;
+  lostData = false;
   /** Whether the member cannot start again, so that the operator has to replace it. */
-  broken = false;
+  needsReplacement = false;
   /**
    * Incremented whenever non-quorum reads from this machine may go back in time. That happens after
    * a power failure, when a new member takes over the machine, and when the member starts serving
    * without knowing whether its last entries are committed, because no leader told it within an
    * election timeout.
    */
-  setbacks = 0;
+  readEpoch = 0;
   /** Whether the last fault powered the machine off. Connections to it then time out instead of being refused. */
   isOff = false;
   /** Whether a graceful shutdown is in progress. */
   stopping = false;
   /** The time of the last message from each other member. */
-  readonly heardAt = new Map<NodeId, number>();
-  readonly #sim: Supervisor;
+  readonly lastHeardAt = new Map<NodeId, number>();
+  readonly #sim: MachineSupervisor;
   readonly #prng: Prng;
   #transport: SimTransport | undefined;
   #lifecycle: MemberLifecycle | undefined;
-  #durability = new Durable();
+  #durability = new DurabilityTracker();
   /** The log tails that the previous process may have left on disk. */
-  #expectedTails: readonly Tail[] | undefined;
+  #expectedTails: readonly LogTail[] | undefined;
   #startCount = 0;
 
-  constructor(sim: Supervisor, host: string) {
+  constructor(sim: MachineSupervisor, host: string) {
     this.#sim = sim;
     this.host = host;
     this.#prng = sim.prng.fork(`machine ${host}`);
     this.disk = new SimDisk(sim.prng.fork(`disk ${host}`), sim.options.disk);
-    this.clocks = drawClock(this.#prng, sim.options.clockSpread);
+    this.clocks = randomClock(this.#prng, sim.options.clockSpread);
   }
 
   get backend(): Backend | undefined {
     return this.serving ? this.server?.backend : undefined;
   }
 
-  get leads(): boolean {
+  get isLeader(): boolean {
     return this.core?.role === 'leader' && this.process?.paused === false;
   }
 
@@ -191,9 +191,9 @@ export class Machine {
    * Whether every machine has stored the entry in which this member published its URLs, and so
    * knows that it has run before.
    */
-  get isKnown(): boolean {
+  get isKnownToPeers(): boolean {
     const { index = Infinity, term = 0 } =
-      this.#durability.publications.get(this.role?.id ?? '') ?? {};
+      this.#durability.publications.get(this.memberSpec?.id ?? '') ?? {};
     const isCommitted = index <= (this.core?.commit ?? 0);
     return (
       isCommitted && this.#sim.machines.every((machine) => machine.#durability.holds(index, term))
@@ -201,7 +201,7 @@ export class Machine {
   }
 
   /** The log tails that a crash could leave right now. */
-  get possibleTails(): readonly Tail[] {
+  get possibleTails(): readonly LogTail[] {
     return this.#durability.possibleTails();
   }
 
@@ -216,16 +216,16 @@ export class Machine {
   }
 
   start(): void {
-    const { role: spec } = this;
-    if (this.process !== undefined || spec === undefined || this.broken) return;
+    const { memberSpec: spec } = this;
+    if (this.process !== undefined || spec === undefined || this.needsReplacement) return;
     this.#startCount += 1;
-    this.disk.troubled = false;
-    this.disk.lackedSpace = false;
-    this.#sim.tell(`${this.host} starts as ${spec.id}`);
-    const process = this.#sim.begins(this.clocks);
+    this.disk.hadIoError = false;
+    this.disk.ranOutOfSpace = false;
+    this.#sim.log(`${this.host} starts as ${spec.id}`);
+    const process = this.#sim.spawn(this.clocks);
     this.process = process;
     this.#run(process, spec).catch((error: unknown) => {
-      if (process.alive) this.#sim.failedToStart(this, error);
+      if (process.alive) this.#sim.onStartFailed(this, error);
     });
   }
 
@@ -241,7 +241,7 @@ export class Machine {
     process.after(0, () => {
       void lifecycle.stop(stopGraceMs).then(() => {
         if (!process.alive) return;
-        this.#sim.tell(`${this.host} has stopped`);
+        this.#sim.log(`${this.host} has stopped`);
         this.kill('process');
         onStopped();
       });
@@ -253,11 +253,11 @@ export class Machine {
     const { process } = this;
     if (process !== undefined) {
       process.kill();
-      this.#sim.network.died(process, mode === 'process');
+      this.#sim.network.onProcessExit(process, mode === 'process');
       if (this.view !== undefined) this.#expectedTails = this.#durability.possibleTails();
     }
     if (mode === 'power') {
-      this.setbacks += 1;
+      this.readEpoch += 1;
       this.disk.crash();
     }
     this.process = undefined;
@@ -275,17 +275,17 @@ export class Machine {
   retire(): void {
     this.kill('process');
     this.disk.wipe();
-    this.setbacks += 1;
-    this.role = undefined;
+    this.readEpoch += 1;
+    this.memberSpec = undefined;
     this.damaged = false;
-    this.forgot = false;
-    this.broken = false;
+    this.lostData = false;
+    this.needsReplacement = false;
     this.#expectedTails = undefined;
-    this.#durability = new Durable();
+    this.#durability = new DurabilityTracker();
   }
 
   async #run(process: SimProcess, spec: MemberSpec): Promise<void> {
-    const { options, judge: checkers, verdicts } = this.#sim;
+    const { options, checkers, verdicts } = this.#sim;
     const { recovered, storage } = await this.#openDisk(process, spec);
     const view = this.#checkRecovery(spec.id, recovered);
     const v3 = this.#prepareV3(process);
@@ -296,7 +296,7 @@ export class Machine {
         advertiseClientUrls: [`http://${this.host}:2379`],
         recovered,
         seedPeers: spec.seedPeers,
-        storage: this.#durability.watch(storage),
+        storage: this.#durability.wrap(storage),
         makeTransport: (events) => {
           this.#transport = this.#createTransport({
             process,
@@ -310,7 +310,7 @@ export class Machine {
         raft: { ...options.raft, random: this.#prng.fork(`election ${this.#startCount}`) },
         makeCore: (...args) => {
           this.core = new CheckedRaftNode(
-            { judge: checkers.raft, view, tell: verdicts.tell },
+            { checker: checkers.raft, view, log: verdicts.tell },
             ...args,
           );
           return this.core;
@@ -321,13 +321,13 @@ export class Machine {
         strictReconfigCheck: true,
         quorumRead: options.quorumRead,
         failover: options.failover,
-        session: this.#sim.nextNumber() * 2 ** 20,
+        session: this.#sim.nextId() * 2 ** 20,
         clock: process,
         logger: silentLogger,
         setLogLevel: () => undefined,
         defer: process.defer,
-        onFatal: (error) => this.#sim.ended(this, error),
-        onRemoved: () => this.#sim.wasRemoved(this, process),
+        onFatal: (error) => this.#sim.onFatal(this, error),
+        onRemoved: () => this.#sim.onRemoved(this, process),
       },
       makeV3: v3?.makeApi,
       app: { logger: silentLogger, corsOrigins: [], commandLine: [], defer: process.defer },
@@ -336,10 +336,10 @@ export class Machine {
     this.#lifecycle = lifecycle;
     this.server = server;
     checkers.store.follow(spec.id, server.backend.store);
-    if (v3 !== undefined) this.#sim.v3?.judge.follow(spec.id, v3.machine.store);
+    if (v3 !== undefined) this.#sim.v3?.checker.follow(spec.id, v3.machine.store);
     await lifecycle.start();
     const lastIndex = recovered.entries.at(-1)?.index ?? 0;
-    if (server.backend.raft.appliedIndex < lastIndex) this.setbacks += 1;
+    if (server.backend.raft.appliedIndex < lastIndex) this.readEpoch += 1;
     this.app = lifecycle.app;
     this.serving = true;
   }
@@ -360,21 +360,21 @@ export class Machine {
     };
     if (this.disk.node(`${dataDir}/member`) === undefined) {
       this.#expectedTails = undefined;
-      this.#durability = new Durable();
-      await createMember(dir, spec.first);
+      this.#durability = new DurabilityTracker();
+      await createMember(dir, spec.initialState);
     }
     return openMember(dir, () => undefined);
   }
 
   /** Checks the recovered state against what was durable, and returns the checker's view of the new process. */
   #checkRecovery(id: NodeId, recovered: RecoveredState): MemberView {
-    const { judge: checkers, verdicts } = this.#sim;
-    this.#durability.recovered(recovered);
+    const { checkers, verdicts } = this.#sim;
+    this.#durability.reset(recovered);
     const recoveredLog = { ...recovered, snapshot: recovered.snapshot?.meta };
     if (this.#expectedTails !== undefined)
-      checkTail(verdicts, id, recoveredLog, this.#expectedTails);
+      checkRecoveredTail(verdicts, id, recoveredLog, this.#expectedTails);
     // A leader may still rely on entries that the member acknowledged before its disk was wiped.
-    this.view = checkers.raft[this.forgot ? 'wouldStart' : 'started'](
+    this.view = checkers.raft[this.lostData ? 'wouldStart' : 'started'](
       id,
       this.#durability,
       recoveredLog,
@@ -393,7 +393,7 @@ export class Machine {
       ? undefined
       : createV3Components({
           settings: v3Settings,
-          electionMs: electionMsOf(options),
+          electionMs: electionTimeoutMs(options),
           // The hasher starts no worker thread until a password is set.
           hasher: new BcryptHasher(),
           clock: process,
@@ -414,7 +414,7 @@ export class Machine {
     readonly events: TransportEvents;
   }): SimTransport {
     const { process, self, storage, view, events } = member;
-    const { judge: checkers, network, options, verdicts } = this.#sim;
+    const { checkers, network, options, verdicts } = this.#sim;
     return new SimTransport({
       self,
       host: this.host,
@@ -426,14 +426,14 @@ export class Machine {
         create: (meta) => storage.createSnapshot(meta),
       },
       listener: (host) => this.#sim.machine(host).listener,
-      timeoutMs: electionMsOf(options),
+      timeoutMs: electionTimeoutMs(options),
       onSend: (message) => {
         const isVote = message.kind === 'voteReply' && message.granted && !message.preVote;
         const invariant = 'a member that lost its data does not vote';
-        verdicts.expect(!isVote || !this.forgot, invariant, () => self);
+        verdicts.expect(!isVote || !this.lostData, invariant, () => self);
         checkers.raft.sent(view, message);
       },
-      onHeard: (from) => this.heardAt.set(from, this.#sim.loop.now),
+      onReceive: (from) => this.lastHeardAt.set(from, this.#sim.loop.now),
     });
   }
 }

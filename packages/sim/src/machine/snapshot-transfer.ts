@@ -2,13 +2,13 @@
 // replies with one frame once the file is durable.
 import type { SnapshotFiles, SnapshotWriter } from '@corral/kv-raft/parts';
 import type { SnapshotMeta } from '@corral/raft';
-import type { End, Network, Socket } from '../network/network.js';
+import type { Endpoint, Network, Socket } from '../network/network.js';
 
 const frameType = { chunk: 30, end: 31, stored: 32 } as const;
 const emptyPayload = Buffer.alloc(0);
 
 /** A process and its snapshot storage. */
-type SnapshotPeer = Pick<End, 'host' | 'process'> & { readonly snapshots: SnapshotFiles };
+type SnapshotPeer = Pick<Endpoint, 'host' | 'process'> & { readonly snapshots: SnapshotFiles };
 
 /**
  * Sends a snapshot. `onDone` tells the sender whether the follower has stored it, and `onStored` is
@@ -30,7 +30,7 @@ export function sendSnapshot(
   const finishFile = (): void => {
     isComplete = true;
     file
-      .next((writer) => writer.finish())
+      .enqueue((writer) => writer.finish())
       .then(
         () => {
           receiverSocket.send(frameType.stored, emptyPayload);
@@ -58,7 +58,7 @@ export function sendSnapshot(
     {
       ...to,
       onFrame: (type, payload) => {
-        if (type === frameType.chunk) void file.next((writer) => writer.write(payload));
+        if (type === frameType.chunk) void file.enqueue((writer) => writer.write(payload));
         else finishFile();
       },
       // Discard the file if the connection closed before the snapshot was complete.
@@ -80,20 +80,20 @@ function createSnapshotSink(
   snapshots: SnapshotFiles,
   meta: SnapshotMeta,
 ): {
-  next(step: (writer: SnapshotWriter) => Promise<void>): Promise<void>;
+  enqueue(step: (writer: SnapshotWriter) => Promise<void>): Promise<void>;
   abandon(): void;
 } {
   const opening = snapshots.create(meta);
   let queue: Promise<void> = Promise.resolve();
   return {
-    next(step) {
+    enqueue(step) {
       queue = queue.then(async () => step(await opening));
       queue.catch(() => undefined);
       return queue;
     },
     abandon() {
       queue = queue.catch(() => undefined);
-      void this.next((writer) => writer.abandon());
+      void this.enqueue((writer) => writer.abandon());
     },
   };
 }

@@ -39,7 +39,7 @@ export type TransportOptions = {
   /** Called for each Raft message before it is sent. */
   readonly onSend: (message: Message) => void;
   /** Called for each frame that arrives from another member. */
-  readonly onHeard: (from: NodeId) => void;
+  readonly onReceive: (from: NodeId) => void;
 };
 
 type Peer = {
@@ -48,15 +48,15 @@ type Peer = {
   /** Whether the peer is known to have run before. The peer is told so when it connects. */
   hasStarted: boolean;
   socket: Socket | undefined;
-  dialling: boolean;
-  pauseMs: number;
+  isDialing: boolean;
+  redialDelayMs: number;
   /**
    * Whether the peer closed the last connection itself. If a new one is then refused, the peer's
    * process is gone.
    */
-  endedByPeer: boolean;
+  closedByPeer: boolean;
   /** Whether the last connection timed out, in which case the peer may still be running. */
-  fellSilent: boolean;
+  timedOut: boolean;
 };
 
 const redialFirstMs = 5;
@@ -128,9 +128,9 @@ export class SimTransport implements Transport {
         host: undefined,
         hasStarted: false,
         socket: undefined,
-        dialling: false,
+        isDialing: false,
       };
-      peer = { ...initial, pauseMs: redialFirstMs, endedByPeer: false, fellSilent: false };
+      peer = { ...initial, redialDelayMs: redialFirstMs, closedByPeer: false, timedOut: false };
       this.#peers.set(id, peer);
     }
     return peer;
@@ -144,13 +144,13 @@ export class SimTransport implements Transport {
   /** Connects to a peer, which takes one round trip. */
   #dial(peer: Peer): void {
     const { process, network, listener, host } = this.#options;
-    if (this.#closed || peer.dialling || peer.socket !== undefined || peer.host === undefined)
+    if (this.#closed || peer.isDialing || peer.socket !== undefined || peer.host === undefined)
       return;
     const target = peer.host;
-    peer.dialling = true;
+    peer.isDialing = true;
     const completeDial = (): void => {
-      if (!peer.dialling) return;
-      const isReachable = network.passes(host, target) && network.passes(target, host);
+      if (!peer.isDialing) return;
+      const isReachable = network.isLinkUp(host, target) && network.isLinkUp(target, host);
       const remote = isReachable ? listener(target) : 'silent';
       if (remote === 'silent') {
         process.after(this.#options.timeoutMs, () => this.#onDialFailed(peer, false));
@@ -165,7 +165,7 @@ export class SimTransport implements Transport {
 
   #handshake(peer: Peer, remote: SimTransport): void {
     const { self, host, process, network, events } = this.#options;
-    const rejection = remote.refuses(self, peer.id);
+    const rejection = remote.checkConnection(self, peer.id);
     if (rejection !== undefined) {
       if (rejection === 'removed') events.onRemoved();
       this.#onDialFailed(peer, false);
@@ -183,13 +183,13 @@ export class SimTransport implements Transport {
     // The remote side gets the connection first, because it accepted it.
     const { hasStarted } = peer;
     remote.#options.process.after(0, () => remote.#accept(self, remoteSocket, hasStarted));
-    peer.dialling = false;
+    peer.isDialing = false;
     if (remote.#peers.get(self)?.hasStarted === true) events.onStartedBefore();
     this.#adopt(peer, socket);
   }
 
   /** Returns the reason to reject a connection from `from`, or undefined to accept it. */
-  refuses(from: NodeId, to: NodeId): 'removed' | 'other' | undefined {
+  checkConnection(from: NodeId, to: NodeId): 'removed' | 'other' | undefined {
     if (this.#closed || to !== this.#options.self) return 'other';
     return this.#removed.has(from) ? 'removed' : undefined;
   }
@@ -198,7 +198,7 @@ export class SimTransport implements Transport {
     if (socket.closed) return;
     if (hasStarted) this.#options.events.onStartedBefore();
     const peer = this.#getOrCreatePeer(from);
-    peer.dialling = false;
+    peer.isDialing = false;
     const oldSocket = peer.socket;
     peer.socket = undefined;
     if (oldSocket !== undefined) {
@@ -211,9 +211,9 @@ export class SimTransport implements Transport {
   #adopt(peer: Peer, socket: Socket): void {
     const oldSocket = peer.socket;
     peer.socket = socket;
-    peer.endedByPeer = false;
-    peer.fellSilent = false;
-    peer.pauseMs = redialFirstMs;
+    peer.closedByPeer = false;
+    peer.timedOut = false;
+    peer.redialDelayMs = redialFirstMs;
     oldSocket?.close();
     this.#options.events.onPeerUp(peer.id);
   }
@@ -229,8 +229,8 @@ export class SimTransport implements Transport {
         const peer = getPeer();
         if (peer?.socket?.closed !== true || this.#closed) return;
         peer.socket = undefined;
-        peer.endedByPeer = closedByPeer;
-        peer.fellSilent = !closedByPeer;
+        peer.closedByPeer = closedByPeer;
+        peer.timedOut = !closedByPeer;
         this.#reportPeerDown(peer, closedByPeer ? 'lost' : 'silent');
         this.#dial(peer);
       },
@@ -238,7 +238,7 @@ export class SimTransport implements Transport {
   }
 
   #onFrame(from: NodeId, type: number, payload: Buffer): void {
-    const { events, self, onHeard: onReceive } = this.#options;
+    const { events, self, onReceive } = this.#options;
     onReceive(from);
     const message = decodeMessage(type, payload, { from, to: self });
     if (message !== undefined) {
@@ -250,17 +250,17 @@ export class SimTransport implements Transport {
   }
 
   #onDialFailed(peer: Peer, isRefused: boolean): void {
-    if (!peer.dialling) return;
-    peer.dialling = false;
-    const isProcessGone = isRefused && peer.endedByPeer;
-    peer.endedByPeer = false;
+    if (!peer.isDialing) return;
+    peer.isDialing = false;
+    const isProcessGone = isRefused && peer.closedByPeer;
+    peer.closedByPeer = false;
     if (isProcessGone) this.#reportPeerDown(peer, 'refused');
-    if (isRefused && peer.fellSilent) {
-      peer.fellSilent = false;
+    if (isRefused && peer.timedOut) {
+      peer.timedOut = false;
       this.#reportPeerDown(peer, 'lost');
     }
-    this.#options.process.after(peer.pauseMs, () => this.#dial(peer), 'timer');
-    peer.pauseMs = Math.min(redialMaxMs, 2 * peer.pauseMs);
+    this.#options.process.after(peer.redialDelayMs, () => this.#dial(peer), 'timer');
+    peer.redialDelayMs = Math.min(redialMaxMs, 2 * peer.redialDelayMs);
   }
 
   #reportPeerDown(peer: Peer, reason: PeerDownReason): void {
@@ -273,8 +273,12 @@ export class SimTransport implements Transport {
     const target = this.#peers.get(to)?.host;
     const remote = target === undefined ? 'silent' : listener(target);
     const isReachable =
-      target !== undefined && network.passes(host, target) && typeof remote === 'object';
-    if (!isReachable || this.#snapshotsInFlight.has(to) || remote.refuses(self, to) !== undefined) {
+      target !== undefined && network.isLinkUp(host, target) && typeof remote === 'object';
+    if (
+      !isReachable ||
+      this.#snapshotsInFlight.has(to) ||
+      remote.checkConnection(self, to) !== undefined
+    ) {
       queueMicrotask(() => events.onSnapshotSent(to, false));
       return;
     }

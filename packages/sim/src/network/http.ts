@@ -12,7 +12,7 @@ export type HttpRequest = {
   readonly body?: string | undefined;
 };
 
-export type HttpAnswer = {
+export type HttpResponseHead = {
   readonly status: number;
   /** Header names are lowercase. */
   readonly headers: ReadonlyMap<string, string>;
@@ -20,8 +20,8 @@ export type HttpAnswer = {
 
 /** Callbacks for each chunk of the response body, and for its end. */
 export type ResponseHandler = {
-  readonly onPiece?: (text: string) => void;
-  readonly onEnd: (head: HttpAnswer, body: string) => void;
+  readonly onChunk?: (text: string) => void;
+  readonly onEnd: (head: HttpResponseHead, body: string) => void;
   /** Called when the server closes the connection without a response. */
   readonly onReset?: () => void;
 };
@@ -86,9 +86,9 @@ class FakeResponse extends EventEmitter {
   write(chunk: string | Uint8Array): boolean {
     this.headersSent = true;
     const text = typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString();
-    this.#process.answeredBytes += text.length;
+    this.#process.responseBytes += text.length;
     this.#body += text;
-    this.#handler.onPiece?.(text);
+    this.#handler.onChunk?.(text);
     return true;
   }
 

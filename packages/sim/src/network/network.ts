@@ -3,7 +3,7 @@
 // shows up as a delay.
 import { crc32 } from 'node:zlib';
 import type { Prng } from '@corral/kit';
-import type { Loop } from '../time/loop.js';
+import type { EventLoop } from '../time/loop.js';
 import type { SimProcess } from '../time/process.js';
 
 export type LinkTimes = {
@@ -29,7 +29,7 @@ const extraDelayMaxMs = 300;
 const firstSnapshotFrameType = 30;
 
 /** A process at one end of a connection. */
-export type End = {
+export type Endpoint = {
   readonly host: string;
   readonly process: SimProcess;
   readonly onFrame: (type: number, payload: Buffer) => void;
@@ -39,38 +39,38 @@ export type End = {
 
 /** One side of a connection, through which its process sends and receives frames. */
 export class Socket {
-  readonly end: End;
+  readonly endpoint: Endpoint;
   /** The socket at the other end. */
   peer: Socket = this;
   readonly #network: Network;
   closed = false;
   /** The arrival time of the last frame in flight to this socket. */
   arrivesAt = 0;
-  heardAt = 0;
+  lastHeardAt = 0;
   /** Frames for this socket that a cut link is holding back. */
   readonly stalled: (readonly [number, Buffer])[] = [];
   /** Whether the socket is being monitored for a timeout. */
-  watched = false;
+  isMonitored = false;
 
-  constructor(network: Network, endpoint: End) {
+  constructor(network: Network, endpoint: Endpoint) {
     this.#network = network;
-    this.end = endpoint;
+    this.endpoint = endpoint;
   }
 
   send(type: number, payload: Buffer): void {
-    if (!this.closed) this.#network.carry(this.peer, type, payload);
+    if (!this.closed) this.#network.transmit(this.peer, type, payload);
   }
 
   /** Closes this side. The other side is notified if a packet can get through. */
   close(): void {
     if (this.closed) return;
     this.closed = true;
-    this.#network.tellEnd(this.peer);
+    this.#network.notifyClosed(this.peer);
   }
 }
 
 export class Network {
-  readonly #loop: Loop;
+  readonly #loop: EventLoop;
   readonly #prng: Prng;
   readonly #times: LinkTimes;
   readonly #silenceMs: number;
@@ -88,7 +88,7 @@ export class Network {
    * still exists.
    */
   constructor(
-    loop: Loop,
+    loop: EventLoop,
     options: { prng: Prng; times: LinkTimes; silenceMs: number; noticeMs?: number },
   ) {
     this.#loop = loop;
@@ -98,7 +98,7 @@ export class Network {
     this.#noticeMs = options.noticeMs ?? options.silenceMs;
   }
 
-  passes(from: string, to: string): boolean {
+  isLinkUp(from: string, to: string): boolean {
     return !this.#cuts.has(`${from}>${to}`);
   }
 
@@ -112,7 +112,7 @@ export class Network {
     this.#monitorMatching((socket) => inboundLink(socket) === link);
   }
 
-  join(from: string, to: string): void {
+  restore(from: string, to: string): void {
     const link = `${from}>${to}`;
     const remaining = (this.#cuts.get(link) ?? 1) - 1;
     if (remaining > 0) {
@@ -131,7 +131,7 @@ export class Network {
   }
 
   /** Drops, duplicates or reorders frames on a link until `time`. */
-  disturb(fault: FrameFault, from: string, to: string, time: number): void {
+  addFrameFault(fault: FrameFault, from: string, to: string, time: number): void {
     this.#frameFaults.set(`${fault} ${from}>${to}`, time);
   }
 
@@ -144,12 +144,12 @@ export class Network {
     this.#retransmit();
   }
 
-  connect(a: End, b: End): readonly [Socket, Socket] {
+  connect(a: Endpoint, b: Endpoint): readonly [Socket, Socket] {
     const [first, second] = [new Socket(this, a), new Socket(this, b)];
     first.peer = second;
     second.peer = first;
     this.#sockets = this.#sockets.filter(
-      ({ closed, end: endpoint }) => !closed && endpoint.process.alive,
+      ({ closed, endpoint }) => !closed && endpoint.process.alive,
     );
     this.#sockets.push(first, second);
     return [first, second];
@@ -158,24 +158,24 @@ export class Network {
   /** Resets all connections between two hosts, as a middlebox would. */
   reset(a: string, b: string): void {
     for (const socket of this.#sockets) {
-      const [localHost, remoteHost] = [socket.end.host, socket.peer.end.host];
+      const [localHost, remoteHost] = [socket.endpoint.host, socket.peer.endpoint.host];
       if ((localHost === a && remoteHost === b) || (localHost === b && remoteHost === a))
-        this.tellEnd(socket);
+        this.notifyClosed(socket);
     }
   }
 
   /** Handles the death of a process. If its machine is still up, the OS closes its connections. */
-  died(process: SimProcess, isMachineUp: boolean): void {
+  onProcessExit(process: SimProcess, isMachineUp: boolean): void {
     for (const socket of this.#sockets) {
-      if (socket.end.process !== process) continue;
+      if (socket.endpoint.process !== process) continue;
       if (isMachineUp) socket.close();
       else this.#monitor(socket.peer);
     }
   }
 
   /** Handles a paused process, whose peers may time out their connections to it. */
-  quiet(process: SimProcess): void {
-    this.#monitorMatching((socket) => socket.peer.end.process === process);
+  onProcessPause(process: SimProcess): void {
+    this.#monitorMatching((socket) => socket.peer.endpoint.process === process);
   }
 
   /** Returns a random delay for one packet. */
@@ -187,8 +187,8 @@ export class Network {
     return base + tail + (loss > 0 && this.#prng.next() < loss ? resendMs : 0);
   }
 
-  carry(to: Socket, type: number, payload: Buffer): void {
-    this.#loop.note(crc32(payload));
+  transmit(to: Socket, type: number, payload: Buffer): void {
+    this.#loop.addToTrace(crc32(payload));
     const clearAt = this.#clogs.get(inboundLink(to)) ?? 0;
     const arrivalTime = Math.max(this.#loop.now, clearAt) + this.delay();
     const arrive = (): void => this.#arrive(to, type, payload);
@@ -197,24 +197,29 @@ export class Network {
       type < firstSnapshotFrameType &&
       this.#rollFrameFault(fault, to);
     if (isHit('drop')) return;
-    if (isHit('duplicate')) this.#loop.at(this.#addExtraDelay(arrivalTime), arrive, to.end.process);
+    if (isHit('duplicate'))
+      this.#loop.scheduleAt(this.#addExtraDelay(arrivalTime), arrive, to.endpoint.process);
     if (isHit('reorder')) {
-      this.#loop.at(this.#addExtraDelay(arrivalTime), arrive, to.end.process);
+      this.#loop.scheduleAt(this.#addExtraDelay(arrivalTime), arrive, to.endpoint.process);
       return;
     }
     to.arrivesAt = Math.max(to.arrivesAt, arrivalTime);
-    this.#loop.at(to.arrivesAt, arrive, to.end.process);
+    this.#loop.scheduleAt(to.arrivesAt, arrive, to.endpoint.process);
   }
 
   /** Notifies a socket that the other side has closed the connection. */
-  tellEnd(socket: Socket): void {
+  notifyClosed(socket: Socket): void {
     if (socket.closed) return;
     if (!this.#canReach(socket)) {
       this.#monitor(socket);
       return;
     }
     const arrivalTime = Math.max(socket.arrivesAt, this.#loop.now + this.delay());
-    this.#loop.at(arrivalTime, () => this.#closeSocket(socket, true), socket.end.process);
+    this.#loop.scheduleAt(
+      arrivalTime,
+      () => this.#closeSocket(socket, true),
+      socket.endpoint.process,
+    );
   }
 
   #rollFrameFault(fault: FrameFault, to: Socket): boolean {
@@ -232,14 +237,14 @@ export class Network {
       to.stalled.push([type, payload]);
       return;
     }
-    to.heardAt = this.#loop.now;
-    to.end.onFrame(type, payload);
+    to.lastHeardAt = this.#loop.now;
+    to.endpoint.onFrame(type, payload);
   }
 
   #closeSocket(socket: Socket, closedByPeer: boolean): void {
     if (socket.closed) return;
     socket.close();
-    socket.end.onClose(closedByPeer);
+    socket.endpoint.onClose(closedByPeer);
   }
 
   #canReach(socket: Socket): boolean {
@@ -252,7 +257,7 @@ export class Network {
       if (socket.stalled.length === 0 || !this.#canReach(socket)) continue;
       const arrivalTime = this.#loop.now + this.delay();
       socket.arrivesAt = Math.max(socket.arrivesAt, arrivalTime);
-      this.#loop.at(arrivalTime, () => this.#release(socket), socket.end.process);
+      this.#loop.scheduleAt(arrivalTime, () => this.#release(socket), socket.endpoint.process);
     }
   }
 
@@ -270,43 +275,43 @@ export class Network {
    * pings would get through.
    */
   #monitor(socket: Socket): void {
-    if (socket.watched || socket.closed) return;
-    socket.watched = true;
-    socket.heardAt = Math.max(socket.heardAt, this.#loop.now - this.#noticeMs / 4);
+    if (socket.isMonitored || socket.closed) return;
+    socket.isMonitored = true;
+    socket.lastHeardAt = Math.max(socket.lastHeardAt, this.#loop.now - this.#noticeMs / 4);
     this.#scheduleCheck(socket);
   }
 
   #scheduleCheck(socket: Socket): void {
-    const isQuiet = this.#loop.now - socket.heardAt > this.#noticeMs;
+    const isQuiet = this.#loop.now - socket.lastHeardAt > this.#noticeMs;
     const earliest = this.#loop.now + (isQuiet ? this.#noticeMs : 1);
-    const checkTime = Math.max(earliest, socket.heardAt + this.#noticeMs * 1.1);
+    const checkTime = Math.max(earliest, socket.lastHeardAt + this.#noticeMs * 1.1);
     const check = (): void => {
       if (socket.closed) return;
-      const quietMs = this.#loop.now - socket.heardAt;
+      const quietMs = this.#loop.now - socket.lastHeardAt;
       const isReset = quietMs > this.#noticeMs && this.#isPeerGone(socket);
       if (isReset || quietMs > this.#silenceMs) this.#closeSocket(socket, false);
-      else if (this.#isHealthy(socket)) socket.watched = false;
+      else if (this.#isHealthy(socket)) socket.isMonitored = false;
       else this.#scheduleCheck(socket);
     };
-    this.#loop.at(checkTime, check, socket.end.process, 'deferred');
+    this.#loop.scheduleAt(checkTime, check, socket.endpoint.process, 'deferred');
   }
 
   /** Whether the peer's OS would respond to a packet with a reset. */
   #isPeerGone(socket: Socket): boolean {
     const { peer } = socket;
     const isLinkUp = this.#canReach(socket) && this.#canReach(peer);
-    return isLinkUp && (peer.closed || !peer.end.process.alive);
+    return isLinkUp && (peer.closed || !peer.endpoint.process.alive);
   }
 
   #isHealthy(socket: Socket): boolean {
     const { peer } = socket;
     const clogged = (this.#clogs.get(inboundLink(socket)) ?? 0) > this.#loop.now;
-    const { alive, paused } = peer.end.process;
+    const { alive, paused } = peer.endpoint.process;
     return alive && !paused && !peer.closed && !clogged && this.#canReach(socket);
   }
 }
 
 /** Returns the key of the link that carries frames to a socket. */
-function inboundLink({ end: endpoint, peer }: Socket): string {
-  return `${peer.end.host}>${endpoint.host}`;
+function inboundLink({ endpoint, peer }: Socket): string {
+  return `${peer.endpoint.host}>${endpoint.host}`;
 }

@@ -8,7 +8,7 @@ import type { DiskTimes } from '../disk/disk.js';
 import type { LinkTimes } from '../network/network.js';
 
 /** The faults that a seed can enable, each with the mean time between two injections. */
-export const meanMs = {
+export const meanIntervalMs = {
   stop: 2_500,
   kill: 2_500,
   power: 3_000,
@@ -29,8 +29,8 @@ export const meanMs = {
   diskFull: 3_000,
   damage: 4_000,
 } as const;
-export type FaultKind = keyof typeof meanMs;
-export const faultKinds = Object.keys(meanMs) as readonly FaultKind[];
+export type FaultKind = keyof typeof meanIntervalMs;
+export const faultKinds = Object.keys(meanIntervalMs) as readonly FaultKind[];
 
 /**
  * Faults of the fleet profile. They hit the machines that run units, or make the store unavailable
@@ -107,7 +107,7 @@ export type SimOptions = {
 };
 
 /** Returns how long a follower waits for its leader before it campaigns. */
-export function electionMsOf({ raft, tickMs }: SimOptions): number {
+export function electionTimeoutMs({ raft, tickMs }: SimOptions): number {
   return raft.electionTicks * tickMs;
 }
 
@@ -121,7 +121,7 @@ export function drawOptions(prng: Prng): SimOptions {
   // The cluster survives a damaged disk only if the other members are a majority and stay one.
   if (members < 3 || enabled.has('membership')) enabled.delete('damage');
   const everyMs = Object.fromEntries(
-    [...enabled].map((kind) => [kind, meanMs[kind] * (0.5 + prng.next())]),
+    [...enabled].map((kind) => [kind, meanIntervalMs[kind] * (0.5 + prng.next())]),
   );
   const hasFastTicks = chance(0.3);
   const options: SimOptions = {

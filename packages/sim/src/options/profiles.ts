@@ -1,7 +1,7 @@
 // Named sets of faults and workloads, for runs that focus on one area.
 import type { Prng } from '@corral/kit';
 import { defaultConfig } from '@corral/raft';
-import { faultKinds, meanMs } from './options.js';
+import { faultKinds, meanIntervalMs } from './options.js';
 import type { FaultKind, SimOptions } from './options.js';
 
 /** Adjusts the settings that a seed has chosen. `prng` is for random choices that only this profile makes. */
@@ -61,7 +61,7 @@ function withDefaultAppendSize(options: SimOptions): SimOptions {
 /** Enables only the given faults, and removes the spare machines. */
 function onlyFaults(...kinds: readonly FaultKind[]): (base: SimOptions) => SimOptions {
   const enabled = faultKinds.filter((kind) => kinds.includes(kind));
-  const everyMs = Object.fromEntries(enabled.map((kind) => [kind, meanMs[kind]]));
+  const everyMs = Object.fromEntries(enabled.map((kind) => [kind, meanIntervalMs[kind]]));
   return (base) => ({ ...base, spares: 0, everyMs });
 }
 

@@ -6,12 +6,12 @@ import { seededPrng, silentLogger } from '@corral/kit';
 import { DiskError, openMember } from '@corral/kv-raft/parts';
 import { damageKinds } from '../disk/disk-tree.js';
 import type { SimDisk } from '../disk/disk.js';
-import { Durable, checkTail } from '../judges/durable.js';
-import type { Tail } from '../judges/durable.js';
+import { DurabilityTracker, checkRecoveredTail } from '../judges/durable.js';
+import type { LogTail } from '../judges/durable.js';
 import { profile } from '../options/profiles.js';
-import { Loop } from '../time/loop.js';
+import { EventLoop } from '../time/loop.js';
 import { SimProcess } from '../time/process.js';
-import { World } from '../world/world.js';
+import { Simulation } from '../world/world.js';
 
 export type DiskCheckResult = {
   /** The number of disk operations or corruptions tested. */
@@ -23,7 +23,11 @@ export type DiskCheckResult = {
   violation: string | undefined;
 };
 
-type DiskCopy = { readonly disk: SimDisk; readonly tails: readonly Tail[]; readonly where: string };
+type DiskCopy = {
+  readonly disk: SimDisk;
+  readonly tails: readonly LogTail[];
+  readonly description: string;
+};
 
 const emptyResult = (): DiskCheckResult => ({
   points: 0,
@@ -35,7 +39,7 @@ const emptyResult = (): DiskCheckResult => ({
 const openTimeoutMs = 60_000;
 
 /** Creates a cluster with network faults, so that logs conflict and snapshots are transferred. */
-function createSimulation(seed: number): World {
+function createSimulation(seed: number): Simulation {
   const change = profile('network', {
     members: 3,
     tickMs: 20,
@@ -46,7 +50,7 @@ function createSimulation(seed: number): World {
     thinkMs: 50,
     watchers: 0,
   });
-  return new World({ seed, change });
+  return new Simulation({ seed, change });
 }
 
 /**
@@ -68,19 +72,19 @@ export async function checkCrashPoints(options: {
   machine.disk.onOperation = ({ kind, path }) => {
     // The member has acknowledged nothing before its log is open.
     if (machine.view === undefined) return;
-    const operationNumber = machine.disk.operations;
+    const operationNumber = machine.disk.operationCount;
     const description = `crashed at disk operation ${operationNumber} (${kind} ${path})`;
     const tails = machine.possibleTails;
     for (let i = 0; i < variants; i += 1) {
       copies.push({
         disk: machine.disk.copy(prng.fork(`${operationNumber} ${i}`)),
         tails,
-        where: description,
+        description,
       });
     }
     sim.loop.stop();
   };
-  sim.begin();
+  sim.start();
   while (sim.clients.operations.length < operations && result.violation === undefined) {
     await sim.loop.runUntil(sim.loop.now + 1_000);
     if (copies.length > 0) result.points += 1;
@@ -88,7 +92,7 @@ export async function checkCrashPoints(options: {
       copy.disk.crash();
       const errorCode = await recover(sim, result, copy);
       if (errorCode !== undefined)
-        result.violation ??= `${copy.where}: the member failed to start with ${errorCode}`;
+        result.violation ??= `${copy.description}: the member failed to start with ${errorCode}`;
     }
     onProgress(result.points);
   }
@@ -107,7 +111,7 @@ export async function checkCorruption(options: {
   const prng = seededPrng(seed).fork('corruption');
   const result = emptyResult();
   const corruptionsPerState = 100;
-  sim.begin();
+  sim.start();
   while (result.points < damages && result.violation === undefined) {
     await sim.loop.runUntil(sim.loop.now + 200 + 500 * prng.next());
     const tails = machine.possibleTails;
@@ -115,7 +119,7 @@ export async function checkCorruption(options: {
       const disk = machine.disk.copy(prng);
       const description = disk.damage(prng, damageKinds[i % damageKinds.length]);
       result.points += 1;
-      await recover(sim, result, { disk, tails, where: description });
+      await recover(sim, result, { disk, tails, description });
     }
     onProgress(result.points);
   }
@@ -127,12 +131,12 @@ export async function checkCorruption(options: {
  * Recovering any state other than one of `tails` is a violation.
  */
 async function recover(
-  sim: World,
+  sim: Simulation,
   result: DiskCheckResult,
-  { disk, tails, where: description }: DiskCopy,
+  { disk, tails, description }: DiskCopy,
 ): Promise<string | undefined> {
   result.recoveries += 1;
-  const loop = new Loop();
+  const loop = new EventLoop();
   const state = { rate: 1, offsetMs: 0 };
   const process = new SimProcess(loop, { number: 1, state, passMs: 0 });
   const opening = openMember(
@@ -157,8 +161,8 @@ async function recover(
   try {
     const { recovered } = await opening;
     const recoveredLog = { ...recovered, snapshot: recovered.snapshot?.meta };
-    checkTail(sim.verdicts, 'a2', recoveredLog, tails);
-    sim.judge.raft.wouldStart('a2', new Durable(), recoveredLog);
+    checkRecoveredTail(sim.verdicts, 'a2', recoveredLog, tails);
+    sim.checkers.raft.wouldStart('a2', new DurabilityTracker(), recoveredLog);
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     errorCode = error.code;

@@ -8,7 +8,7 @@ import type { ProfileName } from '../options/profiles.js';
 import { runSeed } from './run.js';
 import type { Failure } from './run.js';
 
-export type Order = {
+export type SeedBatch = {
   readonly from: number;
   readonly to: number;
   readonly profile: ProfileName;
@@ -56,12 +56,12 @@ export function addReports(a: Report, b: Report): Report {
   };
 }
 
-export async function runOrder({
+export async function runBatch({
   from,
   to,
   profile: name,
   world: settings,
-}: Order): Promise<Report> {
+}: SeedBatch): Promise<Report> {
   const cpuAtStart = process.cpuUsage();
   const change = profile(name, settings);
   let total = emptyReport;
@@ -86,14 +86,14 @@ export async function runOrder({
  * process exits unexpectedly.
  */
 export async function runSeeds(options: {
-  readonly order: Order;
+  readonly range: SeedBatch;
   readonly jobs: number;
-  readonly more: () => boolean;
+  readonly shouldContinue: () => boolean;
   readonly onReport: (report: Report) => void;
 }): Promise<void> {
-  const { order: range, jobs, more: shouldContinue, onReport } = options;
+  const { range, jobs, shouldContinue, onReport } = options;
   let next = range.from;
-  const takeBatch = (): Order | undefined => {
+  const takeBatch = (): SeedBatch | undefined => {
     if (next > range.to || !shouldContinue()) return undefined;
     const from = next;
     next = Math.min(range.to, from + batchSize - 1) + 1;
@@ -115,7 +115,7 @@ function forkWorker(): ChildProcess {
 
 function feedWorker(
   child: ChildProcess,
-  takeBatch: () => Order | undefined,
+  takeBatch: () => SeedBatch | undefined,
   onReport: (report: Report) => void,
 ): Promise<void> {
   return new Promise((resolve, reject) => {

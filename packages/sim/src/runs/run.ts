@@ -2,8 +2,8 @@
 // preceded it.
 import { Violation } from '@corral/raft/testing';
 import type { SimOptions } from '../options/options.js';
-import { World } from '../world/world.js';
-import type { WorldOptions } from '../world/world.js';
+import { Simulation } from '../world/world.js';
+import type { SimulationOptions } from '../world/world.js';
 
 export type Failure = {
   readonly seed: number;
@@ -32,14 +32,14 @@ export type Outcome = {
 
 export type RunOptions = {
   /** Adjusts the settings that the seed has chosen. */
-  readonly change?: WorldOptions['change'];
+  readonly change?: SimulationOptions['change'];
   /** Called for each line of the event log. */
   readonly onStory?: ((line: string) => void) | undefined;
 };
 
 const recentEventsMax = 40;
 /** The invariant under which bugs in the simulator itself are reported. */
-export const ownRule = 'the simulation itself works';
+export const simulatorInvariant = 'the simulation itself works';
 
 export async function runSeed(seed: number, options: RunOptions = {}): Promise<Outcome> {
   const recentEvents: string[] = [];
@@ -49,7 +49,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<O
     recentEvents.push(line);
     if (recentEvents.length > recentEventsMax) recentEvents.shift();
   };
-  const sim = new World({ seed, change: options.change, onStory: onLog });
+  const sim = new Simulation({ seed, change: options.change, onLog });
   let failure: Failure | undefined;
   // An unhandled rejection would terminate a real process.
   const onRejection = (error: unknown): void => {
@@ -64,7 +64,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<O
     const [invariant, message] =
       error instanceof Violation
         ? [error.invariant, error.message]
-        : [ownRule, error instanceof Error ? String(error.stack) : String(error)];
+        : [simulatorInvariant, error instanceof Error ? String(error.stack) : String(error)];
     failure = { seed, invariant, message, at: sim.loop.now, story: recentEvents };
   } finally {
     process.off('unhandledRejection', onRejection);

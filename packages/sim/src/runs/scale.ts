@@ -1,9 +1,9 @@
 // Measures the load that fleet workers put on a cluster. It runs more copies of the real fleetd
 // than one host could, on virtual time. The only fault is the death of the leader near the end.
 import { defaultConfig } from '@corral/raft';
-import type { Answered } from '../fleet/exchange.js';
+import type { ResponseRecord } from '../fleet/exchange.js';
 import type { FleetOptions, SimOptions } from '../options/options.js';
-import { World } from '../world/world.js';
+import { Simulation } from '../world/world.js';
 
 export type ScaleOptions = {
   readonly workers: number;
@@ -31,7 +31,7 @@ export type ScaleReport = ScaleOptions & {
   readonly failover: Load;
 };
 
-type TimedResponse = Answered & { readonly second: number };
+type TimedResponse = ResponseRecord & { readonly second: number };
 
 const [steadyStateAtS, killedAtS, endS] = [20, 50, 60];
 const restartMs = 5_000;
@@ -39,7 +39,7 @@ const restartMs = 5_000;
 /** Rejects with a `Violation` if an invariant is violated, or if units do not run where they should. */
 export async function measureScale({ workers, members, seed }: ScaleOptions): Promise<ScaleReport> {
   const responses: TimedResponse[] = [];
-  const sim = new World({
+  const sim = new Simulation({
     seed,
     change: (drawn) => ({
       ...drawn,
@@ -47,12 +47,13 @@ export async function measureScale({ workers, members, seed }: ScaleOptions): Pr
       members,
       fleet: defaultFleetOptions(workers),
     }),
-    onAnswer: (time, response) => responses.push({ ...response, second: Math.floor(time / 1_000) }),
+    onResponse: (time, response) =>
+      responses.push({ ...response, second: Math.floor(time / 1_000) }),
   });
-  sim.later(killedAtS * 1_000, () => {
+  sim.schedule(killedAtS * 1_000, () => {
     const { leader } = sim;
     leader?.kill('process');
-    sim.later(restartMs, () => leader?.start());
+    sim.schedule(restartMs, () => leader?.start());
   });
   await sim.run();
   return {

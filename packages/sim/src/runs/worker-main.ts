@@ -1,10 +1,10 @@
 // A worker process of the pool. It receives batches of seeds from its parent, runs them, and
 // replies with a report.
-import { runOrder } from './pool.js';
-import type { Order } from './pool.js';
+import { runBatch } from './pool.js';
+import type { SeedBatch } from './pool.js';
 
-process.on('message', (batch: Order) => {
-  void runOrder(batch).then((report) => process.send?.(report));
+process.on('message', (batch: SeedBatch) => {
+  void runBatch(batch).then((report) => process.send?.(report));
 });
 // Exit when the parent is gone.
 process.on('disconnect', () => process.exit(0));

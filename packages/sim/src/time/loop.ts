@@ -11,10 +11,10 @@ export type EventKind = 'timer' | 'input' | 'deferred';
  * The process that an event belongs to. A dead process gets no events, and a paused one gets them
  * when it resumes.
  */
-export type Owner = { admits(event: SimEvent): boolean; readonly number: number };
+export type EventOwner = { accepts(event: SimEvent): boolean; readonly number: number };
 
 export type SimEvent = TimedEvent & {
-  readonly owner: Owner | undefined;
+  readonly owner: EventOwner | undefined;
   readonly kind: EventKind;
   /** Undefined once the event is canceled. */
   run: (() => void) | undefined;
@@ -22,7 +22,7 @@ export type SimEvent = TimedEvent & {
 
 const resolvedPromise = Promise.resolve();
 
-export class Loop {
+export class EventLoop {
   /** Virtual milliseconds since the start of the run. */
   now = 0;
   /** A hash of all events so far, in order. */
@@ -33,20 +33,25 @@ export class Loop {
   readonly #heap = new EventHeap<SimEvent>();
   #stopped = false;
 
-  at(time: number, run: () => void, owner?: Owner, kind: EventKind = 'input'): SimEvent {
+  scheduleAt(
+    time: number,
+    run: () => void,
+    owner?: EventOwner,
+    kind: EventKind = 'input',
+  ): SimEvent {
     const event: SimEvent = { at: Math.max(time, this.now), order: 0, owner, kind, run };
     this.#heap.add(event);
     return event;
   }
 
   /** Reschedules an event that a paused process held back, to run now. */
-  again(event: SimEvent): void {
+  requeue(event: SimEvent): void {
     event.at = this.now;
     this.#heap.add(event);
   }
 
   /** Mixes a value into `trace`, so that two runs of the same seed can be compared. */
-  note(value: number): void {
+  addToTrace(value: number): void {
     this.trace = mixHash(this.trace, value);
   }
 
@@ -91,7 +96,7 @@ export class Loop {
     for (;;) {
       const event = this.#heap.takeUntil(time);
       if (event === undefined) return undefined;
-      if (event.run === undefined || event.owner?.admits(event) === false) continue;
+      if (event.run === undefined || event.owner?.accepts(event) === false) continue;
       this.now = event.at;
       this.events += 1;
       this.trace = mixHash(this.trace, event.at * 1000 + (event.owner?.number ?? 0));

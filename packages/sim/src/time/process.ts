@@ -1,7 +1,7 @@
 // A simulated process with its own clock and event loop, which can be paused, resumed and killed.
 import { everyUsingTimer, sleepUsingTimer } from '@corral/kit';
 import type { Clock, Prng, Timer } from '@corral/kit';
-import type { EventKind, Loop, Owner, SimEvent } from './loop.js';
+import type { EventKind, EventLoop, EventOwner, SimEvent } from './loop.js';
 
 /** The state of a machine's clock. */
 export type ClockState = {
@@ -12,7 +12,7 @@ export type ClockState = {
 };
 
 /** Returns a clock with a random rate that differs from true time by at most `spread`. */
-export function drawClock(prng: Prng, spread: number): ClockState {
+export function randomClock(prng: Prng, spread: number): ClockState {
   return { rate: 1 + spread * (2 * prng.next() - 1), offsetMs: 0 };
 }
 
@@ -22,11 +22,11 @@ export const epoch = 1_600_000_000_000;
 const timerMsMin = 1;
 const resumeOrder: readonly EventKind[] = ['timer', 'input', 'deferred'];
 
-export class SimProcess implements Owner, Clock {
+export class SimProcess implements EventOwner, Clock {
   readonly number: number;
   /** The response bytes sent to clients in the current event-loop iteration. */
-  answeredBytes = 0;
-  readonly #loop: Loop;
+  responseBytes = 0;
+  readonly #loop: EventLoop;
   readonly #state: ClockState;
   readonly #passMs: number;
   #alive = true;
@@ -37,7 +37,7 @@ export class SimProcess implements Owner, Clock {
    * `passMs` is the duration of one event-loop iteration. Input that arrives within that time is
    * handled in the same iteration.
    */
-  constructor(loop: Loop, options: { number: number; state: ClockState; passMs: number }) {
+  constructor(loop: EventLoop, options: { number: number; state: ClockState; passMs: number }) {
     this.#loop = loop;
     this.number = options.number;
     this.#state = options.state;
@@ -52,7 +52,7 @@ export class SimProcess implements Owner, Clock {
     return this.#heldEvents !== undefined;
   }
 
-  admits(event: SimEvent): boolean {
+  accepts(event: SimEvent): boolean {
     if (!this.#alive) return false;
     if (this.#heldEvents === undefined) return true;
     this.#heldEvents.push(event);
@@ -61,7 +61,7 @@ export class SimProcess implements Owner, Clock {
 
   /** Schedules an event for this process after `delayMs` of virtual time. */
   after(delayMs: number, run: () => void, kind: EventKind = 'input'): SimEvent {
-    return this.#loop.at(this.#loop.now + delayMs, run, this, kind);
+    return this.#loop.scheduleAt(this.#loop.now + delayMs, run, this, kind);
   }
 
   /** Like `setImmediate`, runs `run` after all pending input. */
@@ -93,7 +93,7 @@ export class SimProcess implements Owner, Clock {
     const held = this.#heldEvents ?? [];
     this.#heldEvents = undefined;
     for (const kind of resumeOrder) {
-      for (const event of held) if (event.kind === kind) this.#loop.again(event);
+      for (const event of held) if (event.kind === kind) this.#loop.requeue(event);
     }
   }
 

@@ -1,19 +1,19 @@
 // Makes a v3 API call as a client would, sending JSON over the simulated network.
 import { readJson, writeJson } from '@corral/etcd3';
 import type { Rpc, Sparse } from '@corral/etcd3';
-import { reach } from '../clients/reach.js';
-import type { Unanswered } from '../clients/reach.js';
-import type { Cluster, Machine } from '../machine/machine.js';
+import { roundTrip } from '../clients/reach.js';
+import type { NoResponse } from '../clients/reach.js';
+import type { SimContext, Machine } from '../machine/machine.js';
 import { request } from '../network/http.js';
 
 export type CallResult<Response> =
   | { readonly kind: 'ok'; readonly response: Response }
   /** The server responded with this error message. */
   | { readonly kind: 'refused'; readonly message: string }
-  | { readonly kind: Unanswered };
+  | { readonly kind: NoResponse };
 
-export function call<Request extends object, Response extends object>(
-  sim: Cluster,
+export function callV3<Request extends object, Response extends object>(
+  sim: SimContext,
   machine: Machine | undefined,
   rpc: Rpc<Request, Response>,
   message: Sparse<Request>,
@@ -21,7 +21,7 @@ export function call<Request extends object, Response extends object>(
   const url = rpc.gatewayPaths[0] ?? '';
   const body = writeJson(rpc.request, message);
   return new Promise((resolve) => {
-    reach<CallResult<Response>>(
+    roundTrip<CallResult<Response>>(
       sim,
       machine,
       ({ app, process }, respond) => {

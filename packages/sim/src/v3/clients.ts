@@ -2,21 +2,21 @@
 // verifies every response.
 import type { Prng } from '@corral/kit';
 import { rpcs } from '@corral/etcd3';
-import type { AnyRequest, V3Judge } from '../judges/v3-judge.js';
-import type { Cluster } from '../machine/machine.js';
-import { call } from './call.js';
+import type { AnyRequest, V3Checker } from '../judges/v3-judge.js';
+import type { SimContext } from '../machine/machine.js';
+import { callV3 } from './call.js';
 
 /** The range of keys that these clients use. It excludes the keys of the lease holders. */
-export const clientKeys = { key: 'k', rangeEnd: 'l' };
+export const clientKeyRange = { key: 'k', rangeEnd: 'l' };
 
 export class V3Clients {
-  readonly #sim: Cluster;
-  readonly #checker: V3Judge;
+  readonly #sim: SimContext;
+  readonly #checker: V3Checker;
   #valueCount = 0;
   #pending = 0;
   #stopped = false;
 
-  constructor(sim: Cluster, checker: V3Judge) {
+  constructor(sim: SimContext, checker: V3Checker) {
     this.#sim = sim;
     this.#checker = checker;
   }
@@ -40,7 +40,7 @@ export class V3Clients {
     const { machines, options } = this.#sim;
     let machineIndex = prng.below(machines.length);
     while (!this.#stopped) {
-      await this.#sim.pause(options.thinkMs * 2 * prng.next());
+      await this.#sim.sleep(options.thinkMs * 2 * prng.next());
       if (prng.next() < 0.2) machineIndex = prng.below(machines.length);
       const succeeded = await this.#send(`v3 client ${clientNumber}`, machineIndex, prng);
       if (!succeeded) machineIndex = (machineIndex + 1) % machines.length;
@@ -52,20 +52,20 @@ export class V3Clients {
     if (prng.next() < 0.03) {
       // Do not compact the newest revisions, which other clients are still reading.
       const revision = this.#checker.revision - 20;
-      await call(this.#sim, machine, rpcs.compact, { revision });
+      await callV3(this.#sim, machine, rpcs.compact, { revision });
       return true;
     }
     const [name, partialRequest] = this.#chooseRequest(prng);
     const rpc = rpcs[name] as unknown as typeof rpcs.range;
     const request = rpc.request.decode(rpc.request.encode(partialRequest));
-    const { floor: observedRevision } = this.#checker;
+    const { observedRevision } = this.#checker;
     this.#pending += 1;
-    const result = await call(this.#sim, machine, rpc, request);
+    const result = await callV3(this.#sim, machine, rpc, request);
     this.#pending -= 1;
     this.#sim.verdicts.count(`v3 calls ${result.kind}`);
     if (result.kind !== 'ok') return false;
     const checkedRequest = [name, request] as unknown as AnyRequest;
-    this.#checker.answered(clientName, observedRevision, checkedRequest, result.response);
+    this.#checker.checkResponse(clientName, observedRevision, checkedRequest, result.response);
     return true;
   }
 
@@ -76,8 +76,8 @@ export class V3Clients {
     this.#valueCount += 1;
     const value = `v${this.#valueCount}`;
     const roll = prng.next();
-    const read = { requestRange: { ...clientKeys, limit: 3 } };
-    if (roll < 0.2) return ['range', { ...clientKeys, serializable: prng.next() < 0.3 }];
+    const read = { requestRange: { ...clientKeyRange, limit: 3 } };
+    if (roll < 0.2) return ['range', { ...clientKeyRange, serializable: prng.next() < 0.3 }];
     if (roll < 0.3) return ['range', { key, limit: 1 }];
     if (roll < 0.5) return ['put', { key, value, prevKv: prng.next() < 0.5 }];
     if (roll < 0.6) return ['deleteRange', { key, prevKv: true }];

@@ -4,9 +4,9 @@
 import { rpcs } from '@corral/etcd3';
 import type { Rpc, Sparse } from '@corral/etcd3';
 import type { Prng } from '@corral/kit';
-import { largeKeys } from '../judges/v3-judge.js';
-import type { Cluster } from '../machine/machine.js';
-import { call } from './call.js';
+import { largeKeyRange } from '../judges/v3-judge.js';
+import type { SimContext } from '../machine/machine.js';
+import { callV3 } from './call.js';
 
 const transactionPrefixes = ['a', 'b', 'c'];
 /** The mean time between two rounds. */
@@ -16,14 +16,14 @@ const leaseSeconds = 3;
 /** The lease field of a put request. */
 type LeaseField = { readonly lease?: bigint };
 
-export class LargeUser {
-  readonly #sim: Cluster;
+export class LargeV3Client {
+  readonly #sim: SimContext;
   readonly #prng: Prng;
   readonly #keysPerTransaction: number;
   #pending = 0;
   #stopped = false;
 
-  constructor(sim: Cluster, keyCount: number) {
+  constructor(sim: SimContext, keyCount: number) {
     this.#sim = sim;
     this.#prng = sim.prng.fork('large user');
     this.#keysPerTransaction = Math.ceil(keyCount / transactionPrefixes.length);
@@ -31,7 +31,7 @@ export class LargeUser {
 
   async start(): Promise<void> {
     for (let round = 1; !this.#stopped; round += 1) {
-      await this.#sim.pause(2 * pauseMs * this.#prng.next());
+      await this.#sim.sleep(2 * pauseMs * this.#prng.next());
       const leaseField = await this.#grantLease();
       for (const prefix of transactionPrefixes) await this.#write(prefix, `${round}`, leaseField);
       await Promise.all([this.#list(), this.#list(), this.#removeKeys(leaseField)]);
@@ -62,15 +62,17 @@ export class LargeUser {
 
   async #write(prefix: string, value: string, leaseField: LeaseField): Promise<void> {
     const success = Array.from({ length: this.#keysPerTransaction }, (_, i) => ({
-      requestPut: { key: `${largeKeys.key}${prefix}${i}`, value, ...leaseField },
+      requestPut: { key: `${largeKeyRange.key}${prefix}${i}`, value, ...leaseField },
     }));
     await this.#send(rpcs.txn, { success });
   }
 
   async #list(): Promise<void> {
-    const { kvs = [] } = (await this.#send(rpcs.range, largeKeys)) ?? {};
+    const { kvs = [] } = (await this.#send(rpcs.range, largeKeyRange)) ?? {};
     for (const prefix of transactionPrefixes) {
-      const transactionKeys = kvs.filter(({ key }) => key.startsWith(`${largeKeys.key}${prefix}`));
+      const transactionKeys = kvs.filter(({ key }) =>
+        key.startsWith(`${largeKeyRange.key}${prefix}`),
+      );
       const values = new Set(transactionKeys.map(({ value }) => value));
       const isAtomic =
         transactionKeys.length === 0 ||
@@ -83,7 +85,7 @@ export class LargeUser {
   }
 
   async #delete(): Promise<void> {
-    const { deleted = 0 } = (await this.#send(rpcs.deleteRange, largeKeys)) ?? {};
+    const { deleted = 0 } = (await this.#send(rpcs.deleteRange, largeKeyRange)) ?? {};
     this.#expectAtomic(deleted % this.#keysPerTransaction === 0, `${deleted} keys were deleted`);
   }
 
@@ -101,7 +103,7 @@ export class LargeUser {
     const { machines, verdicts } = this.#sim;
     const machine = machines[this.#prng.below(machines.length)];
     this.#pending += 1;
-    const result = await call(this.#sim, machine, rpc, message);
+    const result = await callV3(this.#sim, machine, rpc, message);
     this.#pending -= 1;
     verdicts.count(`large v3 calls ${result.kind}`);
     return result.kind === 'ok' ? result.response : undefined;

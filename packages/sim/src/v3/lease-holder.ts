@@ -2,20 +2,20 @@
 // expire. The key must not be deleted before that, or much later.
 import { rpcs } from '@corral/etcd3';
 import type { Prng } from '@corral/kit';
-import type { Cluster } from '../machine/machine.js';
-import { electionMsOf } from '../options/options.js';
-import { call } from './call.js';
+import type { SimContext } from '../machine/machine.js';
+import { electionTimeoutMs } from '../options/options.js';
+import { callV3 } from './call.js';
 
 type HeldLease = {
   readonly ttlMs: number;
   /** The time at which the last successful renewal was sent. */
   renewedAt: number;
   /** The time at which the last renewal attempt finished. Infinity while the client is still renewing. */
-  leftAt: number;
+  abandonedAt: number;
 };
 
 export class LeaseHolder {
-  readonly #sim: Cluster;
+  readonly #sim: SimContext;
   readonly #prng: Prng;
   readonly #name: string;
   /** This client's leases, by key. */
@@ -23,7 +23,7 @@ export class LeaseHolder {
   #keyCount = 0;
   #stopped = false;
 
-  constructor(sim: Cluster, number: number) {
+  constructor(sim: SimContext, number: number) {
     this.#sim = sim;
     this.#name = `holder${number}`;
     this.#prng = sim.prng.fork(this.#name);
@@ -31,7 +31,7 @@ export class LeaseHolder {
 
   async start(): Promise<void> {
     while (!this.#stopped) {
-      await this.#sim.pause(500 * this.#prng.next());
+      await this.#sim.sleep(500 * this.#prng.next());
       await this.#holdLease();
     }
   }
@@ -41,7 +41,7 @@ export class LeaseHolder {
   }
 
   /** If `key` belongs to one of this client's leases, checks that it was deleted neither too early nor too late. */
-  lost(key: string): void {
+  onKeyDeleted(key: string): void {
     const lease = this.#leases.get(key);
     if (lease === undefined) return;
     const { loop, options, verdicts } = this.#sim;
@@ -53,7 +53,8 @@ export class LeaseHolder {
     });
     const isFaultFree = Object.keys(options.everyMs).length === 0;
     const latest =
-      lease.leftAt + (2 * lease.ttlMs + electionMsOf(options)) / (1 - options.clockSpread);
+      lease.abandonedAt +
+      (2 * lease.ttlMs + electionTimeoutMs(options)) / (1 - options.clockSpread);
     verdicts.expect(!isFaultFree || loop.now <= latest, 'v3 leases end in time', () => {
       return `${key} expired at ${loop.now} ms; the latest allowed time is ${latest} ms`;
     });
@@ -63,22 +64,22 @@ export class LeaseHolder {
     const { loop, machines } = this.#sim;
     const randomMachine = () => machines[this.#prng.below(machines.length)];
     const requestedAt = loop.now;
-    const granted = await call(this.#sim, randomMachine(), rpcs.leaseGrant, {
+    const granted = await callV3(this.#sim, randomMachine(), rpcs.leaseGrant, {
       ttl: 1 + this.#prng.below(2),
     });
     if (granted.kind !== 'ok') return;
     const { id, ttl } = granted.response;
     this.#keyCount += 1;
     const key = `${this.#name}/${this.#keyCount}`;
-    const lease: HeldLease = { ttlMs: 1000 * ttl, renewedAt: requestedAt, leftAt: Infinity };
+    const lease: HeldLease = { ttlMs: 1000 * ttl, renewedAt: requestedAt, abandonedAt: Infinity };
     this.#leases.set(key, lease);
-    await call(this.#sim, randomMachine(), rpcs.put, { key, value: key, lease: id });
+    await callV3(this.#sim, randomMachine(), rpcs.put, { key, value: key, lease: id });
     for (let remaining = this.#prng.below(5); remaining > 0 && !this.#stopped; remaining -= 1) {
-      await this.#sim.pause(lease.ttlMs * 0.5 * this.#prng.next());
+      await this.#sim.sleep(lease.ttlMs * 0.5 * this.#prng.next());
       const renewedAt = loop.now;
-      const renewal = await call(this.#sim, randomMachine(), rpcs.leaseKeepAlive, { id });
+      const renewal = await callV3(this.#sim, randomMachine(), rpcs.leaseKeepAlive, { id });
       if (renewal.kind === 'ok' && renewal.response.ttl > 0) lease.renewedAt = renewedAt;
     }
-    lease.leftAt = loop.now;
+    lease.abandonedAt = loop.now;
   }
 }

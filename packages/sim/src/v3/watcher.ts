@@ -3,20 +3,20 @@
 import { readJson, rpcs, writeJson } from '@corral/etcd3';
 import type { Prng } from '@corral/kit';
 import type { KeyValue } from '@corral/mvcc';
-import { listen } from '../clients/listen.js';
-import type { V3Judge } from '../judges/v3-judge.js';
-import type { Cluster } from '../machine/machine.js';
-import { clientKeys } from './clients.js';
+import { streamForever } from '../clients/listen.js';
+import type { V3Checker } from '../judges/v3-judge.js';
+import type { SimContext } from '../machine/machine.js';
+import { clientKeyRange } from './clients.js';
 
 export class V3Watcher {
-  readonly #sim: Cluster;
-  readonly #checker: V3Judge;
+  readonly #sim: SimContext;
+  readonly #checker: V3Checker;
   readonly #prng: Prng;
   readonly #name: string;
   /** The first revision that this watcher has not received. */
   #nextRevision = 1;
 
-  constructor(sim: Cluster, checker: V3Judge, number: number) {
+  constructor(sim: SimContext, checker: V3Checker, number: number) {
     this.#sim = sim;
     this.#checker = checker;
     this.#name = `v3 watcher ${number}`;
@@ -24,7 +24,7 @@ export class V3Watcher {
   }
 
   /** The revision of the next change that this watcher has yet to receive, or undefined if it is up to date. */
-  get missing(): number | undefined {
+  get missingRevision(): number | undefined {
     for (let revision = this.#nextRevision; revision <= this.#checker.revision; revision += 1) {
       if (this.#expectedChanges(revision).length > 0) return revision;
     }
@@ -32,9 +32,9 @@ export class V3Watcher {
   }
 
   start(): void {
-    listen(this.#sim, this.#prng, {
-      ask: () => {
-        const createRequest = { ...clientKeys, startRevision: this.#nextRevision };
+    streamForever(this.#sim, this.#prng, {
+      buildRequest: () => {
+        const createRequest = { ...clientKeyRange, startRevision: this.#nextRevision };
         const body = writeJson(rpcs.watch.request, { createRequest });
         return { method: 'POST', url: '/v3/watch', body };
       },
@@ -65,9 +65,9 @@ export class V3Watcher {
     const lastRevision = events.at(-1)?.kv?.modRevision ?? 0;
     const expected: string[] = [];
     for (
-      let revision = this.missing;
+      let revision = this.missingRevision;
       revision !== undefined && revision <= lastRevision;
-      revision = this.missing
+      revision = this.missingRevision
     ) {
       for (const kv of this.#expectedChanges(revision)) expected.push(describeChange(kv));
       this.#nextRevision = revision + 1;
@@ -79,9 +79,9 @@ export class V3Watcher {
   }
 
   #expectedChanges(revision: number) {
-    const { key: rangeStart, rangeEnd } = clientKeys;
+    const { key: rangeStart, rangeEnd } = clientKeyRange;
     return this.#checker
-      .changesOf(revision)
+      .getChanges(revision)
       .filter(({ key }) => key >= rangeStart && key < rangeEnd);
   }
 }

@@ -1,29 +1,29 @@
 // Verifies check-quorum from the outside. A leader that does not hear from a majority must step
 // down, or its clients would wait forever (Raft thesis, section 6.2).
-import type { Cluster, Machine } from '../machine/machine.js';
-import { electionMsOf } from '../options/options.js';
+import type { SimContext, Machine } from '../machine/machine.js';
+import { electionTimeoutMs } from '../options/options.js';
 
-export class LonelyLeaders {
-  readonly #sim: Cluster;
+export class LeaderQuorumChecker {
+  readonly #sim: SimContext;
   /** For each leader that has lost contact with a majority, the time at which that was first noticed. */
   readonly #isolatedSince = new Map<Machine, number>();
   #lastCheckAt = 0;
 
-  constructor(sim: Cluster) {
+  constructor(sim: SimContext) {
     this.#sim = sim;
   }
 
   /** Checks all current leaders. Called periodically. */
-  look(): void {
+  check(): void {
     const { machines, loop, options, verdicts } = this.#sim;
-    const timeoutMs = electionMsOf(options);
+    const timeoutMs = electionTimeoutMs(options);
     // The window reaches back to the previous check, so a leader that heard from a majority between
     // two checks does not count as isolated.
     const windowStart = Math.min(loop.now - timeoutMs, this.#lastCheckAt);
     this.#lastCheckAt = loop.now;
     for (const machine of machines) {
       // Skip a stopping leader, which transfers leadership and no longer receives messages.
-      if (!machine.leads || machine.stopping || this.#hearsMajority(machine, windowStart)) {
+      if (!machine.isLeader || machine.stopping || this.#hearsMajority(machine, windowStart)) {
         this.#isolatedSince.delete(machine);
         continue;
       }
@@ -42,10 +42,7 @@ export class LonelyLeaders {
     }
   }
 
-  #hearsMajority(
-    { core, role: memberSpec, heardAt: lastHeardAt }: Machine,
-    since: number,
-  ): boolean {
+  #hearsMajority({ core, memberSpec, lastHeardAt }: Machine, since: number): boolean {
     const voters = [...(core?.voters ?? [])];
     const recentVoters = voters.filter(
       (id) => id === memberSpec?.id || (lastHeardAt.get(id) ?? -1) >= since,

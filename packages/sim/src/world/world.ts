@@ -8,36 +8,36 @@ import type { Prng } from '@corral/kit';
 import { DiskError, peerSilenceTimeoutMs } from '@corral/kv-raft/parts';
 import { RaftChecker, CheckResults, Violation } from '@corral/raft/testing';
 import { Clients } from '../clients/clients.js';
-import { LargeDirectory } from '../clients/large-directory.js';
-import { Leases } from '../clients/leases.js';
+import { LargeDirectoryClient } from '../clients/large-directory.js';
+import { TtlClient } from '../clients/leases.js';
 import { Watcher } from '../clients/watcher.js';
 import { Nemesis } from '../faults/nemesis.js';
 import { Operator } from '../faults/operator.js';
-import type { Answered } from '../fleet/exchange.js';
-import { FleetCluster } from '../fleet/fleet.js';
-import { ClientJudge } from '../judges/client-judge.js';
-import { StoreJudge } from '../judges/store-judge.js';
-import { TurnJudge } from '../judges/turn-judge.js';
+import type { ResponseRecord } from '../fleet/exchange.js';
+import { FleetWorkload } from '../fleet/fleet.js';
+import { ClientChecker } from '../judges/client-judge.js';
+import { StoreChecker } from '../judges/store-judge.js';
+import { EventLoopChecker } from '../judges/turn-judge.js';
 import { Machine } from '../machine/machine.js';
-import type { Supervisor } from '../machine/machine.js';
+import type { MachineSupervisor } from '../machine/machine.js';
 import { Network } from '../network/network.js';
-import { drawOptions, electionMsOf } from '../options/options.js';
+import { drawOptions, electionTimeoutMs } from '../options/options.js';
 import type { SimOptions } from '../options/options.js';
-import { Loop } from '../time/loop.js';
+import { EventLoop } from '../time/loop.js';
 import type { SimEvent } from '../time/loop.js';
 import { SimProcess, epoch } from '../time/process.js';
 import type { ClockState } from '../time/process.js';
-import { V3Cluster } from '../v3/v3.js';
-import { LonelyLeaders } from './lonely-leaders.js';
+import { V3Workload } from '../v3/v3.js';
+import { LeaderQuorumChecker } from './lonely-leaders.js';
 
-export type WorldOptions = {
+export type SimulationOptions = {
   readonly seed: number;
   /** Adjusts the settings that the seed has chosen. */
   readonly change?: ((base: SimOptions, prng: Prng) => SimOptions) | undefined;
   /** Called for each line of the event log. */
-  readonly onStory?: ((time: number, text: string) => void) | undefined;
+  readonly onLog?: ((time: number, text: string) => void) | undefined;
   /** Called for each response that a member sends to a client on another machine. */
-  readonly onAnswer?: (time: number, response: Answered) => void;
+  readonly onResponse?: (time: number, response: ResponseRecord) => void;
 };
 
 /** An optional workload on the simulated cluster, with its own clients and invariants. */
@@ -48,7 +48,7 @@ interface Workload {
   /** Stops the workload's clients from sending new requests. */
   stop?(): void;
   /** Describes what has not yet recovered after the faults, or returns undefined if everything has. */
-  unsettled(): string | undefined;
+  findRecoveryProblem(): string | undefined;
   /** Runs the final checks, once everything has recovered. */
   check?(): void;
 }
@@ -58,33 +58,33 @@ const removedGraceMs = 1_000;
 const restartMs = 300;
 const maintenanceIntervalMs = 500;
 
-export class World implements Supervisor {
-  readonly loop = new Loop();
+export class Simulation implements MachineSupervisor {
+  readonly loop = new EventLoop();
   readonly prng: Prng;
   readonly options: SimOptions;
-  readonly verdicts = new CheckResults((text) => this.tell(text));
-  readonly judge: {
+  readonly verdicts = new CheckResults((text) => this.log(text));
+  readonly checkers: {
     readonly raft: RaftChecker;
-    readonly store: StoreJudge;
-    readonly clients: ClientJudge;
+    readonly store: StoreChecker;
+    readonly clients: ClientChecker;
   };
   readonly network: Network;
   readonly machines: readonly Machine[];
   readonly clients: Clients;
   readonly watchers: readonly Watcher[];
-  readonly leases: Leases;
+  readonly ttlClient: TtlClient;
   readonly operator: Operator;
   readonly nemesis: Nemesis;
-  readonly v3: V3Cluster | undefined;
+  readonly v3: V3Workload | undefined;
   readonly #workloads: readonly Workload[];
-  readonly #onLog: WorldOptions['onStory'];
-  readonly #onResponse: WorldOptions['onAnswer'];
-  readonly #leaderQuorumChecker: LonelyLeaders;
-  #eventLoopChecker: TurnJudge | undefined;
+  readonly #onLog: SimulationOptions['onLog'];
+  readonly #onResponse: SimulationOptions['onResponse'];
+  readonly #leaderQuorumChecker: LeaderQuorumChecker;
+  #eventLoopChecker: EventLoopChecker | undefined;
   #lastId = 0;
   #clockOffsetMaxMs = 0;
 
-  constructor({ seed, change, onStory: onLog, onAnswer: onResponse }: WorldOptions) {
+  constructor({ seed, change, onLog, onResponse }: SimulationOptions) {
     this.prng = seededPrng(seed);
     const seedOptions = drawOptions(this.prng.fork('options'));
     this.options = change?.(seedOptions, this.prng.fork('profile')) ?? seedOptions;
@@ -94,54 +94,54 @@ export class World implements Supervisor {
     this.network = new Network(this.loop, {
       prng: this.prng.fork('network'),
       times,
-      silenceMs: peerSilenceTimeoutMs(this.options.failover, electionMsOf(this.options)),
-      noticeMs: electionMsOf(this.options),
+      silenceMs: peerSilenceTimeoutMs(this.options.failover, electionTimeoutMs(this.options)),
+      noticeMs: electionTimeoutMs(this.options),
     });
-    const store = new StoreJudge(this.verdicts, () => {
+    const store = new StoreChecker(this.verdicts, () => {
       return epoch + this.loop.now + this.#clockOffsetMaxMs;
     });
-    this.judge = {
+    this.checkers = {
       raft: new RaftChecker(this.verdicts),
       store,
-      clients: new ClientJudge(store, this.verdicts),
+      clients: new ClientChecker(store, this.verdicts),
     };
     this.machines = Array.from(
       { length: members + spares },
       (_, i) => new Machine(this, `n${i + 1}`),
     );
-    this.clients = new Clients(this, this.judge.clients);
+    this.clients = new Clients(this, this.checkers.clients);
     this.watchers = Array.from({ length: watchers }, (_, i) => new Watcher(this, store, i + 1));
-    this.leases = new Leases(this);
-    this.operator = new Operator(this, this.judge.raft);
+    this.ttlClient = new TtlClient(this);
+    this.operator = new Operator(this, this.checkers.raft);
     this.nemesis = new Nemesis(this);
-    this.v3 = this.options.v3 === true ? new V3Cluster(this) : undefined;
+    this.v3 = this.options.v3 === true ? new V3Workload(this) : undefined;
     this.#workloads = [
-      ...(fleet === undefined ? [] : [new FleetCluster(this, this.nemesis, fleet)]),
+      ...(fleet === undefined ? [] : [new FleetWorkload(this, this.nemesis, fleet)]),
       ...(this.v3 === undefined ? [] : [this.v3]),
-      ...((this.options.largeKeys ?? 0) > 0 ? [new LargeDirectory(this)] : []),
+      ...((this.options.largeKeys ?? 0) > 0 ? [new LargeDirectoryClient(this)] : []),
     ];
-    this.#leaderQuorumChecker = new LonelyLeaders(this);
+    this.#leaderQuorumChecker = new LeaderQuorumChecker(this);
     this.loop.afterEvent = (event) => this.#afterEvent(event);
   }
 
   /** Runs both phases. Rejects with a `Violation` if an invariant is violated. */
   async run(): Promise<void> {
-    using eventLoopChecker = new TurnJudge(this.verdicts);
+    using eventLoopChecker = new EventLoopChecker(this.verdicts);
     this.#eventLoopChecker = eventLoopChecker;
-    this.begin();
+    this.start();
     await this.loop.runUntil(this.options.faultyMs);
-    this.tell('all faults are healed');
+    this.log('all faults are healed');
     this.nemesis.heal();
     for (const workload of this.#workloads) workload.heal?.();
     await this.#expectRecovery();
   }
 
   /** Starts the members, clients and faults. The caller must run the event loop. */
-  begin(): void {
+  start(): void {
     this.operator.boot();
     this.clients.start();
     for (const watcher of this.watchers) watcher.start();
-    if (this.options.leaseMs > 0) this.leases.start();
+    if (this.options.leaseMs > 0) this.ttlClient.start();
     this.nemesis.start();
     for (const workload of this.#workloads) workload.start();
     this.#runMaintenance();
@@ -156,17 +156,18 @@ export class World implements Supervisor {
   get leader(): Machine | undefined {
     let leader: Machine | undefined;
     for (const machine of this.machines) {
-      if (machine.leads && (leader?.core?.term ?? -1) < (machine.core?.term ?? 0)) leader = machine;
+      if (machine.isLeader && (leader?.core?.term ?? -1) < (machine.core?.term ?? 0))
+        leader = machine;
     }
     return leader;
   }
 
-  later(delayMs: number, run: () => void): void {
-    this.loop.at(this.loop.now + delayMs, run);
+  schedule(delayMs: number, run: () => void): void {
+    this.loop.scheduleAt(this.loop.now + delayMs, run);
   }
 
-  pause(ms: number): Promise<void> {
-    return new Promise((resolve) => this.later(ms, resolve));
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.schedule(ms, resolve));
   }
 
   stepClock(machine: Machine, deltaMs: number): void {
@@ -174,58 +175,58 @@ export class World implements Supervisor {
     this.#clockOffsetMaxMs = Math.max(this.#clockOffsetMaxMs, machine.clocks.offsetMs);
   }
 
-  begins(clocks: ClockState): SimProcess {
+  spawn(clocks: ClockState): SimProcess {
     const { passMs } = this.options;
-    return new SimProcess(this.loop, { number: this.nextNumber(), state: clocks, passMs });
+    return new SimProcess(this.loop, { number: this.nextId(), state: clocks, passMs });
   }
 
-  nextNumber(): number {
+  nextId(): number {
     this.#lastId += 1;
     return this.#lastId;
   }
 
-  tell(text: string): void {
+  log(text: string): void {
     this.#onLog?.(this.loop.now, text);
   }
 
-  answers(response: Answered): void {
+  recordResponse(response: ResponseRecord): void {
     this.#onResponse?.(this.loop.now, response);
   }
 
-  failedToStart(machine: Machine, error: unknown): void {
+  onStartFailed(machine: Machine, error: unknown): void {
     const description = `${machine.host}: ${errorMessage(error)}`;
     if (machine.damaged && error instanceof DiskError) {
-      this.tell(`${machine.host} fails to start: ${error.code}`);
+      this.log(`${machine.host} fails to start: ${error.code}`);
       this.verdicts.count(`refused to start ${error.code}`);
       machine.kill('process');
-      machine.broken = true;
+      machine.needsReplacement = true;
       return;
     }
-    const { troubled: hadIoError, lackedSpace: ranOutOfSpace } = machine.disk;
+    const { hadIoError, ranOutOfSpace } = machine.disk;
     const isExpected = hadIoError || ranOutOfSpace;
     this.verdicts.expect(isExpected, 'a member that nobody damaged starts', () => description);
     this.#restart(machine);
   }
 
-  ended(machine: Machine, error: unknown): void {
-    const { disk, forgot: lostData } = machine;
+  onFatal(machine: Machine, error: unknown): void {
+    const { disk, lostData } = machine;
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    machine.broken = lostData && systemErrorCode(error) === 'E_BOOTSTRAPPED_BEFORE';
-    if (machine.broken) this.verdicts.count('refused to start E_BOOTSTRAPPED_BEFORE');
-    const isExpected = machine.broken || (disk.troubled && isDiskFailure(error));
+    machine.needsReplacement = lostData && systemErrorCode(error) === 'E_BOOTSTRAPPED_BEFORE';
+    if (machine.needsReplacement) this.verdicts.count('refused to start E_BOOTSTRAPPED_BEFORE');
+    const isExpected = machine.needsReplacement || (disk.hadIoError && isDiskFailure(error));
     this.verdicts.expect(isExpected, 'a member goes on', () => `${machine.host}: ${text}`);
-    this.tell(`${machine.host} exits: ${errorMessage(error)}`);
+    this.log(`${machine.host} exits: ${errorMessage(error)}`);
     this.#restart(machine);
   }
 
-  wasRemoved(machine: Machine, process: SimProcess): void {
-    this.later(removedGraceMs, () => {
+  onRemoved(machine: Machine, process: SimProcess): void {
+    this.schedule(removedGraceMs, () => {
       if (!process.alive) return;
       if (this.#isRemovalUnknownToLastVoter(machine)) {
-        this.wasRemoved(machine, process);
+        this.onRemoved(machine, process);
         return;
       }
-      this.tell(`${machine.host} has left the cluster`);
+      this.log(`${machine.host} has left the cluster`);
       machine.retire();
     });
   }
@@ -235,10 +236,10 @@ export class World implements Supervisor {
    * durably learned of it. If the removed member exits now, only manual intervention can help (see
    * raft's README). The simulation has none, so the member stays up longer.
    */
-  #isRemovalUnknownToLastVoter({ core, role: memberSpec }: Machine): boolean {
+  #isRemovalUnknownToLastVoter({ core, memberSpec }: Machine): boolean {
     const [lastVoter, ...others] = core?.voters ?? [];
     if (lastVoter === undefined || memberSpec === undefined || others.length > 0) return false;
-    const lastVoterMachine = this.machines.find((machine) => machine.role?.id === lastVoter);
+    const lastVoterMachine = this.machines.find((machine) => machine.memberSpec?.id === lastVoter);
     // The server's member list changes only once the change is durable, whereas the Raft core's
     // changes earlier.
     const members = lastVoterMachine?.server?.backend.members();
@@ -250,14 +251,14 @@ export class World implements Supervisor {
   /** Restarts a member after a delay, as a process supervisor would. */
   #restart(machine: Machine): void {
     machine.kill('process');
-    this.later(restartMs, () => machine.start());
+    this.schedule(restartMs, () => machine.start());
   }
 
   /** Periodically repairs the membership and checks for isolated leaders. */
   #runMaintenance(): void {
     this.operator.repair();
-    this.#leaderQuorumChecker.look();
-    this.later(maintenanceIntervalMs, () => this.#runMaintenance());
+    this.#leaderQuorumChecker.check();
+    this.schedule(maintenanceIntervalMs, () => this.#runMaintenance());
   }
 
   #afterEvent({ owner }: SimEvent): void {
@@ -265,11 +266,12 @@ export class World implements Supervisor {
       const machine = this.machines.find(({ process }) => process === owner);
       const { host = '', process, view, core, serving } = machine ?? {};
       // A member that is still starting serves no clients, so it may block its event loop.
-      if (process !== undefined && serving === true) this.#eventLoopChecker?.ended(host, process);
-      if (view !== undefined && core !== undefined) this.judge.raft.looked(view, core);
+      if (process !== undefined && serving === true)
+        this.#eventLoopChecker?.checkIteration(host, process);
+      if (view !== undefined && core !== undefined) this.checkers.raft.looked(view, core);
     }
     if (this.verdicts.first !== undefined) throw this.verdicts.first;
-    this.#eventLoopChecker?.begin();
+    this.#eventLoopChecker?.reset();
   }
 
   /**
@@ -277,7 +279,7 @@ export class World implements Supervisor {
    * identical stores, and a response to every request.
    */
   async #expectRecovery(): Promise<void> {
-    const timeoutMs = electionMsOf(this.options);
+    const timeoutMs = electionTimeoutMs(this.options);
     const fleetMs = 10 * (this.options.fleet?.ttlMs ?? 0);
     const deadline = this.loop.now + 20 * timeoutMs + 10_000 + fleetMs;
     this.clients.stop();
@@ -292,7 +294,7 @@ export class World implements Supervisor {
       reason = this.#findRecoveryProblem(isAcknowledged);
     }
     if (reason !== undefined) throw new Violation('all comes right when the faults end', reason);
-    const { core, role: memberSpec } = this.leader ?? {};
+    const { core, memberSpec } = this.leader ?? {};
     const term = core?.term;
     await this.loop.runUntil(this.loop.now + 3 * timeoutMs);
     // The leader may change if an earlier request to remove it has only just been committed.
@@ -305,7 +307,7 @@ export class World implements Supervisor {
       );
     }
     for (const { host, backend } of this.machines) {
-      if (backend !== undefined) this.judge.store.compare(host, backend.store);
+      if (backend !== undefined) this.checkers.store.compare(host, backend.store);
     }
     this.#checkHistory();
     for (const workload of this.#workloads) workload.check?.();
@@ -317,7 +319,7 @@ export class World implements Supervisor {
     const { operations } = this.clients;
     const verdict = checkHistory(
       { operations, marks: [] },
-      { committed: (operation) => this.judge.store.fateOf(operation) },
+      { committed: (operation) => this.checkers.store.findWriteIndex(operation) },
     );
     if (verdict.kind === 'linearizable') return;
     const invariant = 'the history is linearizable';
@@ -330,7 +332,7 @@ export class World implements Supervisor {
   /** Describes what has not yet recovered, or returns undefined if everything has. */
   #findRecoveryProblem(isAcknowledged: () => boolean): string | undefined {
     let reason = this.#findStoreProblem(isAcknowledged);
-    for (const workload of this.#workloads) reason ??= workload.unsettled();
+    for (const workload of this.#workloads) reason ??= workload.findRecoveryProblem();
     return reason;
   }
 
@@ -344,15 +346,17 @@ export class World implements Supervisor {
     });
     if (busyMachine !== undefined) return `${busyMachine.host} still has pending proposals`;
     if (this.clients.pending > 0) return `${this.clients.pending} requests got no response`;
-    const missing = this.watchers.find((watcher) => watcher.missing !== undefined)?.missing;
+    const missing = this.watchers.find(
+      (watcher) => watcher.missingIndex !== undefined,
+    )?.missingIndex;
     if (missing !== undefined) return `a watcher has not received ${missing}`;
-    const overdueKey = this.leases.overdue(leader);
+    const overdueKey = this.ttlClient.findOverdueKey(leader);
     if (overdueKey !== undefined) return `${overdueKey} still exists although its TTL has expired`;
     const stopping = this.machines.find((machine) => machine.stopping);
     if (stopping !== undefined) return `${stopping.host} is still shutting down`;
     const { commit, voters, learners, term } = leader.core;
     for (const id of [...voters, ...learners]) {
-      const machine = this.machines.find(({ role: memberSpec }) => memberSpec?.id === id);
+      const machine = this.machines.find(({ memberSpec }) => memberSpec?.id === id);
       const core = machine?.core;
       if (core === undefined) return `${machine?.host ?? id} is down`;
       if (core.term !== term || core.leader === undefined)

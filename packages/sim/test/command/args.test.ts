@@ -13,8 +13,8 @@ describe('parseCommand', () => {
   it('accepts the disk check commands and JSON settings', () => {
     expect(parse('crash-points')).toMatchObject({ kind: 'crash-points', from: 42 });
     expect(parse('corruption --seed 3')).toMatchObject({ kind: 'corruption', from: 3 });
-    expect(parse('--seed 7 --settings {"members":3}')).toMatchObject({ world: { members: 3 } });
-    expect(parse('--seed 7 --world {"members":3}')).toMatchObject({ world: { members: 3 } });
+    expect(parse('--seed 7 --settings {"members":3}')).toMatchObject({ settings: { members: 3 } });
+    expect(parse('--seed 7 --world {"members":3}')).toMatchObject({ settings: { members: 3 } });
   });
 
   it('accepts a cluster size for the scale command', () => {

@@ -7,7 +7,7 @@ const pageBytes = 4096;
 
 function writeAndSync(file: FileNode, text: string, position: number): void {
   file.write(Buffer.from(text), position);
-  file.synced(file.unsynced);
+  file.markSynced(file.unsyncedCount);
 }
 
 function createFileWithPages(...texts: readonly string[]): FileNode {
@@ -19,7 +19,7 @@ function createFileWithPages(...texts: readonly string[]): FileNode {
 it('loses data whose sync failed, even after other pages are synced', () => {
   const file = createFileWithPages('old', 'old');
   file.write(Buffer.from('new'), pageBytes);
-  file.syncFailed();
+  file.markSyncFailed();
   expect(file.read(pageBytes, 3).toString()).toBe('new');
   writeAndSync(file, 'more', 0);
 
@@ -32,7 +32,7 @@ it('loses data whose sync failed, even after other pages are synced', () => {
 it('persists a whole page when a later write to it is synced', () => {
   const file = createFileWithPages('old', 'old');
   file.write(Buffer.alloc(2 * pageBytes, 'n'), 0);
-  file.syncFailed();
+  file.markSyncFailed();
   writeAndSync(file, 'more', 10);
 
   file.crash(seededPrng(1));

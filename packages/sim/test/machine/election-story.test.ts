@@ -2,7 +2,7 @@
 import type { VoteRequest } from '@corral/raft';
 import { expect, it } from 'vitest';
 import { runSeed } from '../../src/index.js';
-import { whyNot } from '../../src/machine/election-story.js';
+import { explainRejection } from '../../src/machine/election-story.js';
 import { profile } from '../../src/options/profiles.js';
 
 const voter = {
@@ -53,5 +53,7 @@ it.each([
   ['it follows a3', { term: 5, leader: 'a3' }, {}],
   ['it is waiting for another election to finish', {}, {}],
 ] as const)('explains a rejected vote with "%s"', (reason, voterState, requestFields) => {
-  expect(whyNot({ ...voter, ...voterState }, { ...request, ...requestFields })).toBe(reason);
+  expect(explainRejection({ ...voter, ...voterState }, { ...request, ...requestFields })).toBe(
+    reason,
+  );
 });

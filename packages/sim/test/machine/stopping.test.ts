@@ -1,7 +1,7 @@
 // Tests a member with quick failover that shuts down while requests keep arriving.
 import { expect, it } from 'vitest';
 import { request } from '../../src/network/http.js';
-import { World } from '../../src/world/world.js';
+import { Simulation } from '../../src/world/world.js';
 
 const idleSettings = {
   members: 1,
@@ -15,11 +15,11 @@ const idleSettings = {
 } as const;
 
 it('keeps responding until requests stop arriving, so that none is lost', async () => {
-  const sim = new World({
+  const sim = new Simulation({
     seed: 1,
     change: (base) => ({ ...base, ...idleSettings, clockSpread: 0 }),
   });
-  sim.begin();
+  sim.start();
   await sim.loop.runUntil(5_000);
   const [machine] = sim.machines;
   const { app, process } = machine ?? {};
@@ -29,7 +29,7 @@ it('keeps responding until requests stop arriving, so that none is lost', async 
 
   machine?.stop(() => (stoppedAt = sim.loop.now));
   for (let i = 1; i <= 5; i += 1) {
-    sim.later(80 * i, () => {
+    sim.schedule(80 * i, () => {
       const httpRequest = { method: 'GET', url: '/v2/keys/' } as const;
       if (stoppedAt === Infinity)
         request(app, process, httpRequest, { onEnd: ({ status }) => statuses.push(status) });

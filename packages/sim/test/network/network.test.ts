@@ -2,7 +2,7 @@
 import { seededPrng } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { Network } from '../../src/network/network.js';
-import { Loop } from '../../src/time/loop.js';
+import { EventLoop } from '../../src/time/loop.js';
 import { SimProcess } from '../../src/time/process.js';
 
 const clockState = { rate: 1, offsetMs: 0 };
@@ -10,7 +10,7 @@ const times = { delayMs: 5, tailMs: 5, loss: 0.1, resendMs: 20 };
 
 it("delivers a connection's frames in order after cuts are healed", async () => {
   for (let seed = 1; seed <= 50; seed += 1) {
-    const loop = new Loop();
+    const loop = new EventLoop();
     const prng = seededPrng(seed);
     const network = new Network(loop, { prng, times, silenceMs: 10_000 });
     const received: number[] = [];
@@ -23,12 +23,12 @@ it("delivers a connection's frames in order after cuts are healed", async () => 
     const [socket] = network.connect(createEndpoint('a', 1), createEndpoint('b', 2));
     const sent = Array.from({ length: 50 }, (_, i) => i);
     for (const frame of sent) {
-      loop.at(prng.below(5) + 4 * frame, () => socket.send(frame, Buffer.alloc(0)));
+      loop.scheduleAt(prng.below(5) + 4 * frame, () => socket.send(frame, Buffer.alloc(0)));
     }
     for (let i = 0; i < 5; i += 1) {
       const from = prng.below(200);
-      loop.at(from, () => network.cut('a', 'b'));
-      loop.at(from + prng.below(50), () => network.join('a', 'b'));
+      loop.scheduleAt(from, () => network.cut('a', 'b'));
+      loop.scheduleAt(from + prng.below(50), () => network.restore('a', 'b'));
     }
 
     await loop.runUntil(1000);
@@ -38,7 +38,7 @@ it("delivers a connection's frames in order after cuts are healed", async () => 
 });
 
 it('reports a close soon after a cut heals, despite a long silence timeout', async () => {
-  const loop = new Loop();
+  const loop = new EventLoop();
   const network = new Network(loop, {
     prng: seededPrng(1),
     times,
@@ -55,8 +55,8 @@ it('reports a close soon after a cut heals, despite a long silence timeout', asy
   const [, remoteSocket] = network.connect(createEndpoint('a', 1), createEndpoint('b', 2));
   network.cut('b', 'a');
   remoteSocket.close();
-  loop.at(5_000, () => closed.push('healed'));
-  loop.at(5_000, () => network.join('b', 'a'));
+  loop.scheduleAt(5_000, () => closed.push('healed'));
+  loop.scheduleAt(5_000, () => network.restore('b', 'a'));
   await loop.runUntil(8_000);
 
   expect(closed).toEqual(['healed', 'a']);

@@ -1,12 +1,12 @@
 // The part of a cluster's interface that a check needs.
 import type { FaultSpec } from '../faults.js';
 import type { ClusterView } from '../view.js';
-import type { Waits } from '../waits.js';
+import type { ClusterWaiter } from '../waits.js';
 import type { WorkloadOptions } from '../workload/options.js';
 import type { Workload } from '../workload/workload.js';
 
 export interface CheckedCluster {
-  readonly waitFor: Pick<Waits<ClusterView>, 'converged'>;
+  readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'converged'>;
   /** Heals all faults. */
   heal(): Promise<unknown>;
   workload(options: WorkloadOptions): Workload;
@@ -15,7 +15,7 @@ export interface CheckedCluster {
 /** A cluster into which Corral can inject faults itself. */
 export interface BreakableCluster extends CheckedCluster {
   readonly plan: { readonly nodes: readonly { readonly role: string }[] };
-  readonly waitFor: Pick<Waits<ClusterView>, 'converged' | 'healthy'>;
+  readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'converged' | 'healthy'>;
   /** Resolves when no election is in progress, or after `withinMs`. */
   settle(options: { readonly withinMs: number }): Promise<ClusterView>;
   /** Resolves when the fault is active. It heals by itself after `forMs`. */

@@ -15,7 +15,7 @@ import { HistoryFormatError, HistoryReader, renderHistory, writeHistory } from '
 import type { History, HistoryFile, HistoryMetadata } from '@corral/checker';
 import { ClusterError, errorMessage } from '@corral/kit';
 import { readLines } from './lines.js';
-import type { Judgement } from './verdict.js';
+import type { CheckResult } from './verdict.js';
 
 const reportFileName = 'timeline.html';
 const historyFileName = 'history.ndjson';
@@ -30,7 +30,7 @@ const linesPerWrite = 5_000;
  * Throws `ClusterError` E_CONFIG if the directory is not empty or cannot be created. Call this
  * before the check starts.
  */
-export function checkEmpty(dir: string): void {
+export function assertEmptyDir(dir: string): void {
   let names: readonly string[];
   try {
     const missing = findTopmostMissingDir(resolve(dir));
@@ -65,11 +65,11 @@ function findTopmostMissingDir(dir: string): string | undefined {
 }
 
 /** Writes all result files, and returns the path of the HTML report. */
-export function writeFolder(
+export function writeResults(
   dir: string,
   run: {
     readonly history: History;
-    readonly judgement: Judgement;
+    readonly judgement: CheckResult;
     readonly meta: HistoryMetadata;
     /** The command line that reproduces the check. */
     readonly repeat: string;
@@ -86,11 +86,11 @@ export function writeFolder(
     history.marks.map((event) => JSON.stringify(event)),
   );
   writeFileSync(join(dir, 'repro.sh'), `#!/bin/sh\n${reproduceCommand}\n`, { mode: 0o755 });
-  return writePage(dir, result, history);
+  return writeReport(dir, result, history);
 }
 
 /** Writes the HTML report, and returns its path. */
-export function writePage(dir: string, result: Judgement, history: History): string {
+export function writeReport(dir: string, result: CheckResult, history: History): string {
   const path = join(dir, reportFileName);
   const { linearizable, watch, locks } = result;
   const violations = [watch, locks].flatMap((verdict) =>
@@ -101,7 +101,7 @@ export function writePage(dir: string, result: Judgement, history: History): str
 }
 
 /** Reads a saved history. Throws `ClusterError` E_CONFIG that names the file and the invalid line. */
-export async function readFolder(dir: string): Promise<HistoryFile> {
+export async function readResults(dir: string): Promise<HistoryFile> {
   const path = join(dir, historyFileName);
   const reader = new HistoryReader();
   try {

@@ -26,7 +26,7 @@ export function joinHistories([first, ...rest]: readonly [History, ...History[]]
  * Shifts all timestamps so that the first request or event is at 0, which is easier to read than
  * clock readings.
  */
-export function fromZero(history: History): History {
+export function shiftToZero(history: History): History {
   const { operations, marks, holds } = history;
   let origin = Infinity;
   for (const { invokedAt } of operations) origin = Math.min(origin, invokedAt);

@@ -2,25 +2,25 @@
 import { seededPrng, systemClock } from '@corral/kit';
 import type { BreakableCluster } from './checked-cluster.js';
 import type { CheckOptions } from './options.js';
-import { strikeOnce } from './strike-once.js';
-import { drawStrikes, firstStrikes, holdMsMin } from './strikes.js';
-import type { Strike } from './strikes.js';
+import { runFaultCycle } from './strike-once.js';
+import { generateRandomFaults, planInitialFaults, holdMsMin } from './strikes.js';
+import type { PlannedFault } from './strikes.js';
 
 /** The faults of a check, and how to inject them. */
-export type Play = {
+export type NemesisPlan = {
   /** The initial faults. Each is held for its full duration, however slow the host is. */
-  readonly first: readonly Strike[];
+  readonly first: readonly PlannedFault[];
   /** An endless sequence of further faults. If absent, no more faults are injected. */
-  readonly later?: Iterable<Strike>;
+  readonly later?: Iterable<PlannedFault>;
   /** Returns the name under which a fault is counted and displayed. */
-  readonly nameOf: (fault: Strike) => string;
+  readonly nameOf: (fault: PlannedFault) => string;
   /**
    * Injects a fault into a healthy cluster, heals it, and waits for recovery. Returns a description
    * of what happened. `end` is the check's deadline, and `hold` sleeps until its time is up or the
    * check is aborted.
    */
   readonly strike: (
-    fault: Strike,
+    fault: PlannedFault,
     context: { readonly end: number; readonly hold: (ms: number) => Promise<void> },
   ) => Promise<string>;
 };
@@ -31,10 +31,10 @@ const autoHealMarginMs = 20_000;
 export class Nemesis {
   /** How often each fault has been injected, by name. */
   readonly counts: Record<string, number> = {};
-  readonly #plan: Play;
+  readonly #plan: NemesisPlan;
   readonly #options: Pick<CheckOptions, 'onProgress' | 'signal'>;
 
-  constructor(plan: Play, options: Pick<CheckOptions, 'onProgress' | 'signal'>) {
+  constructor(plan: NemesisPlan, options: Pick<CheckOptions, 'onProgress' | 'signal'>) {
     this.#plan = plan;
     this.#options = options;
   }
@@ -43,7 +43,7 @@ export class Nemesis {
    * Injects faults until `deadline`, or until the signal aborts. Rejects if the cluster does not
    * recover from a fault.
    */
-  async rage(deadline: number): Promise<void> {
+  async run(deadline: number): Promise<void> {
     const { first: initialFaults, later: laterFaults } = this.#plan;
     for (const fault of initialFaults) {
       await this.#sleep(fault.restMs);
@@ -63,7 +63,7 @@ export class Nemesis {
     return this.#options.signal?.aborted === true;
   }
 
-  async #inject(fault: Strike, deadline: number): Promise<void> {
+  async #inject(fault: PlannedFault, deadline: number): Promise<void> {
     const name = this.#plan.nameOf(fault);
     const { onProgress = () => undefined } = this.#options;
     const startedAt = systemClock.now();
@@ -81,30 +81,36 @@ export class Nemesis {
 }
 
 /** Returns a plan of Corral's built-in faults, each on at most `targetsMax` central nodes. */
-export function faultsOn(
+export function createNemesisPlan(
   cluster: BreakableCluster,
   { faults: kinds, seed, timeMs }: Pick<CheckOptions, 'faults' | 'seed' | 'timeMs'>,
   targetsMax: number,
-): Play {
+): NemesisPlan {
   const prng = seededPrng(seed).fork('faults');
   const centralCount = cluster.plan.nodes.filter(({ role }) => role === 'central').length;
   return {
-    first: firstStrikes(kinds, timeMs),
+    first: planInitialFaults(kinds, timeMs),
     ...(kinds.length === 0
       ? {}
-      : { later: drawStrikes(prng, { kinds, central: centralCount, victimsMax: targetsMax }) }),
+      : {
+          later: generateRandomFaults(prng, {
+            kinds,
+            central: centralCount,
+            victimsMax: targetsMax,
+          }),
+        }),
     nameOf: ({ kind }) => kind,
     strike: async (fault, { hold }) => {
-      const { victims: targets, healthyAfterMs } = await strikeOnce(cluster, fault, {
+      const { victims: targets, healthyAfterMs } = await runFaultCycle(cluster, fault, {
         inject: (spec) => cluster.inject(spec, { forMs: fault.holdMs + autoHealMarginMs }),
         hold,
       });
-      return `${targets} · ${healthyText(healthyAfterMs)}`;
+      return `${targets} · ${formatRecovery(healthyAfterMs)}`;
     },
   };
 }
 
 /** Returns a text such as "healthy 1.2 s after healing". */
-export function healthyText(afterMs: number): string {
+export function formatRecovery(afterMs: number): string {
   return `healthy ${(afterMs / 1_000).toFixed(1)} s after healing`;
 }

@@ -2,15 +2,15 @@
 import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import type { ApiName } from '../store/store-apis.js';
-import { strikeKinds } from './strikes.js';
-import type { StrikeKind } from './strikes.js';
+import { checkFaultKinds } from './strikes.js';
+import type { CheckFaultKind } from './strikes.js';
 import type { WorkloadName } from './workloads.js';
 
 export type CheckOptions = {
   /** Several workloads run concurrently, each with its own clients. */
   readonly workload: WorkloadName | readonly WorkloadName[];
   /** The fault kinds to inject. If empty, only the clients run. */
-  readonly faults: readonly StrikeKind[];
+  readonly faults: readonly CheckFaultKind[];
   readonly timeMs: number;
   readonly seed: number;
   /** Requests per second, across all clients. */
@@ -34,7 +34,7 @@ const operationsMax = 5_000_000;
 const timeMsMin = 1_000;
 
 /** Validates a check's duration, rate, client count and fault kinds. Throws `ClusterError` E_CONFIG. */
-export function checkNumbers({
+export function validateCheckOptions({
   timeMs,
   rate,
   clients,
@@ -57,7 +57,7 @@ export function checkNumbers({
         'operations per check: use a shorter time or a lower rate',
     );
   }
-  const unknownKind = faults.find((kind) => !strikeKinds.includes(kind));
+  const unknownKind = faults.find((kind) => !checkFaultKinds.includes(kind));
   if (unknownKind === undefined) return;
-  fail(`unknown fault "${unknownKind}"; expected one of: ${strikeKinds.join(' ')}`);
+  fail(`unknown fault "${unknownKind}"; expected one of: ${checkFaultKinds.join(' ')}`);
 }

@@ -4,11 +4,11 @@
 import type { History } from '@corral/checker';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import type { CheckedCluster } from './checked-cluster.js';
-import { fromZero } from './histories.js';
+import { shiftToZero } from './histories.js';
 import { joinHistories } from './histories.js';
 import { Nemesis } from './nemesis.js';
-import type { Play } from './nemesis.js';
-import { recoveryMs } from './strike-once.js';
+import type { NemesisPlan } from './nemesis.js';
+import { recoveryTimeoutMs } from './strike-once.js';
 import { workloads } from './workloads.js';
 import type { WorkloadName } from './workloads.js';
 import type { CheckOptions } from './options.js';
@@ -39,16 +39,16 @@ export type CheckRun = {
 export async function runCheck(
   cluster: CheckedCluster,
   options: Omit<CheckOptions, 'faults'>,
-  plan: Play,
+  plan: NemesisPlan,
 ): Promise<CheckRun> {
   const { clients, api, onProgress = () => undefined } = options;
   await using group = new WorkloadGroup(cluster, options);
-  await group.each((workload) => workload.start());
+  await group.forEach((workload) => workload.start());
   const startedAt = systemClock.now();
   const nemesis = new Nemesis(plan, options);
   let failure: ClusterError | undefined;
   const recordFailure = (error: unknown): void => void (failure ??= asClusterError(error));
-  await nemesis.rage(startedAt + options.timeMs).catch(recordFailure);
+  await nemesis.run(startedAt + options.timeMs).catch(recordFailure);
   await cluster.heal().catch(recordFailure);
   const healedAt = systemClock.now();
   // Keep the clients running briefly, because damage from the last fault only shows when the
@@ -56,15 +56,17 @@ export async function runCheck(
   if (failure === undefined) {
     // After an error, no recovery step starts, so the fault's step stays last and is shown as failed.
     onProgress({ kind: 'step', name: 'recovery', state: 'started' });
-    await group.each((workload) => workload.progress(clients, recoveryMs)).catch(recordFailure);
+    await group
+      .forEach((workload) => workload.progress(clients, recoveryTimeoutMs))
+      .catch(recordFailure);
   }
   // A cluster that has already timed out does not get the full recovery time again.
   const hasTimedOut = hasErrorCode(failure, 'E_TIMEOUT');
   await group
-    .each((workload) => workload.stop(hasTimedOut ? finalReadsTimeoutMs : recoveryMs))
+    .forEach((workload) => workload.stop(hasTimedOut ? finalReadsTimeoutMs : recoveryTimeoutMs))
     .catch(recordFailure);
   if (!hasTimedOut)
-    await cluster.waitFor.converged({ within: recoveryMs, api }).catch(recordFailure);
+    await cluster.waitFor.converged({ within: recoveryTimeoutMs, api }).catch(recordFailure);
   const ms = Math.round(systemClock.now() - healedAt);
   // A step that is never reported as done is shown as failed.
   if (failure === undefined) {
@@ -72,7 +74,7 @@ export async function runCheck(
     onProgress({ kind: 'step', name: 'recovery', state: 'done', ms, text });
   }
   return {
-    history: fromZero(group.history),
+    history: shiftToZero(group.history),
     directory: group.first.directory,
     faults: nemesis.counts,
     tookMs: healedAt - startedAt,
@@ -101,12 +103,12 @@ class WorkloadGroup implements AsyncDisposable {
     return joinHistories([this.first.history, ...this.#others.map(({ history }) => history)]);
   }
 
-  async each(action: (workload: Workload) => Promise<unknown>): Promise<void> {
+  async forEach(action: (workload: Workload) => Promise<unknown>): Promise<void> {
     await Promise.all([this.first, ...this.#others].map(action));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    return this.each((workload) => workload.halt());
+    return this.forEach((workload) => workload.halt());
   }
 }
 

@@ -2,24 +2,31 @@
 // nodes with the same roles. Roles are resolved to nodes only at injection time.
 import type { Prng } from '@corral/kit';
 import { isNodeKind, linkFaultKinds, linksBetween, nodeFaultKinds } from '../faults.js';
-import type { FaultSpec, LinkFaultKind, LinkName, NodeFaultKind } from '../faults.js';
+import type { FaultSpec, LinkFaultKind, DirectedLink, NodeFaultKind } from '../faults.js';
 
 /**
  * The kinds of `corral fault`, with two variants of `cut`. `partition` cuts the targets off from
  * all other nodes, and `one-way` does so in one direction. If all central nodes are targets, each
  * is cut off from every other.
  */
-export type StrikeKind = NodeFaultKind | 'partition' | 'one-way' | Exclude<LinkFaultKind, 'cut'>;
+export type CheckFaultKind =
+  | NodeFaultKind
+  | 'partition'
+  | 'one-way'
+  | Exclude<LinkFaultKind, 'cut'>;
 
 /** The kinds that affect a link, and therefore need a second central node. */
-export const linkKinds: readonly StrikeKind[] = linkFaultKinds.flatMap((kind) =>
+export const checkLinkFaultKinds: readonly CheckFaultKind[] = linkFaultKinds.flatMap((kind) =>
   kind === 'cut' ? (['partition', 'one-way'] as const) : [kind],
 );
 
-export const strikeKinds: readonly StrikeKind[] = [...nodeFaultKinds, ...linkKinds];
+export const checkFaultKinds: readonly CheckFaultKind[] = [
+  ...nodeFaultKinds,
+  ...checkLinkFaultKinds,
+];
 
-export type Strike = {
-  readonly kind: StrikeKind;
+export type PlannedFault = {
+  readonly kind: CheckFaultKind;
   /** The target nodes, as indexes into the central nodes. The leader is first, and the others follow by name. */
   readonly victims: readonly number[];
   /** How long the cluster stays healthy before the fault. */
@@ -43,7 +50,10 @@ const initialFaultMs = 3_000;
  * Returns the faults that a check of `timeMs` starts with, and never skips: each of `kinds` in
  * order, against the leader. If time is short, only the first kinds are included, but at least one.
  */
-export function firstStrikes(kinds: readonly StrikeKind[], timeMs: number): readonly Strike[] {
+export function planInitialFaults(
+  kinds: readonly CheckFaultKind[],
+  timeMs: number,
+): readonly PlannedFault[] {
   const count = Math.max(1, Math.floor(timeMs / initialFaultMs));
   return kinds.slice(0, count).map((kind) => {
     return { kind, victims: [0], restMs: restMsMin, holdMs: initialHoldMs, degree: 0.5 };
@@ -51,19 +61,19 @@ export function firstStrikes(kinds: readonly StrikeKind[], timeMs: number): read
 }
 
 /** Returns how long a check must be for `planInitialFaults` to include all of `kinds`. */
-export function timeForAllMs(kinds: readonly StrikeKind[]): number {
+export function durationForAllKindsMs(kinds: readonly CheckFaultKind[]): number {
   return kinds.length * initialFaultMs;
 }
 
 /** Generates an endless sequence of faults, each on at most `victimsMax` of the `central` nodes. */
-export function* drawStrikes(
+export function* generateRandomFaults(
   prng: Prng,
   options: {
-    readonly kinds: readonly StrikeKind[];
+    readonly kinds: readonly CheckFaultKind[];
     readonly central: number;
     readonly victimsMax: number;
   },
-): Generator<Strike, never> {
+): Generator<PlannedFault, never> {
   const { kinds, central: centralCount, victimsMax: targetsMax } = options;
   for (;;) {
     const kind = kinds[prng.below(kinds.length)] ?? 'kill';
@@ -81,8 +91,8 @@ export function* drawStrikes(
 }
 
 /** Resolves a planned fault to concrete nodes. `centralNames` lists the leader first. */
-export function specsOf(
-  { kind, victims: targets, degree }: Strike,
+export function toFaultSpecs(
+  { kind, victims: targets, degree }: PlannedFault,
   centralNames: readonly string[],
   allNames: readonly string[],
 ): readonly FaultSpec[] {
@@ -121,7 +131,7 @@ function splitNodes(
   return targetNames.map((name, i) => [[name], targetNames.slice(i + 1)]);
 }
 
-function oneWayLinks([targets, others]: Partition, cutsOutgoing: boolean): readonly LinkName[] {
+function oneWayLinks([targets, others]: Partition, cutsOutgoing: boolean): readonly DirectedLink[] {
   const [from, to] = cutsOutgoing ? [targets, others] : [others, targets];
   return linksBetween(from, to, { oneWay: true });
 }

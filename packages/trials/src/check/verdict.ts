@@ -17,7 +17,7 @@ import type {
   WriteGap,
 } from '@corral/checker';
 
-export type Judgement = {
+export type CheckResult = {
   /** `undecided` proves nothing, and counts as a failure. */
   readonly verdict: 'passed' | 'violation' | 'undecided';
   readonly linearizable: Verdict;
@@ -37,7 +37,7 @@ export type Judgement = {
   readonly gap: WriteGap | undefined;
 };
 
-export function judge(history: History): Judgement {
+export function evaluateHistory(history: History): CheckResult {
   const linearizable = checkHistory(history);
   const { lost, unread } = checkDurability(history);
   const { watchers, holds } = history;
@@ -72,14 +72,14 @@ export function judge(history: History): Judgement {
 }
 
 /** Explains in one sentence what is wrong or unproven. Returns undefined if the check passed. */
-export function reasonOf({
+export function explainFailure({
   linearizable,
   watch,
   locks,
   lost,
   acknowledged,
   unread,
-}: Judgement): string | undefined {
+}: CheckResult): string | undefined {
   if (linearizable.kind === 'violation') return `${linearizable.key}: ${linearizable.reason}`;
   if (lost.length > 0) return describeLost(lost);
   if (watch?.kind === 'violation') return watch.reason;
@@ -110,7 +110,7 @@ export function describeLost(lost: readonly Operation[]): string {
 }
 
 /** Compares the final read of each key with the acknowledged writes that preceded it. */
-function checkDurability(history: History): Pick<Judgement, 'lost' | 'unread'> {
+function checkDurability(history: History): Pick<CheckResult, 'lost' | 'unread'> {
   const finalReads = findFinalReads(history);
   const finalVersions = new Map<string, KeyVersion>();
   for (const [key, { outcome }] of finalReads) {

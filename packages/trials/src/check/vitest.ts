@@ -7,12 +7,12 @@ import type { History } from '@corral/checker';
 import { ClusterError, toMilliseconds } from '@corral/kit';
 import type { Duration } from '@corral/kit';
 import { expect, test as base } from 'vitest';
-import { writeFolder } from './folder.js';
-import { fromZero } from './histories.js';
-import { lostMsMax, quickerWay } from '../store/short-limits.js';
-import type { HistoryOfStore } from '../store/short-limits.js';
-import { describeLost, describeUnread, judge, reasonOf } from './verdict.js';
-import type { Judgement } from './verdict.js';
+import { writeResults } from './folder.js';
+import { shiftToZero } from './histories.js';
+import { lostWriteMsMax, suggestQuickFailover } from '../store/short-limits.js';
+import type { WorkloadHistory } from '../store/short-limits.js';
+import { describeLost, describeUnread, evaluateHistory, explainFailure } from './verdict.js';
+import type { CheckResult } from './verdict.js';
 
 const seed = readSeed(process.env['CORRAL_SEED']);
 
@@ -32,16 +32,17 @@ type MatcherResult = { readonly pass: boolean; readonly message: () => string };
 /** Creates a matcher that fails, and saves the results, if `findProblem` returns a problem. */
 function createMatcher(
   property: string,
-  findProblem: (result: Judgement, history: History) => string | undefined,
+  findProblem: (result: CheckResult, history: History) => string | undefined,
 ): (this: MatcherContext, received: History) => MatcherResult {
   return function (received) {
     // Test runners do not check types, so validate the argument.
     if (!Array.isArray((received as Partial<History> | undefined)?.operations)) {
       throw new TypeError('this matcher expects a history, as returned by stop() of a workload');
     }
-    const history = fromZero(received);
-    const result = judge(history);
-    const problem = result.acknowledged === 0 ? reasonOf(result) : findProblem(result, history);
+    const history = shiftToZero(received);
+    const result = evaluateHistory(history);
+    const problem =
+      result.acknowledged === 0 ? explainFailure(result) : findProblem(result, history);
     if (problem === undefined) {
       return { pass: true, message: () => `expected a history that is not ${property}` };
     }
@@ -51,7 +52,7 @@ function createMatcher(
 }
 
 /** Saves the results, and returns the message lines that point to them. */
-function saveResults(context: MatcherContext, result: Judgement, history: History): string {
+function saveResults(context: MatcherContext, result: CheckResult, history: History): string {
   const { testPath = 'test', currentTestName = 'test' } = context;
   const file = relative(process.cwd(), testPath);
   const toFileName = (text: string): string => text.replace(/[^\w.]+/g, '-').slice(0, 80);
@@ -61,7 +62,7 @@ function saveResults(context: MatcherContext, result: Judgement, history: Histor
   const name = currentTestName.replaceAll(' > ', ' ').replace(/[^\w\s,:;-]/g, '.');
   const reproduceCommand = `CORRAL_SEED=${seed} npx vitest run ${file} -t '${name}'`;
   rmSync(dir, { recursive: true, force: true });
-  const reportPath = writeFolder(dir, {
+  const reportPath = writeResults(dir, {
     history,
     judgement: result,
     meta: { seed },
@@ -72,7 +73,7 @@ function saveResults(context: MatcherContext, result: Judgement, history: Histor
 
 expect.extend({
   toBeLinearizable: createMatcher('linearizable', (result) =>
-    result.linearizable.kind === 'linearizable' ? undefined : reasonOf(result),
+    result.linearizable.kind === 'linearizable' ? undefined : explainFailure(result),
   ),
   toHaveLostNoAcknowledgedWrite: createMatcher('free of lost writes', ({ lost, unread }) => {
     if (lost.length > 0) return describeLost(lost);
@@ -85,8 +86,8 @@ expect.extend({
     const matcher = createMatcher(property, ({ gap }) => {
       if (gap === undefined || gap.milliseconds < toMilliseconds(limit)) return undefined;
       const during = gap.fault === undefined ? '' : `, during ${gap.fault.text}`;
-      const { couldBeQuicker } = received as HistoryOfStore;
-      const advice = quickerWay(toMilliseconds(limit), couldBeQuicker, lostMsMax);
+      const { couldBeQuicker } = received as WorkloadHistory;
+      const advice = suggestQuickFailover(toMilliseconds(limit), couldBeQuicker, lostWriteMsMax);
       return `no write was acknowledged for ${Math.round(gap.milliseconds)} ms${during}${advice}`;
     });
     return matcher.call(this, received);

@@ -10,24 +10,24 @@ import type { CommandOptions } from './command.js';
 /** Matches a first word that is unquoted or entirely quoted. Anything more complex is left to the shell. */
 const executablePattern = /^(?:([\w./+-]+)|'([^']+)'|"([^"$`\\]+)")(?=\s|$)/;
 
-type Problem = { readonly why: string; readonly remedy: Remedy };
+type Problem = { readonly reason: string; readonly remedy: Remedy };
 
 /** Throws `ClusterError` E_CONFIG if the command cannot be run. */
-export function checkCommand(options: Omit<CommandOptions, 'log'>): void {
+export function validateCommand(options: Omit<CommandOptions, 'log'>): void {
   const command = options.command.trim();
   const [, unquoted, singleQuoted, doubleQuoted] = executablePattern.exec(command) ?? [];
   const executable = unquoted ?? singleQuoted ?? doubleQuoted;
   if (executable === undefined && command !== '') return;
   const problem = findProblem(executable ?? '', options);
   if (problem === undefined) return;
-  const { why: reason, remedy } =
+  const { reason, remedy } =
     (problem === notFound && findUnquotedPath(command, options)) || problem;
   const message = `cannot run the nemesis command "${options.command}": ${reason}`;
   throw new ClusterError('E_CONFIG', message, { remedies: [remedy] });
 }
 
 const notFound: Problem = {
-  why: 'no such command or file',
+  reason: 'no such command or file',
   remedy: 'use a command that a shell can run: --nemesis ./break.sh (after chmod +x break.sh)',
 };
 
@@ -46,11 +46,14 @@ function findProblem(
   try {
     accessSync(file, constants.X_OK);
   } catch {
-    return { why: `${executable} is not executable`, remedy: `chmod +x ${shellQuote(executable)}` };
+    return {
+      reason: `${executable} is not executable`,
+      remedy: `chmod +x ${shellQuote(executable)}`,
+    };
   }
   if (!/^#!.*\r(\n|$)/.test(readFileStart(file))) return undefined;
   return {
-    why: `the first line of ${executable} ends with CR (Windows line endings), so its interpreter cannot be found`,
+    reason: `the first line of ${executable} ends with CR (Windows line endings), so its interpreter cannot be found`,
     remedy: `sed -i 's/\\r$//' ${shellQuote(executable)}`,
   };
 }
@@ -67,7 +70,7 @@ function findUnquotedPath(
   if (path === undefined) return undefined;
   const quoted = `${shellQuote(path.includes('/') ? path : `./${path}`)}${command.slice(path.length)}`;
   return {
-    why: 'a path with spaces needs quotes inside the value',
+    reason: 'a path with spaces needs quotes inside the value',
     remedy: `--nemesis ${/["$`\\!]/.test(quoted) ? shellQuote(quoted) : `"${quoted}"`}`,
   };
 }

@@ -2,23 +2,26 @@
 // check's keys are deleted afterward.
 import type { TimelineEvent } from '@corral/checker';
 import { ClusterError } from '@corral/kit';
-import { checkNumbers } from '../check/options.js';
+import { validateCheckOptions } from '../check/options.js';
 import type { CheckOptions } from '../check/options.js';
 import { runCheck } from '../check/run.js';
 import type { CheckRun } from '../check/run.js';
 import { defaultWorkloads } from '../check/workloads.js';
 import type { WorkloadName } from '../check/workloads.js';
-import { checkCommand } from './check-command.js';
-import type { Choice } from './choose.js';
+import { validateCommand } from './check-command.js';
+import type { ClusterInfo } from './choose.js';
 import type { CommandOptions } from './command.js';
-import { GuestCluster } from './guest-cluster.js';
-import type { GuestAccess } from './guest-cluster.js';
-import { OwnNemesis } from './own-nemesis.js';
+import { ExternalCluster } from './guest-cluster.js';
+import type { ExternalClusterOptions } from './guest-cluster.js';
+import { CommandNemesis } from './own-nemesis.js';
 
 /** The default rate in requests per second. It is low because others may be using the cluster. */
-export const guestRate = 50;
+export const externalClusterRate = 50;
 
-export type GuestCheckOptions = Omit<CheckOptions, 'faults' | 'loseQuorum' | 'api' | 'workload'> & {
+export type ExternalCheckOptions = Omit<
+  CheckOptions,
+  'faults' | 'loseQuorum' | 'api' | 'workload'
+> & {
   /** Default: `watch` and `lock` with the v3 API, `register` with the v2 API. */
   readonly workload?: CheckOptions['workload'] | undefined;
   /** The command to run with `start` and `stop` for each fault. Without it, no faults are injected. */
@@ -26,14 +29,14 @@ export type GuestCheckOptions = Omit<CheckOptions, 'faults' | 'loseQuorum' | 'ap
 };
 
 /** What is known about a check before its first write. */
-export type GuestFacts = Choice & {
+export type ExternalCheckInfo = ClusterInfo & {
   /** The prefix of all keys that the check writes. */
   readonly folder: string;
   readonly workload: readonly WorkloadName[];
   readonly rate: number;
 };
 
-export type GuestRun = CheckRun & {
+export type ExternalCheckRun = CheckRun & {
   /** The error that kept the check's keys from being deleted, or undefined if they were deleted. */
   readonly left: ClusterError | undefined;
 };
@@ -43,24 +46,25 @@ export type GuestRun = CheckRun & {
  * returned in the result. `onStart` is called once all preconditions are met.
  */
 export async function checkEndpoints(
-  access: GuestAccess,
-  options: GuestCheckOptions,
-  onStart: (info: GuestFacts) => void = () => undefined,
-): Promise<GuestRun> {
-  const { rate = guestRate, nemesis: command, ...rest } = options;
-  checkNumbers({ ...rest, rate });
-  if (command !== undefined) checkCommand(command);
-  await using cluster = await GuestCluster.join(access);
-  const { facts: info, folder: keyPrefix, waitFor } = cluster;
+  access: ExternalClusterOptions,
+  options: ExternalCheckOptions,
+  onStart: (info: ExternalCheckInfo) => void = () => undefined,
+): Promise<ExternalCheckRun> {
+  const { rate = externalClusterRate, nemesis: command, ...rest } = options;
+  validateCheckOptions({ ...rest, rate });
+  if (command !== undefined) validateCommand(command);
+  await using cluster = await ExternalCluster.connect(access);
+  const { info, keyPrefix, waitFor } = cluster;
   const workload = [options.workload ?? defaultWorkloads(info.api)].flat();
   onStart({ ...info, folder: keyPrefix, workload, rate });
   const environment = {
     waitFor,
-    look: () => cluster.look(),
+    fetchStatus: () => cluster.fetchStatus(),
     members: info.members,
-    note: (event: TimelineEvent) => cluster.note(event),
+    addEvent: (event: TimelineEvent) => cluster.addEvent(event),
   };
-  const nemesis = command === undefined ? undefined : new OwnNemesis(command, environment, options);
+  const nemesis =
+    command === undefined ? undefined : new CommandNemesis(command, environment, options);
   cluster.heal = async () => nemesis?.heal();
   let cleanupError: ClusterError | undefined;
   let run: CheckRun;
@@ -68,10 +72,10 @@ export async function checkEndpoints(
     run = await runCheck(
       cluster,
       { ...rest, workload, rate, api: info.api },
-      nemesis?.play ?? noFaults,
+      nemesis?.plan ?? noFaults,
     );
   } finally {
-    await cluster.clean().catch((error: unknown) => {
+    await cluster.deleteKeys().catch((error: unknown) => {
       if (!(error instanceof ClusterError)) throw error;
       cleanupError = error;
     });

@@ -1,33 +1,36 @@
 // Verifies that the endpoints are members of one cluster, and chooses the API to use. Performs no I/O.
 import { ClusterError } from '@corral/kit';
 import type { ApiName } from '../store/store-apis.js';
-import type { Found, Served } from './survey.js';
+import type { EndpointInfo, MemberIdentity } from './survey.js';
 
-export type GuestMember = {
+export type ExternalMember = {
   readonly url: string;
   readonly id: string;
   /** The member's name, or its host and port if the name is empty or not unique. */
   readonly name: string;
 };
 
-export type Choice = {
+export type ClusterInfo = {
   readonly api: ApiName;
   /** The etcd version, such as "3.4.23", or a comma-separated list if the members differ. */
   readonly version: string;
   readonly clusterId: string;
-  readonly members: readonly GuestMember[];
+  readonly members: readonly ExternalMember[];
   /** The names of the members that none of the endpoints leads to. */
   readonly unasked: readonly string[];
 };
 
 /** Uses `requestedApi` if given, otherwise v3 if all endpoints serve it. Throws `ClusterError` E_CONFIG. */
-export function choose(endpoints: readonly Found[], requestedApi: ApiName | undefined): Choice {
+export function resolveCluster(
+  endpoints: readonly EndpointInfo[],
+  requestedApi: ApiName | undefined,
+): ClusterInfo {
   const proxy = endpoints.find(({ isProxy }) => isProxy);
   if (proxy !== undefined) {
     throw createConfigError(`${proxy.url} is a proxy, not a member`, getAdvertisedUrls(endpoints));
   }
   const api = chooseApi(endpoints, requestedApi);
-  const identities = endpoints.map(({ url, apis }) => ({ url, ...(apis[api] as Served) }));
+  const identities = endpoints.map(({ url, apis }) => ({ url, ...(apis[api] as MemberIdentity) }));
   const [first, ...others] = identities;
   if (first === undefined) throw createConfigError('no endpoints were given', []);
   const foreign = others.find(({ clusterId }) => clusterId !== first.clusterId);
@@ -70,7 +73,7 @@ export function choose(endpoints: readonly Found[], requestedApi: ApiName | unde
   };
 }
 
-function chooseApi(endpoints: readonly Found[], requestedApi: ApiName | undefined): ApiName {
+function chooseApi(endpoints: readonly EndpointInfo[], requestedApi: ApiName | undefined): ApiName {
   // Fall back to v2 only if v3 is missing. A rejection by one member says nothing about the others.
   const lacksV3 = endpoints.some(
     ({ apis }) => typeof apis.v3 === 'string' && isNotFoundError(apis.v3),
@@ -97,7 +100,7 @@ function isNotFoundError(message: string): boolean {
 }
 
 /** Returns the client URLs that the members advertise. */
-function getAdvertisedUrls(endpoints: readonly Found[]): readonly string[] {
+function getAdvertisedUrls(endpoints: readonly EndpointInfo[]): readonly string[] {
   const identities = endpoints.flatMap(({ apis }) => [apis.v3, apis.v2]);
   const { members = [] } = identities.find((identity) => typeof identity !== 'string') ?? {};
   return members.flatMap(({ clientUrls }) => clientUrls.slice(0, 1));

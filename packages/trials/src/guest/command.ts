@@ -22,11 +22,11 @@ export type CommandOptions = {
   readonly environment: Readonly<Record<string, string | undefined>>;
 };
 
-export type Ended = {
+export type CommandResult = {
   /** Undefined if Corral terminated the command. */
   readonly exitCode: number | undefined;
   /** The command's output, as a single line. */
-  readonly said: string;
+  readonly output: string;
 };
 
 /** The time between SIGTERM and SIGKILL. */
@@ -41,7 +41,7 @@ export async function runCommand(
   { command, log, folder: cwd, environment }: CommandOptions,
   action: Action,
   signal: AbortSignal,
-): Promise<Ended> {
+): Promise<CommandResult> {
   const line = `${command} ${action}`;
   mkdirSync(dirname(log), { recursive: true });
   const file = openSync(log, 'a+');
@@ -51,7 +51,7 @@ export async function runCommand(
     const exitCode = await spawnShell(line, { file, folder: cwd, environment, signal });
     const bytes = Buffer.alloc(Math.min(64 * 1024, fstatSync(file).size - outputStart));
     const length = readSync(file, bytes, 0, bytes.length, outputStart);
-    return { exitCode, said: toSingleLine(bytes.toString('utf8', 0, length)) };
+    return { exitCode, output: toSingleLine(bytes.toString('utf8', 0, length)) };
   } finally {
     closeSync(file);
   }

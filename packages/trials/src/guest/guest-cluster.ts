@@ -4,26 +4,26 @@ import { randomBytes } from 'node:crypto';
 import type { TimelineEvent } from '@corral/checker';
 import { ClusterError, PollTimeoutError, errorMessage, poll, systemClock } from '@corral/kit';
 import type { CheckedCluster } from '../check/checked-cluster.js';
-import { compareStores } from '../converged.js';
-import type { Content, StoreAccess, StoreApi, StoreClient } from '../store/store-api.js';
+import { compareMembers } from '../converged.js';
+import type { ContentDigest, StoreAccess, StoreApi, StoreClient } from '../store/store-api.js';
 import { storeApis } from '../store/store-apis.js';
 import type { ApiName } from '../store/store-apis.js';
 import type { ClusterView } from '../view.js';
-import { Waits } from '../waits.js';
+import { ClusterWaiter } from '../waits.js';
 import type { WaitOptions } from '../waits.js';
 import type { WorkloadOptions } from '../workload/options.js';
 import { Workload } from '../workload/workload.js';
-import { choose } from './choose.js';
-import type { Choice } from './choose.js';
-import { Observer } from './observer.js';
-import { survey } from './survey.js';
+import { resolveCluster } from './choose.js';
+import type { ClusterInfo } from './choose.js';
+import { ClusterMonitor } from './observer.js';
+import { inspectEndpoints } from './survey.js';
 
 /** How long to wait for a leader, in case an election is in progress when the check starts. */
 const leaderTimeoutMs = 8_000;
 const requestTimeoutMs = 5_000;
 const removalTimeoutMs = 15_000;
 
-export type GuestAccess = StoreAccess & {
+export type ExternalClusterOptions = StoreAccess & {
   /** Each endpoint must lead to a different member. */
   readonly endpoints: readonly string[];
   /** Default: v3 if all members serve it. */
@@ -32,24 +32,24 @@ export type GuestAccess = StoreAccess & {
   readonly prefix?: string | undefined;
 };
 
-export class GuestCluster implements CheckedCluster, AsyncDisposable {
-  readonly facts: Choice;
+export class ExternalCluster implements CheckedCluster, AsyncDisposable {
+  readonly info: ClusterInfo;
   /** The prefix of all keys that the check writes. */
-  readonly folder: string;
-  readonly waitFor: Pick<Waits<ClusterView>, 'converged' | 'healthy'>;
+  readonly keyPrefix: string;
+  readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'converged' | 'healthy'>;
   /** Heals the faults that the nemesis command injected for this check. */
   heal: () => Promise<void> = () => Promise.resolve();
   readonly #access: StoreAccess;
   readonly #api: StoreApi;
-  readonly #observer: Observer;
+  readonly #observer: ClusterMonitor;
 
-  private constructor(info: Choice, access: StoreAccess, prefix: string) {
-    this.facts = info;
-    this.folder = `${prefix}/corral-check-${randomBytes(4).toString('hex')}`;
+  private constructor(info: ClusterInfo, access: StoreAccess, prefix: string) {
+    this.info = info;
+    this.keyPrefix = `${prefix}/corral-check-${randomBytes(4).toString('hex')}`;
     this.#access = access;
     this.#api = storeApis[info.api];
-    this.#observer = new Observer(info.members, { api: info.api, access });
-    const waiter = new Waits(() => this.#observer.look());
+    this.#observer = new ClusterMonitor(info.members, { api: info.api, access });
+    const waiter = new ClusterWaiter(() => this.#observer.fetchStatus());
     this.waitFor = {
       healthy: (options) => waiter.healthy(options),
       converged: (options) => this.#waitForConvergence(waiter, options),
@@ -57,10 +57,10 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
   }
 
   /** Connects without writing anything. Throws `ClusterError` if the cluster cannot be checked. */
-  static async join(options: GuestAccess): Promise<GuestCluster> {
+  static async connect(options: ExternalClusterOptions): Promise<ExternalCluster> {
     const { endpoints, api, prefix = '', ...access } = options;
-    const info = choose(await survey(endpoints, access), api);
-    const cluster = new GuestCluster(info, access, prefix.replace(/\/+$/, ''));
+    const info = resolveCluster(await inspectEndpoints(endpoints, access), api);
+    const cluster = new ExternalCluster(info, access, prefix.replace(/\/+$/, ''));
     try {
       await cluster.#checkLeader();
       await cluster.#checkWritePermission();
@@ -72,32 +72,32 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
   }
 
   workload(options: WorkloadOptions): Workload {
-    const { members, api } = this.facts;
+    const { members, api } = this.info;
     return new Workload(
-      { ...options, directory: this.folder },
+      { ...options, directory: this.keyPrefix },
       {
         stores: () => Promise.resolve(members),
         api,
         access: this.#access,
-        marks: () => this.#observer.marks,
+        marks: () => this.#observer.events,
       },
     );
   }
 
-  look(): Promise<ClusterView> {
-    return this.#observer.look();
+  fetchStatus(): Promise<ClusterView> {
+    return this.#observer.fetchStatus();
   }
 
-  note(event: TimelineEvent): void {
+  addEvent(event: TimelineEvent): void {
     this.#observer.add(event);
   }
 
   /** Deletes all of the check's keys. Throws `ClusterError` if no member confirms the deletion. */
-  async clean(): Promise<void> {
+  async deleteKeys(): Promise<void> {
     const client = this.#connect();
     let cause: unknown;
     const remove = (): Promise<true | undefined> =>
-      client.remove(this.folder).then(
+      client.remove(this.keyPrefix).then(
         () => true,
         (error: unknown) => void (cause = error),
       );
@@ -109,7 +109,7 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
       });
     } catch (error) {
       if (!(error instanceof PollTimeoutError)) throw error;
-      const message = `could not delete the keys under ${this.folder}: ${errorMessage(cause)}`;
+      const message = `could not delete the keys under ${this.keyPrefix}: ${errorMessage(cause)}`;
       throw new ClusterError('E_TIMEOUT', message, { cause });
     } finally {
       client.close();
@@ -117,23 +117,23 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#observer.end();
+    await this.#observer.stop();
   }
 
-  #connect(urls = this.facts.members.map(({ url }) => url)): StoreClient {
+  #connect(urls = this.info.members.map(({ url }) => url)): StoreClient {
     return this.#api.connect({ ...this.#access, endpoints: urls, timeoutMs: requestTimeoutMs });
   }
 
   /** Verifies that all members follow one leader. */
   async #checkLeader(): Promise<void> {
-    await this.#observer.look();
-    const { unsteady: loadBalanced } = this.#observer;
+    await this.#observer.fetchStatus();
+    const { loadBalancedMember: loadBalanced } = this.#observer;
     if (loadBalanced !== undefined) {
       const message = `several members respond at ${loadBalanced.url}: list each member in --endpoints instead of a load balancer`;
       throw new ClusterError('E_CONFIG', message);
     }
     await this.waitFor.healthy({ within: leaderTimeoutMs }).catch(async (error: unknown) => {
-      const { state } = await this.#observer.look();
+      const { state } = await this.#observer.fetchStatus();
       const code = state === 'no-quorum' ? 'E_NO_QUORUM' : 'E_FAILED';
       const problem = state === 'no-quorum' ? 'has no leader' : 'is not healthy';
       throw new ClusterError(
@@ -150,7 +150,7 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
    */
   async #checkWritePermission(): Promise<void> {
     const client = this.#connect();
-    const { outcome, failure = '' } = await client.perform(`${this.folder}/try`, {
+    const { outcome, failure = '' } = await client.perform(`${this.keyPrefix}/try`, {
       kind: 'update',
       value: '',
     });
@@ -160,33 +160,37 @@ export class GuestCluster implements CheckedCluster, AsyncDisposable {
     if (outcome.kind === 'unknown' || !isPermissionError) {
       throw new ClusterError('E_NO_QUORUM', `the cluster does not accept writes: ${failure}`);
     }
-    throw new ClusterError('E_CONFIG', `not permitted to write under ${this.folder}: ${failure}`, {
-      remedies: [
-        'set ETCDCTL_USER and ETCDCTL_PASSWORD, or pass --user, which prompts for the password',
-        'choose a key prefix that the user can write to: --prefix /PREFIX',
-      ],
-    });
+    throw new ClusterError(
+      'E_CONFIG',
+      `not permitted to write under ${this.keyPrefix}: ${failure}`,
+      {
+        remedies: [
+          'set ETCDCTL_USER and ETCDCTL_PASSWORD, or pass --user, which prompts for the password',
+          'choose a key prefix that the user can write to: --prefix /PREFIX',
+        ],
+      },
+    );
   }
 
   /** Compares only the keys under `keyPrefix`, because other clients may be writing all the time. */
   async #waitForConvergence(
-    waiter: Waits<ClusterView>,
+    waiter: ClusterWaiter<ClusterView>,
     options: WaitOptions = {},
   ): Promise<ClusterView> {
     const reader = this.#connect();
-    const memberClients = new Map(this.facts.members.map(({ url }) => [url, this.#connect([url])]));
+    const memberClients = new Map(this.info.members.map(({ url }) => [url, this.#connect([url])]));
     let difference: ClusterError | undefined;
     const compare = async (view: ClusterView): Promise<ClusterView | undefined> => {
-      const { index } = await reader.list(this.folder, requestTimeoutMs);
-      const content = async (url: string): Promise<Content | undefined> => {
+      const { index } = await reader.list(this.keyPrefix, requestTimeoutMs);
+      const content = async (url: string): Promise<ContentDigest | undefined> => {
         const memberContent = await memberClients
           .get(url)
-          ?.content(this.folder)
+          ?.content(this.keyPrefix)
           .catch(() => undefined);
         // Cap the index, because later changes come from other clients.
         return memberContent && { ...memberContent, index: Math.min(memberContent.index, index) };
       };
-      const comparison = await compareStores(view, { content });
+      const comparison = await compareMembers(view, { content });
       difference = typeof comparison === 'string' ? undefined : comparison;
       return comparison === undefined ? view : undefined;
     };

@@ -5,44 +5,44 @@ import { systemClock } from '@corral/kit';
 import type { StoreAccess } from '../store/store-api.js';
 import type { ApiName } from '../store/store-apis.js';
 import type { ClusterView, NodeView } from '../view.js';
-import type { GuestMember } from './choose.js';
+import type { ExternalMember } from './choose.js';
 import { openProbe } from './probe.js';
-import type { Probe, Seen } from './probe.js';
+import type { Probe, MemberStatus } from './probe.js';
 
 /** The pause between polls, which limits the load on the members. */
 const pollIntervalMs = 200;
 
 type MemberState = {
-  readonly member: GuestMember;
+  readonly member: ExternalMember;
   readonly probe: Probe;
   /** The latest status, or undefined while the member does not respond. */
-  seen: Seen | undefined;
+  status: MemberStatus | undefined;
   /** The number of completed polls. */
-  looks: number;
-  silence: { -readonly [Key in keyof TimelineEvent]: TimelineEvent[Key] } | undefined;
+  pollCount: number;
+  outage: { -readonly [Key in keyof TimelineEvent]: TimelineEvent[Key] } | undefined;
 };
 
-export class Observer {
+export class ClusterMonitor {
   readonly #members: readonly MemberState[];
   readonly #events: TimelineEvent[] = [];
   readonly #stopped = new AbortController();
   readonly #pollLoops: Promise<unknown>;
   #waiters: (() => void)[] = [];
-  #lastLeaderStatus: Seen | undefined;
+  #lastLeaderStatus: MemberStatus | undefined;
 
   constructor(
-    members: readonly GuestMember[],
+    members: readonly ExternalMember[],
     options: { readonly api: ApiName; readonly access: StoreAccess },
   ) {
     this.#members = members.map((member) => {
       const probe = openProbe(options.api, member.url, options.access);
-      return { member, probe, seen: undefined, looks: 0, silence: undefined };
+      return { member, probe, status: undefined, pollCount: 0, outage: undefined };
     });
     this.#pollLoops = Promise.all(this.#members.map((state) => this.#poll(state)));
   }
 
   /** All events, sorted by start time. */
-  get marks(): readonly TimelineEvent[] {
+  get events(): readonly TimelineEvent[] {
     return this.#events.toSorted((a, b) => a.at - b.at);
   }
 
@@ -51,18 +51,18 @@ export class Observer {
   }
 
   /** An endpoint at which a different member responds than before, as happens behind a load balancer. */
-  get unsteady(): GuestMember | undefined {
+  get loadBalancedMember(): ExternalMember | undefined {
     return this.#members.find(
-      ({ member, seen: status }) => status !== undefined && status.memberId !== member.id,
+      ({ member, status }) => status !== undefined && status.memberId !== member.id,
     )?.member;
   }
 
   /** Returns the cluster's status, based on polls that start after this call. */
-  async look(): Promise<ClusterView> {
+  async fetchStatus(): Promise<ClusterView> {
     // Wait for two polls, because the one in flight may have received its response before this call.
-    const requiredCounts = this.#members.map(({ looks: pollCount }) => pollCount + 2);
+    const requiredCounts = this.#members.map(({ pollCount }) => pollCount + 2);
     while (
-      this.#members.some(({ looks: pollCount }, i) => pollCount < (requiredCounts[i] ?? 0)) &&
+      this.#members.some(({ pollCount }, i) => pollCount < (requiredCounts[i] ?? 0)) &&
       !this.#stopped.signal.aborted
     ) {
       await new Promise<void>((resolve) => this.#waiters.push(resolve));
@@ -70,7 +70,7 @@ export class Observer {
     return toClusterView(this.#members);
   }
 
-  async end(): Promise<void> {
+  async stop(): Promise<void> {
     this.#stopped.abort();
     await this.#pollLoops;
     for (const { probe } of this.#members) probe.close();
@@ -80,10 +80,10 @@ export class Observer {
     const { signal } = this.#stopped;
     while (!signal.aborted) {
       const startedAt = systemClock.now();
-      const status = await state.probe.look().catch(() => undefined);
+      const status = await state.probe.fetchStatus().catch(() => undefined);
       this.#recordEvents(state, status, startedAt);
-      state.seen = status;
-      state.looks += 1;
+      state.status = status;
+      state.pollCount += 1;
       this.#wake();
       await systemClock.sleep(pollIntervalMs, { signal }).catch(() => undefined);
     }
@@ -96,20 +96,20 @@ export class Observer {
     for (const resolve of waiters) resolve();
   }
 
-  #recordEvents(state: MemberState, status: Seen | undefined, startedAt: number): void {
+  #recordEvents(state: MemberState, status: MemberStatus | undefined, startedAt: number): void {
     if (status === undefined) {
-      if (state.silence !== undefined) return;
+      if (state.outage !== undefined) return;
       // During an injected fault, an unresponsive member is part of that fault and not a separate one.
       const isDuringFault = this.#events.some(
         ({ kind, until }) => kind === 'fault' && until === undefined,
       );
       const kind = isDuringFault ? 'note' : 'fault';
-      state.silence = { at: startedAt, kind, text: `${state.member.name} is not responding` };
-      this.#events.push(state.silence);
+      state.outage = { at: startedAt, kind, text: `${state.member.name} is not responding` };
+      this.#events.push(state.outage);
       return;
     }
-    if (state.silence !== undefined) state.silence.until = startedAt;
-    state.silence = undefined;
+    if (state.outage !== undefined) state.outage.until = startedAt;
+    state.outage = undefined;
     const { leaderId, term } = status;
     if (leaderId === undefined) return;
     const previous = this.#lastLeaderStatus;
@@ -127,7 +127,7 @@ export class Observer {
 }
 
 function toClusterView(states: readonly MemberState[]): ClusterView {
-  const leaders = new Set(states.map(({ seen: status }) => status?.leaderId));
+  const leaders = new Set(states.map(({ status }) => status?.leaderId));
   const [leaderId] = [...leaders].filter((id) => id !== undefined);
   const isHealthy = leaders.size === 1 && leaderId !== undefined;
   const leader = states.find(({ member }) => member.id === leaderId)?.member.name;
@@ -135,7 +135,7 @@ function toClusterView(states: readonly MemberState[]): ClusterView {
     state: isHealthy ? 'healthy' : leaderId === undefined ? 'no-quorum' : 'degraded',
     // The leader may be a member that is not among the endpoints.
     leader: leader ?? leaderId ?? null,
-    nodes: states.map(({ member: { name, url, id }, seen: status }): NodeView => {
+    nodes: states.map(({ member: { name, url, id }, status }): NodeView => {
       const role =
         status?.leaderId === id
           ? 'leader'

@@ -3,35 +3,35 @@
 import { relative, resolve } from 'node:path';
 import type { TimelineEvent } from '@corral/checker';
 import { ClusterError, hasErrorCode, seededPrng, systemClock } from '@corral/kit';
-import { healthyText } from '../check/nemesis.js';
-import type { Play } from '../check/nemesis.js';
+import { formatRecovery } from '../check/nemesis.js';
+import type { NemesisPlan } from '../check/nemesis.js';
 import type { CheckOptions } from '../check/options.js';
-import { recoveryMs } from '../check/strike-once.js';
-import { drawStrikes, firstStrikes } from '../check/strikes.js';
-import type { Waits } from '../waits.js';
+import { recoveryTimeoutMs } from '../check/strike-once.js';
+import { generateRandomFaults, planInitialFaults } from '../check/strikes.js';
+import type { ClusterWaiter } from '../waits.js';
 import type { ClusterView } from '../view.js';
-import type { GuestMember } from './choose.js';
+import type { ExternalMember } from './choose.js';
 import { runCommand } from './command.js';
-import type { Action, CommandOptions, Ended } from './command.js';
+import type { Action, CommandOptions, CommandResult } from './command.js';
 
 /** The minimum time that `start` gets to run, however short the check is. */
 const startTimeoutMsMin = 1_000;
 
 export type NemesisEnvironment = {
-  readonly waitFor: Pick<Waits<ClusterView>, 'healthy'>;
-  readonly look: () => Promise<ClusterView>;
+  readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'healthy'>;
+  readonly fetchStatus: () => Promise<ClusterView>;
   /** In the order in which the user listed them. */
-  readonly members: readonly GuestMember[];
-  readonly note: (event: TimelineEvent) => void;
+  readonly members: readonly ExternalMember[];
+  readonly addEvent: (event: TimelineEvent) => void;
 };
 
 /** A fault that `start` may have injected. */
 type ActiveFault = {
   readonly variables: Readonly<Record<string, string>>;
-  readonly mark: { -readonly [Key in keyof TimelineEvent]: TimelineEvent[Key] };
+  readonly event: { -readonly [Key in keyof TimelineEvent]: TimelineEvent[Key] };
 };
 
-export class OwnNemesis {
+export class CommandNemesis {
   readonly #command: CommandOptions;
   readonly #cluster: NemesisEnvironment;
   readonly #options: Pick<CheckOptions, 'seed' | 'timeMs' | 'signal'>;
@@ -48,21 +48,21 @@ export class OwnNemesis {
     this.#options = options;
   }
 
-  get play(): Play {
+  get plan(): NemesisPlan {
     const { seed, timeMs } = this.#options;
     const prng = seededPrng(seed).fork('faults');
     const centralCount = this.#cluster.members.length;
     return {
-      first: firstStrikes(['kill'], timeMs),
-      later: drawStrikes(prng, { kinds: ['kill'], central: centralCount, victimsMax: 1 }),
+      first: planInitialFaults(['kill'], timeMs),
+      later: generateRandomFaults(prng, { kinds: ['kill'], central: centralCount, victimsMax: 1 }),
       nameOf: () => 'nemesis',
       strike: async ({ victims: [targetIndex = 0], holdMs }, { end: deadline, hold }) => {
-        const { said: output, isLate: timedOut } = await this.#start(targetIndex, deadline);
+        const { output, timedOut } = await this.#start(targetIndex, deadline);
         if (!timedOut) await hold(holdMs);
         const healedAt = systemClock.now();
         await this.heal();
         await this.#waitUntilHealthy();
-        return `${output} · ${healthyText(systemClock.now() - healedAt)}`;
+        return `${output} · ${formatRecovery(systemClock.now() - healedAt)}`;
       },
     };
   }
@@ -74,12 +74,12 @@ export class OwnNemesis {
   async heal(): Promise<void> {
     const fault = this.#activeFault;
     if (fault === undefined) return;
-    const result = await this.#run('stop', fault.variables, AbortSignal.timeout(recoveryMs));
+    const result = await this.#run('stop', fault.variables, AbortSignal.timeout(recoveryTimeoutMs));
     this.#assertSucceeded('stop', result);
     this.#activeFault = undefined;
-    fault.mark.until = systemClock.now();
-    if (result.said !== '') {
-      this.#cluster.note({ at: fault.mark.until, kind: 'note', text: result.said });
+    fault.event.until = systemClock.now();
+    if (result.output !== '') {
+      this.#cluster.addEvent({ at: fault.event.until, kind: 'note', text: result.output });
     }
   }
 
@@ -90,7 +90,7 @@ export class OwnNemesis {
   async #start(
     targetIndex: number,
     deadline: number,
-  ): Promise<{ readonly said: string; readonly isLate: boolean }> {
+  ): Promise<{ readonly output: string; readonly timedOut: boolean }> {
     const { signal, seed } = this.#options;
     const { nodes, leader } = await this.#waitUntilHealthy();
     const urls = nodes.map(({ clientUrls: [url = ''] }) => url);
@@ -105,32 +105,32 @@ export class OwnNemesis {
       NEMESIS_TARGET: leaderFirst[targetIndex] ?? '',
     };
     const startedAt = systemClock.now();
-    const event: ActiveFault['mark'] = {
+    const event: ActiveFault['event'] = {
       at: startedAt,
       kind: 'fault',
       text: `${this.#command.command} start`,
     };
-    this.#cluster.note(event);
-    this.#activeFault = { variables, mark: event };
+    this.#cluster.addEvent(event);
+    this.#activeFault = { variables, event };
     const timeout = AbortSignal.timeout(
       Math.ceil(Math.max(startTimeoutMsMin, deadline - startedAt)),
     );
     const stopSignal = signal === undefined ? timeout : AbortSignal.any([signal, timeout]);
     const result = await this.#run('start', variables, stopSignal);
-    if (result.said !== '') event.text = result.said;
+    if (result.output !== '') event.text = result.output;
     const timedOut = result.exitCode === undefined;
     if (timedOut) event.text += ' (start was still running and was terminated)';
     else this.#assertSucceeded('start', result);
-    return { said: event.text, isLate: timedOut };
+    return { output: event.text, timedOut };
   }
 
   /** On a timeout, rejects with an error that names the members that did not come back. */
   async #waitUntilHealthy(): Promise<ClusterView> {
     try {
-      return await this.#cluster.waitFor.healthy({ within: recoveryMs });
+      return await this.#cluster.waitFor.healthy({ within: recoveryTimeoutMs });
     } catch (cause) {
       if (!hasErrorCode(cause, 'E_TIMEOUT')) throw cause;
-      const { nodes } = await this.#cluster.look();
+      const { nodes } = await this.#cluster.fetchStatus();
       const missing = nodes
         .filter(({ raft }) => raft === null)
         .map(({ name, clientUrls: [url = ''] }) => `${name} (${url})`);
@@ -138,7 +138,7 @@ export class OwnNemesis {
         missing.length === 0
           ? 'the members did not agree on a leader'
           : `${missing.join(', ')} did not come back`;
-      const message = `${problem} within ${recoveryMs / 1_000} s${this.#logHint}`;
+      const message = `${problem} within ${recoveryTimeoutMs / 1_000} s${this.#logHint}`;
       throw new ClusterError('E_TIMEOUT', message, { cause });
     }
   }
@@ -151,16 +151,20 @@ export class OwnNemesis {
     return `; the output of "${command}" is in ${relativePath.startsWith('..') ? log : relativePath}`;
   }
 
-  #run(action: Action, variables: ActiveFault['variables'], signal: AbortSignal): Promise<Ended> {
+  #run(
+    action: Action,
+    variables: ActiveFault['variables'],
+    signal: AbortSignal,
+  ): Promise<CommandResult> {
     const environment = { ...this.#command.environment, ...variables };
     return runCommand({ ...this.#command, environment }, action, signal);
   }
 
-  #assertSucceeded(action: Action, { exitCode, said: output }: Ended): void {
+  #assertSucceeded(action: Action, { exitCode, output }: CommandResult): void {
     if (exitCode === 0) return;
     const outcome =
       exitCode === undefined
-        ? `did not exit within ${recoveryMs / 1_000} s`
+        ? `did not exit within ${recoveryTimeoutMs / 1_000} s`
         : `exited with ${exitCode}`;
     const warning = action === 'stop' ? '; the fault may still be active' : '';
     const details = output === '' ? '' : `: ${output}`;

@@ -7,7 +7,7 @@ import type { ApiName } from '../store/store-apis.js';
 const requestTimeoutMs = 2_000;
 
 /** The status that one member reports. IDs are hexadecimal. */
-export type Seen = {
+export type MemberStatus = {
   readonly memberId: string;
   /** Undefined while the member knows of no leader. */
   readonly leaderId: string | undefined;
@@ -24,8 +24,8 @@ export type Member = {
 
 /** Both queries reject with the reason if the member does not respond. */
 export interface Probe {
-  look(): Promise<Seen>;
-  cluster(): Promise<{ readonly id: string; readonly members: readonly Member[] }>;
+  fetchStatus(): Promise<MemberStatus>;
+  fetchCluster(): Promise<{ readonly id: string; readonly members: readonly Member[] }>;
   close(): void;
 }
 
@@ -45,7 +45,7 @@ class V3Probe implements Probe {
     });
   }
 
-  async look(): Promise<Seen> {
+  async fetchStatus(): Promise<MemberStatus> {
     const { header, leader, raftTerm, raftAppliedIndex, raftIndex } = await this.#client.call(
       'status',
       {},
@@ -59,7 +59,7 @@ class V3Probe implements Probe {
     };
   }
 
-  async cluster(): Promise<{ readonly id: string; readonly members: readonly Member[] }> {
+  async fetchCluster(): Promise<{ readonly id: string; readonly members: readonly Member[] }> {
     // A non-linearizable list works without quorum, but may be stale.
     const { header, members } = await this.#client.call('memberList', { linearizable: false });
     return {
@@ -82,7 +82,7 @@ class V2Probe implements Probe {
     this.#transport = new HttpTransport(access);
   }
 
-  async look(): Promise<Seen> {
+  async fetchStatus(): Promise<MemberStatus> {
     const { json } = await this.#get('/debug/vars');
     const raft = json['raft.status'] as Partial<RaftVariables> | undefined;
     if (typeof raft?.id !== 'string') throw new Error('/debug/vars contains no Raft status');
@@ -91,7 +91,7 @@ class V2Probe implements Probe {
     return { memberId: id, leaderId, term, applied };
   }
 
-  async cluster(): Promise<{ readonly id: string; readonly members: readonly Member[] }> {
+  async fetchCluster(): Promise<{ readonly id: string; readonly members: readonly Member[] }> {
     const { json, headers } = await this.#get('/v2/members');
     const { members } = json as { readonly members?: readonly MemberResponse[] };
     if (!Array.isArray(members)) throw new Error('/v2/members contains no member list');

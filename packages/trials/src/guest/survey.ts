@@ -10,25 +10,25 @@ import type { Member } from './probe.js';
 const requestTimeoutMs = 3_000;
 
 /** An endpoint's identity as one of its APIs reports it. IDs are hexadecimal. */
-export type Served = {
+export type MemberIdentity = {
   readonly clusterId: string;
   readonly memberId: string;
   readonly members: readonly Member[];
 };
 
-export type Found = {
+export type EndpointInfo = {
   readonly url: string;
   readonly version: string;
   readonly isProxy: boolean;
   /** For each API, the endpoint's identity, or the reason why that API could not be queried. */
-  readonly apis: Readonly<Record<ApiName, Served | string>>;
+  readonly apis: Readonly<Record<ApiName, MemberIdentity | string>>;
 };
 
 /** Throws `ClusterError` E_FAILED that names each endpoint at which no etcd responds. */
-export async function survey(
+export async function inspectEndpoints(
   urls: readonly string[],
   access: StoreAccess,
-): Promise<readonly Found[]> {
+): Promise<readonly EndpointInfo[]> {
   const results = await Promise.all(urls.map((url) => inspectEndpoint(url, access)));
   const reasons = new Set(results.filter((result) => typeof result === 'string'));
   if (reasons.size === 0) return results.filter((result) => typeof result !== 'string');
@@ -41,14 +41,14 @@ export async function survey(
 }
 
 /** Returns the reason as a string if no etcd responds. */
-async function inspectEndpoint(url: string, access: StoreAccess): Promise<Found | string> {
+async function inspectEndpoint(url: string, access: StoreAccess): Promise<EndpointInfo | string> {
   const transport = new HttpTransport({ ...access, dialTimeoutMs: requestTimeoutMs });
   try {
     const response = await get(transport, url, '/version');
-    if (response instanceof Error) return explainSilence(url, response.message);
+    if (response instanceof Error) return explainEndpointError(url, response.message);
     const version = /"etcdserver" *: *"([^"]+)"/.exec(response.body)?.[1];
     if (version === undefined)
-      return explainSilence(url, `${response.status} ${response.body.trim()}`);
+      return explainEndpointError(url, `${response.status} ${response.body.trim()}`);
     const proxy = await get(transport, url, '/v2/config/local/proxy');
     const isProxy = !(proxy instanceof Error) && proxy.status === 200;
     const [v2, v3] = await Promise.all([identify('v2', url, access), identify('v3', url, access)]);
@@ -72,11 +72,15 @@ async function get(
   return response.ok ? response.answer : response.failure.error;
 }
 
-async function identify(api: ApiName, url: string, access: StoreAccess): Promise<Served | string> {
+async function identify(
+  api: ApiName,
+  url: string,
+  access: StoreAccess,
+): Promise<MemberIdentity | string> {
   const probe = openProbe(api, url, access);
   try {
-    const { id: clusterId, members } = await probe.cluster();
-    const { memberId } = await probe.look();
+    const { id: clusterId, members } = await probe.fetchCluster();
+    const { memberId } = await probe.fetchStatus();
     return { clusterId, memberId, members };
   } catch (error) {
     return errorMessage(error);
@@ -111,7 +115,7 @@ const hints: readonly (readonly [RegExp, string])[] = [
  * Explains why an endpoint is unusable, with advice if the error message suggests a fix. Returns
  * one sentence without a final period.
  */
-export function explainSilence(url: string, message: string): string {
+export function explainEndpointError(url: string, message: string): string {
   const { port, protocol } = new URL(url);
   const advice = hints.find(([pattern]) => pattern.test(message))?.[1];
   if (advice !== undefined) return advice;

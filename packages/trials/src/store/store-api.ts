@@ -4,7 +4,7 @@ import type { Action, Outcome, KeyVersion } from '@corral/checker';
 import type { EtcdClientOptions } from '@corral/etcd-client';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 
-export type Performed = {
+export type OperationResult = {
   readonly outcome: Outcome;
   /** The endpoint that responded or, if none did, the one that the request was sent to. */
   readonly endpoint: string | undefined;
@@ -39,12 +39,15 @@ export interface StoreClient {
   /** The underlying v3 client, for leases, transactions and watches. Absent with the v2 API. */
   readonly etcd3?: Etcd3Client;
   /** Never rejects. */
-  perform(key: string, action: Action): Promise<Performed>;
+  perform(key: string, action: Action): Promise<OperationResult>;
   /**
    * Creates a key that is ordered after all others in the directory. Never rejects. `key` is
    * undefined if no response revealed it.
    */
-  enqueue(dir: string, value: string): Promise<Performed & { readonly key: string | undefined }>;
+  enqueue(
+    dir: string,
+    value: string,
+  ): Promise<OperationResult & { readonly key: string | undefined }>;
   /** Returns the oldest key in the directory. Returns undefined if there is none, or if no member responds. */
   first(dir: string): Promise<{ readonly key: string; readonly modifiedIndex: number } | undefined>;
   /** A linearizable listing. Rejects if no member responds. */
@@ -53,7 +56,7 @@ export interface StoreClient {
    * Hashes everything under the directory, from the responding member's local data. Rejects if no
    * member responds.
    */
-  content(dir: string): Promise<Content>;
+  content(dir: string): Promise<ContentDigest>;
   /** Deletes the directory recursively. Rejects if no member confirms the deletion. */
   remove(dir: string): Promise<void>;
   addEndpoints(urls: readonly string[]): void;
@@ -61,10 +64,10 @@ export interface StoreClient {
 }
 
 /** A digest of a member's keys. Two members with the same index but different hashes have diverged. */
-export type Content = { readonly hash: string; readonly index: number };
+export type ContentDigest = { readonly hash: string; readonly index: number };
 
 export interface StoreApi {
   connect(options: StoreClientOptions): StoreClient;
   /** Hashes the local data of a single member. Returns undefined if that member does not respond. */
-  content(url: string): Promise<Content | undefined>;
+  content(url: string): Promise<ContentDigest | undefined>;
 }

@@ -1,9 +1,9 @@
 // The store APIs by the names that users know. Each can connect a client, and hash a member's data.
 import { EtcdClient } from '@corral/etcd-client';
 import { Etcd3Client } from '@corral/etcd-client/v3';
-import type { Content, StoreApi } from './store-api.js';
+import type { ContentDigest, StoreApi } from './store-api.js';
 import { V2Client } from './v2-client.js';
-import { hashOf } from './v2-tree.js';
+import { hashTree } from './v2-tree.js';
 import { V3Client } from './v3-client.js';
 
 const contentTimeoutMs = 10_000;
@@ -30,8 +30,8 @@ function singleAttemptOptions(url: string) {
 /** Returns undefined if the read fails. Always closes the client. */
 async function tryReadContent<Client extends { close(): void }>(
   client: Client,
-  read: (client: Client) => Promise<Content>,
-): Promise<Content | undefined> {
+  read: (client: Client) => Promise<ContentDigest>,
+): Promise<ContentDigest | undefined> {
   try {
     return await read(client);
   } catch {
@@ -41,13 +41,13 @@ async function tryReadContent<Client extends { close(): void }>(
   }
 }
 
-async function readV2Content({ keys }: EtcdClient): Promise<Content> {
+async function readV2Content({ keys }: EtcdClient): Promise<ContentDigest> {
   const { node, etcdIndex } = await keys.get('', { recursive: true, sorted: true });
-  return { hash: hashOf(node, String(etcdIndex)), index: etcdIndex };
+  return { hash: hashTree(node, String(etcdIndex)), index: etcdIndex };
 }
 
 /** Uses the hash that etcd itself compares, which covers all keys up to the revision in the response. */
-async function readV3Content(client: Etcd3Client): Promise<Content> {
+async function readV3Content(client: Etcd3Client): Promise<ContentDigest> {
   const { hash, compactRevision, header } = await client.call('hashKv', {});
   const index = header?.revision ?? 0;
   return { hash: `${hash.toString(16).padStart(8, '0')} ${compactRevision} ${index}`, index };

@@ -4,9 +4,15 @@
 import type { Action, KeyVersion } from '@corral/checker';
 import { EtcdApiError, EtcdClient, isEtcdError } from '@corral/etcd-client';
 import type { EtcdNode, KeyResponse } from '@corral/etcd-client';
-import { failureOf } from './failure.js';
-import type { Content, Listing, Performed, StoreClient, StoreClientOptions } from './store-api.js';
-import { hashOf } from './v2-tree.js';
+import { toFailedResult } from './failure.js';
+import type {
+  ContentDigest,
+  Listing,
+  OperationResult,
+  StoreClient,
+  StoreClientOptions,
+} from './store-api.js';
+import { hashTree } from './v2-tree.js';
 
 const recursiveOptions = { recursive: true, sorted: true } as const;
 
@@ -18,14 +24,14 @@ export class V2Client implements StoreClient {
     this.#client = new EtcdClient({ ...options, rounds: 1 });
   }
 
-  perform(key: string, action: Action): Promise<Performed> {
+  perform(key: string, action: Action): Promise<OperationResult> {
     return toResult(action, () => send(this.#client, key, action));
   }
 
   async enqueue(
     dir: string,
     value: string,
-  ): Promise<Performed & { readonly key: string | undefined }> {
+  ): Promise<OperationResult & { readonly key: string | undefined }> {
     let key: string | undefined;
     const result = await toResult({ kind: 'create', value }, async () => {
       const response = await this.#client.keys.createInOrder(dir, value);
@@ -59,13 +65,13 @@ export class V2Client implements StoreClient {
     }
   }
 
-  async content(dir: string): Promise<Content> {
+  async content(dir: string): Promise<ContentDigest> {
     try {
       const { node, etcdIndex } = await this.#client.keys.get(dir, recursiveOptions);
-      return { hash: hashOf(node), index: etcdIndex };
+      return { hash: hashTree(node), index: etcdIndex };
     } catch (error) {
       if (!isEtcdError(error, 100)) throw error;
-      return { hash: hashOf(undefined), index: error.index };
+      return { hash: hashTree(undefined), index: error.index };
     }
   }
 
@@ -93,7 +99,7 @@ export class V2Client implements StoreClient {
 async function toResult(
   action: Action,
   sendRequest: () => Promise<KeyResponse>,
-): Promise<Performed> {
+): Promise<OperationResult> {
   try {
     const response = await sendRequest();
     const isDelete = action.kind === 'delete' || action.kind === 'compareAndDelete';
@@ -142,10 +148,10 @@ const reasonsByErrorCode = new Map([
   [105, 'exists'],
 ] as const);
 
-function classifyError(error: unknown, isRead: boolean): Performed {
-  if (!(error instanceof EtcdApiError)) return failureOf(error, isRead);
+function classifyError(error: unknown, isRead: boolean): OperationResult {
+  if (!(error instanceof EtcdApiError)) return toFailedResult(error, isRead);
   const reason = reasonsByErrorCode.get(error.errorCode as 100);
-  const failure = failureOf(error, isRead || error.status < 500);
+  const failure = toFailedResult(error, isRead || error.status < 500);
   if (reason === undefined) return failure;
   return { ...failure, outcome: { kind: 'refused', reason, index: error.index } };
 }

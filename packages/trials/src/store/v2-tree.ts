@@ -7,7 +7,7 @@ import type { EtcdNode } from '@corral/etcd-client';
  * Hashes a node and its descendants. TTLs are omitted, because they count down by themselves. Pass
  * undefined for a missing node.
  */
-export function hashOf(node: EtcdNode | undefined, salt = ''): string {
+export function hashTree(node: EtcdNode | undefined, salt = ''): string {
   const hash = createHash('sha256').update(salt);
   if (node !== undefined) addNode(hash, node);
   return hash.digest('hex');

@@ -3,9 +3,15 @@ import { createHash, randomUUID } from 'node:crypto';
 import type { Action } from '@corral/checker';
 import { Etcd3ApiError, Etcd3Client } from '@corral/etcd-client/v3';
 import type { Condition, Operation } from '@corral/etcd-client/v3';
-import { failureOf } from './failure.js';
-import type { Content, Listing, Performed, StoreClient, StoreClientOptions } from './store-api.js';
-import { done, versionOf, written } from './v3-outcomes.js';
+import { toFailedResult } from './failure.js';
+import type {
+  ContentDigest,
+  Listing,
+  OperationResult,
+  StoreClient,
+  StoreClientOptions,
+} from './store-api.js';
+import { toResult, toKeyVersion, writtenValue } from './v3-outcomes.js';
 
 export class V3Client implements StoreClient {
   readonly etcd3: Etcd3Client;
@@ -17,18 +23,18 @@ export class V3Client implements StoreClient {
     this.etcd3 = new Etcd3Client({ ...options, rounds: 1 });
   }
 
-  async perform(key: string, action: Action): Promise<Performed> {
+  async perform(key: string, action: Action): Promise<OperationResult> {
     try {
       if (this.#writesPairs && action.kind === 'set') return await this.#setPair(key, action.value);
       return await send(this.etcd3, key, action);
     } catch (error) {
       const isNotTaken = action.kind === 'get' || error instanceof Etcd3ApiError;
-      return failureOf(error, isNotTaken);
+      return toFailedResult(error, isNotTaken);
     }
   }
 
   /** The name can be random, because the queue is ordered by create revision. */
-  async enqueue(dir: string, value: string): Promise<Performed & { readonly key: string }> {
+  async enqueue(dir: string, value: string): Promise<OperationResult & { readonly key: string }> {
     const key = `${dir}/${randomUUID()}`;
     return { key, ...(await this.perform(key, { kind: 'create', value })) };
   }
@@ -48,10 +54,13 @@ export class V3Client implements StoreClient {
   async list(dir: string, timeoutMs: number): Promise<Listing> {
     const { kvs, revision } = await this.etcd3.list({ prefix: `${dir}/` }, { timeoutMs });
     const directChildren = kvs.filter(({ key }) => !key.slice(dir.length + 1).includes('/'));
-    return { keys: new Map(directChildren.map((kv) => [kv.key, versionOf(kv)])), index: revision };
+    return {
+      keys: new Map(directChildren.map((kv) => [kv.key, toKeyVersion(kv)])),
+      index: revision,
+    };
   }
 
-  async content(dir: string): Promise<Content> {
+  async content(dir: string): Promise<ContentDigest> {
     const { kvs, revision } = await this.etcd3.list({ prefix: `${dir}/` }, { serializable: true });
     const hash = createHash('sha256');
     for (const { key, value, modRevision, createRevision, version } of kvs) {
@@ -65,14 +74,14 @@ export class V3Client implements StoreClient {
   }
 
   /** The second key is nested under the first, so that listings of the directory omit it. */
-  async #setPair(key: string, value: string): Promise<Performed> {
+  async #setPair(key: string, value: string): Promise<OperationResult> {
     const response = await this.etcd3.txn({
       then: [
         { put: key, value, previous: true },
         { put: `${key}/pair`, value },
       ],
     });
-    return done(response, written(value, response.revision), response.results[0]?.kvs[0]);
+    return toResult(response, writtenValue(value, response.revision), response.results[0]?.kvs[0]);
   }
 
   addEndpoints(urls: readonly string[]): void {
@@ -84,20 +93,20 @@ export class V3Client implements StoreClient {
   }
 }
 
-async function send(client: Etcd3Client, key: string, action: Action): Promise<Performed> {
+async function send(client: Etcd3Client, key: string, action: Action): Promise<OperationResult> {
   switch (action.kind) {
     case 'get': {
       const response = await client.list(key, { serializable: !action.quorum });
-      return done(response, response.kvs[0] ?? 'not-found');
+      return toResult(response, response.kvs[0] ?? 'not-found');
     }
     case 'set': {
       const response = await client.put(key, action.value, { previous: true });
-      return done(response, written(action.value, response.revision), response.previous);
+      return toResult(response, writtenValue(action.value, response.revision), response.previous);
     }
     case 'delete': {
       const response = await client.delete(key, { previous: true });
       const [previous] = response.previous;
-      return done(response, previous === undefined ? 'not-found' : undefined, previous);
+      return toResult(response, previous === undefined ? 'not-found' : undefined, previous);
     }
     case 'create':
       return sendConditional(client, key, action, [{ key, createRevision: 0 }]);
@@ -116,21 +125,21 @@ async function sendConditional(
   key: string,
   action: Extract<Action, { kind: 'create' | 'update' | 'compareAndSwap' | 'compareAndDelete' }>,
   conditions: readonly Condition[],
-): Promise<Performed> {
+): Promise<OperationResult> {
   const value = action.kind === 'compareAndDelete' ? undefined : action.value;
   const change: Operation =
     value === undefined ? { delete: key, previous: true } : { put: key, value, previous: true };
   const response = await client.txn({ if: conditions, then: [change], else: [{ get: key }] });
   const existing = response.results[0]?.kvs[0];
   if (response.succeeded) {
-    return done(
+    return toResult(
       response,
-      value === undefined ? undefined : written(value, response.revision),
+      value === undefined ? undefined : writtenValue(value, response.revision),
       existing,
     );
   }
-  if (action.kind === 'create') return done(response, 'exists');
-  return done(response, existing === undefined ? 'not-found' : 'compare-failed');
+  if (action.kind === 'create') return toResult(response, 'exists');
+  return toResult(response, existing === undefined ? 'not-found' : 'compare-failed');
 }
 
 type ExpectedVersion = Extract<Action, { kind: 'compareAndSwap' }>['previous'];

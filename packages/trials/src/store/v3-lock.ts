@@ -3,22 +3,22 @@
 // revision guards the holder's writes.
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { Etcd3ApiError } from '@corral/etcd-client/v3';
-import { failureOf } from './failure.js';
-import type { Performed } from './store-api.js';
-import { done, written } from './v3-outcomes.js';
+import { toFailedResult } from './failure.js';
+import type { OperationResult } from './store-api.js';
+import { toResult, writtenValue } from './v3-outcomes.js';
 
-export type Place = {
+export type LockKey = {
   readonly lock: string;
   readonly key: string;
   readonly createRevision: number;
 };
 
 /** Queues for the lock. Returns undefined if the lease already has a key for this lock. */
-export async function enter(
+export async function createLockKey(
   etcd3: Etcd3Client,
   lock: string,
   lease: bigint,
-): Promise<Place | undefined> {
+): Promise<LockKey | undefined> {
   const key = `${lock}/${BigInt.asUintN(64, lease).toString(16)}`;
   const { succeeded, revision } = await etcd3.txn({
     if: [{ key, createRevision: 0 }],
@@ -31,7 +31,7 @@ export async function enter(
  * Returns the create revision of the key that holds the lock at `revision`. It is undefined if the
  * lock is free.
  */
-export async function holderOf(
+export async function findLockHolder(
   etcd3: Etcd3Client,
   lock: string,
 ): Promise<{ readonly createRevision: number | undefined; readonly revision: number }> {
@@ -41,34 +41,34 @@ export async function holderOf(
 }
 
 /** The key is gone at the returned `revision`. `wasDeleted` says whether this call deleted it. */
-export async function leave(
+export async function deleteLockKey(
   etcd3: Etcd3Client,
-  { key, createRevision }: Place,
-): Promise<{ readonly wasThere: boolean; readonly revision: number }> {
+  { key, createRevision }: LockKey,
+): Promise<{ readonly wasDeleted: boolean; readonly revision: number }> {
   const removal = { if: [{ key, createRevision }], then: [{ delete: key }] };
   const { succeeded, revision } = await etcd3.txn(removal);
-  return { wasThere: succeeded, revision };
+  return { wasDeleted: succeeded, revision };
 }
 
 /** Returns whether the lock key exists at the returned `revision`. */
-export async function isThere(
+export async function checkLockKey(
   etcd3: Etcd3Client,
-  { key, createRevision }: Place,
-): Promise<{ readonly isThere: boolean; readonly revision: number }> {
+  { key, createRevision }: LockKey,
+): Promise<{ readonly exists: boolean; readonly revision: number }> {
   const { kvs, revision } = await etcd3.list(key);
-  return { isThere: kvs[0]?.createRevision === createRevision, revision };
+  return { exists: kvs[0]?.createRevision === createRevision, revision };
 }
 
-export type GuardedWriteResult = Performed & {
+export type GuardedWriteResult = OperationResult & {
   /** Whether the lock key existed. Undefined if the request failed. */
-  readonly isThere: boolean | undefined;
+  readonly lockKeyExists: boolean | undefined;
   readonly revision: number;
 };
 
 /** Writes `key` if the lock key still exists, and reads it otherwise. Never rejects. */
 export async function writeGuarded(
   etcd3: Etcd3Client,
-  { key: guard, createRevision }: Place,
+  { key: guard, createRevision }: LockKey,
   key: string,
   value: string,
 ): Promise<GuardedWriteResult> {
@@ -81,11 +81,11 @@ export async function writeGuarded(
     const { succeeded, revision } = response;
     const existing = response.results[0]?.kvs[0];
     const result = succeeded
-      ? done(response, written(value, revision), existing)
-      : done(response, existing ?? 'not-found');
-    return { ...result, isThere: succeeded, revision };
+      ? toResult(response, writtenValue(value, revision), existing)
+      : toResult(response, existing ?? 'not-found');
+    return { ...result, lockKeyExists: succeeded, revision };
   } catch (error) {
-    const failure = failureOf(error, error instanceof Etcd3ApiError);
-    return { ...failure, isThere: undefined, revision: 0 };
+    const failure = toFailedResult(error, error instanceof Etcd3ApiError);
+    return { ...failure, lockKeyExists: undefined, revision: 0 };
   }
 }

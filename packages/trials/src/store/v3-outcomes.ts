@@ -2,29 +2,29 @@
 // omitted, because a v3 put preserves them whereas a v2 set does not.
 import type { Outcome, KeyVersion } from '@corral/checker';
 import type { KeyValue } from '@corral/etcd-client/v3';
-import type { Performed } from './store-api.js';
+import type { OperationResult } from './store-api.js';
 
 type RejectionReason = Extract<Outcome, { kind: 'refused' }>['reason'];
 type VersionedValue = Pick<KeyValue, 'value' | 'modRevision'>;
 
 /** `after` is the key's state after the action, or the reason why the action did not take place. */
-export function done(
+export function toResult(
   { revision: index, endpoint }: { readonly revision: number; readonly endpoint: string },
   after: VersionedValue | RejectionReason | undefined,
   before?: VersionedValue,
-): Performed {
+): OperationResult {
   if (typeof after === 'string') {
     return { outcome: { kind: 'refused', reason: after, index }, endpoint };
   }
-  const node = after && versionOf(after);
-  const previous = before && versionOf(before);
+  const node = after && toKeyVersion(after);
+  const previous = before && toKeyVersion(before);
   return { outcome: { kind: 'ok', node, previous, index }, endpoint };
 }
 
-export function written(value: string, modRevision: number): VersionedValue {
+export function writtenValue(value: string, modRevision: number): VersionedValue {
   return { value, modRevision };
 }
 
-export function versionOf({ value, modRevision }: VersionedValue): KeyVersion {
+export function toKeyVersion({ value, modRevision }: VersionedValue): KeyVersion {
   return { value, modifiedIndex: modRevision, createdIndex: 0 };
 }

@@ -19,10 +19,10 @@ const operationKinds = [
  * `cas` is compare-and-swap and `cad` is compare-and-delete. Both compare by value or by index at
  * random. `get` is linearizable, whereas `localGet` is served from any member's local data.
  */
-export type WorkKind = (typeof operationKinds)[number];
+export type OperationKind = (typeof operationKinds)[number];
 
 /** The relative weight of each operation. */
-export type Mix = Readonly<Partial<Record<WorkKind, number>>>;
+export type OperationMix = Readonly<Partial<Record<OperationKind, number>>>;
 
 /** The number of shared keys, or `fresh` to write each key only once and read earlier ones. */
 export type KeyCount = number | 'fresh';
@@ -32,7 +32,7 @@ export type Task = { readonly key: string; readonly action: Action };
 /** Limits the size of a directory, because each one is listed in a single request when the workload ends. */
 const keysPerDirMax = 1_000;
 
-export type Place = { readonly folder: string; readonly key: string };
+export type KeyLocation = { readonly dir: string; readonly key: string };
 
 /** The numbered keys of one workload. */
 export class KeySpace {
@@ -47,11 +47,11 @@ export class KeySpace {
   }
 
   /** The number of keys that operations may have touched. */
-  get used(): number {
+  get usedCount(): number {
     return this.#usedCount;
   }
 
-  fresh(): string {
+  nextFreshKey(): string {
     this.#usedCount += 1;
     return this.key(this.#usedCount - 1);
   }
@@ -61,9 +61,8 @@ export class KeySpace {
   }
 
   /** Yields every key that operations may have touched, grouped by directory. */
-  *all(): Generator<Place> {
-    for (let i = 0; i < this.#usedCount; i += 1)
-      yield { folder: this.#getDir(i), key: this.key(i) };
+  *all(): Generator<KeyLocation> {
+    for (let i = 0; i < this.#usedCount; i += 1) yield { dir: this.#getDir(i), key: this.key(i) };
   }
 
   #getDir(i: number): string {
@@ -73,16 +72,19 @@ export class KeySpace {
 }
 
 /** Generates the requests of one client. */
-export class Draws {
+export class TaskGenerator {
   readonly #keys: KeySpace;
   readonly #prng: Prng;
-  readonly #cumulativeWeights: readonly { readonly kind: WorkKind; readonly below: number }[];
+  readonly #cumulativeWeights: readonly {
+    readonly kind: OperationKind;
+    readonly upperBound: number;
+  }[];
   readonly #getLatest: (key: string) => KeyVersion | undefined;
   readonly #nextValue: () => string;
 
   constructor(options: {
     readonly keys: KeySpace;
-    readonly mix: Mix;
+    readonly mix: OperationMix;
     readonly prng: Prng;
     /** Returns the newest version of a key that any client has seen. */
     readonly latest: (key: string) => KeyVersion | undefined;
@@ -97,33 +99,33 @@ export class Draws {
     this.#cumulativeWeights = operationKinds.flatMap((kind) => {
       const weight = options.mix[kind] ?? 0;
       sum += weight;
-      return weight > 0 ? [{ kind, below: sum }] : [];
+      return weight > 0 ? [{ kind, upperBound: sum }] : [];
     });
   }
 
   next(): Task {
-    const total = this.#cumulativeWeights.at(-1)?.below ?? 0;
+    const total = this.#cumulativeWeights.at(-1)?.upperBound ?? 0;
     const sample = this.#prng.next() * total;
     const kind =
-      this.#cumulativeWeights.find(({ below: upperBound }) => sample < upperBound)?.kind ?? 'get';
+      this.#cumulativeWeights.find(({ upperBound }) => sample < upperBound)?.kind ?? 'get';
     const keySample = this.#prng.next();
     if (this.#keys.count !== 'fresh')
       return this.#createTask(this.#keys.key(this.#pickIndex(keySample)), kind);
     const isRead = kind === 'get' || kind === 'localGet';
-    if (isRead && this.#keys.used > 0)
+    if (isRead && this.#keys.usedCount > 0)
       return this.#createTask(this.#keys.key(this.#pickIndex(keySample)), kind);
-    return this.#createTask(this.#keys.fresh(), isRead ? 'create' : kind);
+    return this.#createTask(this.#keys.nextFreshKey(), isRead ? 'create' : kind);
   }
 
   #pickIndex(keySample: number): number {
-    return Math.floor(keySample * this.#keys.used);
+    return Math.floor(keySample * this.#keys.usedCount);
   }
 
-  #createTask(key: string, kind: WorkKind): Task {
+  #createTask(key: string, kind: OperationKind): Task {
     return { key, action: this.#createAction(key, kind) };
   }
 
-  #createAction(key: string, kind: WorkKind): Action {
+  #createAction(key: string, kind: OperationKind): Action {
     switch (kind) {
       case 'get':
       case 'localGet':
@@ -154,9 +156,9 @@ export class Draws {
 }
 
 /** Throws `ClusterError` E_CONFIG if no operations can be generated from the mix. */
-export function checkMix(mix: Mix, keys: KeyCount): void {
+export function validateMix(mix: OperationMix, keys: KeyCount): void {
   const weights = Object.entries(mix);
-  const unknownEntry = weights.find(([kind]) => !operationKinds.includes(kind as WorkKind));
+  const unknownEntry = weights.find(([kind]) => !operationKinds.includes(kind as OperationKind));
   if (unknownEntry !== undefined) {
     throw new ClusterError(
       'E_CONFIG',

@@ -4,15 +4,15 @@
 import type { Operation, KeyVersion } from '@corral/checker';
 import { systemClock } from '@corral/kit';
 import type { StoreClient } from '../store/store-api.js';
-import type { Place } from './draw.js';
+import type { KeyLocation } from './draw.js';
 
 const listTimeoutMs = 10_000;
 
 /** Reads all keys in `locations`, which must be grouped by directory. Rejects if no member responds. */
-export async function readAll(
+export async function readFinalValues(
   client: StoreClient,
   clientNumber: number,
-  locations: Iterable<Place>,
+  locations: Iterable<KeyLocation>,
 ): Promise<readonly Operation[]> {
   const operations: Operation[] = [];
   let listing: Listing | undefined;
@@ -30,8 +30,8 @@ export async function readAll(
   const recordRemaining = (snapshot: Listing | undefined): void => {
     for (const key of [...(snapshot?.nodes.keys() ?? [])]) record(key, snapshot as Listing);
   };
-  for (const { folder: dir, key } of locations) {
-    if (listing?.folder !== dir) {
+  for (const { dir, key } of locations) {
+    if (listing?.dir !== dir) {
       recordRemaining(listing);
       listing = await list(client, dir);
     }
@@ -42,7 +42,7 @@ export async function readAll(
 }
 
 type Listing = {
-  readonly folder: string;
+  readonly dir: string;
   readonly nodes: Map<string, KeyVersion>;
   readonly index: number;
   readonly invokedAt: number;
@@ -52,5 +52,5 @@ type Listing = {
 async function list(client: StoreClient, dir: string): Promise<Listing> {
   const invokedAt = systemClock.now();
   const { keys, index } = await client.list(dir, listTimeoutMs);
-  return { folder: dir, nodes: new Map(keys), index, invokedAt, returnedAt: systemClock.now() };
+  return { dir, nodes: new Map(keys), index, invokedAt, returnedAt: systemClock.now() };
 }

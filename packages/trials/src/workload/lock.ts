@@ -6,12 +6,18 @@ import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { ClusterError, poll, systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { StoreClient } from '../store/store-api.js';
-import { enter, holderOf, isThere, leave, writeGuarded } from '../store/v3-lock.js';
-import type { Place as KeyPlace } from './draw.js';
-import type { Job, Turn, Worker } from './job.js';
-import { take } from './job.js';
+import {
+  createLockKey,
+  findLockHolder,
+  checkLockKey,
+  deleteLockKey,
+  writeGuarded,
+} from '../store/v3-lock.js';
+import type { KeyLocation as KeyPlace } from './draw.js';
+import type { Job, CompletedOperation, Worker } from './job.js';
+import { performOperation } from './job.js';
 import { Session } from './session.js';
-import { Stay } from './stay.js';
+import { LockAttemptTracker } from './stay.js';
 
 const lockCount = 2;
 /** The shortest TTL that etcd grants with its default election timeout. */
@@ -25,28 +31,28 @@ const renewalPeriodMsMax = 16_000;
 export class LockJob implements Job {
   readonly #directory: string;
   readonly #nextValue: () => string;
-  readonly #attempts: Stay[] = [];
+  readonly #attempts: LockAttemptTracker[] = [];
 
   constructor(directory: string, nextValue: () => string) {
     this.#directory = directory;
     this.#nextValue = nextValue;
   }
 
-  get holds(): readonly LockAttempt[] {
+  get lockAttempts(): readonly LockAttempt[] {
     return this.#attempts.map(({ record }) => record);
   }
 
-  begin(prng: Prng): Worker {
+  createWorker(prng: Prng): Worker {
     return new LockClient(this.#directory, this.#nextValue, this.#attempts, prng);
   }
 
-  settle<T>(operations: T): T {
+  finalize<T>(operations: T): T {
     return operations;
   }
 
-  *places(): Iterable<KeyPlace> {
+  *listKeys(): Iterable<KeyPlace> {
     const dir = this.#directory;
-    for (let i = 0; i < lockCount; i += 1) yield { folder: dir, key: guardedKey(dir, i) };
+    for (let i = 0; i < lockCount; i += 1) yield { dir, key: guardedKey(dir, i) };
   }
 
   /**
@@ -59,10 +65,10 @@ export class LockJob implements Job {
       for (const attempt of this.#attempts) {
         if (attempt.isGone) continue;
         const sentAt = systemClock.now();
-        const response = await isThere(etcd3, attempt.place).catch(() => undefined);
+        const response = await checkLockKey(etcd3, attempt.lockKey).catch(() => undefined);
         if (response === undefined) return undefined;
-        if (response.isThere) attempt.seen(sentAt);
-        else attempt.gone(response.revision, systemClock.now());
+        if (response.exists) attempt.markPresent(sentAt);
+        else attempt.markGone(response.revision, systemClock.now());
       }
       return this.#attempts.every(({ isGone }) => isGone) || undefined;
     };
@@ -78,18 +84,23 @@ function guardedKey(directory: string, lock: number): string {
 class LockClient implements Worker {
   readonly #directory: string;
   readonly #nextValue: () => string;
-  readonly #attempts: Stay[];
+  readonly #attempts: LockAttemptTracker[];
   readonly #prng: Prng;
   /** The index of the lock that the client is waiting for, holds, or held last. */
   #lockIndex = 0;
   #session: Session | undefined;
-  #attempt: Stay | undefined;
+  #attempt: LockAttemptTracker | undefined;
   #writesLeft = 0;
   #lateWritesLeft = 0;
   #stopRenewingAt: number;
 
   /** The client appends its lock attempts to `attempts`. */
-  constructor(directory: string, nextValue: () => string, attempts: Stay[], prng: Prng) {
+  constructor(
+    directory: string,
+    nextValue: () => string,
+    attempts: LockAttemptTracker[],
+    prng: Prng,
+  ) {
     this.#directory = directory;
     this.#nextValue = nextValue;
     this.#attempts = attempts;
@@ -98,24 +109,24 @@ class LockClient implements Worker {
   }
 
   /** Writes the guarded key or, while the client is waiting for the lock, reads it. */
-  async turn(client: StoreClient, clientNumber: number): Promise<Turn> {
+  async performNext(client: StoreClient, clientNumber: number): Promise<CompletedOperation> {
     const { etcd3 } = client;
     if (etcd3 === undefined) throw new ClusterError('E_CONFIG', 'locks need the v3 API');
     // Ignore errors here: if the store does not respond, the read below records that.
     const attempt = await this.#advance(etcd3, clientNumber).catch(() => undefined);
     if (attempt === undefined) {
       const key = guardedKey(this.#directory, this.#lockIndex);
-      return take(client, key, { kind: 'get', quorum: true });
+      return performOperation(client, key, { kind: 'get', quorum: true });
     }
     return this.#write(etcd3, attempt);
   }
 
   /** Revokes the client's lease. A lease that the client has stopped renewing is left to expire. */
-  async end({ etcd3 }: StoreClient): Promise<void> {
+  async finish({ etcd3 }: StoreClient): Promise<void> {
     const session = this.#session;
-    if (session === undefined || session.isOver) return session?.end();
-    if (this.#attempt !== undefined) this.#attempt.isGivenBack = true;
-    await session.end();
+    if (session === undefined || session.isEnded) return session?.close();
+    if (this.#attempt !== undefined) this.#attempt.isReleased = true;
+    await session.close();
     await etcd3?.call('leaseRevoke', { id: session.id }).catch(() => undefined);
   }
 
@@ -123,13 +134,16 @@ class LockClient implements Worker {
    * Takes the next step of the lock protocol. Returns the attempt that guards the next write, or
    * undefined while the client is waiting.
    */
-  async #advance(etcd3: Etcd3Client, clientNumber: number): Promise<Stay | undefined> {
+  async #advance(
+    etcd3: Etcd3Client,
+    clientNumber: number,
+  ): Promise<LockAttemptTracker | undefined> {
     const current = this.#attempt;
     if (current?.isGone === true && this.#lateWritesLeft > 0) {
       this.#lateWritesLeft -= 1;
       return current;
     }
-    const isDone = current?.isHeld === true && this.#writesLeft <= 0 && !current.session.isOver;
+    const isDone = current?.isHeld === true && this.#writesLeft <= 0 && !current.session.isEnded;
     if (current !== undefined && !current.isGone && isDone) return this.#unlock(etcd3, current);
     const attempt =
       current === undefined || current.isGone ? await this.#enqueue(etcd3, clientNumber) : current;
@@ -138,15 +152,23 @@ class LockClient implements Worker {
       : undefined;
   }
 
-  async #enqueue(etcd3: Etcd3Client, clientNumber: number): Promise<Stay | undefined> {
+  async #enqueue(
+    etcd3: Etcd3Client,
+    clientNumber: number,
+  ): Promise<LockAttemptTracker | undefined> {
     this.#attempt = undefined;
-    if (this.#session?.isOver !== false) this.#session = await Session.grant(etcd3, ttlSeconds);
+    if (this.#session?.isEnded !== false) this.#session = await Session.grant(etcd3, ttlSeconds);
     const session = this.#session;
     this.#lockIndex = this.#prng.below(lockCount);
     const sentAt = systemClock.now();
     try {
-      const lockKey = await enter(etcd3, `${this.#directory}/locks/${this.#lockIndex}`, session.id);
-      if (lockKey !== undefined) this.#attempt = new Stay(clientNumber, lockKey, session, sentAt);
+      const lockKey = await createLockKey(
+        etcd3,
+        `${this.#directory}/locks/${this.#lockIndex}`,
+        session.id,
+      );
+      if (lockKey !== undefined)
+        this.#attempt = new LockAttemptTracker(clientNumber, lockKey, session, sentAt);
     } finally {
       // The key may have been created, so let the lease expire, which deletes it.
       if (this.#attempt === undefined) session.stop();
@@ -156,14 +178,17 @@ class LockClient implements Worker {
   }
 
   /** Returns whether the client holds the lock now. */
-  async #checkAcquired(etcd3: Etcd3Client, attempt: Stay): Promise<boolean> {
+  async #checkAcquired(etcd3: Etcd3Client, attempt: LockAttemptTracker): Promise<boolean> {
     const sentAt = systemClock.now();
-    const ownRevision = attempt.place.createRevision;
-    const { createRevision = Infinity, revision } = await holderOf(etcd3, attempt.place.lock);
+    const ownRevision = attempt.lockKey.createRevision;
+    const { createRevision = Infinity, revision } = await findLockHolder(
+      etcd3,
+      attempt.lockKey.lock,
+    );
     if (createRevision > ownRevision) this.#onKeyGone(attempt, revision);
     if (createRevision !== ownRevision) return false;
-    attempt.seen(sentAt);
-    attempt.held(revision);
+    attempt.markPresent(sentAt);
+    attempt.markAcquired(revision);
     this.#writesLeft = 1 + this.#prng.below(writesMax);
     if (sentAt >= this.#stopRenewingAt) {
       attempt.session.stop();
@@ -172,16 +197,16 @@ class LockClient implements Worker {
     return true;
   }
 
-  async #write(etcd3: Etcd3Client, attempt: Stay): Promise<Turn> {
+  async #write(etcd3: Etcd3Client, attempt: LockAttemptTracker): Promise<CompletedOperation> {
     const key = guardedKey(this.#directory, this.#lockIndex);
     const value = this.#nextValue();
     const invokedAt = systemClock.now();
-    const writeResult = await writeGuarded(etcd3, attempt.place, key, value);
-    const { isThere: isAccepted, revision, ...result } = writeResult;
+    const writeResult = await writeGuarded(etcd3, attempt.lockKey, key, value);
+    const { lockKeyExists: isAccepted, revision, ...result } = writeResult;
     this.#writesLeft -= 1;
     if (isAccepted === true) {
-      attempt.seen(invokedAt);
-      attempt.wrote(revision);
+      attempt.markPresent(invokedAt);
+      attempt.recordWrite(revision);
     }
     if (isAccepted === false) this.#onKeyGone(attempt, revision);
     const action =
@@ -191,23 +216,23 @@ class LockClient implements Worker {
     return { key, action, invokedAt, ...result };
   }
 
-  async #unlock(etcd3: Etcd3Client, attempt: Stay): Promise<undefined> {
+  async #unlock(etcd3: Etcd3Client, attempt: LockAttemptTracker): Promise<undefined> {
     try {
-      const { wasThere: wasDeleted, revision } = await leave(etcd3, attempt.place);
-      attempt.isGivenBack = wasDeleted;
+      const { wasDeleted, revision } = await deleteLockKey(etcd3, attempt.lockKey);
+      attempt.isReleased = wasDeleted;
       this.#onKeyGone(attempt, revision);
     } catch {
       // The delete may still take effect. Let the lease expire, so that the key is gone either way.
-      attempt.isGivenBack = true;
+      attempt.isReleased = true;
       attempt.session.stop();
       this.#attempt = undefined;
     }
   }
 
-  #onKeyGone(attempt: Stay, revision: number): void {
+  #onKeyGone(attempt: LockAttemptTracker, revision: number): void {
     if (attempt.isGone) return;
-    attempt.gone(revision, systemClock.now());
-    if (!attempt.isGivenBack) attempt.session.stop();
+    attempt.markGone(revision, systemClock.now());
+    if (!attempt.isReleased) attempt.session.stop();
     this.#lateWritesLeft = this.#prng.below(lateWritesMax + 1);
   }
 

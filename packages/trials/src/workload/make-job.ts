@@ -2,8 +2,8 @@
 import type { KeyVersion } from '@corral/checker';
 import { ClusterError } from '@corral/kit';
 import type { Prng } from '@corral/kit';
-import { Draws, KeySpace, checkMix } from './draw.js';
-import type { KeyCount, Mix } from './draw.js';
+import { TaskGenerator, KeySpace, validateMix } from './draw.js';
+import type { KeyCount, OperationMix } from './draw.js';
 import { KeysJob } from './job.js';
 import type { Job } from './job.js';
 import { LockJob } from './lock.js';
@@ -12,7 +12,7 @@ import type { WorkloadOptions } from './options.js';
 import { QueueJob } from './queue.js';
 
 /** Throws `ClusterError` E_CONFIG if the workload needs features that the v2 API lacks. */
-export function checkApi({ keys, watchers = 0 }: WorkloadOptions, api: ApiName): void {
+export function validateApi({ keys, watchers = 0 }: WorkloadOptions, api: ApiName): void {
   const feature = keys === 'lock' ? 'lease-based locks need' : 'watchers need';
   if (api === 'v3' || (keys !== 'lock' && watchers === 0)) return;
   throw new ClusterError('E_CONFIG', `${feature} the v3 API, but this workload uses ${api}`, {
@@ -21,7 +21,7 @@ export function checkApi({ keys, watchers = 0 }: WorkloadOptions, api: ApiName):
 }
 
 /** Throws `ClusterError` E_CONFIG if the mix is invalid. */
-export function makeJob(
+export function createJob(
   { keys = 6, mix }: Pick<WorkloadOptions, 'keys' | 'mix'>,
   directory: string,
   latest: (key: string) => KeyVersion | undefined,
@@ -37,13 +37,13 @@ export function makeJob(
     return keys === 'queue' ? new QueueJob(directory, value) : new LockJob(directory, value);
   }
   const effectiveMix = mix ?? defaultMix(keys);
-  checkMix(effectiveMix, keys);
+  validateMix(effectiveMix, keys);
   const keySpace = new KeySpace(directory, keys);
-  const createGenerator = (prng: Prng): Draws =>
-    new Draws({ keys: keySpace, mix: effectiveMix, prng, latest, value });
+  const createGenerator = (prng: Prng): TaskGenerator =>
+    new TaskGenerator({ keys: keySpace, mix: effectiveMix, prng, latest, value });
   return new KeysJob(createGenerator, () => keySpace.all());
 }
 
-function defaultMix(keys: KeyCount): Mix {
+function defaultMix(keys: KeyCount): OperationMix {
   return keys === 'fresh' ? { create: 9, get: 1 } : { set: 5, cas: 2, get: 3 };
 }

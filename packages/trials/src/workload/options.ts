@@ -2,7 +2,7 @@
 import type { TimelineEvent } from '@corral/checker';
 import type { StoreAccess } from '../store/store-api.js';
 import type { ApiName } from '../store/store-apis.js';
-import type { KeyCount, Mix } from './draw.js';
+import type { KeyCount, OperationMix } from './draw.js';
 
 export type WorkloadOptions = {
   /** The number of clients. Default: 4. */
@@ -17,7 +17,7 @@ export type WorkloadOptions = {
   /** The number of clients that watch all writes. Requires the v3 API. Default: 0. */
   readonly watchers?: number;
   /** Default: set 5, cas 2, get 3; with fresh keys: create 9, get 1. */
-  readonly mix?: Mix;
+  readonly mix?: OperationMix;
   /** Operations per second, across all clients. Default: as fast as the store responds. */
   readonly rate?: number | undefined;
   /** Determines the requests of each client. */
@@ -41,7 +41,7 @@ export type WorkloadKeys = KeyCount | 'queue' | 'lock';
 /** A node's name and the client URL of its member. */
 export type StoreAddress = { readonly name: string; readonly url: string };
 
-export type WorkloadWorld = {
+export type WorkloadEnvironment = {
   /** Returns the members named in `through`, in that order, or else all members that clients may use. */
   readonly stores: () => Promise<readonly StoreAddress[]>;
   /** The API to use if the options name none. Default: `v2`. */

@@ -5,9 +5,9 @@ import type { Operation } from '@corral/checker';
 import { systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { StoreClient } from '../store/store-api.js';
-import type { Place } from './draw.js';
-import type { Job, Turn, Worker } from './job.js';
-import { take } from './job.js';
+import type { KeyLocation } from './draw.js';
+import type { Job, CompletedOperation, Worker } from './job.js';
+import { performOperation } from './job.js';
 
 /** Starts the placeholder key of an enqueue whose real key is unknown. No real key starts with it. */
 const unknownKeyMark = '?';
@@ -21,19 +21,22 @@ export class QueueJob implements Job {
     this.#nextValue = nextValue;
   }
 
-  begin(prng: Prng): Worker {
-    const performNext = async (client: StoreClient): Promise<Turn> => {
+  createWorker(prng: Prng): Worker {
+    const performNext = async (client: StoreClient): Promise<CompletedOperation> => {
       const shouldEnqueue = prng.next() < 0.5;
       const first = shouldEnqueue ? undefined : await client.first(this.#directory);
       if (first === undefined) return this.#enqueue(client);
       const { key, modifiedIndex } = first;
-      return take(client, key, { kind: 'compareAndDelete', previous: { modifiedIndex } });
+      return performOperation(client, key, {
+        kind: 'compareAndDelete',
+        previous: { modifiedIndex },
+      });
     };
-    return { turn: performNext };
+    return { performNext };
   }
 
   /** Assigns each enqueue that got no response to the key under which its value was observed, if any. */
-  settle(operations: readonly Operation[]): readonly Operation[] {
+  finalize(operations: readonly Operation[]): readonly Operation[] {
     const hasUnknownKey = ({ key }: Operation): boolean =>
       key.startsWith(`${this.#directory}/${unknownKeyMark}`);
     if (!operations.some(hasUnknownKey)) return operations;
@@ -52,14 +55,13 @@ export class QueueJob implements Job {
     });
   }
 
-  *places(operations: readonly Operation[]): Iterable<Place> {
+  *listKeys(operations: readonly Operation[]): Iterable<KeyLocation> {
     const dir = this.#directory;
     const keys = new Set(operations.map(({ key }) => key));
-    for (const key of keys)
-      if (!key.startsWith(`${dir}/${unknownKeyMark}`)) yield { folder: dir, key };
+    for (const key of keys) if (!key.startsWith(`${dir}/${unknownKeyMark}`)) yield { dir, key };
   }
 
-  async #enqueue(client: StoreClient): Promise<Turn> {
+  async #enqueue(client: StoreClient): Promise<CompletedOperation> {
     const value = this.#nextValue();
     const action = { kind: 'create', value } as const;
     const invokedAt = systemClock.now();

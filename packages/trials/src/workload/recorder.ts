@@ -6,7 +6,7 @@ import type { Operation, KeyVersion } from '@corral/checker';
 /** The number of recent error messages that are kept for display. */
 const failuresMax = 20;
 
-export type Counts = {
+export type OperationCounts = {
   readonly operations: number;
   /** The number of writes that the store acknowledged. */
   readonly acknowledged: number;
@@ -19,7 +19,7 @@ export type Counts = {
 export class Recorder {
   #operations: Operation[] = [];
   readonly #latest = new Map<string, KeyVersion>();
-  readonly #waiters = new Set<{ readonly at: number; readonly reached: () => void }>();
+  readonly #waiters = new Set<{ readonly target: number; readonly reached: () => void }>();
   readonly #failures: string[] = [];
   readonly #tracksLatest: boolean;
   #lastClient = 0;
@@ -28,15 +28,15 @@ export class Recorder {
   #unknown = 0;
 
   /** Set `tracksLatest` to false for keys that are written only once. `latest` then returns nothing. */
-  constructor(options: { readonly remembers: boolean }) {
-    this.#tracksLatest = options.remembers;
+  constructor(options: { readonly tracksLatest: boolean }) {
+    this.#tracksLatest = options.tracksLatest;
   }
 
   get operations(): readonly Operation[] {
     return this.#operations;
   }
 
-  get counts(): Counts {
+  get counts(): OperationCounts {
     return {
       operations: this.#operations.length,
       acknowledged: this.#acknowledged,
@@ -72,7 +72,7 @@ export class Recorder {
     if (kind !== 'ok' || operation.action.kind === 'get') return;
     this.#acknowledged += 1;
     for (const waiter of this.#waiters) {
-      if (this.#acknowledged < waiter.at) continue;
+      if (this.#acknowledged < waiter.target) continue;
       this.#waiters.delete(waiter);
       waiter.reached();
     }
@@ -89,7 +89,7 @@ export class Recorder {
     const target = this.#acknowledged + count;
     let cancel = (): void => undefined;
     const reached = new Promise<void>((resolve) => {
-      const waiter = { at: target, reached: resolve };
+      const waiter = { target, reached: resolve };
       cancel = () => void this.#waiters.delete(waiter);
       if (count <= 0) resolve();
       else this.#waiters.add(waiter);

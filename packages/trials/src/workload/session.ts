@@ -29,7 +29,7 @@ export class Session {
     return new Session(etcd3, id, ttl * 1_000, sentAt);
   }
 
-  get isOver(): boolean {
+  get isEnded(): boolean {
     return this.#stopped.signal.aborted || this.lostAt !== undefined;
   }
 
@@ -39,14 +39,14 @@ export class Session {
   }
 
   /** Stops renewing, and resolves when the last renewal attempt has finished. */
-  end(): Promise<void> {
+  close(): Promise<void> {
     this.stop();
     return this.#renewalLoop;
   }
 
   async #renew(etcd3: Etcd3Client): Promise<void> {
     const { signal } = this.#stopped;
-    while (!this.isOver) {
+    while (!this.isEnded) {
       await systemClock.sleep(this.ttl / 3, { signal }).catch(() => undefined);
       if (signal.aborted) return;
       const sentAt = systemClock.now();

@@ -1,14 +1,14 @@
 // Tracks what is known about one attempt by a client to acquire a lock.
 import type { LockAttempt } from '@corral/checker';
-import type { Place } from '../store/v3-lock.js';
+import type { LockKey } from '../store/v3-lock.js';
 import type { Session } from './session.js';
 
-export class Stay {
-  readonly place: Place;
+export class LockAttemptTracker {
+  readonly lockKey: LockKey;
   readonly session: Session;
   readonly #client: number;
   /** Whether the client itself asked to delete its key. If so, the key's removal says nothing about the lease. */
-  isGivenBack = false;
+  isReleased = false;
   #heldFrom: number | undefined;
   #lastWrite: number | undefined;
   #goneFrom: number | undefined;
@@ -20,9 +20,9 @@ export class Stay {
    */
   #finalRenewal: Pick<LockAttempt, 'renewedAt' | 'leftAt'> | undefined;
 
-  constructor(client: number, lockKey: Place, session: Session, seenAt: number) {
+  constructor(client: number, lockKey: LockKey, session: Session, seenAt: number) {
     this.#client = client;
-    this.place = lockKey;
+    this.lockKey = lockKey;
     this.session = session;
     this.#seenAt = seenAt;
   }
@@ -36,30 +36,30 @@ export class Stay {
   }
 
   /** Records that the key still existed after `sentAt`, according to a response. */
-  seen(sentAt: number): void {
+  markPresent(sentAt: number): void {
     this.#seenAt = Math.max(this.#seenAt, sentAt);
   }
 
-  held(revision: number): void {
+  markAcquired(revision: number): void {
     this.#heldFrom ??= revision;
   }
 
-  wrote(revision: number): void {
+  recordWrite(revision: number): void {
     this.#lastWrite = revision;
   }
 
   /** Records that the client learned at `reportedAt` that the key is gone at `revision`. */
-  gone(revision: number, reportedAt: number): void {
+  markGone(revision: number, reportedAt: number): void {
     if (this.isGone) return;
     const { lostAt = reportedAt, renewedAt, leftAt } = this.session;
     this.#goneFrom = revision;
-    if (!this.isGivenBack) this.#goneAt = lostAt;
+    if (!this.isReleased) this.#goneAt = lostAt;
     this.#finalRenewal = { renewedAt, leftAt };
   }
 
   get record(): LockAttempt {
     const { renewedAt, leftAt } = this.#finalRenewal ?? this.session;
-    const { lock, createRevision } = this.place;
+    const { lock, createRevision } = this.lockKey;
     const optionalFields = {
       heldFrom: this.#heldFrom,
       lastWrite: this.#lastWrite,

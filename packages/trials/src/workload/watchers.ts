@@ -21,7 +21,7 @@ export type WatcherGroupOptions = {
   readonly prng: Prng;
 };
 
-export class Watchers {
+export class WatcherGroup {
   readonly #options: WatcherGroupOptions;
   readonly #fromRevision: number;
   readonly #watchers: ResumingWatcher[];
@@ -32,7 +32,7 @@ export class Watchers {
     this.#fromRevision = fromRevision;
     const names = Array.from({ length: count }, (_, i) => `${i + 1}`);
     this.#watchers = names.map((name, i) => new ResumingWatcher(name, i, fromRevision, options));
-    for (const watcher of this.#watchers) watcher.begin();
+    for (const watcher of this.#watchers) watcher.start();
   }
 
   get records(): readonly Watcher[] {
@@ -52,17 +52,17 @@ export class Watchers {
       this.#options,
     );
     this.#watchers.push(replayWatcher);
-    for (const watcher of this.#watchers) watcher.begin();
+    for (const watcher of this.#watchers) watcher.start();
     const isDone = (): true | undefined =>
-      this.#watchers.every(({ last: lastRevision }) => lastRevision >= revision) || undefined;
+      this.#watchers.every(({ lastRevision }) => lastRevision >= revision) || undefined;
     const pollOptions = { clock: systemClock, what: 'the last change', timeoutMs: withinMs };
     await poll(isDone, pollOptions).catch(() => undefined);
-    await this.end();
+    await this.stop();
     for (const watcher of this.#watchers) watcher.until = revision;
   }
 
-  async end(): Promise<void> {
-    await Promise.all(this.#watchers.map((watcher) => watcher.end()));
+  async stop(): Promise<void> {
+    await Promise.all(this.#watchers.map((watcher) => watcher.stop()));
   }
 }
 
@@ -77,7 +77,7 @@ class ResumingWatcher {
   #stopped = new AbortController();
   #watchLoop: Promise<void> | undefined;
   /** The watcher has seen every change up to this revision. */
-  last: number;
+  lastRevision: number;
   until: number | undefined;
 
   constructor(
@@ -90,7 +90,7 @@ class ResumingWatcher {
     this.#fromRevision = fromRevision;
     this.#options = options;
     this.#prng = options.prng.fork(name);
-    this.last = fromRevision - 1;
+    this.lastRevision = fromRevision - 1;
     this.#firstEndpoint = firstEndpoint;
   }
 
@@ -107,13 +107,13 @@ class ResumingWatcher {
   }
 
   /** Starts watching, or resumes where the watcher stopped. Does nothing if it is already running. */
-  begin(): void {
+  start(): void {
     if (this.#watchLoop !== undefined) return;
     this.#stopped = new AbortController();
     this.#watchLoop = this.#run(this.#stopped.signal);
   }
 
-  async end(): Promise<void> {
+  async stop(): Promise<void> {
     this.#stopped.abort();
     await this.#watchLoop;
     this.#watchLoop = undefined;
@@ -151,11 +151,11 @@ class ResumingWatcher {
     );
     const range = { prefix: `${this.#options.directory}/` };
     try {
-      const events = etcd3.watch(range, { fromRevision: this.last + 1, signal });
+      const events = etcd3.watch(range, { fromRevision: this.lastRevision + 1, signal });
       for await (const { type, kv } of events) {
         const { modRevision: index, key, value } = kv;
         this.#changes.push({ index, key, value: type === 'put' ? value : undefined });
-        this.last = index;
+        this.lastRevision = index;
       }
     } finally {
       switchMember.abort();
@@ -166,7 +166,7 @@ class ResumingWatcher {
   /** Resumes after a compaction, like a client that has listed the keys again. */
   async #skipCompacted(etcd3: Etcd3Client): Promise<void> {
     const range = { prefix: `${this.#options.directory}/` };
-    const isKept = await etcd3.list(range, { revision: this.last + 1, limit: 1 }).then(
+    const isKept = await etcd3.list(range, { revision: this.lastRevision + 1, limit: 1 }).then(
       () => true,
       (error: unknown) => {
         if (error instanceof Etcd3ApiError) return false;
@@ -174,7 +174,7 @@ class ResumingWatcher {
       },
     );
     const { revision } = await etcd3.list(range, { limit: 1 });
-    this.#cleared.push({ after: this.last, next: revision + 1, isKept });
-    this.last = revision;
+    this.#cleared.push({ after: this.lastRevision, next: revision + 1, isKept });
+    this.lastRevision = revision;
   }
 }

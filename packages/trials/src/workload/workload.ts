@@ -14,18 +14,18 @@ import {
   systemClock,
 } from '@corral/kit';
 import type { Prng } from '@corral/kit';
-import { lostMsMax, quickerWay } from '../store/short-limits.js';
-import type { HistoryOfStore } from '../store/short-limits.js';
+import { lostWriteMsMax, suggestQuickFailover } from '../store/short-limits.js';
+import type { WorkloadHistory } from '../store/short-limits.js';
 import type { StoreAccess, StoreApi, StoreClient } from '../store/store-api.js';
 import { storeApis } from '../store/store-apis.js';
-import { readAll } from './final-reads.js';
-import { take } from './job.js';
-import type { Job, Turn, Worker } from './job.js';
-import { checkApi, makeJob } from './make-job.js';
-import type { WorkloadOptions, WorkloadWorld } from './options.js';
+import { readFinalValues } from './final-reads.js';
+import { performOperation } from './job.js';
+import type { Job, CompletedOperation, Worker } from './job.js';
+import { validateApi, createJob } from './make-job.js';
+import type { WorkloadOptions, WorkloadEnvironment } from './options.js';
 import { Recorder } from './recorder.js';
-import type { Counts } from './recorder.js';
-import { Watchers } from './watchers.js';
+import type { OperationCounts } from './recorder.js';
+import { WatcherGroup } from './watchers.js';
 
 /** The timeout for reading the revision at which the watchers start. */
 const readTimeoutMs = 10_000;
@@ -40,7 +40,7 @@ export class Workload {
   /** The store directory that holds this workload's keys, and nothing else. */
   readonly directory: string;
   readonly #options: WorkloadOptions;
-  readonly #environment: WorkloadWorld;
+  readonly #environment: WorkloadEnvironment;
   readonly #api: StoreApi;
   readonly #job: Job;
   readonly #recorder: Recorder;
@@ -48,27 +48,27 @@ export class Workload {
   readonly #halted = new AbortController();
   readonly #prng: Prng;
   #nodeNamesByUrl: ReadonlyMap<string, string> = new Map();
-  #watchers: Watchers | undefined;
+  #watchers: WatcherGroup | undefined;
   #running: Promise<unknown> | undefined;
   #startedAt = 0;
   #hasFinalReads = false;
 
-  constructor(options: WorkloadOptions, environment: WorkloadWorld) {
+  constructor(options: WorkloadOptions, environment: WorkloadEnvironment) {
     const { keys = 6, directory = '/corral-check' } = options;
     // Every waiting client listens to this signal, so lift the listener limit.
     setMaxListeners(0, this.#halted.signal);
     this.#options = options;
     this.#environment = environment;
     const api = options.api ?? environment.api ?? 'v2';
-    checkApi(options, api);
+    validateApi(options, api);
     this.#api = withAccess(storeApis[api], environment.access);
     this.#prng = options.seed === undefined ? randomPrng() : seededPrng(options.seed);
     this.directory = `${directory}/${randomBytes(4).toString('hex')}`;
-    this.#recorder = new Recorder({ remembers: typeof keys === 'number' });
-    this.#job = makeJob(options, this.directory, (key) => this.#recorder.latest(key));
+    this.#recorder = new Recorder({ tracksLatest: typeof keys === 'number' });
+    this.#job = createJob(options, this.directory, (key) => this.#recorder.latest(key));
   }
 
-  get counts(): Counts {
+  get counts(): OperationCounts {
     return this.#recorder.counts;
   }
 
@@ -82,9 +82,9 @@ export class Workload {
   }
 
   /** The history so far. It grows while the clients are running. */
-  get history(): HistoryOfStore {
+  get history(): WorkloadHistory {
     const events = this.#environment.marks?.() ?? [];
-    const { holds: lockAttempts } = this.#job;
+    const { lockAttempts } = this.#job;
     const watchers = this.#watchers?.records;
     return {
       operations: this.#recorder.operations,
@@ -109,7 +109,7 @@ export class Workload {
       const offset = i % urls.length;
       const rotated = [...urls.slice(offset), ...urls.slice(0, offset)];
       const endpoints = through === undefined ? rotated : rotated.slice(0, 1);
-      return this.#runClient(i, endpoints, this.#job.begin(this.#prng.fork(`client ${i}`)));
+      return this.#runClient(i, endpoints, this.#job.createWorker(this.#prng.fork(`client ${i}`)));
     });
     this.#running = Promise.all(clientLoops);
     await this.progress(1);
@@ -135,7 +135,7 @@ export class Workload {
       'E_TIMEOUT',
       `only ${this.counts.acknowledged - acknowledgedBefore} of ${count} writes were acknowledged within ` +
         `${withinMs} ms; last error: ${this.failures.at(-1) ?? 'none'}` +
-        quickerWay(withinMs, this.#environment.couldBeQuicker, lostMsMax),
+        suggestQuickFailover(withinMs, this.#environment.couldBeQuicker, lostWriteMsMax),
     );
   }
 
@@ -160,7 +160,7 @@ export class Workload {
   async halt(): Promise<void> {
     this.#halted.abort();
     await this.#running;
-    await this.#watchers?.end();
+    await this.#watchers?.stop();
   }
 
   /**
@@ -168,7 +168,7 @@ export class Workload {
    * `ClusterError` E_TIMEOUT if the keys cannot be read within `withinMs`, so heal the cluster
    * first. The operations recorded so far remain in `history`.
    */
-  async stop(withinMs = 15_000): Promise<HistoryOfStore> {
+  async stop(withinMs = 15_000): Promise<WorkloadHistory> {
     await this.halt();
     await this.#environment.catchUp?.();
     if (this.#hasFinalReads) return this.history;
@@ -185,7 +185,7 @@ export class Workload {
         pollOptions,
       );
       for (const operation of finalReads) this.#recorder.add(operation);
-      this.#recorder.revise((operations) => this.#job.settle(operations));
+      this.#recorder.revise((operations) => this.#job.finalize(operations));
       await this.#job.drain?.(reader, withinMs);
       await this.#watchers?.finish(endRevision, withinMs);
       this.#hasFinalReads = true;
@@ -193,7 +193,7 @@ export class Workload {
       throw new ClusterError(
         'E_TIMEOUT',
         `could not read back the workload's keys within ${withinMs} ms: ${errorMessage(cause)}` +
-          quickerWay(withinMs, this.#environment.couldBeQuicker, lostMsMax),
+          suggestQuickFailover(withinMs, this.#environment.couldBeQuicker, lostWriteMsMax),
         { cause, remedies: ['heal the cluster first'] },
       );
     } finally {
@@ -216,7 +216,7 @@ export class Workload {
     try {
       const { index } = await reader.list(directory, readTimeoutMs);
       const options = { api: this.#api, directory, endpoints, prng: this.#prng.fork('watchers') };
-      this.#watchers = new Watchers(count, index + 1, options);
+      this.#watchers = new WatcherGroup(count, index + 1, options);
     } finally {
       reader.close();
     }
@@ -228,11 +228,9 @@ export class Workload {
    */
   async #writeEndMarker(writer: StoreClient): Promise<number | undefined> {
     if (this.#watchers === undefined) return 0;
-    const [{ folder: dir } = { folder: this.directory }] = this.#job.places(
-      this.#recorder.operations,
-    );
+    const [{ dir } = { dir: this.directory }] = this.#job.listKeys(this.#recorder.operations);
     const clientNumber = this.#recorder.newClient();
-    const completed = await take(writer, `${dir}/end`, {
+    const completed = await performOperation(writer, `${dir}/end`, {
       kind: 'set',
       value: `end-${clientNumber}`,
     });
@@ -241,8 +239,8 @@ export class Workload {
   }
 
   #readFinalValues(reader: StoreClient): Promise<readonly Operation[]> {
-    const locations = this.#job.places(this.#recorder.operations);
-    return readAll(reader, this.#recorder.newClient(), locations);
+    const locations = this.#job.listKeys(this.#recorder.operations);
+    return readFinalValues(reader, this.#recorder.newClient(), locations);
   }
 
   async #runClient(i: number, endpoints: readonly string[], worker: Worker): Promise<void> {
@@ -259,7 +257,7 @@ export class Workload {
     let clientNumber = this.#recorder.newClient();
     let dueAt = systemClock.now() + (periodMs * i) / clients;
     while (await this.#sleepUntil(dueAt)) {
-      const completed = await worker.turn(client, clientNumber);
+      const completed = await worker.performNext(client, clientNumber);
       const now = systemClock.now();
       const { kind } = completed.outcome;
       if (connection.isNew) clientNumber = this.#recorder.newClient();
@@ -274,11 +272,11 @@ export class Workload {
       if (!hasFailed) retryDelays.reset();
       dueAt = Math.max(dueAt + periodMs, hasFailed ? now + retryDelays.next() : now - catchUpMs);
     }
-    await worker.end?.(client);
+    await worker.finish?.(client);
     client.close();
   }
 
-  #record(client: number, completed: Turn, now = systemClock.now()): void {
+  #record(client: number, completed: CompletedOperation, now = systemClock.now()): void {
     const { key, action, invokedAt, outcome, failure, endpoint = '' } = completed;
     const node = this.#nodeNamesByUrl.get(endpoint);
     const nodeField = node === undefined ? {} : { node };

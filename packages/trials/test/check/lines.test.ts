@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { readFolder } from '../../src/check/folder.js';
+import { readResults } from '../../src/check/folder.js';
 import { readLines } from '../../src/check/lines.js';
 
 function createResultsDir(history: string): { readonly directory: string; readonly file: string } {
@@ -19,7 +19,7 @@ describe('readResults', () => {
     const { directory, file } = createResultsDir('not JSON\n');
     truncateSync(file, 2 * 1024 ** 3 + 1);
 
-    await expect(readFolder(directory)).rejects.toMatchObject({
+    await expect(readResults(directory)).rejects.toMatchObject({
       code: 'E_CONFIG',
       message: `${file} cannot be read: larger than the limit of 2 GiB`,
     });
@@ -29,7 +29,7 @@ describe('readResults', () => {
     const { directory, file } = createResultsDir('\n');
     truncateSync(file, 16 * 1024 ** 2 + 2);
 
-    await expect(readFolder(directory)).rejects.toMatchObject({
+    await expect(readResults(directory)).rejects.toMatchObject({
       code: 'E_CONFIG',
       message: `${file} is not a valid history: line 2: longer than the limit of 16 MiB`,
     });
@@ -38,7 +38,7 @@ describe('readResults', () => {
   it('accepts Windows line endings', async () => {
     const { directory } = createResultsDir('{"kind":"meta","format":"corral-history/1"}\r\n\r\n');
 
-    expect((await readFolder(directory)).history.operations).toEqual([]);
+    expect((await readResults(directory)).history.operations).toEqual([]);
   });
 });
 

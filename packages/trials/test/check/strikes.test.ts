@@ -2,30 +2,30 @@
 import { seededPrng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import {
-  drawStrikes,
-  firstStrikes,
-  linkKinds,
-  specsOf,
-  strikeKinds,
-  timeForAllMs,
+  generateRandomFaults,
+  planInitialFaults,
+  checkLinkFaultKinds,
+  toFaultSpecs,
+  checkFaultKinds,
+  durationForAllKindsMs,
 } from '../../src/check/strikes.js';
-import type { Strike } from '../../src/check/strikes.js';
+import type { PlannedFault } from '../../src/check/strikes.js';
 
 function generate(
   seed: number,
   count: number,
   centralCount = 5,
   targetsMax = 2,
-): readonly Strike[] {
-  const faults = drawStrikes(seededPrng(seed), {
-    kinds: strikeKinds,
+): readonly PlannedFault[] {
+  const faults = generateRandomFaults(seededPrng(seed), {
+    kinds: checkFaultKinds,
     central: centralCount,
     victimsMax: targetsMax,
   });
   return Array.from({ length: count }, () => faults.next().value);
 }
 
-const baseFault: Strike = { kind: 'kill', victims: [0], restMs: 1, holdMs: 1, degree: 0.2 };
+const baseFault: PlannedFault = { kind: 'kill', victims: [0], restMs: 1, holdMs: 1, degree: 0.2 };
 
 describe('generateRandomFaults', () => {
   it('generates the same faults for the same seed only', () => {
@@ -42,7 +42,7 @@ describe('generateRandomFaults', () => {
     expect(Math.min(...targetCounts)).toBeGreaterThan(40);
     expect(targetCounts[0]).toBe(Math.max(...targetCounts));
     expect(new Set(faults.map(({ victims: targets }) => targets.length))).toEqual(new Set([1, 2]));
-    expect(new Set(faults.map(({ kind }) => kind))).toEqual(new Set(strikeKinds));
+    expect(new Set(faults.map(({ kind }) => kind))).toEqual(new Set(checkFaultKinds));
   });
 
   it('can target a single node or all nodes', () => {
@@ -52,10 +52,13 @@ describe('generateRandomFaults', () => {
     expect(generate(4, 50, 3, 3).some(({ victims: targets }) => targets.length === 3)).toBe(true);
   });
 
-  it.each(linkKinds)('affects every link for %s if all nodes are targets', (kind) => {
+  it.each(checkLinkFaultKinds)('affects every link for %s if all nodes are targets', (kind) => {
     const names = ['n2', 'n1', 'n3'];
 
-    const [spec] = specsOf({ ...baseFault, kind, victims: [0, 1, 2] }, names, [...names, 'w1']);
+    const [spec] = toFaultSpecs({ ...baseFault, kind, victims: [0, 1, 2] }, names, [
+      ...names,
+      'w1',
+    ]);
 
     const links = spec !== undefined && 'links' in spec ? spec.links : [];
     const pairs = new Set(links.map(({ from, to }) => [from, to].sort().join()));
@@ -66,17 +69,17 @@ describe('generateRandomFaults', () => {
     const names = ['n2', 'n1', 'n3'];
     const allNames = ['n1', 'n2', 'n3', 'w1'];
 
-    expect(specsOf({ ...baseFault, victims: [0, 2] }, names, allNames)).toEqual([
+    expect(toFaultSpecs({ ...baseFault, victims: [0, 2] }, names, allNames)).toEqual([
       { kind: 'kill', node: 'n2' },
       { kind: 'kill', node: 'n3' },
     ]);
-    expect(specsOf({ ...baseFault, kind: 'one-way' }, names, allNames)).toEqual([
+    expect(toFaultSpecs({ ...baseFault, kind: 'one-way' }, names, allNames)).toEqual([
       { kind: 'cut', links: ['n1', 'n3', 'w1'].map((to) => ({ from: 'n2', to })) },
     ]);
-    expect(specsOf({ ...baseFault, kind: 'reset', victims: [1] }, names, names)).toMatchObject([
-      { kind: 'reset', links: { length: 4 } },
-    ]);
-    expect(specsOf({ ...baseFault, kind: 'slow' }, names, allNames)).toMatchObject([
+    expect(toFaultSpecs({ ...baseFault, kind: 'reset', victims: [1] }, names, names)).toMatchObject(
+      [{ kind: 'reset', links: { length: 4 } }],
+    );
+    expect(toFaultSpecs({ ...baseFault, kind: 'slow' }, names, allNames)).toMatchObject([
       { kind: 'slow', delayMs: 80 },
     ]);
   });
@@ -85,10 +88,10 @@ describe('generateRandomFaults', () => {
 describe('planInitialFaults', () => {
   const kinds = ['kill', 'partition', 'pause'] as const;
   const initialKinds = (timeMs: number): readonly string[] =>
-    firstStrikes(kinds, timeMs).map(({ kind }) => kind);
+    planInitialFaults(kinds, timeMs).map(({ kind }) => kind);
 
   it('injects each kind once against the leader within ten seconds', () => {
-    const faults = firstStrikes(kinds, 10_000);
+    const faults = planInitialFaults(kinds, 10_000);
 
     expect(faults.map(({ kind, victims: targets }) => [kind, ...targets])).toEqual([
       ['kill', 0],
@@ -100,13 +103,14 @@ describe('planInitialFaults', () => {
   });
 
   it('holds each fault for longer than an election timeout', () => {
-    for (const { holdMs } of firstStrikes(kinds, 10_000)) expect(holdMs).toBeGreaterThan(2_000);
+    for (const { holdMs } of planInitialFaults(kinds, 10_000))
+      expect(holdMs).toBeGreaterThan(2_000);
   });
 
   it("includes only as many kinds as fit in the check's duration", () => {
     expect(initialKinds(1_000)).toEqual(['kill']);
-    expect(initialKinds(timeForAllMs(kinds) - 1)).toEqual(['kill', 'partition']);
-    expect(initialKinds(timeForAllMs(kinds))).toEqual(kinds);
-    expect(firstStrikes([], 10_000)).toEqual([]);
+    expect(initialKinds(durationForAllKindsMs(kinds) - 1)).toEqual(['kill', 'partition']);
+    expect(initialKinds(durationForAllKindsMs(kinds))).toEqual(kinds);
+    expect(planInitialFaults([], 10_000)).toEqual([]);
   });
 });

@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { History } from '@corral/checker';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { checkEmpty, readFolder, writeFolder } from '../../src/check/folder.js';
-import { fromZero } from '../../src/check/histories.js';
-import { judge, reasonOf } from '../../src/check/verdict.js';
-import { historyOf } from '../support/lying.js';
+import { assertEmptyDir, readResults, writeResults } from '../../src/check/folder.js';
+import { shiftToZero } from '../../src/check/histories.js';
+import { evaluateHistory, explainFailure } from '../../src/check/verdict.js';
+import { recordHistory } from '../support/lying.js';
 
 function createTempDir(): string {
   const dir = mkdtempSync(join(tmpdir(), 'corral-verdict-'));
@@ -18,19 +18,19 @@ function createTempDir(): string {
 
 describe('evaluateHistory', () => {
   it('passes a history from a correct store', async () => {
-    const result = judge(await historyOf('well'));
+    const result = evaluateHistory(await recordHistory('well'));
 
     expect(result).toMatchObject({ verdict: 'passed', lost: [], unknown: 0, notTaken: 0 });
     expect(result.acknowledged).toBeGreaterThan(20);
-    expect(reasonOf(result)).toBeUndefined();
+    expect(explainFailure(result)).toBeUndefined();
   });
 
   it('names the key that lost an acknowledged write', async () => {
-    const result = judge(await historyOf('forgetful'));
+    const result = evaluateHistory(await recordHistory('forgetful'));
 
     expect(result.verdict).toBe('violation');
     expect(result.lost.length).toBeGreaterThan(0);
-    expect(reasonOf(result)).toMatch(/^\/corral-check\/\w+\/0\/k\d+: .*(absent|not found)/);
+    expect(explainFailure(result)).toMatch(/^\/corral-check\/\w+\/0\/k\d+: .*(absent|not found)/);
   });
 
   it('is undecided if a write was never read back, or the search gave up', () => {
@@ -41,41 +41,41 @@ describe('evaluateHistory', () => {
       operations: [{ ...write, invokedAt: 1, returnedAt: 2, outcome }],
       marks: [],
     };
-    const result = judge(history);
+    const result = evaluateHistory(history);
     const undecided = { kind: 'unknown', key: '/a', steps: 9 } as const;
 
     expect(result).toMatchObject({ verdict: 'undecided', lost: [], unread: 1 });
-    expect(reasonOf(result)).toMatch(/^1 acknowledged write could not be verified/);
-    expect(reasonOf({ ...result, linearizable: undecided })).toMatch(
+    expect(explainFailure(result)).toMatch(/^1 acknowledged write could not be verified/);
+    expect(explainFailure({ ...result, linearizable: undecided })).toMatch(
       /^\/a: the linearizability search gave up/,
     );
   });
 
   it('does not pass a history without writes', () => {
-    const result = judge({ operations: [], marks: [] });
+    const result = evaluateHistory({ operations: [], marks: [] });
 
     expect(result.verdict).toBe('undecided');
-    expect(reasonOf(result)).toBe('no write was acknowledged, so the history proves nothing');
+    expect(explainFailure(result)).toBe('no write was acknowledged, so the history proves nothing');
   });
 });
 
 describe('results directory', () => {
   it('saves a history that evaluates the same, the report and the repro script', async () => {
     const dir = join(createTempDir(), 'new');
-    const history = fromZero(await historyOf('forgetful'));
-    const result = judge(history);
+    const history = shiftToZero(await recordHistory('forgetful'));
+    const result = evaluateHistory(history);
 
     const reproduceCommand = 'corral check run --seed 7';
-    const reportPath = writeFolder(dir, {
+    const reportPath = writeResults(dir, {
       history,
       judgement: result,
       meta: { seed: 7 },
       repeat: reproduceCommand,
     });
-    const saved = await readFolder(dir);
+    const saved = await readResults(dir);
 
     expect(saved.meta).toEqual({ seed: 7, repeat: reproduceCommand });
-    expect(reasonOf(judge(saved.history))).toBe(reasonOf(result));
+    expect(explainFailure(evaluateHistory(saved.history))).toBe(explainFailure(result));
     expect(readFileSync(reportPath, 'utf8')).toMatch(
       /Not linearizable.*Timeline of the whole run/s,
     );
@@ -86,7 +86,7 @@ describe('results directory', () => {
 
   it('reports missed watch events and unguarded writes in the HTML report', async () => {
     const dir = join(createTempDir(), 'new');
-    const { operations, marks } = fromZero(await historyOf('well'));
+    const { operations, marks } = shiftToZero(await recordHistory('well'));
     const times = { ttl: 1, renewedAt: 0, leftAt: 0, seenAt: 0 };
     const lockAttempt = {
       client: 1,
@@ -103,16 +103,21 @@ describe('results directory', () => {
       holds: [lockAttempt],
       watchers: [{ ...watcher, from: 1, until: 99 }],
     };
-    const result = judge(history);
-    const reportPath = writeFolder(dir, { history, judgement: result, meta: {}, repeat: 'corral' });
-    const saved = judge((await readFolder(dir)).history);
+    const result = evaluateHistory(history);
+    const reportPath = writeResults(dir, {
+      history,
+      judgement: result,
+      meta: {},
+      repeat: 'corral',
+    });
+    const saved = evaluateHistory((await readResults(dir)).history);
 
     expect(result).toMatchObject({
       verdict: 'violation',
       linearizable: { kind: 'linearizable' },
     });
-    expect(reasonOf(saved)).toBe(reasonOf(result));
-    expect(reasonOf(result)).toMatch(/^watcher 1 missed/);
+    expect(explainFailure(saved)).toBe(explainFailure(result));
+    expect(explainFailure(result)).toMatch(/^watcher 1 missed/);
     expect(readFileSync(reportPath, 'utf8')).toMatch(
       /✗<\/b> Watcher 1 missed.*✗<\/b> Client 1 wrote/s,
     );
@@ -120,18 +125,18 @@ describe('results directory', () => {
 
   it('rejects a non-empty or uncreatable directory, and an unreadable history', async () => {
     const dir = createTempDir();
-    checkEmpty(dir);
+    assertEmptyDir(dir);
     writeFileSync(join(dir, 'history.ndjson'), 'x\n');
 
-    expect(() => checkEmpty(dir)).toThrow(/is not empty \(it contains history.ndjson\)/);
+    expect(() => assertEmptyDir(dir)).toThrow(/is not empty \(it contains history.ndjson\)/);
     for (const path of [join(dir, 'history.ndjson/x'), '/proc/x/y']) {
-      expect(() => checkEmpty(path)).toThrow(/cannot create the results directory/);
+      expect(() => assertEmptyDir(path)).toThrow(/cannot create the results directory/);
     }
-    checkEmpty(join(dir, 'a/b'));
+    assertEmptyDir(join(dir, 'a/b'));
     expect(readdirSync(dir)).toEqual(['history.ndjson']);
-    await expect(readFolder(dir)).rejects.toThrow(
+    await expect(readResults(dir)).rejects.toThrow(
       /history.ndjson is not a valid history: line 1: /,
     );
-    await expect(readFolder(`${dir}/none`)).rejects.toThrow(/cannot be read: ENOENT/);
+    await expect(readResults(`${dir}/none`)).rejects.toThrow(/cannot be read: ENOENT/);
   });
 });

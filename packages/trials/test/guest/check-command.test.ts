@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClusterError } from '@corral/kit';
 import { afterAll, expect, it } from 'vitest';
-import { checkCommand } from '../../src/guest/check-command.js';
+import { validateCommand } from '../../src/guest/check-command.js';
 
 const dir = mkdtempSync(join(tmpdir(), 'corral-command-'));
 afterAll(() => rmSync(dir, { recursive: true }));
@@ -17,7 +17,7 @@ writeFileSync(join(dir, 'windows.sh'), script.replaceAll('\n', '\r\n'), { mode: 
 
 function getRejection(command: string): string | undefined {
   try {
-    checkCommand({ command, folder: dir, environment: { PATH: process.env['PATH'] } });
+    validateCommand({ command, folder: dir, environment: { PATH: process.env['PATH'] } });
     return undefined;
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;

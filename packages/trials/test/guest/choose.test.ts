@@ -1,34 +1,34 @@
 // Tests which endpoints make up one cluster, and which API is chosen for it.
 import { ClusterError } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import { choose } from '../../src/guest/choose.js';
-import { readEndpoints } from '../../src/guest/endpoints.js';
-import { explainSilence } from '../../src/guest/survey.js';
-import type { Found, Served } from '../../src/guest/survey.js';
+import { resolveCluster } from '../../src/guest/choose.js';
+import { parseEndpoints } from '../../src/guest/endpoints.js';
+import { explainEndpointError } from '../../src/guest/survey.js';
+import type { EndpointInfo, MemberIdentity } from '../../src/guest/survey.js';
 
 const members = ['a', 'b', 'c'].map((id) => {
   return { id, name: `n-${id}`, clientUrls: [`http://${id}:2379`] };
 });
-const createIdentity = (memberId: string, clusterId = 'one'): Served => ({
+const createIdentity = (memberId: string, clusterId = 'one'): MemberIdentity => ({
   clusterId,
   memberId,
   members,
 });
-const createEndpoint = (id: string, overrides: Partial<Found> = {}): Found => {
+const createEndpoint = (id: string, overrides: Partial<EndpointInfo> = {}): EndpointInfo => {
   const apis = { v2: createIdentity(id), v3: createIdentity(id) };
   return { url: `http://${id}:2379`, version: '3.4.23', isProxy: false, apis, ...overrides };
 };
-const createEndpointWithV3Error = (id: string, v3: string): Found =>
+const createEndpointWithV3Error = (id: string, v3: string): EndpointInfo =>
   createEndpoint(id, { apis: { v2: createIdentity(id), v3 } });
 
 describe('endpoints', () => {
   it('parses endpoints like etcdctl', () => {
-    expect(readEndpoints('10.0.0.1:2379, https://b:2379/,[::1]:2379', false)).toEqual([
+    expect(parseEndpoints('10.0.0.1:2379, https://b:2379/,[::1]:2379', false)).toEqual([
       'http://10.0.0.1:2379',
       'https://b:2379',
       'http://[::1]:2379',
     ]);
-    expect(readEndpoints('db1:2379', true)).toEqual(['https://db1:2379']);
+    expect(parseEndpoints('db1:2379', true)).toEqual(['https://db1:2379']);
   });
 
   it.each([
@@ -40,7 +40,7 @@ describe('endpoints', () => {
     ['a:2379,http://a:2379', 'listed twice'],
     ['http://root:secret@a:2379', '"http://root@a:2379" contains credentials'],
   ])('rejects "%s"', (text, message) => {
-    expect(() => readEndpoints(text, false)).toThrow(message);
+    expect(() => parseEndpoints(text, false)).toThrow(message);
   });
 
   it.each([
@@ -53,29 +53,29 @@ describe('endpoints', () => {
     ['https://a:1', 'self-signed certificate in certificate chain', /--cacert$/],
     ['http://a:1', '200 <html>', /^not an etcd server: the response was "200 <html>"$/],
   ])('explains the error from %s: "%s"', (url, message, expected) => {
-    expect(explainSilence(url, message)).toMatch(expected);
+    expect(explainEndpointError(url, message)).toMatch(expected);
   });
 });
 
 describe('resolveCluster', () => {
   it('chooses v3 if all members serve it, and lists members without an endpoint', () => {
-    expect(choose([createEndpoint('b'), createEndpoint('a')], undefined)).toMatchObject({
+    expect(resolveCluster([createEndpoint('b'), createEndpoint('a')], undefined)).toMatchObject({
       api: 'v3',
       members: [{ name: 'n-b' }, { name: 'n-a' }],
       unasked: ['n-c'],
     });
-    expect(choose([createEndpoint('a')], 'v2').api).toBe('v2');
+    expect(resolveCluster([createEndpoint('a')], 'v2').api).toBe('v2');
   });
 
   it('falls back to v2 if v3 is missing, but not if it rejects the request', () => {
     expect(
-      choose(
+      resolveCluster(
         [createEndpoint('a'), createEndpointWithV3Error('b', '404: 404 page not found')],
         undefined,
       ).api,
     ).toBe('v2');
     const unauthorized = [createEndpointWithV3Error('a', 'etcdserver: authentication failed')];
-    expect(() => choose(unauthorized, undefined)).toThrow('authentication failed');
+    expect(() => resolveCluster(unauthorized, undefined)).toThrow('authentication failed');
   });
 
   it.each([
@@ -90,7 +90,7 @@ describe('resolveCluster', () => {
     ],
     [[createEndpoint('a', { apis: { v2: 'none', v3: '404' } })], 'does not serve a client API'],
   ])('rejects endpoints that do not form one cluster (case %#)', (endpoints, message) => {
-    expect(() => choose(endpoints, undefined)).toThrow(ClusterError);
-    expect(() => choose(endpoints, undefined)).toThrow(message);
+    expect(() => resolveCluster(endpoints, undefined)).toThrow(ClusterError);
+    expect(() => resolveCluster(endpoints, undefined)).toThrow(message);
   });
 });

@@ -7,7 +7,7 @@ import type { TimelineEvent } from '@corral/checker';
 import { ClusterError, isAlive, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Nemesis } from '../../src/check/nemesis.js';
-import { OwnNemesis } from '../../src/guest/own-nemesis.js';
+import { CommandNemesis } from '../../src/guest/own-nemesis.js';
 import type { ClusterView } from '../../src/view.js';
 
 const members = ['a', 'b'].map((name) => ({ name, id: name, url: `http://${name}:2379` }));
@@ -38,35 +38,31 @@ async function injectWith(command: string, lostMember?: string) {
     waitFor: {
       healthy: () => (isHealthy() ? Promise.resolve(view) : Promise.reject(timeoutError)),
     },
-    look: () => Promise.resolve({ ...view, nodes }),
+    fetchStatus: () => Promise.resolve({ ...view, nodes }),
     members,
-    note: (event: TimelineEvent) => void events.push(event),
+    addEvent: (event: TimelineEvent) => void events.push(event),
   };
   const options = { seed: 7, timeMs: 1 };
   const environment = { PATH: process.env['PATH'] };
-  const commandNemesis = new OwnNemesis(
+  const commandNemesis = new CommandNemesis(
     { command, log, folder: dir, environment },
     cluster,
     options,
   );
-  const [first] = commandNemesis.play.first;
-  const plan = { ...commandNemesis.play, first: [{ ...first!, restMs: 0, holdMs: 1 }] };
-  const error = await new Nemesis(plan, {}).rage(systemClock.now()).then(
+  const [first] = commandNemesis.plan.first;
+  const plan = { ...commandNemesis.plan, first: [{ ...first!, restMs: 0, holdMs: 1 }] };
+  const error = await new Nemesis(plan, {}).run(systemClock.now()).then(
     () => undefined,
     (thrown: unknown) => thrown,
   );
   await commandNemesis.heal();
   const output = readFileSync(log, 'utf8').replace(/^# \S+ /gm, '# ');
-  return { error, marks: events, said: output };
+  return { error, events, output };
 }
 
 describe('CommandNemesis', () => {
   it('runs start and stop with the same leader in their environment', async () => {
-    const {
-      error,
-      marks: events,
-      said: output,
-    } = await injectWith(
+    const { error, events, output } = await injectWith(
       'f() { echo "$1 $NEMESIS_STRIKE $NEMESIS_SEED $NEMESIS_LEADER $NEMESIS_TARGET $NEMESIS_ENDPOINTS"; }; f',
     );
 
@@ -84,7 +80,7 @@ describe('CommandNemesis', () => {
   });
 
   it('fails the check if start fails, and still runs stop', async () => {
-    const { error, said: output } = await injectWith(
+    const { error, output } = await injectWith(
       'f() { echo "no $1"; [ "$1" = stop ] || exit 3; }; f',
     );
 
@@ -106,7 +102,7 @@ describe('CommandNemesis', () => {
 
   it('terminates a hanging start with its children, and runs stop', async () => {
     const hangingCommand = 'f() { [ "$1" = stop ] || { sleep 77 & echo "$!"; wait; }; }; f';
-    const { error, marks: events } = await injectWith(hangingCommand);
+    const { error, events } = await injectWith(hangingCommand);
 
     expect(error).toBeUndefined();
     expect(events[0]?.text).toMatch(/^\d+ \(start was still running and was terminated\)$/);

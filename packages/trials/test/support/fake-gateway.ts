@@ -5,7 +5,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { onTestFinished } from 'vitest';
-import type { Mood } from './fake-store.js';
+import type { StoreMode } from './fake-store.js';
 
 type StoredKey = {
   readonly value: string;
@@ -41,17 +41,17 @@ type Message = {
 export class FakeGateway {
   readonly keys = new Map<string, StoredKey>();
   /** Accepts guarded writes from any client, whether or not it holds the lock. */
-  isUnfenced = false;
+  ignoresFencing = false;
   /** Expires leases after a quarter of their TTL. */
-  isHasty = false;
+  expiresLeasesEarly = false;
   /** Makes each new watcher miss its first change. */
-  isDeaf = false;
+  dropsFirstEvent = false;
   readonly #leases = new Map<string, Lease>();
   #grants = 0;
   readonly #events: { readonly revision: number; readonly event: object }[] = [];
   readonly #watchers = new Set<() => void>();
   revision = 1;
-  mood: Mood = 'well';
+  mode: StoreMode = 'well';
   url = '';
 
   static async start(): Promise<FakeGateway> {
@@ -82,16 +82,16 @@ export class FakeGateway {
       return;
     }
     const isWrite = operation !== 'range';
-    if (isWrite && this.mood === 'mute-before') return void request.socket.destroy();
-    if (isWrite && this.mood === 'leaderless') return void response.writeHead(503).end('{}');
+    if (isWrite && this.mode === 'mute-before') return void request.socket.destroy();
+    if (isWrite && this.mode === 'leaderless') return void response.writeHead(503).end('{}');
     if (this.#usesExpiredLease(message)) {
       const error = 'etcdserver: requested lease not found';
       return void response.writeHead(404).end(JSON.stringify({ error, code: 5, message: error }));
     }
     const snapshot = new Map(this.keys);
     const result = this.#execute(operation, message);
-    if (isWrite && this.mood === 'mute-after') return void request.socket.destroy();
-    if (isWrite && this.mood === 'forgetful') {
+    if (isWrite && this.mode === 'mute-after') return void request.socket.destroy();
+    if (isWrite && this.mode === 'forgetful') {
       this.keys.clear();
       for (const [key, stored] of snapshot) this.keys.set(key, stored);
     }
@@ -151,7 +151,7 @@ export class FakeGateway {
   #renew({ ID = '' }: Message): object {
     const lease = this.#leases.get(ID);
     if (lease === undefined) return { ID };
-    lease.endsAt = Date.now() + lease.ttlMs / (this.isHasty ? 4 : 1);
+    lease.endsAt = Date.now() + lease.ttlMs / (this.expiresLeasesEarly ? 4 : 1);
     return { ID, TTL: String(lease.ttlMs / 1_000) };
   }
 
@@ -184,7 +184,7 @@ export class FakeGateway {
     response.write(`${JSON.stringify({ result: { header, created: true } })}\n`);
     let next = this.#events.findIndex(({ revision }) => revision >= Number(start_revision));
     if (next < 0) next = this.#events.length;
-    if (this.isDeaf) next += 1;
+    if (this.dropsFirstEvent) next += 1;
     const notify = (): void => {
       for (; next < this.#events.length; next += 1) {
         const result = { header, events: [this.#events[next]?.event] };
@@ -222,7 +222,7 @@ export class FakeGateway {
 
   #evaluate({ key, target, result, ...expected }: Compare): boolean {
     const stored = this.keys.get(key);
-    if (this.isUnfenced && target === 'CREATE' && expected.create_revision !== undefined)
+    if (this.ignoresFencing && target === 'CREATE' && expected.create_revision !== undefined)
       return true;
     if (target === 'VALUE') return stored !== undefined && stored.value === expected.value;
     const [actual, operand] =

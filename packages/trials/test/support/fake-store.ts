@@ -16,17 +16,17 @@ type StoredKey = {
  * How the store treats writes. It serves them normally, drops the connection after or before
  * applying them, rejects them for lack of a leader, or acknowledges and then loses them.
  */
-export type Mood = 'well' | 'mute-after' | 'mute-before' | 'leaderless' | 'forgetful';
+export type StoreMode = 'well' | 'mute-after' | 'mute-before' | 'leaderless' | 'forgetful';
 
 type Reply = { readonly status: number; readonly body: unknown };
 
 export class FakeStore {
   readonly keys = new Map<string, StoredKey>();
   index = 0;
-  mood: Mood = 'well';
+  mode: StoreMode = 'well';
   url = '';
   /** The highest number of concurrent requests so far. */
-  busiest = 0;
+  concurrencyMax = 0;
   close: () => void = () => undefined;
   #inFlight = 0;
 
@@ -34,7 +34,7 @@ export class FakeStore {
     const store = new FakeStore();
     const server = createServer((request, response) => {
       store.#inFlight += 1;
-      store.busiest = Math.max(store.busiest, store.#inFlight);
+      store.concurrencyMax = Math.max(store.concurrencyMax, store.#inFlight);
       response.on('close', () => (store.#inFlight -= 1));
       void store.#serve(request, response);
     });
@@ -56,7 +56,7 @@ export class FakeStore {
     const key = url.pathname.replace(/^\/v2\/keys/, '');
     const value = new URLSearchParams(body).get('value') ?? '';
     const isWrite = request.method !== 'GET';
-    const { mood: mode } = this;
+    const { mode } = this;
     if (isWrite && mode === 'mute-before') return void request.socket.destroy();
     if (isWrite && mode === 'leaderless') {
       const errorBody = {

@@ -1,15 +1,15 @@
 // A proxy for one member that injects no faults. It can hold back requests, for example while the
 // cluster has no leader.
 import type { Clock } from '@corral/kit';
-import { addressOf } from './links/address.js';
+import { parseMemberAddress } from './links/address.js';
 import { MemberProxy } from './links/member-proxy.js';
-import type { Tls } from './links/member-proxy.js';
-import type { Pair } from './links/pair.js';
+import type { ProxyTlsOptions } from './links/member-proxy.js';
+import type { ProxiedConnection } from './links/pair.js';
 
-export class FaithfulProxy {
+export class PassThroughProxy {
   #proxy: MemberProxy | undefined;
   /** The data that clients have sent since `hold`. Undefined while requests are not being held. */
-  #held: [pair: Pair, bytes: Buffer][] | undefined;
+  #held: [pair: ProxiedConnection, bytes: Buffer][] | undefined;
   /** The number of connections accepted so far. */
   connections = 0;
 
@@ -17,16 +17,16 @@ export class FaithfulProxy {
   static async open(options: {
     readonly member: string;
     readonly clock: Clock;
-    readonly tls?: Tls | undefined;
-  }): Promise<FaithfulProxy> {
-    const proxy = new FaithfulProxy();
+    readonly tls?: ProxyTlsOptions | undefined;
+  }): Promise<PassThroughProxy> {
+    const proxy = new PassThroughProxy();
     const { clock, tls } = options;
-    const onConnection = (connection: Pair): void => proxy.#forward(connection);
+    const onConnection = (connection: ProxiedConnection): void => proxy.#forward(connection);
     proxy.#proxy = await MemberProxy.open({
       clock,
       tls,
-      onPair: onConnection,
-      member: addressOf(options.member),
+      onConnection,
+      member: parseMemberAddress(options.member),
     });
     return proxy;
   }
@@ -55,7 +55,7 @@ export class FaithfulProxy {
     await this.#proxy?.close();
   }
 
-  #forward(connection: Pair): void {
+  #forward(connection: ProxiedConnection): void {
     this.connections += 1;
     connection.client.on('data', (bytes: Buffer) => {
       if (this.#held === undefined) connection.send(connection.member, bytes);

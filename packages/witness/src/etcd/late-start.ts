@@ -3,7 +3,7 @@
 import type { Clock, Timer } from '@corral/kit';
 import { outageMs } from '../run/run.js';
 
-export class LateStart {
+export class LateStartOutage {
   readonly #clock: Clock;
   readonly #runStartedAt: number;
   readonly #setPortsClosed: (isClosed: boolean) => void;
@@ -12,8 +12,8 @@ export class LateStart {
    * When the outage started, in milliseconds since the start of the run. Undefined until the first
    * connection attempt.
    */
-  from: number | undefined;
-  isOn = false;
+  startedAtMs: number | undefined;
+  isActive = false;
 
   /** `setPortsClosed` closes or reopens all of the proxy's ports. */
   constructor(clock: Clock, setPortsClosed: (isClosed: boolean) => void) {
@@ -26,20 +26,20 @@ export class LateStart {
    * Called for each new connection; the first call starts the outage. Returns false if the
    * connection must be reset.
    */
-  admits(): boolean {
-    if (this.from === undefined) {
-      this.from = this.#clock.now() - this.#runStartedAt;
-      this.isOn = true;
+  admitConnection(): boolean {
+    if (this.startedAtMs === undefined) {
+      this.startedAtMs = this.#clock.now() - this.#runStartedAt;
+      this.isActive = true;
       this.#setPortsClosed(true);
-      this.#timer = this.#clock.setTimer(outageMs, () => this.end());
+      this.#timer = this.#clock.setTimer(outageMs, () => this.stop());
     }
-    return !this.isOn;
+    return !this.isActive;
   }
 
-  end(): void {
+  stop(): void {
     this.#timer?.cancel();
-    if (!this.isOn) return;
-    this.isOn = false;
+    if (!this.isActive) return;
+    this.isActive = false;
     this.#setPortsClosed(false);
   }
 }

@@ -2,14 +2,14 @@
 // members. It serves long-running applications, so it does not record requests.
 import type { Socket } from 'node:net';
 import type { Clock } from '@corral/kit';
-import { Disguise } from './calls/disguise.js';
-import { beginLink } from './links/begin-link.js';
-import { Pair } from './links/pair.js';
-import { LocalEnd } from './local-end.js';
-import type { FailureKind } from '../names/seen.js';
-import type { NextFailure } from '../run/awaited-failures.js';
+import { MemberUrlRewriter } from './calls/disguise.js';
+import { startRelay } from './links/begin-link.js';
+import { ProxiedConnection } from './links/pair.js';
+import { InMemorySocket } from './local-end.js';
+import type { RequestFaultKind } from '../names/seen.js';
+import type { PendingFault } from '../run/awaited-failures.js';
 import { EtcdRun } from './run/run.js';
-import { Store } from './run/store.js';
+import { StoreAdmin } from './run/store.js';
 import type { KillLeader } from './run/store.js';
 
 export type InlineFaultProxyOptions = {
@@ -19,16 +19,16 @@ export type InlineFaultProxyOptions = {
   readonly killLeader: KillLeader;
 };
 
-export class LinkWitness {
+export class InlineFaultProxy {
   readonly #run: EtcdRun;
-  readonly #urlRewriter = new Disguise();
+  readonly #urlRewriter = new MemberUrlRewriter();
 
   constructor({ clock, members, killLeader }: InlineFaultProxyOptions) {
-    this.#run = new EtcdRun(clock, new Store(members, killLeader), { isNoted: false });
+    this.#run = new EtcdRun(clock, new StoreAdmin(members, killLeader), { isNoted: false });
   }
 
   /** Injects a fault into the `count`th request from now on that matches `name`, in which `*` matches any text. */
-  failNext(name: string, kind: FailureKind, count: number): NextFailure {
+  failNext(name: string, kind: RequestFaultKind, count: number): PendingFault {
     return this.#run.failNext(name, kind, count);
   }
 
@@ -36,13 +36,15 @@ export class LinkWitness {
    * Wraps `member`, a connection to the member at `url`, and returns the socket that the client
    * should use instead.
    */
-  before(member: Socket, url: string): LocalEnd {
-    const [outer, inner] = LocalEnd.pair();
+  before(member: Socket, url: string): InMemorySocket {
+    const [outer, inner] = InMemorySocket.pair();
     // The cast is safe: `InMemorySocket` has every socket method that `ProxiedConnection` calls.
     const client = inner as unknown as Socket;
-    const connection = new Pair({ client, member, wire: client }, url, () => Promise.resolve(true));
+    const connection = new ProxiedConnection({ client, member, rawSocket: client }, url, () =>
+      Promise.resolve(true),
+    );
     client.once('data', (firstChunk: Buffer) => {
-      if (looksLikeHttp(firstChunk)) beginLink(connection, this.#run, this.#urlRewriter);
+      if (looksLikeHttp(firstChunk)) startRelay(connection, this.#run, this.#urlRewriter);
       else forwardUnchanged(connection);
       client.emit('data', firstChunk);
     });
@@ -55,7 +57,7 @@ function looksLikeHttp([firstByte = 0]: Buffer): boolean {
   return firstByte >= 65 && firstByte <= 90;
 }
 
-function forwardUnchanged(connection: Pair): void {
+function forwardUnchanged(connection: ProxiedConnection): void {
   connection.client.on('data', (bytes: Buffer) => connection.send(connection.member, bytes));
   connection.member.on('data', (bytes: Buffer) => connection.send(connection.client, bytes));
 }

@@ -3,14 +3,14 @@ import { Duplex } from 'node:stream';
 
 type Callback = (error?: Error | null) => void;
 
-export class LocalEnd extends Duplex {
-  #peer: LocalEnd = this;
+export class InMemorySocket extends Duplex {
+  #peer: InMemorySocket = this;
   /** The callback of the last write, kept until the peer is ready for more data (backpressure). */
   #pendingWrite: Callback | undefined;
   #isReset = false;
 
-  static pair(): readonly [LocalEnd, LocalEnd] {
-    const [first, second] = [new LocalEnd(), new LocalEnd()];
+  static pair(): readonly [InMemorySocket, InMemorySocket] {
+    const [first, second] = [new InMemorySocket(), new InMemorySocket()];
     first.#peer = second;
     second.#peer = first;
     return [first, second];

@@ -2,20 +2,20 @@
 // application.
 import { connect } from 'node:net';
 import type { Clock, Listener } from '@corral/kit';
-import { Disguise } from './calls/disguise.js';
-import { LateStart } from './late-start.js';
-import { beginLink } from './links/begin-link.js';
+import { MemberUrlRewriter } from './calls/disguise.js';
+import { LateStartOutage } from './late-start.js';
+import { startRelay } from './links/begin-link.js';
 import { MemberProxy } from './links/member-proxy.js';
-import { addressOf } from './links/address.js';
+import { parseMemberAddress } from './links/address.js';
 import type { Address } from './links/address.js';
-import type { Tls } from './links/member-proxy.js';
-import { Pair } from './links/pair.js';
-import { turnAway } from './links/turn-away.js';
-import type { FailureKind, Seen } from '../names/seen.js';
-import type { NextFailure } from '../run/awaited-failures.js';
+import type { ProxyTlsOptions } from './links/member-proxy.js';
+import { ProxiedConnection } from './links/pair.js';
+import { rejectConnection } from './links/turn-away.js';
+import type { RequestFaultKind, RecordedRequest } from '../names/seen.js';
+import type { PendingFault } from '../run/awaited-failures.js';
 import { EtcdRun } from './run/run.js';
 import type { RunOptions } from '../run/run.js';
-import { Store } from './run/store.js';
+import { StoreAdmin } from './run/store.js';
 import type { KillLeader } from './run/store.js';
 
 export type FaultProxyOptions = {
@@ -24,27 +24,27 @@ export type FaultProxyOptions = {
   /** Kills the leader for the `leader-killed` fault, which cannot be injected without this callback. */
   readonly killLeader?: KillLeader;
   /** If set, applications connect to the proxy over TLS. Connections to the members are always unencrypted. */
-  readonly tls?: Tls | undefined;
+  readonly tls?: ProxyTlsOptions | undefined;
 };
 
-export class Witness {
+export class FaultProxy {
   readonly #clock: Clock;
   readonly #members: readonly string[];
-  readonly #storeAdmin: Store;
+  readonly #storeAdmin: StoreAdmin;
   readonly #proxies: MemberProxy[] = [];
   readonly #listeners = new Set<Listener>();
   /** Connections to etcd servers that the application started itself. */
-  readonly #appServerConnections = new Set<Pair>();
-  #urlRewriter: Disguise;
+  readonly #appServerConnections = new Set<ProxiedConnection>();
+  #urlRewriter: MemberUrlRewriter;
   #run: EtcdRun;
-  #outage: LateStart | undefined;
+  #outage: LateStartOutage | undefined;
   #connectionCount = 0;
 
   private constructor({ clock, members, killLeader = rejectKillLeader }: FaultProxyOptions) {
     this.#clock = clock;
     this.#members = members;
-    this.#storeAdmin = new Store(() => members, killLeader);
-    this.#urlRewriter = new Disguise(members, []);
+    this.#storeAdmin = new StoreAdmin(() => members, killLeader);
+    this.#urlRewriter = new MemberUrlRewriter(members, []);
     this.#run = new EtcdRun(clock, this.#storeAdmin);
   }
 
@@ -52,10 +52,10 @@ export class Witness {
    * Opens a proxy on a free loopback port for each client URL in `members`. Resolves once all ports
    * are listening.
    */
-  static async open(options: FaultProxyOptions): Promise<Witness> {
-    const proxy = new Witness(options);
+  static async open(options: FaultProxyOptions): Promise<FaultProxy> {
+    const proxy = new FaultProxy(options);
     try {
-      await proxy.#listen(options.members.map(addressOf), options.tls);
+      await proxy.#listen(options.members.map(parseMemberAddress), options.tls);
     } catch (error) {
       await proxy.close();
       throw error;
@@ -69,8 +69,8 @@ export class Witness {
   }
 
   /** The requests recorded since `begin`. The array keeps growing, and responses are filled in as they arrive. */
-  get seen(): readonly Seen[] {
-    return this.#run.seen;
+  get seen(): readonly RecordedRequest[] {
+    return this.#run.requests;
   }
 
   /**
@@ -78,7 +78,7 @@ export class Witness {
    * Undefined until an outage starts, which for `late-start` is at the first connection attempt.
    */
   get outage(): { readonly from: number } | undefined {
-    const startedAtMs = this.#outage?.from;
+    const startedAtMs = this.#outage?.startedAtMs;
     return startedAtMs === undefined ? undefined : { from: startedAtMs };
   }
 
@@ -99,7 +99,7 @@ export class Witness {
     this.#addListener(listener);
     listener.serve((rawSocket) => {
       const proxy = proxies.find(({ isMemberUp }) => isMemberUp);
-      if (proxy === undefined) turnAway(rawSocket);
+      if (proxy === undefined) rejectConnection(rawSocket);
       else proxy.accept(rawSocket);
     });
   }
@@ -110,27 +110,29 @@ export class Witness {
    * unregisters the server. The caller must close the listener.
    */
   standBefore(server: string, listener: Listener): () => void {
-    const { host, port } = addressOf(server);
-    this.#storeAdmin.ownServers.add(server);
+    const { host, port } = parseMemberAddress(server);
+    this.#storeAdmin.appServers.add(server);
     listener.serve((rawSocket) => {
       if (!this.#admitConnection()) {
-        turnAway(rawSocket);
+        rejectConnection(rawSocket);
         return;
       }
       const member = connect({ host, port, allowHalfOpen: true, noDelay: true });
-      const connection = new Pair({ client: rawSocket, member, wire: rawSocket }, server, () =>
-        Promise.resolve(true),
+      const connection = new ProxiedConnection(
+        { client: rawSocket, member, rawSocket },
+        server,
+        () => Promise.resolve(true),
       );
       this.#appServerConnections.add(connection);
       rawSocket.once('close', () => this.#appServerConnections.delete(connection));
       // This server already advertises the listener's URLs, so there is nothing to rewrite.
-      this.#startRelay(connection, new Disguise());
+      this.#startRelay(connection, new MemberUrlRewriter());
       rawSocket.resume();
     });
     this.#addListener(listener);
     return () => {
       this.#listeners.delete(listener);
-      this.#storeAdmin.ownServers.delete(server);
+      this.#storeAdmin.appServers.delete(server);
     };
   }
 
@@ -139,21 +141,21 @@ export class Witness {
    * fault in `options.failure` is injected once.
    */
   begin(options: RunOptions = {}): void {
-    this.#outage?.end();
+    this.#outage?.stop();
     this.#run = new EtcdRun(this.#clock, this.#storeAdmin, options);
     this.#connectionCount = 0;
     const isLateStart = options.failure?.kind === 'late-start';
     this.#outage = isLateStart
-      ? new LateStart(this.#clock, (isClosed) => this.#setPortsClosed(isClosed))
+      ? new LateStartOutage(this.#clock, (isClosed) => this.#setPortsClosed(isClosed))
       : undefined;
-    this.#run.restart.onBegin(() => {
-      this.#outage?.end();
+    this.#run.restartOutage.onStart(() => {
+      this.#outage?.stop();
       // The `unavailable` fault closes the ports like `late-start`, but without waiting for a
       // connection.
-      this.#outage = new LateStart(this.#clock, (isClosed) => this.#setPortsClosed(isClosed));
-      this.#outage.admits();
+      this.#outage = new LateStartOutage(this.#clock, (isClosed) => this.#setPortsClosed(isClosed));
+      this.#outage.admitConnection();
     });
-    for (const proxy of this.#proxies) proxy.clear();
+    for (const proxy of this.#proxies) proxy.closeConnections();
     for (const connection of this.#appServerConnections) connection.destroy();
   }
 
@@ -162,8 +164,8 @@ export class Witness {
    * listening again.
    */
   async end(): Promise<void> {
-    if (this.#outage?.isOn !== true) return;
-    this.#outage.end();
+    if (this.#outage?.isActive !== true) return;
+    this.#outage.stop();
     await this.ready();
   }
 
@@ -171,7 +173,7 @@ export class Witness {
    * Injects a fault into the `count`th request from now on in this run that matches `name`, in
    * which `*` matches any text.
    */
-  failNext(name: string, kind: FailureKind, count = 1): NextFailure {
+  failNext(name: string, kind: RequestFaultKind, count = 1): PendingFault {
     return this.#run.failNext(name, kind, count);
   }
 
@@ -180,11 +182,11 @@ export class Witness {
    * just restarted.
    */
   async ready(): Promise<void> {
-    await Promise.all(this.#proxies.map((proxy) => proxy.follow()));
+    await Promise.all(this.#proxies.map((proxy) => proxy.syncWithMember()));
   }
 
   async close(): Promise<void> {
-    this.#outage?.end();
+    this.#outage?.stop();
     for (const listener of this.#listeners) listener.serve(undefined);
     for (const connection of this.#appServerConnections) connection.destroy();
     await Promise.all(this.#proxies.map((proxy) => proxy.close()));
@@ -194,25 +196,25 @@ export class Witness {
     return this.close();
   }
 
-  #startRelay(connection: Pair, urlRewriter: Disguise): void {
+  #startRelay(connection: ProxiedConnection, urlRewriter: MemberUrlRewriter): void {
     for (const socket of [connection.client, connection.member]) {
-      socket.prependListener('data', () => (this.#storeAdmin.current = connection.url));
+      socket.prependListener('data', () => (this.#storeAdmin.currentServer = connection.url));
     }
-    beginLink(connection, this.#run, urlRewriter);
+    startRelay(connection, this.#run, urlRewriter);
   }
 
   #addListener(listener: Listener): void {
     this.#listeners.add(listener);
-    if (this.#outage?.isOn === true) listener.shut();
+    if (this.#outage?.isActive === true) listener.shut();
   }
 
   #admitConnection(): boolean {
     this.#connectionCount += 1;
-    return this.#outage?.admits() ?? true;
+    return this.#outage?.admitConnection() ?? true;
   }
 
   #setPortsClosed(isClosed: boolean): void {
-    for (const proxy of this.#proxies) proxy.shut(isClosed);
+    for (const proxy of this.#proxies) proxy.setPortClosed(isClosed);
     for (const listener of this.#listeners) {
       if (isClosed) listener.shut();
       // If another process has taken the port, the listener's owner finds out before the next run.
@@ -220,22 +222,16 @@ export class Witness {
     }
   }
 
-  async #listen(addresses: readonly Address[], tls: Tls | undefined): Promise<void> {
+  async #listen(addresses: readonly Address[], tls: ProxyTlsOptions | undefined): Promise<void> {
     for (const member of addresses) {
-      const onConnection = (connection: Pair): void =>
+      const onConnection = (connection: ProxiedConnection): void =>
         this.#startRelay(connection, this.#urlRewriter);
       const admitConnection = (): boolean => this.#admitConnection();
       this.#proxies.push(
-        await MemberProxy.open({
-          clock: this.#clock,
-          member,
-          onPair: onConnection,
-          admits: admitConnection,
-          tls,
-        }),
+        await MemberProxy.open({ clock: this.#clock, member, onConnection, admitConnection, tls }),
       );
     }
-    this.#urlRewriter = new Disguise(this.#members, this.urls);
+    this.#urlRewriter = new MemberUrlRewriter(this.#members, this.urls);
   }
 }
 

@@ -3,7 +3,7 @@
 import type { Remedy } from '@corral/kit';
 
 /** The text in `said` follows a sentence stating that no request arrived. An error shows at most three remedies. */
-export const bypass: { readonly said: string; readonly remedies: readonly Remedy[] } = {
+export const bypassHelp: { readonly said: string; readonly remedies: readonly Remedy[] } = {
   said: 'The tests use another API server or a fake client, or did not run. Corral only intercepts the server in KUBECONFIG and the servers that envtest starts from KUBEBUILDER_ASSETS.',
   remedies: [
     'use envtest without DownloadBinaryAssets and ControlPlane.APIServer.Path; BinaryAssetsDirectory can stay',

@@ -1,18 +1,18 @@
 // The fault proxy for Kubernetes API servers. It tracks the current run of the operator.
 import type { Clock } from '@corral/kit';
-import type { FailureKind, Seen } from '../names/seen.js';
-import type { NextFailure } from '../run/awaited-failures.js';
-import { Front } from './links/front.js';
-import type { FrontOptions } from './links/front.js';
+import type { RequestFaultKind, RecordedRequest } from '../names/seen.js';
+import type { PendingFault } from '../run/awaited-failures.js';
+import { ProxyPort } from './links/front.js';
+import type { ProxyPortOptions } from './links/front.js';
 import { KubernetesRun } from './run/run.js';
 import type { KubernetesRunOptions } from './run/run.js';
 
 /** A proxy port in front of one API server. */
-export type OpenFront = { readonly url: string; close(): void };
+export type OpenProxyPort = { readonly url: string; close(): void };
 
-export class KubernetesWitness {
+export class KubernetesFaultProxy {
   readonly #clock: Clock;
-  readonly #ports = new Set<Front>();
+  readonly #ports = new Set<ProxyPort>();
   #run: KubernetesRun;
   #isReached = false;
 
@@ -25,8 +25,8 @@ export class KubernetesWitness {
    * Opens a port in front of an API server, and resolves once it is listening. All ports belong to
    * the same run.
    */
-  async standBefore(options: FrontOptions): Promise<OpenFront> {
-    const port = new Front(
+  async standBefore(options: ProxyPortOptions): Promise<OpenProxyPort> {
+    const port = new ProxyPort(
       options,
       this.#clock,
       () => this.#run,
@@ -45,8 +45,8 @@ export class KubernetesWitness {
    * The requests recorded since `begin`, except for the test's reads. The array keeps growing, and
    * responses are filled in as they arrive. Throws `WitnessError` after an internal error.
    */
-  get seen(): readonly Seen[] {
-    return this.#run.seen;
+  get seen(): readonly RecordedRequest[] {
+    return this.#run.requests;
   }
 
   /** Whether any request has reached any of the ports since `begin`. */
@@ -72,15 +72,15 @@ export class KubernetesWitness {
   async begin(options: KubernetesRunOptions = {}): Promise<void> {
     this.#run = new KubernetesRun(this.#clock, options);
     this.#isReached = false;
-    for (const port of this.#ports) port.clear();
-    await Promise.all([...this.#ports].flatMap((port) => [port.drained(), port.listen()]));
+    for (const port of this.#ports) port.closeConnections();
+    await Promise.all([...this.#ports].flatMap((port) => [port.drain(), port.listen()]));
   }
 
   /**
    * Injects a fault into the `count`th request from now on in this run that matches `name`, in
    * which `*` matches any text.
    */
-  failNext(name: string, kind: FailureKind, count = 1): NextFailure {
+  failNext(name: string, kind: RequestFaultKind, count = 1): PendingFault {
     return this.#run.failNext(name, kind, count);
   }
 

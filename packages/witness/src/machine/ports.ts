@@ -15,7 +15,7 @@ export async function nextPort(): Promise<number> {
 }
 
 /** Returns the next port of the reserved block that is not in use. */
-export async function freePort(): Promise<number> {
+export async function findFreePort(): Promise<number> {
   for (let attempt = 1; ; attempt += 1) {
     const port = await nextPort();
     const server = createServer();

@@ -3,7 +3,7 @@
 /** A half-open range that includes `from` and excludes `to`. Without `to`, it has no upper bound. */
 export type KeyRange = { readonly from: string; readonly to?: string };
 
-export function oneKey(key: string): KeyRange {
+export function singleKeyRange(key: string): KeyRange {
   return { from: key, to: `${key}\0` };
 }
 

@@ -2,28 +2,28 @@
 // that they can be shown in full, or with the parts that vary between runs masked.
 
 /** Alternating text and keys. Keys are at the odd indexes. */
-export type Parts = readonly string[];
+export type LabelParts = readonly string[];
 
-export class Phrase {
+export class RequestLabel {
   readonly parts: string[] = [''];
 
-  say(text: string): this {
+  append(text: string): this {
     this.parts.push(`${this.parts.pop() ?? ''}${text}`);
     return this;
   }
 
   /** Appends a key, given as in messages with one character per byte. */
-  key(bytes: string): this {
+  appendKey(bytes: string): this {
     this.parts.push(formatKey(bytes), '');
     return this;
   }
 }
 
-export function keysOf(parts: Parts): Parts {
+export function extractKeys(parts: LabelParts): LabelParts {
   return parts.filter((_, index) => index % 2 === 1);
 }
 
-export function withKeys(parts: Parts, transform: (key: string) => string): Parts {
+export function mapKeys(parts: LabelParts, transform: (key: string) => string): LabelParts {
   return parts.map((part, index) => (index % 2 === 0 ? part : transform(part)));
 }
 

@@ -5,11 +5,11 @@ const marginMs = 300;
 const delayMsMax = 3_000;
 
 /** Whether a request can be held until a competing request that came `distanceMs` later. */
-export function isWithinReach(distanceMs: number): boolean {
+export function canDelayFor(distanceMs: number): boolean {
   return distanceMs < delayMsMax;
 }
 
 /** Returns how long to hold a request whose competing request came `distanceMs` later in a baseline run. */
-export function overtakenWithin(distanceMs: number): number {
+export function computeDelayMs(distanceMs: number): number {
   return Math.min(Math.round(distanceMs) + marginMs, delayMsMax);
 }

@@ -1,6 +1,6 @@
 // The types that describe recorded requests and faults, shared by the proxy and its users.
 import type { KeyRange } from './key-ranges.js';
-import type { Parts } from './phrase.js';
+import type { LabelParts } from './phrase.js';
 
 const commonKinds = [
   'answer-lost',
@@ -12,7 +12,7 @@ const commonKinds = [
 ] as const;
 
 /** The fault kinds that each protocol supports. */
-export const failureKinds = {
+export const requestFaultKinds = {
   etcd: [
     ...commonKinds,
     'lease-expired',
@@ -33,18 +33,18 @@ export const failureKinds = {
   ],
 } as const;
 
-export type ProtocolName = keyof typeof failureKinds;
-export type FailureKind<Name extends ProtocolName = ProtocolName> =
-  (typeof failureKinds)[Name][number];
+export type ProtocolName = keyof typeof requestFaultKinds;
+export type RequestFaultKind<Name extends ProtocolName = ProtocolName> =
+  (typeof requestFaultKinds)[Name][number];
 
 /**
  * A fault of `kind` for the `count`th request named `name`. `late-start` targets no request, so its
  * name is '' and its count is 1.
  */
-export type Failure = {
+export type RequestFault = {
   readonly name: string;
   readonly count: number;
-  readonly kind: FailureKind;
+  readonly kind: RequestFaultKind;
   /** The number of consecutive requests to inject the fault into. Default: 1. */
   readonly times?: number;
   /** How long `overtaken` waits for a competing request. Default: 2 s. */
@@ -63,15 +63,15 @@ export type Failure = {
 export const injectedMark = 'injected by corral';
 
 /** Appends the mark. The server's message stays intact at the start, for clients that match on it. */
-export function marked(message: string): string {
+export function markAsInjected(message: string): string {
   return `${message} (${injectedMark})`;
 }
 
 /** `watch` is the request that starts a watch, and `event` is an event that the watch delivers. */
-export type Sort = 'read' | 'write' | 'watch' | 'event' | 'renewal';
+export type RequestType = 'read' | 'write' | 'watch' | 'event' | 'renewal';
 
 /** A request, watch event or lease renewal that passed through the proxy. */
-export type Seen = {
+export type RecordedRequest = {
   /** The arrival time, in milliseconds since the start of the run. */
   readonly at: number;
   /** A description with the actual keys, such as `Txn: if queue/0 is unchanged: delete queue/0`. */
@@ -82,7 +82,7 @@ export type Seen = {
    */
   readonly answer: string | undefined;
   /** The fault that was injected into this request. */
-  readonly failure?: FailureKind;
+  readonly failure?: RequestFaultKind;
   /** Why the planned fault could not be injected. */
   readonly problem?: string;
   /**
@@ -93,9 +93,9 @@ export type Seen = {
   /** The position among the requests with this name, starting at 1. */
   readonly count: number;
   /** The type of request. */
-  readonly sort: Sort;
+  readonly sort: RequestType;
   /** The name as alternating text and keys, before a vocabulary is applied. */
-  readonly parts: Parts;
+  readonly parts: LabelParts;
   /** A letter that identifies the client. Letters are assigned in order of appearance. */
   readonly client?: string;
   /** The command line of the client's process. */
@@ -114,6 +114,6 @@ export type Seen = {
 };
 
 /** Returns a class name that is the same for requests whose names differ only in digits. */
-export function classOf({ sort, name }: Pick<Seen, 'sort' | 'name'>): string {
+export function getRequestClass({ sort, name }: Pick<RecordedRequest, 'sort' | 'name'>): string {
   return `${sort} ${name.replace(/\d+/g, '*')}`;
 }

@@ -1,11 +1,11 @@
 // Learns which parts of keys are the same in every run. The other parts, such as random names or
 // timestamps, are replaced with `*`.
-import type { Parts } from './phrase.js';
-import { keysOf, withKeys } from './phrase.js';
-import type { Seen } from './seen.js';
+import type { LabelParts } from './phrase.js';
+import { extractKeys, mapKeys } from './phrase.js';
+import type { RecordedRequest } from './seen.js';
 
 /** The parts of keys that occurred in every run. It is plain data, so it can be saved in a file. */
-export type Vocabulary = {
+export type KeyVocabulary = {
   /** Key prefixes that end at a segment boundary and occurred in every run, such as `queue` and `queue/0`. */
   readonly paths: readonly string[];
   /** The words without digits that occurred in every run. */
@@ -13,25 +13,25 @@ export type Vocabulary = {
 };
 
 /** Names requests by applying a vocabulary to their keys. */
-export class Names {
+export class RequestNamer {
   readonly #paths: ReadonlySet<string> | undefined;
   readonly #words: ReadonlySet<string>;
 
   /** Without a vocabulary, keys are left unmasked. */
-  constructor(vocabulary?: Vocabulary) {
+  constructor(vocabulary?: KeyVocabulary) {
     this.#paths = vocabulary === undefined ? undefined : new Set(vocabulary.paths);
     this.#words = new Set(vocabulary?.words);
   }
 
-  nameOf(parts: Parts): string {
-    return this.known(parts).join('');
+  nameOf(parts: LabelParts): string {
+    return this.mask(parts).join('');
   }
 
   /** Replaces the parts of keys that are not in the vocabulary with `*`. */
-  known(parts: Parts): Parts {
+  mask(parts: LabelParts): LabelParts {
     const paths = this.#paths;
     if (paths === undefined) return parts;
-    return withKeys(parts, (key) => {
+    return mapKeys(parts, (key) => {
       let path = '';
       for (const [index, segment] of key.split('/').entries()) {
         const prefix = index === 0 ? '' : `${path}/`;
@@ -43,9 +43,11 @@ export class Names {
 }
 
 /** Builds a vocabulary of what all baseline runs have in common. Each run is an array of recorded requests. */
-export function learn(runs: readonly (readonly { readonly parts: Parts }[])[]): Vocabulary {
+export function learnVocabulary(
+  runs: readonly (readonly { readonly parts: LabelParts }[])[],
+): KeyVocabulary {
   const keys = runs.map((run) => {
-    const runKeys = run.flatMap(({ parts }) => keysOf(parts));
+    const runKeys = run.flatMap(({ parts }) => extractKeys(parts));
     return [...new Set(runKeys)].map((key) => key.split('/'));
   });
   const words = intersect(
@@ -113,8 +115,11 @@ function intersect(runs: readonly ReadonlySet<string>[]): readonly string[] {
 }
 
 /** Returns a run's requests with the names and counts that they would have had with this vocabulary. */
-export function namedBy(vocabulary: Vocabulary, run: readonly Seen[]): readonly Seen[] {
-  const namer = new Names(vocabulary);
+export function applyVocabulary(
+  vocabulary: KeyVocabulary,
+  run: readonly RecordedRequest[],
+): readonly RecordedRequest[] {
+  const namer = new RequestNamer(vocabulary);
   const counts = new Map<string, number>();
   return run.map((request) => {
     const name = namer.nameOf(request.parts);

@@ -1,34 +1,34 @@
 // Faults that are waiting for their target request: the planned fault of a run, and those added
 // with `failNext`.
-import type { Failure, FailureKind, Seen } from '../names/seen.js';
+import type { RequestFault, RequestFaultKind, RecordedRequest } from '../names/seen.js';
 
 /** A fault that is waiting for its target request. */
-export interface NextFailure {
+export interface PendingFault {
   /**
    * Resolves with the target request, including its response if it gets one. If the fault was
    * injected, the request's `fault` is set. Otherwise `problem` gives the reason.
    */
-  readonly came: Promise<Seen>;
+  readonly came: Promise<RecordedRequest>;
   /** Cancels the fault. Returns false if its request has already arrived. */
   cancel(): boolean;
 }
 
-type FaultTrigger = Pick<Failure, 'name' | 'kind' | 'withinMs' | 'until'> & {
-  isMeant(name: string, count: number): boolean;
+type FaultTrigger = Pick<RequestFault, 'name' | 'kind' | 'withinMs' | 'until'> & {
+  matches(name: string, count: number): boolean;
   /** The number of injections left. */
   times: number;
   /** Called once the fault has been injected, or has turned out to be impossible. */
-  readonly onEnd: (request: Seen) => void;
+  readonly onEnd: (request: RecordedRequest) => void;
 };
 
-export class AwaitedFailures {
+export class PendingFaults {
   readonly #triggers = new Set<FaultTrigger>();
 
-  constructor(fault?: Failure) {
+  constructor(fault?: RequestFault) {
     if (fault === undefined) return;
     const matches = (name: string, count: number): boolean =>
       fault.name === name && fault.count <= count;
-    this.#triggers.add({ times: 1, ...fault, isMeant: matches, onEnd: () => undefined });
+    this.#triggers.add({ times: 1, ...fault, matches, onEnd: () => undefined });
   }
 
   get isEmpty(): boolean {
@@ -36,13 +36,13 @@ export class AwaitedFailures {
   }
 
   /** Adds a fault for the `count`th request from now on that matches `name`, in which `*` matches any text. */
-  next(name: string, kind: FailureKind, count: number): NextFailure {
+  add(name: string, kind: RequestFaultKind, count: number): PendingFault {
     const pattern = globToRegExp(name);
     let remaining = count;
     const matches = (requestName: string): boolean => pattern.test(requestName) && --remaining <= 0;
     let cancel = (): boolean => false;
-    const triggered = new Promise<Seen>((resolve) => {
-      const trigger = { name, kind, isMeant: matches, times: 1, onEnd: resolve };
+    const triggered = new Promise<RecordedRequest>((resolve) => {
+      const trigger = { name, kind, matches, times: 1, onEnd: resolve };
       this.#triggers.add(trigger);
       cancel = () => this.#triggers.delete(trigger);
     });
@@ -50,11 +50,11 @@ export class AwaitedFailures {
   }
 
   /** Returns the fault to inject into this request. If several match, the oldest wins. */
-  take(request: Seen): Omit<FaultTrigger, 'matches'> | undefined {
+  take(request: RecordedRequest): Omit<FaultTrigger, 'matches'> | undefined {
     // Every trigger must count the request. A matching trigger that is not chosen fires on its next
     // match.
     const [first] = [...this.#triggers].filter((trigger) =>
-      trigger.isMeant(request.name, request.count),
+      trigger.matches(request.name, request.count),
     );
     if (first === undefined) return undefined;
     first.times -= 1;

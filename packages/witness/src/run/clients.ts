@@ -1,17 +1,17 @@
 // Identifies the clients of a run. Each gets a letter, and the processes to kill for
 // `killed-before` and `killed-after`.
 import { basename } from 'node:path';
-import { processesBehind } from '../machine/processes.js';
-import type { Ports, Process } from '../machine/processes.js';
-import { isAdopted, isTestRunner, programOf, victimsAmong } from './victims.js';
+import { findProcessChain } from '../machine/processes.js';
+import type { ConnectionPorts, ProcessInfo } from '../machine/processes.js';
+import { isAdopted, isTestRunner, getProgramName, findKillablePids } from './victims.js';
 
 /** A client's connection to one member. */
 export interface Connection {
   /** The client URL of the member. */
   readonly url: string;
-  readonly ports: Ports;
+  readonly ports: ConnectionPorts;
   /** Calls `callback` when the client closes the connection. */
-  onGone(callback: () => void): void;
+  onClientClose(callback: () => void): void;
 }
 
 export type Client = {
@@ -27,7 +27,7 @@ export type Client = {
    * The PIDs to kill for a kill fault. Parents come first, because they would otherwise continue
    * after their child has died.
    */
-  readonly victims?: readonly number[];
+  readonly killablePids?: readonly number[];
 };
 
 /** Either option makes the proxy look up the process behind each connection, which takes a few milliseconds. */
@@ -38,7 +38,7 @@ export type ClientOptions = {
   readonly isNamed?: boolean;
 };
 
-export class Clients {
+export class ClientRegistry {
   readonly #cliToolPattern: RegExp;
   readonly #killText: string | undefined;
   readonly #looksUpProcesses: boolean;
@@ -61,22 +61,22 @@ export class Clients {
    * Returns the client that owns a connection. A client has one connection per member, so a
    * process's second connection to the same member belongs to another client.
    */
-  of(connection: Connection): Client {
+  identify(connection: Connection): Client {
     const cached = this.#clients.get(connection);
     if (cached !== undefined) return cached;
-    const processes = this.#looksUpProcesses ? processesBehind(connection.ports) : [];
+    const processes = this.#looksUpProcesses ? findProcessChain(connection.ports) : [];
     const owner = processes.find(
-      ({ words: args }) => !args.slice(0, 2).some((arg) => this.#cliToolPattern.test(arg)),
+      ({ args }) => !args.slice(0, 2).some((arg) => this.#cliToolPattern.test(arg)),
     );
     const slot = this.#assignSlot(connection, owner?.pid);
-    const letter = this.#letters.get(slot) ?? letterOf(this.#letters.size);
+    const letter = this.#letters.get(slot) ?? indexToLetters(this.#letters.size);
     this.#letters.set(slot, letter);
     const killablePids =
-      this.#killText === undefined ? undefined : victimsAmong(processes, this.#killText);
+      this.#killText === undefined ? undefined : findKillablePids(processes, this.#killText);
     const client = {
       letter,
       ...(owner && describeProcess(owner, processes[processes.indexOf(owner) + 1])),
-      ...(killablePids && { victims: killablePids }),
+      ...(killablePids && { killablePids }),
     };
     this.#clients.set(connection, client);
     return client;
@@ -89,22 +89,25 @@ export class Clients {
     const freeSlot = slots.indexOf(undefined);
     const slot = freeSlot === -1 ? slots.length : freeSlot;
     slots[slot] = connection;
-    connection.onGone(() => (slots[slot] = undefined));
+    connection.onClientClose(() => (slots[slot] = undefined));
     return `${pid} ${slot}`;
   }
 }
 
-function describeProcess(owner: Process, parent: Process | undefined): Omit<Client, 'letter'> {
+function describeProcess(
+  owner: ProcessInfo,
+  parent: ProcessInfo | undefined,
+): Omit<Client, 'letter'> {
   return {
     pid: owner.pid,
-    process: owner.words.join(' '),
-    program: basename(programOf(owner.words)),
+    process: owner.args.join(' '),
+    program: basename(getProgramName(owner.args)),
     isTest: (parent?.pid === process.pid && !isAdopted(owner.pid)) || isTestRunner(owner, parent),
   };
 }
 
 /** Returns A, B, ..., Z, AA, AB and so on. */
-export function letterOf(index: number): string {
+export function indexToLetters(index: number): string {
   const last = String.fromCharCode(65 + (index % 26));
-  return index < 26 ? last : letterOf(Math.floor(index / 26) - 1) + last;
+  return index < 26 ? last : indexToLetters(Math.floor(index / 26) - 1) + last;
 }

@@ -1,24 +1,24 @@
 // The types for an intercepted request and for its record.
 import type { KeyRange } from '../names/key-ranges.js';
-import type { Parts, Phrase } from '../names/phrase.js';
-import type { FailureKind, Seen, Sort } from '../names/seen.js';
+import type { LabelParts, RequestLabel } from '../names/phrase.js';
+import type { RequestFaultKind, RecordedRequest, RequestType } from '../names/seen.js';
 import type { Client, Connection } from './clients.js';
 
-export type Asker = {
+export type RequestSource = {
   /** The client's auth token. The proxy uses it for any requests that it sends to inject a fault. */
   readonly token: string | undefined;
   readonly connection: Connection;
 };
 
-export type Request = {
-  readonly phrase: Phrase;
-  readonly sort: Sort;
-  readonly asker: Asker;
+export type InterceptedRequest = {
+  readonly label: RequestLabel;
+  readonly sort: RequestType;
+  readonly source: RequestSource;
   readonly keys?: readonly KeyRange[];
   /** The parts to build the name from, if they mask more than a vocabulary does. Default: the parts of `label`. */
-  readonly parts?: Parts;
+  readonly parts?: LabelParts;
   /** Protocol-specific fields to add to the record. */
-  readonly facts?: object;
+  readonly extraFields?: object;
   /** Default: the client that owns the connection. */
   readonly client?: Client;
   /**
@@ -29,16 +29,16 @@ export type Request = {
 };
 
 /** The mutable record of a request. Its response is filled in later. */
-export class Entry implements Seen {
+export class RequestEntry implements RecordedRequest {
   readonly at: number;
   readonly text: string;
   answer: string | undefined = undefined;
-  declare failure?: FailureKind;
+  declare failure?: RequestFaultKind;
   declare problem?: string;
   readonly name: string;
   readonly count: number;
-  readonly sort: Sort;
-  readonly parts: Parts;
+  readonly sort: RequestType;
+  readonly parts: LabelParts;
   readonly keys: readonly KeyRange[];
   declare readonly client?: string;
   declare readonly process?: string;
@@ -46,7 +46,10 @@ export class Entry implements Seen {
   declare isSpared?: boolean;
   wrote: readonly KeyRange[] = [];
 
-  constructor(fields: Omit<Seen, 'answer' | 'failure' | 'problem' | 'client'>, client?: Client) {
+  constructor(
+    fields: Omit<RecordedRequest, 'answer' | 'failure' | 'problem' | 'client'>,
+    client?: Client,
+  ) {
     this.at = fields.at;
     this.text = fields.text;
     this.name = fields.name;
@@ -57,6 +60,6 @@ export class Entry implements Seen {
     if (client === undefined) return;
     this.client = client.letter;
     if (client.process !== undefined) this.process = client.process;
-    if (client.victims !== undefined) this.isKillable = true;
+    if (client.killablePids !== undefined) this.isKillable = true;
   }
 }

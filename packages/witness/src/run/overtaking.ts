@@ -7,11 +7,11 @@ import type { KeyRange } from '../names/key-ranges.js';
 type DelayedRequest = {
   readonly keys: readonly KeyRange[];
   /** If set, a read over any connection other than this one also releases the request. */
-  readonly readersBesides: object | undefined;
-  readonly goOn: (isOvertaken: boolean) => void;
+  readonly ownConnection: object | undefined;
+  readonly release: (isOvertaken: boolean) => void;
 };
 
-export class Overtaking {
+export class RequestDelayer {
   readonly #clock: Clock;
   readonly #delayed = new Map<object, DelayedRequest>();
 
@@ -36,7 +36,7 @@ export class Overtaking {
     const released = new AbortController();
     this.#delayed.set(request, {
       ...condition,
-      goOn: (wasOvertaken) => {
+      release: (wasOvertaken) => {
         isOvertaken = wasOvertaken;
         released.abort();
       },
@@ -47,26 +47,26 @@ export class Overtaking {
   }
 
   /** Releases an abandoned request, so that the application's own retry is not mistaken for a competing request. */
-  givenUp(request: object): void {
-    this.#delayed.get(request)?.goOn(false);
+  onAbandoned(request: object): void {
+    this.#delayed.get(request)?.release(false);
     this.#delayed.delete(request);
   }
 
   /** Called after the store has served a read of these keys. */
-  read(keys: readonly KeyRange[], connection: object): void {
+  onRead(keys: readonly KeyRange[], connection: object): void {
     for (const {
       keys: delayedKeys,
-      readersBesides: ownConnection = connection,
-      goOn: release,
+      ownConnection = connection,
+      release,
     } of this.#delayed.values()) {
       if (ownConnection !== connection && haveCommonKeys(delayedKeys, keys)) release(true);
     }
   }
 
   /** Called after the store has changed these keys. */
-  written(keys: readonly KeyRange[]): void {
+  onWritten(keys: readonly KeyRange[]): void {
     for (const delayed of this.#delayed.values()) {
-      if (haveCommonKeys(delayed.keys, keys)) delayed.goOn(true);
+      if (haveCommonKeys(delayed.keys, keys)) delayed.release(true);
     }
   }
 }

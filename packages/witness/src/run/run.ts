@@ -3,17 +3,17 @@
 import { errorMessage } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { KeyRange } from '../names/key-ranges.js';
-import type { Vocabulary } from '../names/vocabulary.js';
-import { Names } from '../names/vocabulary.js';
-import type { Failure, FailureKind, Seen } from '../names/seen.js';
-import { AwaitedFailures } from './awaited-failures.js';
-import type { NextFailure } from './awaited-failures.js';
-import { Clients } from './clients.js';
+import type { KeyVocabulary } from '../names/vocabulary.js';
+import { RequestNamer } from '../names/vocabulary.js';
+import type { RequestFault, RequestFaultKind, RecordedRequest } from '../names/seen.js';
+import { PendingFaults } from './awaited-failures.js';
+import type { PendingFault } from './awaited-failures.js';
+import { ClientRegistry } from './clients.js';
 import type { Client, ClientOptions, Connection } from './clients.js';
-import { Deaths } from './deaths.js';
-import { Entry } from './entry.js';
-import type { Asker, Request } from './entry.js';
-import { Overtaking } from './overtaking.js';
+import { ProcessKiller } from './deaths.js';
+import { RequestEntry } from './entry.js';
+import type { RequestSource, InterceptedRequest } from './entry.js';
+import { RequestDelayer } from './overtaking.js';
 import { WitnessError } from './witness-error.js';
 
 /** How long a simulated outage lasts, during which the server has no leader or is unreachable. */
@@ -21,16 +21,16 @@ export const outageMs = 2_000;
 const defaultOvertakenWithinMs = 2_000;
 
 /** The fault to apply to a message instead of simply forwarding it. It takes effect once `ready` has resolved. */
-export type Verdict = {
-  readonly kind: FailureKind;
+export type FaultAction = {
+  readonly kind: RequestFaultKind;
   readonly ready?: Promise<unknown>;
   /** An error to send to the client on the server's behalf. The request never reaches the server. */
   readonly error?: { readonly code: number; readonly message: string };
 };
 
 export type RunOptions = {
-  readonly failure?: Failure;
-  readonly vocabulary?: Vocabulary;
+  readonly failure?: RequestFault;
+  readonly vocabulary?: KeyVocabulary;
   /**
    * Whether to record requests. Set it to false for a long-running application, where only
    * `failNext` injects faults.
@@ -41,40 +41,40 @@ export type RunOptions = {
 };
 
 export abstract class Run {
-  readonly #requests: Entry[] = [];
+  readonly #requests: RequestEntry[] = [];
   #error: WitnessError | undefined;
   readonly #isRecording: boolean;
   protected readonly clock: Clock;
   readonly #startedAt: number;
-  readonly #namer: Names;
+  readonly #namer: RequestNamer;
   readonly #counts = new Map<string, number>();
-  readonly #delayer: Overtaking;
-  readonly #pendingFaults: AwaitedFailures;
-  readonly #clients: Clients | undefined;
-  readonly #processKiller: Deaths;
+  readonly #delayer: RequestDelayer;
+  readonly #pendingFaults: PendingFaults;
+  readonly #clients: ClientRegistry | undefined;
+  readonly #processKiller: ProcessKiller;
   /**
    * Faulted requests that are still waiting for their response, each with the callback that reports
    * its outcome.
    */
-  readonly #awaitingResponse = new Map<Entry, () => void>();
+  readonly #awaitingResponse = new Map<RequestEntry, () => void>();
 
   /** `cliToolPattern` matches the command-line tool that shell scripts use for this protocol. */
   constructor(clock: Clock, cliToolPattern: RegExp, options: RunOptions) {
     this.clock = clock;
     this.#startedAt = clock.now();
-    this.#delayer = new Overtaking(clock);
-    this.#namer = new Names(options.vocabulary);
-    this.#pendingFaults = new AwaitedFailures(options.failure);
+    this.#delayer = new RequestDelayer(clock);
+    this.#namer = new RequestNamer(options.vocabulary);
+    this.#pendingFaults = new PendingFaults(options.failure);
     this.#isRecording = options.isNoted ?? true;
-    this.#clients = options.clients && new Clients(cliToolPattern, options.clients);
-    this.#processKiller = new Deaths(this.#clients);
+    this.#clients = options.clients && new ClientRegistry(cliToolPattern, options.clients);
+    this.#processKiller = new ProcessKiller(this.#clients);
   }
 
   /**
    * The recorded requests. Throws `WitnessError` after an exception in the proxy, because such a
    * run says nothing about the application.
    */
-  get seen(): readonly Entry[] {
+  get requests(): readonly RequestEntry[] {
     if (this.#error !== undefined) throw this.#error;
     return this.#requests;
   }
@@ -85,7 +85,7 @@ export abstract class Run {
   }
 
   /** Reports an exception in the proxy's own code that made a client's request fail. */
-  broke(cause: unknown): void {
+  reportInternalError(cause: unknown): void {
     const message = `the fault-injection proxy failed and dropped a connection: ${errorMessage(cause)}; this is a bug in Corral, please report it`;
     const error = new WitnessError('E_WITNESS_INTERNAL', message, { cause });
     if (this.#isRecording) this.#error ??= error;
@@ -103,19 +103,19 @@ export abstract class Run {
   }
 
   /** See `PendingFaults.add`. */
-  failNext(name: string, kind: FailureKind, count: number): NextFailure {
-    return this.#pendingFaults.next(name, kind, count);
+  failNext(name: string, kind: RequestFaultKind, count: number): PendingFault {
+    return this.#pendingFaults.add(name, kind, count);
   }
 
   /** Records a request just before it is forwarded. Returns its entry, and the fault to apply, if any. */
-  pass(request: Request): [entry: Entry, verdict?: Verdict] {
+  intercept(request: InterceptedRequest): [entry: RequestEntry, verdict?: FaultAction] {
     const now = this.clock.now();
     if (this.isIdle) return [createPlaceholderEntry(request)];
     const entry = this.#record(request, now);
     if (entry.isSpared === true) return [entry];
     const trigger = this.#pendingFaults.take(entry);
     const action = this.#decideAction(entry, request, trigger);
-    if (trigger !== undefined) this.#reportOutcome(entry, request.asker, trigger.onEnd, action);
+    if (trigger !== undefined) this.#reportOutcome(entry, request.source, trigger.onEnd, action);
     return action === undefined ? [entry] : [entry, action];
   }
 
@@ -124,10 +124,10 @@ export abstract class Run {
    * includes its response.
    */
   #reportOutcome(
-    entry: Entry,
-    { connection }: Asker,
-    onEnd: (request: Seen) => void,
-    { kind, ready }: Partial<Verdict> = {},
+    entry: RequestEntry,
+    { connection }: RequestSource,
+    onEnd: (request: RecordedRequest) => void,
+    { kind, ready }: Partial<FaultAction> = {},
   ): void {
     const report = (): void => {
       if (ready === undefined) onEnd(entry);
@@ -136,28 +136,28 @@ export abstract class Run {
     const expectsResponse =
       (entry.sort === 'read' || entry.sort === 'write') &&
       (kind === 'answer-lost' || ready !== undefined);
-    if (!expectsResponse && !this.isSettledLater(entry, kind)) {
+    if (!expectsResponse && !this.settlesLater(entry, kind)) {
       report();
       return;
     }
     this.#awaitingResponse.set(entry, report);
-    connection.onGone(() => this.settled(entry));
+    connection.onClientClose(() => this.onSettled(entry));
   }
 
   /** Called when nothing more will happen to this request. */
-  settled(entry: Entry): void {
+  onSettled(entry: RequestEntry): void {
     this.#awaitingResponse.get(entry)?.();
     this.#awaitingResponse.delete(entry);
   }
 
-  #record(request: Request, now: number): Entry {
+  #record(request: InterceptedRequest, now: number): RequestEntry {
     const {
-      phrase: label,
+      label,
       sort,
-      asker: source,
+      source,
       keys = [],
       parts = label.parts,
-      facts: extraFields,
+      extraFields,
       isSpared = false,
     } = request;
     const name = this.#namer.nameOf(parts);
@@ -166,7 +166,7 @@ export abstract class Run {
     const text = label.parts.join('');
     const arrivedAt = now - this.#startedAt;
     const client = request.client ?? this.clientOf(source.connection);
-    const entry = new Entry({ at: arrivedAt, text, name, count, sort, parts, keys }, client);
+    const entry = new RequestEntry({ at: arrivedAt, text, name, count, sort, parts, keys }, client);
     Object.assign(entry, extraFields);
     if (isSpared) entry.isSpared = true;
     if (this.#isRecording) {
@@ -177,14 +177,14 @@ export abstract class Run {
   }
 
   #decideAction(
-    entry: Entry,
-    request: Request,
-    trigger: Pick<Failure, 'kind' | 'withinMs' | 'until'> | undefined,
-  ): Verdict | undefined {
-    const { asker: source } = request;
-    const kind = trigger?.kind ?? this.lasting(request);
+    entry: RequestEntry,
+    request: InterceptedRequest,
+    trigger: Pick<RequestFault, 'kind' | 'withinMs' | 'until'> | undefined,
+  ): FaultAction | undefined {
+    const { source } = request;
+    const kind = trigger?.kind ?? this.getOngoingFault(request);
     if (kind === undefined) return undefined;
-    const missing = this.needs(kind, entry, source);
+    const missing = this.findMissingPrecondition(kind, entry, source);
     if (missing !== undefined) {
       entry.problem = `${kind} needs ${missing}`;
       return undefined;
@@ -193,10 +193,10 @@ export abstract class Run {
       return { kind, ready: this.#delayUntilOvertaken(entry, source, trigger) };
     }
     if (kind === 'killed-before' || kind === 'killed-after') {
-      return this.#processKiller.doom(kind, entry, source.connection) ? { kind } : undefined;
+      return this.#processKiller.inject(kind, entry, source.connection) ? { kind } : undefined;
     }
     entry.failure = kind;
-    const ready = this.prepare(kind, entry, source)?.catch((error: unknown) => {
+    const ready = this.startFault(kind, entry, source)?.catch((error: unknown) => {
       entry.problem = errorMessage(error);
       delete entry.failure;
     });
@@ -208,14 +208,14 @@ export abstract class Run {
    * and before the application gives up.
    */
   async #delayUntilOvertaken(
-    entry: Entry,
-    { connection }: Asker,
-    { withinMs = defaultOvertakenWithinMs, until }: Pick<Failure, 'withinMs' | 'until'> = {},
+    entry: RequestEntry,
+    { connection }: RequestSource,
+    { withinMs = defaultOvertakenWithinMs, until }: Pick<RequestFault, 'withinMs' | 'until'> = {},
   ): Promise<void> {
-    connection.onGone(() => this.givenUp(entry));
+    connection.onClientClose(() => this.onAbandoned(entry));
     const condition = {
       keys: entry.keys,
-      readersBesides: until === 'read' ? connection : undefined,
+      ownConnection: until === 'read' ? connection : undefined,
     };
     if (await this.#delayer.wait(entry, condition, withinMs)) entry.failure = 'overtaken';
     else
@@ -223,50 +223,54 @@ export abstract class Run {
   }
 
   /** Called when the application stops waiting for the response. */
-  givenUp(entry: Entry): void {
-    this.#delayer.givenUp(entry);
+  onAbandoned(entry: RequestEntry): void {
+    this.#delayer.onAbandoned(entry);
   }
 
   /** Called after the server has served a read. */
-  read({ keys }: Entry, { connection }: Asker): void {
-    this.#delayer.read(keys, connection);
+  onRead({ keys }: RequestEntry, { connection }: RequestSource): void {
+    this.#delayer.onRead(keys, connection);
   }
 
   /** Called after the server has changed these keys. */
-  written(entry: Entry | undefined, keys: readonly KeyRange[]): Verdict | undefined {
+  onWritten(entry: RequestEntry | undefined, keys: readonly KeyRange[]): FaultAction | undefined {
     if (entry !== undefined) entry.wrote = keys;
-    this.#delayer.written(keys);
-    if (entry === undefined || !this.#processKiller.taken(entry)) return undefined;
+    this.#delayer.onWritten(keys);
+    if (entry === undefined || !this.#processKiller.onApplied(entry)) return undefined;
     return { kind: 'killed-after' };
   }
 
   protected clientOf(connection: Connection): Client | undefined {
-    return this.#clients?.of(connection);
+    return this.#clients?.identify(connection);
   }
 
   /** Returns the fault that started with an earlier request and also affects this one, if any. */
-  protected abstract lasting(request: Request): FailureKind | undefined;
+  protected abstract getOngoingFault(request: InterceptedRequest): RequestFaultKind | undefined;
 
   /**
    * Describes the precondition of the fault that this request lacks, if any. Such a request is
    * forwarded normally. This can happen because users combine faults and requests by hand.
    */
-  protected abstract needs(kind: FailureKind, entry: Entry, source: Asker): string | undefined;
+  protected abstract findMissingPrecondition(
+    kind: RequestFaultKind,
+    entry: RequestEntry,
+    source: RequestSource,
+  ): string | undefined;
 
   /**
    * Starts a fault. The request continues once the returned promise resolves. A rejection means
    * that the fault was not injected.
    */
-  protected abstract prepare(
-    kind: FailureKind,
-    entry: Entry,
-    source: Asker,
+  protected abstract startFault(
+    kind: RequestFaultKind,
+    entry: RequestEntry,
+    source: RequestSource,
   ): Promise<unknown> | undefined;
 
   /** Whether the fault's outcome is unknown until `onSettled` is called. */
-  protected abstract isSettledLater(entry: Entry, kind: FailureKind | undefined): boolean;
+  protected abstract settlesLater(entry: RequestEntry, kind: RequestFaultKind | undefined): boolean;
 }
 
-function createPlaceholderEntry({ phrase: { parts }, sort }: Request): Entry {
-  return new Entry({ at: 0, text: '', name: '', count: 0, sort, parts });
+function createPlaceholderEntry({ label: { parts }, sort }: InterceptedRequest): RequestEntry {
+  return new RequestEntry({ at: 0, text: '', name: '', count: 0, sort, parts });
 }

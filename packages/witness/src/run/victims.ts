@@ -1,8 +1,8 @@
 // Decides which processes a kill fault may kill: only those that the test command started, and
 // never a test runner.
 import { basename } from 'node:path';
-import { parentOf, sessionOf } from '../machine/processes.js';
-import type { Process } from '../machine/processes.js';
+import { getParentPid, getSessionId } from '../machine/processes.js';
+import type { ProcessInfo } from '../machine/processes.js';
 
 const interpreterPattern = /^(python[\d.]*|node|java|ruby|bun|deno|(ba|da)?sh)$/;
 /** Interpreter options whose value is a separate argument, which must not be mistaken for the program. */
@@ -27,14 +27,12 @@ const runnerModulePattern =
  * Returns the PIDs from the nearest process whose command line contains `killText` down to the
  * client, parents first. `processes` is the client followed by its ancestors.
  */
-export function victimsAmong(
-  processes: readonly Process[],
+export function findKillablePids(
+  processes: readonly ProcessInfo[],
   killText: string,
 ): readonly number[] | undefined {
   const candidates = filterStartedByCommand(processes);
-  const index = candidates.findIndex(({ words: args }) =>
-    args.some((arg) => arg.includes(killText)),
-  );
+  const index = candidates.findIndex(({ args }) => args.some((arg) => arg.includes(killText)));
   const targets = candidates.slice(0, index + 1);
   if (index === -1 || targets.some((target, i) => isTestRunner(target, processes[i + 1])))
     return undefined;
@@ -45,7 +43,7 @@ export function victimsAmong(
  * Returns the processes that the test command started. The command itself, a child of this process,
  * is excluded.
  */
-function filterStartedByCommand(processes: readonly Process[]): readonly Process[] {
+function filterStartedByCommand(processes: readonly ProcessInfo[]): readonly ProcessInfo[] {
   const selfIndex = processes.findIndex(({ pid }) => pid === process.pid);
   if (selfIndex !== -1) {
     const descendants = processes.slice(0, selfIndex);
@@ -54,8 +52,8 @@ function filterStartedByCommand(processes: readonly Process[]): readonly Process
   // A process that went into the background has lost its parents, but is still in the session that
   // the command leads.
   const outsiderIndex = processes.findIndex(({ pid }) => {
-    const leader = sessionOf(pid);
-    return leader === undefined || parentOf(leader) !== process.pid;
+    const leader = getSessionId(pid);
+    return leader === undefined || getParentPid(leader) !== process.pid;
   });
   return outsiderIndex === -1 ? processes : processes.slice(0, outsiderIndex);
 }
@@ -65,20 +63,20 @@ function filterStartedByCommand(processes: readonly Process[]): readonly Process
  * becomes the parent of every such background process.
  */
 export function isAdopted(child: number): boolean {
-  const leader = sessionOf(child);
-  return leader !== undefined && leader !== child && parentOf(leader) === process.pid;
+  const leader = getSessionId(child);
+  return leader !== undefined && leader !== child && getParentPid(leader) === process.pid;
 }
 
 /**
  * Test runners must not be killed: tests whose clients run in the runner's process would die with
  * it, and report nothing.
  */
-export function isTestRunner({ words: args }: Process, parent: Process | undefined): boolean {
+export function isTestRunner({ args }: ProcessInfo, parent: ProcessInfo | undefined): boolean {
   const [file = ''] = args;
   // A compiled test often runs its own binary again as the application. That child is not a runner.
-  if (testBinary.test(file) || cargoTest.test(file)) return parent?.words[0] !== file;
+  if (testBinary.test(file) || cargoTest.test(file)) return parent?.args[0] !== file;
   if (args.includes(xdistWorker) || file.startsWith('[pytest-xdist ')) return true;
-  const program = programOf(args);
+  const program = getProgramName(args);
   const isNodeTest = basename(file) === 'node' && args.includes('--test');
   return (
     isNodeTest || runnerNamePattern.test(basename(program)) || runnerModulePattern.test(program)
@@ -89,7 +87,7 @@ export function isTestRunner({ words: args }: Process, parent: Process | undefin
  * Returns the executable or, for an interpreter, the script, module or class that it runs. Other
  * arguments are ignored, because they may be arbitrary paths.
  */
-export function programOf([file = '', ...args]: readonly string[]): string {
+export function getProgramName([file = '', ...args]: readonly string[]): string {
   if (!interpreterPattern.test(basename(file))) return file.replace(cargoTest, '$1');
   if (basename(file) === 'java') return getJavaProgramName(args) ?? file;
   const index = args.findIndex(
@@ -106,12 +104,12 @@ export function programOf([file = '', ...args]: readonly string[]): string {
 function getJavaProgramName(args: readonly string[]): string | undefined {
   const operands = args.flatMap((arg, i) => {
     if (arg.startsWith('-') || javaOptionWithValue.test(args[i - 1] ?? '')) return [];
-    return [{ word: arg, isJar: args[i - 1] === '-jar' }];
+    return [{ arg, isJar: args[i - 1] === '-jar' }];
   });
   const [first] = operands;
-  const main = operands.find(({ word: arg }) => !arg.startsWith('@'));
-  if (main?.isJar === true) return main.word.replace(/(surefirebooter)[\d_-]+/, '$1');
-  if (main !== undefined && (main === first || javaMain.test(main.word))) return main.word;
+  const main = operands.find(({ arg }) => !arg.startsWith('@'));
+  if (main?.isJar === true) return main.arg.replace(/(surefirebooter)[\d_-]+/, '$1');
+  if (main !== undefined && (main === first || javaMain.test(main.arg))) return main.arg;
   // The main class is in an argument file, as when Surefire tests a module.
-  return first?.word.slice(1).replace(/[_-]?\d{6}[\d_-]*(?=[^/]*$)/, '');
+  return first?.arg.slice(1).replace(/[_-]?\d{6}[\d_-]*(?=[^/]*$)/, '');
 }

@@ -1,22 +1,31 @@
 // Tests how a run's operator is identified, and which of its requests are selected for faults.
 import { describe, expect, it } from 'vitest';
-import { learn } from '../../src/index.js';
-import { casesOf, isOfTest, rolesOf } from '../../src/kubernetes/index.js';
-import type { KubernetesSeen } from '../../src/kubernetes/index.js';
-import { keysOf, phraseOf, readRequest, sortOf } from '../../src/kubernetes/names/requests.js';
+import { learnVocabulary } from '../../src/index.js';
+import { selectFaults, isTestRequest, inferRoles } from '../../src/kubernetes/index.js';
+import type { KubernetesRequestRecord } from '../../src/kubernetes/index.js';
+import {
+  getObjectKeys,
+  labelRequest,
+  parseRequest,
+  getRequestType,
+} from '../../src/kubernetes/names/requests.js';
 
 /**
  * Builds the recorded requests of a run. Each line is `PROGRAM/AGENT METHOD PATH`. Programs whose
  * name ends in `.test` are test runners.
  */
-function recordRun(text: string): readonly KubernetesSeen[] {
+function recordRun(text: string): readonly KubernetesRequestRecord[] {
   const lines = text.trim().split('\n');
   return lines.map((line, index) => {
     const [name = '', method = '', path = ''] = line.trim().split(' ');
     const [program = '', agent = ''] = name.split(/\/(.*)/);
-    const apiRequest = readRequest(method, `/api/v1/namespaces/default/${path}`)!;
+    const apiRequest = parseRequest(method, `/api/v1/namespaces/default/${path}`)!;
     const { verb, resource, subresource = '' } = apiRequest;
-    const [{ parts }, sort, keys] = [phraseOf(apiRequest), sortOf(apiRequest), keysOf(apiRequest)];
+    const [{ parts }, sort, keys] = [
+      labelRequest(apiRequest),
+      getRequestType(apiRequest),
+      getObjectKeys(apiRequest),
+    ];
     return {
       at: index,
       text: parts.join(''),
@@ -38,11 +47,11 @@ function recordRun(text: string): readonly KubernetesSeen[] {
   });
 }
 
-function selectFaultIds(...runs: readonly (readonly KubernetesSeen[])[]) {
-  const { cases, similar, shared } = casesOf(
+function selectFaultIds(...runs: readonly (readonly KubernetesRequestRecord[])[]) {
+  const { cases, similar, shared } = selectFaults(
     runs,
-    learn(runs),
-    rolesOf(runs.flat(), { usesDirect: false }),
+    learnVocabulary(runs),
+    inferRoles(runs.flat(), { usesDirect: false }),
   );
   const toIds = (faults: typeof cases): readonly string[] =>
     faults.map(({ name, count, kind }) => `${name}#${count}=${kind}`);
@@ -52,7 +61,7 @@ function selectFaultIds(...runs: readonly (readonly KubernetesSeen[])[]) {
 describe('inferRoles', () => {
   const operatorInTestProcess = 'a.test/manager GET pods?watch=1\na.test/manager PUT pods/a';
 
-  it.each<[string, string, Partial<Parameters<typeof rolesOf>[1]>, string[], string[]]>([
+  it.each<[string, string, Partial<Parameters<typeof inferRoles>[1]>, string[], string[]]>([
     [
       'treats all clients of a watching process as the operator',
       'op/cache GET pods?watch=1\nop/writer PUT pods/a\na.test/go PUT pods/a',
@@ -104,7 +113,7 @@ describe('inferRoles', () => {
       [],
     ],
   ])('%s', (_, text, hints, operators, shared) => {
-    expect(rolesOf(recordRun(text), { usesDirect: false, ...hints })).toMatchObject({
+    expect(inferRoles(recordRun(text), { usesDirect: false, ...hints })).toMatchObject({
       operators,
       shared,
     });
@@ -142,7 +151,7 @@ it("selects the operator's first and last request of each class", () => {
 });
 
 it('selects only requests that occur in every run, and masks generated names', () => {
-  const recordRunWithPod = (name: string, extraLines = ''): readonly KubernetesSeen[] =>
+  const recordRunWithPod = (name: string, extraLines = ''): readonly KubernetesRequestRecord[] =>
     recordRun(`op/go GET secrets?watch=1\nop/go PUT pods/web-${name}${extraLines}`);
 
   const { cases } = selectFaultIds(
@@ -185,13 +194,15 @@ it("skips envtest's setup requests through the manager's client", () => {
 it.each([undefined, 'op/'])(
   'recognizes an operator whose user agent varies between runs (name hint: %s)',
   (nameFragment) => {
-    const roles = rolesOf(recordRun('op/1 GET pods?watch=1\nsh/kubectl POST pods'), {
+    const roles = inferRoles(recordRun('op/1 GET pods?watch=1\nsh/kubectl POST pods'), {
       usesDirect: false,
       word: nameFragment,
     });
 
     expect(
-      recordRun('op/2 PUT pods/a\nsh/kubectl POST pods').map((request) => isOfTest(roles, request)),
+      recordRun('op/2 PUT pods/a\nsh/kubectl POST pods').map((request) =>
+        isTestRequest(roles, request),
+      ),
     ).toEqual([false, true]);
   },
 );

@@ -11,9 +11,9 @@ import { ManualClock } from '@corral/kit/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import type { ClientOptions } from 'ws';
-import type { FailureKind } from '../../src/index.js';
-import { KubernetesWitness, freePort, rolesOf } from '../../src/kubernetes/index.js';
-import type { KubernetesSeen } from '../../src/kubernetes/index.js';
+import type { RequestFaultKind } from '../../src/index.js';
+import { KubernetesFaultProxy, findFreePort, inferRoles } from '../../src/kubernetes/index.js';
+import type { KubernetesRequestRecord } from '../../src/kubernetes/index.js';
 
 const hosts = ['127.0.0.1'];
 const certificates = issueCertificates({ authorityName: 'ours', hosts, now: Date.now() });
@@ -31,7 +31,7 @@ const recordedEvents = {
 };
 
 let clock: ManualClock;
-let proxy: KubernetesWitness;
+let proxy: KubernetesFaultProxy;
 let url: string;
 let serverRequests: IncomingMessage[];
 let serverSockets: WebSocket[];
@@ -58,12 +58,12 @@ beforeEach(async () => {
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   clock = new ManualClock();
-  proxy = new KubernetesWitness(clock);
+  proxy = new KubernetesFaultProxy(clock);
   const { port } = server.address() as AddressInfo;
   const proxyPort = await proxy.standBefore({
     server: { port, ca, front: certificates.issueClient('witness') },
     host: '127.0.0.1',
-    port: await freePort(),
+    port: await findFreePort(),
     certificate: certificates.server,
   });
   url = proxyPort.url + pods;
@@ -75,7 +75,7 @@ afterEach(() => {
   server.close().closeAllConnections();
 });
 
-function startRun(name: string, kind: FailureKind): Promise<void> {
+function startRun(name: string, kind: RequestFaultKind): Promise<void> {
   return proxy.begin({ failure: { name, count: 1, kind } });
 }
 
@@ -98,7 +98,7 @@ async function openWatch(
     socket.once('close', (code, reason) => resolve(`${code} ${reason.toString()}`.trim()));
   });
   await once(socket, 'open');
-  return { socket, got: messages, closed };
+  return { socket, messages, closed };
 }
 
 async function getRejection(suffix: string, options: ClientOptions = {}): Promise<IncomingMessage> {
@@ -108,9 +108,7 @@ async function getRejection(suffix: string, options: ClientOptions = {}): Promis
 
 describe('WebSocket watch', () => {
   it('records the watch and its events, and identifies its client as an operator', async () => {
-    const { got: messages } = await openWatch('?watch=true', {
-      headers: { 'user-agent': 'fabric8' },
-    });
+    const { messages } = await openWatch('?watch=true', { headers: { 'user-agent': 'fabric8' } });
     const large = encodeEvent('b', '6', 'é'.repeat(1_000_000));
 
     serverSockets[0]!.send(encodeEvent('a', '5'));
@@ -125,13 +123,15 @@ describe('WebSocket watch', () => {
       { text: `${watchName}: added a`, answer: 'delivered' },
       { text: `${watchName}: added b`, answer: 'delivered' },
     ]);
-    const { operators } = rolesOf(proxy.seen as KubernetesSeen[], { usesDirect: false });
+    const { operators } = inferRoles(proxy.seen as KubernetesRequestRecord[], {
+      usesDirect: false,
+    });
     expect(operators).toEqual([expect.stringContaining('fabric8')]);
   });
 
   it('uses binary messages for protobuf, including an injected 410', async () => {
     const added = Buffer.from(recordedEvents.added, 'base64');
-    const { got: messages } = await openWatch('?watch=true', protobufOptions);
+    const { messages } = await openWatch('?watch=true', protobufOptions);
     serverSockets[0]!.send(added);
     await expect.poll(() => messages).toEqual([added]);
     expect(proxy.seen[1]?.text).toBe(`${watchName}: added a`);
@@ -148,7 +148,7 @@ describe('WebSocket watch', () => {
       /The .+ old\./,
       `too old resource version: 1 (${version})`,
     );
-    expect(expiredWatch.got).toEqual([Buffer.from(expired, 'latin1')]);
+    expect(expiredWatch.messages).toEqual([Buffer.from(expired, 'latin1')]);
   });
 
   it('preserves the URL, origin and subprotocols, and disables compression', async () => {
@@ -178,7 +178,7 @@ describe('WebSocket watch', () => {
     ['1005', (socket: WebSocket) => socket.close()],
     ['1006', (socket: WebSocket) => socket.terminate()],
   ])('closes with %s when the server does', async (code, close) => {
-    const { got: messages, closed } = await openWatch();
+    const { messages, closed } = await openWatch();
     serverSockets[0]!.send(encodeEvent('a', '5'));
     await expect.poll(() => messages.length).toBe(1);
 
@@ -240,7 +240,7 @@ describe('WebSocket watch', () => {
     ['restarted', '1006'],
   ] as const)('%s closes with %s instead of delivering the event', async (kind, code) => {
     await startRun(`${watchName}: added b`, kind);
-    const { got: messages, closed } = await openWatch();
+    const { messages, closed } = await openWatch();
     serverSockets[0]!.send(encodeEvent('a', '5'));
     await expect.poll(() => messages.length).toBe(1);
 
@@ -257,7 +257,7 @@ describe('WebSocket watch', () => {
     serverSockets[0]!.send(encodeEvent('b', '6'));
     await first.closed;
 
-    const { got: messages, closed } = await openWatch('?watch=true&resourceVersion=5');
+    const { messages, closed } = await openWatch('?watch=true&resourceVersion=5');
 
     expect(await closed).toBe('1000');
     const object = { code: 410, reason: 'Expired', message: 'too old resource version: 5 (6)' };
@@ -282,7 +282,7 @@ describe('WebSocket watch', () => {
   it("injects no fault into the test's own watch", async () => {
     await proxy.begin({ spares: () => true });
     proxy.failNext('*', 'refused');
-    const { got: messages } = await openWatch();
+    const { messages } = await openWatch();
 
     serverSockets[0]!.send(encodeEvent('a', '5'));
 

@@ -12,8 +12,8 @@ import { issueCertificates } from '@corral/kit';
 import type { Certificate } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { FailureKind } from '../../src/index.js';
-import { KubernetesWitness, freePort } from '../../src/kubernetes/index.js';
+import type { RequestFaultKind } from '../../src/index.js';
+import { KubernetesFaultProxy, findFreePort } from '../../src/kubernetes/index.js';
 
 const hosts = ['127.0.0.1'];
 const serverCertificates = issueCertificates({ authorityName: 'ours', hosts, now: Date.now() });
@@ -25,10 +25,10 @@ type TestResponse = {
   readonly headers: IncomingHttpHeaders;
   readonly body: Readable;
 };
-type Options = { readonly headers?: Record<string, string>; readonly as?: Certificate };
+type Options = { readonly headers?: Record<string, string>; readonly certificate?: Certificate };
 type Send = (method: string, url: string, options?: Options) => Promise<TestResponse>;
 
-const sendHttp1: Send = async (method, url, { headers, as: certificate } = {}) => {
+const sendHttp1: Send = async (method, url, { headers, certificate } = {}) => {
   const outgoing = request(url, {
     method,
     headers,
@@ -40,7 +40,7 @@ const sendHttp1: Send = async (method, url, { headers, as: certificate } = {}) =
   return { status: body.statusCode!, headers: body.headers, body };
 };
 
-const sendHttp2: Send = async (method, url, { headers, as: certificate } = {}) => {
+const sendHttp2: Send = async (method, url, { headers, certificate } = {}) => {
   const { origin, pathname, search } = new URL(url);
   const session = connect(origin, { ca: userCertificates.authority, ...certificate }).on(
     'error',
@@ -55,7 +55,7 @@ const sendHttp2: Send = async (method, url, { headers, as: certificate } = {}) =
 };
 
 let clock: ManualClock;
-let proxy: KubernetesWitness;
+let proxy: KubernetesFaultProxy;
 let url: string;
 let directUrl: string;
 /** The requests that the mock server has received, each with its user. */
@@ -94,7 +94,7 @@ beforeEach(async () => {
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   clock = new ManualClock();
-  proxy = new KubernetesWitness(clock);
+  proxy = new KubernetesFaultProxy(clock);
   const { port } = server.address() as AddressInfo;
   const portOptions = {
     server: {
@@ -106,9 +106,9 @@ beforeEach(async () => {
     certificate: userCertificates.server,
     clientCa: userCertificates.authority,
   };
-  url = (await proxy.standBefore({ ...portOptions, port: await freePort() })).url + pods;
+  url = (await proxy.standBefore({ ...portOptions, port: await findFreePort() })).url + pods;
   directUrl =
-    (await proxy.standBefore({ ...portOptions, port: await freePort(), isDirect: true })).url +
+    (await proxy.standBefore({ ...portOptions, port: await findFreePort(), isDirect: true })).url +
     pods;
 });
 
@@ -117,7 +117,7 @@ afterEach(() => {
   server.close().closeAllConnections();
 });
 
-function startRun(name: string, kind: FailureKind): Promise<void> {
+function startRun(name: string, kind: RequestFaultKind): Promise<void> {
   const spares = ({ caller }: { caller: { agent: string } }): boolean => caller.agent === 'test';
   return proxy.begin({ failure: { name, count: 1, kind }, spares });
 }
@@ -166,10 +166,12 @@ describe.each([
   it("forwards the user's identity, and ignores a forged user header", async () => {
     const forged = { 'x-remote-user': 'root' };
 
-    await send('GET', url, { as: userCertificates.issueClient('ann'), headers: forged });
+    await send('GET', url, { certificate: userCertificates.issueClient('ann'), headers: forged });
     await send('GET', url, { headers: { authorization: 'Bearer t' } });
     await send('GET', url, { headers: forged });
-    const untrusted = await send('GET', url, { as: serverCertificates.issueClient('eve') });
+    const untrusted = await send('GET', url, {
+      certificate: serverCertificates.issueClient('eve'),
+    });
 
     expect(serverRequests).toEqual([
       'GET pods by ann',

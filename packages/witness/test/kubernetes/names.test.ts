@@ -1,8 +1,8 @@
 // Tests the names of API server requests, and the parsing of watch events.
 import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
-import { eventsIn } from '../../src/kubernetes/names/events.js';
-import { phraseOf, readRequest, sortOf } from '../../src/kubernetes/names/requests.js';
+import { readWatchEvents } from '../../src/kubernetes/names/events.js';
+import { labelRequest, parseRequest, getRequestType } from '../../src/kubernetes/names/requests.js';
 
 const apps = '/apis/apps/v1/namespaces';
 
@@ -27,7 +27,7 @@ describe('parseRequest', () => {
   ])('names %s as "%s"', (line, name) => {
     const [method = '', target = ''] = line.split(' ');
 
-    expect(phraseOf(readRequest(method, target)!).parts.join('')).toBe(name);
+    expect(labelRequest(parseRequest(method, target)!).parts.join('')).toBe(name);
   });
 
   it.each([
@@ -38,13 +38,16 @@ describe('parseRequest', () => {
     '/healthz',
     '/openapi/v3/apis/apps/v1',
   ])('ignores %s, which is not about objects', (target) =>
-    expect(readRequest('GET', target)).toBeUndefined(),
+    expect(parseRequest('GET', target)).toBeUndefined(),
   );
 
   it('returns the object path for a subresource, and treats a dry run as a read', () => {
-    const apiRequest = readRequest('PUT', `${apps}/shop/deployments/web/scale?dryRun=All`)!;
+    const apiRequest = parseRequest('PUT', `${apps}/shop/deployments/web/scale?dryRun=All`)!;
 
-    expect([apiRequest.path, sortOf(apiRequest)]).toEqual([`${apps}/shop/deployments/web`, 'read']);
+    expect([apiRequest.path, getRequestType(apiRequest)]).toEqual([
+      `${apps}/shop/deployments/web`,
+      'read',
+    ]);
   });
 });
 
@@ -79,7 +82,7 @@ describe('readWatchEvents', () => {
   };
   const readEvents = async (chunks: readonly Buffer[], type: string): Promise<object[]> => {
     const events = [];
-    for await (const event of eventsIn(Readable.from(chunks), type)) events.push(event);
+    for await (const event of readWatchEvents(Readable.from(chunks), type)) events.push(event);
     return events;
   };
 

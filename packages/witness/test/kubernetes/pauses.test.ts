@@ -1,12 +1,12 @@
 // Tests when a request from the test is held, and for how long.
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import type { Failure } from '../../src/index.js';
-import { readRequest } from '../../src/kubernetes/names/requests.js';
+import type { RequestFault } from '../../src/index.js';
+import { parseRequest } from '../../src/kubernetes/names/requests.js';
 import type { Phase } from '../../src/kubernetes/names/seen.js';
 import type { Pause } from '../../src/kubernetes/run/pauses.js';
 import { KubernetesRun } from '../../src/kubernetes/run/run.js';
-import type { Question } from '../../src/kubernetes/run/run.js';
+import type { ApiCall } from '../../src/kubernetes/run/run.js';
 
 const stepMs = 25;
 const stacks = ['Get', 'Update', 'Delete'].map((method) => [
@@ -15,7 +15,7 @@ const stacks = ['Get', 'Update', 'Delete'].map((method) => [
 ]);
 
 /** Starts a run whose operator has an open watch, and runs in the test's process. */
-async function startRun(options: { pause?: Pause; failure?: Failure } = {}) {
+async function startRun(options: { pause?: Pause; failure?: RequestFault } = {}) {
   const clock = new ManualClock();
   const test: { phase: Phase; isSending: boolean } = { phase: 'body', isSending: false };
   const inspectTest = () =>
@@ -24,9 +24,9 @@ async function startRun(options: { pause?: Pause; failure?: Failure } = {}) {
       stacks: test.isSending ? stacks : [],
     });
   const run = new KubernetesRun(clock, { ...options, look: inspectTest });
-  const createCall = (method: string, path: string): Question => ({
-    asked: readRequest(method, `/api/v1/namespaces/default/${path}`)!,
-    connection: { url: '', ports: { client: 0, ours: 0 }, onGone: () => undefined },
+  const createCall = (method: string, path: string): ApiCall => ({
+    apiRequest: parseRequest(method, `/api/v1/namespaces/default/${path}`)!,
+    connection: { url: '', ports: { client: 0, proxy: 0 }, onClientClose: () => undefined },
     token: undefined,
     user: undefined,
     agent: 'go',
@@ -42,13 +42,13 @@ async function startRun(options: { pause?: Pause; failure?: Failure } = {}) {
     void run.admit(call).then(() => (state.isAdmitted = true));
     await clock.advance(0);
     while (!state.isAdmitted) await clock.advance(stepMs);
-    const [entry] = run.ask(call);
+    const [entry] = run.interceptRequest(call);
     if (entry?.sort === 'watch') entry.answer = 'watching';
     else if (entry !== undefined) {
-      if (entry.sort === 'write' && entry.failure !== 'refused') run.written(entry, entry.keys);
-      run.givenUp(entry);
+      if (entry.sort === 'write' && entry.failure !== 'refused') run.onWritten(entry, entry.keys);
+      run.onAbandoned(entry);
     }
-    return { heldMs: clock.now() - startedAt, entry, question: call };
+    return { heldMs: clock.now() - startedAt, entry, call };
   };
   const watch = await send('operator', 'GET', 'pods?watch=1');
   return { run, test, send, watch };
@@ -74,7 +74,7 @@ it("keeps a request's end time when its connection closes later", async () => {
   test.phase = 'clean-up';
   await send('test', 'DELETE', 'pods/a');
 
-  run.givenUp(entry!);
+  run.onAbandoned(entry!);
 
   expect(entry).toMatchObject({ endedAt: 0 });
 });
@@ -82,7 +82,7 @@ it("keeps a request's end time when its connection closes later", async () => {
 it('does not wait for an operator that the test has stopped', async () => {
   const { run, test, send, watch } = await startRun();
 
-  run.givenUp(watch.entry!);
+  run.onAbandoned(watch.entry!);
   test.phase = 'clean-up';
 
   expect((await send('test', 'DELETE', 'pods/a')).heldMs).toBe(0);
@@ -96,8 +96,8 @@ it('waits longer, up to a limit, for a watch that the fault ended', async () => 
   } as const;
   const { run, test, send, watch } = await startRun({ failure: fault });
 
-  run.tell(watch.question, { type: 'ADDED', name: 'a', bytes: Buffer.alloc(0) });
-  run.givenUp(watch.entry!);
+  run.interceptEvent(watch.call, { type: 'ADDED', name: 'a', bytes: Buffer.alloc(0) });
+  run.onAbandoned(watch.entry!);
   test.phase = 'clean-up';
 
   expect((await send('test', 'DELETE', 'pods/a')).heldMs).toBe(6_300);

@@ -1,10 +1,10 @@
 // Tests how a request's sender is identified from the test's stack traces while the request is held.
 import { systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
-import { readRequest } from '../../src/kubernetes/names/requests.js';
-import { Senders } from '../../src/kubernetes/run/senders.js';
+import { parseRequest } from '../../src/kubernetes/names/requests.js';
+import { SenderDetector } from '../../src/kubernetes/run/senders.js';
 
-const podRequest = (method: string) => readRequest(method, '/api/v1/namespaces/default/pods/a')!;
+const podRequest = (method: string) => parseRequest(method, '/api/v1/namespaces/default/pods/a')!;
 
 /** Returns the stack of a goroutine that waits for a response in this client method. */
 function stackWaitingIn(method: string): readonly string[] {
@@ -23,12 +23,12 @@ const typedClientStack = (name: string): readonly string[] =>
 /** Each inspection returns the next of `stacks`. The last one is repeated. */
 function createDetector(...stacks: readonly (readonly string[])[]) {
   const inspections = { count: 0 };
-  const detector = new Senders(systemClock, () => {
+  const detector = new SenderDetector(systemClock, () => {
     const stack = stacks[Math.min(inspections.count, stacks.length - 1)] ?? [];
     inspections.count += 1;
     return Promise.resolve({ phase: 'body', stacks: [stack] });
   });
-  return { senders: detector, looks: inspections };
+  return { detector, inspections };
 }
 
 it.each([
@@ -51,7 +51,7 @@ it.each([
     'operator',
   ],
 ])('identifies the sender while the test %s (%s)', async (_, method, stack, sender) => {
-  expect(await createDetector(stack).senders.originOf(podRequest(method))).toEqual({
+  expect(await createDetector(stack).detector.detectOrigin(podRequest(method))).toEqual({
     sender,
     phase: 'body',
   });
@@ -59,44 +59,44 @@ it.each([
 
 it("returns no sender if the test's process does not respond", async () => {
   expect(
-    await new Senders(systemClock, () => Promise.resolve(undefined)).originOf(podRequest('PUT')),
+    await new SenderDetector(systemClock, () => Promise.resolve(undefined)).detectOrigin(
+      podRequest('PUT'),
+    ),
   ).toEqual({});
 });
 
 it('inspects again if the test may still be waiting for its previous request', async () => {
-  const { senders: detector } = createDetector(
-    typedClientStack('Update'),
-    typedClientStack('Update'),
-    ['time.Sleep'],
-  );
+  const { detector } = createDetector(typedClientStack('Update'), typedClientStack('Update'), [
+    'time.Sleep',
+  ]);
 
   const origins = [
-    await detector.originOf(podRequest('PUT')),
-    await detector.originOf(podRequest('PUT')),
+    await detector.detectOrigin(podRequest('PUT')),
+    await detector.detectOrigin(podRequest('PUT')),
   ];
 
   expect(origins.map(({ sender }) => sender)).toEqual(['test', 'operator']);
 });
 
 it("inspects again if the test's stack shows no verb", async () => {
-  const { senders: detector } = createDetector(['net/http.(*Client).do'], ['time.Sleep']);
+  const { detector } = createDetector(['net/http.(*Client).do'], ['time.Sleep']);
 
-  expect(await detector.originOf(podRequest('PUT'))).toMatchObject({ sender: 'operator' });
+  expect(await detector.detectOrigin(podRequest('PUT'))).toMatchObject({ sender: 'operator' });
 });
 
 it("attributes a request to the operator while the test's identical one is held", async () => {
-  const { senders: detector } = createDetector(typedClientStack('Get'));
-  for (let i = 0; i < 5; i += 1) await detector.originOf(podRequest('GET'));
+  const { detector } = createDetector(typedClientStack('Get'));
+  for (let i = 0; i < 5; i += 1) await detector.detectOrigin(podRequest('GET'));
 
-  void detector.whileHeld('get', new Promise(() => undefined));
+  void detector.trackHeld('get', new Promise(() => undefined));
 
-  expect(await detector.originOf(podRequest('GET'))).toMatchObject({ sender: 'operator' });
+  expect(await detector.detectOrigin(podRequest('GET'))).toMatchObject({ sender: 'operator' });
 });
 
 it('inspects a polling test less often, unless the operator reads the same object', async () => {
   const countInspections = async (...stacks: readonly (readonly string[])[]): Promise<number> => {
-    const { senders: detector, looks: inspections } = createDetector(...stacks);
-    for (let i = 0; i < 50; i += 1) await detector.originOf(podRequest('GET'));
+    const { detector, inspections } = createDetector(...stacks);
+    for (let i = 0; i < 50; i += 1) await detector.detectOrigin(podRequest('GET'));
     return inspections.count;
   };
 

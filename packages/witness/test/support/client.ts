@@ -17,7 +17,7 @@ type RpcTypes = { readonly request: MessageType<object>; readonly response: Mess
 export type BidiCall<Name extends RpcName> = {
   send(request: RequestOf<Name>): void;
   /** The responses received so far. */
-  readonly got: readonly ResponseOf<Name>[];
+  readonly responses: readonly ResponseOf<Name>[];
   readonly ended: Promise<StatusObject>;
   readonly stream: ClientDuplexStream<object, object>;
 };
@@ -63,7 +63,7 @@ export class GrpcClient {
     stream.on('data', (message: object) => void responses.push(message as ResponseOf<Name>));
     stream.on('error', () => undefined);
     const ended = new Promise<StatusObject>((resolve) => stream.on('status', resolve));
-    return { send: (request) => void stream.write(request), got: responses, ended, stream };
+    return { send: (request) => void stream.write(request), responses, ended, stream };
   }
 
   close(): void {
@@ -101,6 +101,6 @@ function getCodec(name: RpcName): {
   };
 }
 
-export async function until(condition: () => boolean): Promise<void> {
+export async function waitUntil(condition: () => boolean): Promise<void> {
   while (!condition()) await systemClock.sleep(2);
 }

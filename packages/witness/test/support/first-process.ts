@@ -3,10 +3,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { systemClock } from '@corral/kit';
-import { Witness } from '@corral/witness';
+import { FaultProxy } from '@corral/witness';
 
 const [member = '', file = '', ...args] = process.argv.slice(2);
-const proxy = await Witness.open({ members: [member], clock: systemClock });
+const proxy = await FaultProxy.open({ members: [member], clock: systemClock });
 const fault = { name: 'Put a', count: 1, kind: 'killed-before' } as const;
 proxy.begin({ failure: fault, clients: { kill: 'program.sh' } });
 const env = { PATH: process.env['PATH'], URL: proxy.urls[0] };

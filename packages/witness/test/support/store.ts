@@ -12,7 +12,7 @@ export type TestStore = { readonly url: string; stop(): Promise<void> };
 
 const etcdPath = '/usr/bin/etcd';
 export const stores: readonly (readonly [name: string, start: () => Promise<TestStore>])[] = [
-  ['Corral store', startOurs],
+  ['Corral store', startCorralStore],
   ...(isEtcdInstalled() ? [['etcd', startEtcd] as const] : []),
 ];
 
@@ -23,7 +23,7 @@ function isEtcdInstalled(): boolean {
   return exists;
 }
 
-export async function startOurs(): Promise<TestStore> {
+export async function startCorralStore(): Promise<TestStore> {
   const dataDir = mkdtempSync(join(tmpdir(), 'corral-witness-'));
   const store = await startEmbeddedStore({
     dataDir,

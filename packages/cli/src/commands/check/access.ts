@@ -1,17 +1,17 @@
 // Reads the connection settings for an external cluster from the flags and from etcdctl's
 // environment variables.
-import { readEndpoints } from '@corral/cluster/check';
-import type { GuestAccess } from '@corral/cluster/check';
+import { parseEndpoints } from '@corral/cluster/check';
+import type { ExternalClusterOptions } from '@corral/cluster/check';
 import { ClusterError, CodedError, readClientTls } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import type { CheckFlags } from './target.js';
 
 /** Prompts for the password if a user is given without one. Throws UsageError and ClusterError. */
-export async function readAccess(
+export async function readConnectionOptions(
   flags: CheckFlags,
   context: Context,
-): Promise<Omit<GuestAccess, 'api'>> {
+): Promise<Omit<ExternalClusterOptions, 'api'>> {
   const { environment } = context;
   // Hide the command line, so that the password is only briefly visible in the process list.
   if (flags.password !== undefined || flags.user?.includes(':') === true) context.hideWords?.();
@@ -25,7 +25,7 @@ export async function readAccess(
     keyFile: flags.key ?? flags.keyFile ?? etcdctlVariable('KEY', 'KEY_FILE'),
   };
   const isTls = Object.values(files).some((file) => file !== undefined);
-  const endpoints = readEndpoints(flags.endpoints ?? '', isTls);
+  const endpoints = parseEndpoints(flags.endpoints ?? '', isTls);
   const user = flags.user ?? etcdctlVariable('USER', 'USERNAME');
   const tls = readTlsFiles(files, environment);
   return {
@@ -54,7 +54,7 @@ async function readCredentials(
   user: string | undefined,
   password: string | undefined,
   { ask }: Context,
-): Promise<Pick<GuestAccess, 'username' | 'password'>> {
+): Promise<Pick<ExternalClusterOptions, 'username' | 'password'>> {
   if (user === undefined) return {};
   // As in etcdctl, the whole argument is the user name if the password is given separately.
   if (password !== undefined) return { username: user, password };

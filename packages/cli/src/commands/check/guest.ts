@@ -1,18 +1,18 @@
 // Checks an external cluster. Only the user's `--nemesis` command injects faults.
 import { join } from 'node:path';
 import { checkEndpoints } from '@corral/cluster/check';
-import type { GuestFacts } from '@corral/cluster/check';
+import type { ExternalCheckInfo } from '@corral/cluster/check';
 import { shellQuote } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { Context } from '../../context/context.js';
-import { tell } from '../../context/context.js';
+import { printErr } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import type { ProgressReporter } from '../../render/progress.js';
 import { pluralize } from '../../render/table.js';
-import { withUsersPath } from '../../context/users-path.js';
-import { readAccess } from './access.js';
-import { listed, repeatWords } from './target.js';
-import type { Asked, CheckFlags, CheckTarget } from './target.js';
+import { withUserPath } from '../../context/users-path.js';
+import { readConnectionOptions } from './access.js';
+import { joinWithAnd, formatSharedOptions } from './target.js';
+import type { CheckParams, CheckFlags, CheckTarget } from './target.js';
 
 /** Options that apply only to Corral's clusters, each with the reason why it conflicts with `--endpoints`. */
 const conflictingOptions: readonly (readonly [keyof CheckFlags, string])[] = [
@@ -28,23 +28,23 @@ const conflictingOptions: readonly (readonly [keyof CheckFlags, string])[] = [
   ['store', 'this option applies only to a cluster that the check boots'],
 ];
 
-export async function guestTarget(
-  params: Asked,
+export async function createExternalTarget(
+  params: CheckParams,
   flags: CheckFlags,
   context: Context,
-  { progress, folder: dir }: { readonly progress: ProgressReporter; readonly folder: string },
+  { progress, dir }: { readonly progress: ProgressReporter; readonly dir: string },
 ): Promise<CheckTarget> {
   const conflict = conflictingOptions.find(([option]) => flags[option] !== undefined);
   if (conflict !== undefined)
     throw new UsageError(
       `--endpoints with --${conflict[0].replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}: ${conflict[1]}`,
     );
-  const access = { ...(await readAccess(flags, context)), api: params.api };
+  const access = { ...(await readConnectionOptions(flags, context)), api: params.api };
   const { signal, environment } = context;
   const nemesis = flags.nemesis;
   return {
     async run() {
-      let clusterInfo: GuestFacts | undefined;
+      let clusterInfo: ExternalCheckInfo | undefined;
       const options = {
         ...params,
         signal,
@@ -56,7 +56,7 @@ export async function guestTarget(
                 command: nemesis,
                 log: join(dir, 'nemesis.log'),
                 folder: context.folder,
-                environment: withUsersPath(environment),
+                environment: withUserPath(environment),
               },
       };
       const run = await checkEndpoints(access, options, (info) => {
@@ -66,31 +66,31 @@ export async function guestTarget(
           undoing: `${nemesis === undefined ? 'Checking' : 'Running the final "stop", checking'} the history and deleting the test keys`,
           hint: `to clean up manually: ${healCommand}${cleanupCommand(info)}`,
         });
-        if (flags.quiet !== true) tell(context, describeCheck(info, params, nemesis));
+        if (flags.quiet !== true) printErr(context, describeCheck(info, params, nemesis));
       });
       if (run.left !== undefined && clusterInfo !== undefined) {
-        tell(context, `${run.left.message}\n    fix     ${cleanupCommand(clusterInfo)}\n`);
+        printErr(context, `${run.left.message}\n    fix     ${cleanupCommand(clusterInfo)}\n`);
       }
       const workload = clusterInfo?.workload ?? [];
       return {
         ...run,
         workload,
-        missing: [],
-        repeat: formatReproduceCommand(workload, params, flags, access.username),
+        skippedFaults: [],
+        reproduceCommand: formatReproduceCommand(workload, params, flags, access.username),
       };
     },
   };
 }
 
 function describeCheck(
-  { folder: keyPrefix, api, version, members, unasked: unlistedMembers, rate }: GuestFacts,
-  params: Asked,
+  { folder: keyPrefix, api, version, members, unasked: unlistedMembers, rate }: ExternalCheckInfo,
+  params: CheckParams,
   nemesis: string | undefined,
 ): string {
   const time = `${params.timeMs / 1_000} s`;
   const names = members.map(({ name }) => name);
   const unlistedNote =
-    unlistedMembers.length === 0 ? '' : `; not in --endpoints: ${listed(unlistedMembers)}`;
+    unlistedMembers.length === 0 ? '' : `; not in --endpoints: ${joinWithAnd(unlistedMembers)}`;
   return [
     `writing only under ${keyPrefix}; these keys are deleted at the end`,
     `${pluralize(members.length, 'member')}: ${names.join(' ')}${unlistedNote} · etcd ${version} · ${api} API`,
@@ -105,7 +105,7 @@ function describeCheck(
 type CleanupCommand =
   `ETCDCTL_API=${'2 etcdctl rm --recursive' | '3 etcdctl del --prefix'} ${string}`;
 
-function cleanupCommand({ api, folder: keyPrefix }: GuestFacts): CleanupCommand {
+function cleanupCommand({ api, folder: keyPrefix }: ExternalCheckInfo): CleanupCommand {
   return api === 'v3'
     ? `ETCDCTL_API=3 etcdctl del --prefix ${keyPrefix}/`
     : `ETCDCTL_API=2 etcdctl rm --recursive ${keyPrefix}`;
@@ -116,8 +116,8 @@ function cleanupCommand({ api, folder: keyPrefix }: GuestFacts): CleanupCommand 
  * in a report.
  */
 function formatReproduceCommand(
-  workload: GuestFacts['workload'],
-  params: Asked,
+  workload: ExternalCheckInfo['workload'],
+  params: CheckParams,
   flags: CheckFlags,
   username: string | undefined,
 ): string {
@@ -125,7 +125,7 @@ function formatReproduceCommand(
     value === undefined ? [] : [`--${name} ${shellQuote(value)}`];
   return [
     `corral check run --endpoints ${shellQuote(flags.endpoints ?? '')} --workload ${workload.join(',')}` satisfies Remedy,
-    ...repeatWords(params, flags.time),
+    ...formatSharedOptions(params, flags.time),
     ...option('nemesis', flags.nemesis),
     ...option('api', params.api),
     ...option('prefix', flags.prefix),

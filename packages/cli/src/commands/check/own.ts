@@ -5,36 +5,36 @@ import { Cluster, recoverClusters } from '@corral/cluster';
 import {
   checkBeforeBoot,
   defaultWorkloads,
-  firstStrikes,
-  judgedCode,
-  requireNewBuild,
+  planInitialFaults,
+  identifyCodeUnderTest,
+  requireFreshBuild,
   runCheck,
-  strikeKinds,
-  timeForAllMs,
+  checkFaultKinds,
+  durationForAllKindsMs,
   writeLogs,
 } from '@corral/cluster/check';
-import type { StrikeKind } from '@corral/cluster/check';
+import type { CheckFaultKind } from '@corral/cluster/check';
 import type { Context } from '../../context/context.js';
-import { tell } from '../../context/context.js';
+import { printErr } from '../../context/context.js';
 import { version } from '../../context/version.js';
 import { UsageError } from '../../render/error.js';
 import type { ProgressReporter } from '../../render/progress.js';
 import { pluralize } from '../../render/table.js';
-import { failoverNamed, oneOf, openCluster, storeOf, whole } from '../../options/options.js';
-import { chosenRuntime } from '../../options/runtime.js';
-import { listed, repeatWords } from './target.js';
-import type { Asked, CheckFlags, CheckTarget } from './target.js';
+import { readFailover, oneOf, openCluster, readStore, readInteger } from '../../options/options.js';
+import { resolveRuntime } from '../../options/runtime.js';
+import { joinWithAnd, formatSharedOptions } from './target.js';
+import type { CheckParams, CheckFlags, CheckTarget } from './target.js';
 
-type FaultCheckParams = Asked & {
-  readonly faults: readonly StrikeKind[];
+type FaultCheckParams = CheckParams & {
+  readonly faults: readonly CheckFaultKind[];
   readonly loseQuorum: boolean;
 };
 
 const externalOnlyOptions = ['nemesis', 'prefix', 'cacert', 'cert', 'key', 'user'] as const;
 
 /** Returns the check target for a Corral cluster. Boots a cluster if none exists or if `--fresh` is given. */
-export async function ownTarget(
-  commonParams: Asked,
+export async function createCorralTarget(
+  commonParams: CheckParams,
   flags: CheckFlags,
   context: Context,
   progress: ProgressReporter,
@@ -59,14 +59,15 @@ export async function ownTarget(
           ? `to remove the cluster: corral down ${cluster.name}`
           : `the faults heal automatically; to heal them now: corral fault heal --all -n ${cluster.name}`,
       });
-      const code = await judgedCode(await cluster.status({ units: false }));
+      const code = await identifyCodeUnderTest(await cluster.status({ units: false }));
       const options = { ...params, workload, onProgress: progress.on, signal };
       const run = await runCheck(cluster, options, () => {
-        if (flags.quiet !== true) tell(context, `seed ${params.seed}\n${describeCheck(params)}\n`);
+        if (flags.quiet !== true)
+          printErr(context, `seed ${params.seed}\n${describeCheck(params)}\n`);
       });
       const reproduceCommand = [
         `corral check run --workload ${workload.join(',')} --faults ${faults.join(',') || 'none'}` satisfies Remedy,
-        ...repeatWords(params, flags.time),
+        ...formatSharedOptions(params, flags.time),
         ...(params.loseQuorum ? ['--lose-quorum'] : []),
         ...(params.api === undefined ? [] : [`--api ${params.api}`]),
         isFresh
@@ -75,10 +76,10 @@ export async function ownTarget(
       ].join(' ');
       const missing = faults.filter((kind) => run.faults[kind] === undefined);
       const testedCode = [`corral ${version()}`, ...(code === undefined ? [] : [code])].join(', ');
-      return { ...run, workload, repeat: reproduceCommand, missing, code: testedCode };
+      return { ...run, workload, reproduceCommand, skippedFaults: missing, code: testedCode };
     },
     writeLogs: (dir) => writeLogs(dir, cluster, environment),
-    async end() {
+    async close() {
       if (isFresh) await cluster.down();
     },
   };
@@ -111,15 +112,15 @@ async function openOrBootCluster(
       return { cluster: await openCluster(undefined, flags, context), isFresh: false };
     }
   }
-  const central = whole('--central', flags.central ?? '3');
+  const central = readInteger('--central', flags.central ?? '3');
   checkBeforeBoot(options, central);
-  const store = storeOf(flags.store);
-  if (store !== 'etcd') requireNewBuild();
-  const { runtime, why: reason } = await chosenRuntime(flags.runtime, context);
+  const store = readStore(flags.store);
+  if (store !== 'etcd') requireFreshBuild();
+  const { runtime, why: reason } = await resolveRuntime(flags.runtime, context);
   const name = flags.name ?? `check-${randomBytes(3).toString('hex')}`;
   if (flags.quiet !== true) {
     const reasonSuffix = reason === '' ? '' : ` (${reason})`;
-    tell(
+    printErr(
       context,
       `booting a fresh cluster "${name}" with ${pluralize(central, 'node')} · runtime: ${runtime}${reasonSuffix}\n`,
     );
@@ -128,7 +129,7 @@ async function openOrBootCluster(
     name,
     runtime,
     store,
-    failover: failoverNamed(flags.failover),
+    failover: readFailover(flags.failover),
     central,
     workers: 0,
     cloudConfigs: {},
@@ -142,23 +143,23 @@ async function openOrBootCluster(
 
 /** Describes the planned workload and faults in one line. */
 function describeCheck(options: {
-  readonly faults: readonly StrikeKind[];
+  readonly faults: readonly CheckFaultKind[];
   readonly timeMs: number;
 }): string {
   const { faults, timeMs } = options;
   const time = `${timeMs / 1_000} s`;
   if (faults.length === 0) return `running the workload for ${time}, without faults`;
-  const initialFaults = firstStrikes(faults, timeMs).map(({ kind }) => kind);
-  const intro = `faults on the leader: ${listed(initialFaults)}`;
+  const initialFaults = planInitialFaults(faults, timeMs).map(({ kind }) => kind);
+  const intro = `faults on the leader: ${joinWithAnd(initialFaults)}`;
   if (initialFaults.length === faults.length)
     return `${intro}; then random faults, for ${time} in total`;
-  const missing = listed(faults.slice(initialFaults.length));
-  return `${intro}; use --time ${timeForAllMs(faults) / 1_000}s to include ${missing}`;
+  const missing = joinWithAnd(faults.slice(initialFaults.length));
+  return `${intro}; use --time ${durationForAllKindsMs(faults) / 1_000}s to include ${missing}`;
 }
 
-function readFaults(text: string): readonly StrikeKind[] {
+function readFaults(text: string): readonly CheckFaultKind[] {
   if (text === 'none') return [];
   // Accept "cut", the name that `corral status` uses for a partition.
   const names = text.split(',').map((name) => (name === 'cut' ? 'partition' : name));
-  return [...new Set(names)].map((name) => oneOf('--faults', name, strikeKinds));
+  return [...new Set(names)].map((name) => oneOf('--faults', name, checkFaultKinds));
 }

@@ -5,28 +5,34 @@ import { existsSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import { apiNames } from '@corral/cluster';
 import {
-  checkEmpty,
-  judge,
-  readFolder,
+  assertEmptyDir,
+  evaluateHistory,
+  readResults,
   v3Workloads,
   workloadNames,
-  writeFolder,
-  writePage,
+  writeResults,
+  writeReport,
 } from '@corral/cluster/check';
-import type { Judgement } from '@corral/cluster/check';
+import type { CheckResult } from '@corral/cluster/check';
 import type { Context } from '../../context/context.js';
-import { show } from '../../context/context.js';
+import { printOut } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { printObject } from '../../render/objects.js';
-import { exitCodeOf, renderVerdict, verdictObject } from '../../render/verdict.js';
-import type { CheckFacts } from '../../render/verdict.js';
-import { outputForm } from '../../options/forms.js';
-import type { CommonOptions, ResultForm } from '../../options/forms.js';
-import { duration, named, oneOf, progressOf, whole } from '../../options/options.js';
-import { guestTarget } from './guest.js';
-import { ownTarget } from './own.js';
-import { listed } from './target.js';
-import type { Asked, CheckFlags, Checked } from './target.js';
+import { verdictExitCode, renderVerdict, toVerdictJson } from '../../render/verdict.js';
+import type { CheckMetadata } from '../../render/verdict.js';
+import { readOutputFormat } from '../../options/forms.js';
+import type { CommonOptions, ResultFormat } from '../../options/forms.js';
+import {
+  readDuration,
+  withClusterName,
+  oneOf,
+  createProgress,
+  readInteger,
+} from '../../options/options.js';
+import { createExternalTarget } from './guest.js';
+import { createCorralTarget } from './own.js';
+import { joinWithAnd } from './target.js';
+import type { CheckParams, CheckFlags, CheckOutcome } from './target.js';
 
 export async function runCheckRun(
   argument: string | undefined,
@@ -34,37 +40,37 @@ export async function runCheckRun(
   context: Context,
   exit: (code: number) => void,
 ): Promise<void> {
-  const flags = named(argument, rawFlags);
-  const format = outputForm(flags);
-  const seed = flags.seed === undefined ? randomInt(1_000_000) : whole('--seed', flags.seed);
+  const flags = withClusterName(argument, rawFlags);
+  const format = readOutputFormat(flags);
+  const seed = flags.seed === undefined ? randomInt(1_000_000) : readInteger('--seed', flags.seed);
   const params = {
     ...readWorkloads(flags),
-    timeMs: duration('--time', flags.time),
+    timeMs: readDuration('--time', flags.time),
     seed,
-    clients: whole('--clients', flags.clients),
-    rate: flags.rate === undefined ? undefined : whole('--rate', flags.rate),
+    clients: readInteger('--clients', flags.clients),
+    rate: flags.rate === undefined ? undefined : readInteger('--rate', flags.rate),
   };
   const dir = resolve(context.folder, flags.out ?? findUnusedName(`corral-check-${seed}`, context));
-  checkEmpty(dir);
-  const progress = progressOf(flags, context, 'corral check run');
+  assertEmptyDir(dir);
+  const progress = createProgress(flags, context, 'corral check run');
   const target =
     flags.endpoints === undefined
-      ? await ownTarget(params, flags, context, progress)
-      : await guestTarget(params, flags, context, { progress, folder: dir });
+      ? await createCorralTarget(params, flags, context, progress)
+      : await createExternalTarget(params, flags, context, { progress, dir });
   try {
     const outcome = await target.run();
     // Close the progress display first, because it may report a recovery step that never finished.
     progress.close();
-    const { history, repeat: reproduceCommand } = outcome;
-    const result = judge(history);
+    const { history, reproduceCommand } = outcome;
+    const result = evaluateHistory(history);
     const metadata = toCheckMetadata(outcome, seed);
-    const reportPath = writeFolder(dir, {
+    const reportPath = writeResults(dir, {
       history,
       judgement: result,
       meta: metadata,
       repeat: reproduceCommand,
     });
-    const exitCode = exitCodeOf(result, metadata);
+    const exitCode = verdictExitCode(result, metadata);
     if (exitCode !== 0) await target.writeLogs?.(dir);
     const relativePath = relative(context.folder, reportPath);
     await printVerdict(
@@ -77,7 +83,7 @@ export async function runCheckRun(
     exit(context.signal.aborted && exitCode !== 9 ? 130 : exitCode);
   } finally {
     progress.close();
-    await target.end?.();
+    await target.close?.();
   }
 }
 
@@ -87,41 +93,34 @@ export async function runCheckReport(
   context: Context,
   exit: (code: number) => void,
 ): Promise<void> {
-  const format = outputForm(flags);
+  const format = readOutputFormat(flags);
   // Accept the path of the history file as well as its directory.
   const dirArg = path.replace(/\/?(history\.ndjson)?$/, '') || '.';
   const dir = resolve(context.folder, dirArg);
-  const { history, meta } = await readFolder(dir);
-  const result = judge(history);
-  writePage(dir, result, history);
+  const { history, meta } = await readResults(dir);
+  const result = evaluateHistory(history);
+  writeReport(dir, result, history);
   await printVerdict(result, meta, `${dirArg}/timeline.html`, format, context);
-  exit(exitCodeOf(result, meta));
+  exit(verdictExitCode(result, meta));
 }
 
 async function printVerdict(
-  result: Judgement,
-  metadata: CheckFacts,
+  result: CheckResult,
+  metadata: CheckMetadata,
   reportPath: string,
-  format: ResultForm,
+  format: ResultFormat,
   context: Context,
 ): Promise<void> {
-  if (format === 'table') show(context, renderVerdict(result, metadata, reportPath, context));
-  else await printObject(context, format, verdictObject(result, metadata, reportPath));
+  if (format === 'table') printOut(context, renderVerdict(result, metadata, reportPath, context));
+  else await printObject(context, format, toVerdictJson(result, metadata, reportPath));
 }
 
-function toCheckMetadata(outcome: Checked, seed: number): CheckFacts {
-  const {
-    workload,
-    faults,
-    missing,
-    tookMs,
-    equalAfterMs,
-    trouble,
-    repeat: reproduceCommand,
-    code,
-  } = outcome;
+function toCheckMetadata(outcome: CheckOutcome, seed: number): CheckMetadata {
+  const { workload, faults, skippedFaults, tookMs, equalAfterMs, trouble, reproduceCommand, code } =
+    outcome;
   const faultCounts = Object.entries(faults).map(([kind, count]) => `${kind} ${count}`);
-  const skippedNote = missing.length === 0 ? '' : ` (no time left for ${listed(missing)})`;
+  const skippedNote =
+    skippedFaults.length === 0 ? '' : ` (no time left for ${joinWithAnd(skippedFaults)})`;
   return {
     workload: workload.join(','),
     seed,
@@ -135,7 +134,10 @@ function toCheckMetadata(outcome: Checked, seed: number): CheckFacts {
 }
 
 /** Parses `--workload` and `--api`. Without `--workload`, the API later determines the default workloads. */
-function readWorkloads({ workload: list, api: name }: CheckFlags): Pick<Asked, 'workload' | 'api'> {
+function readWorkloads({
+  workload: list,
+  api: name,
+}: CheckFlags): Pick<CheckParams, 'workload' | 'api'> {
   const api = name === undefined ? undefined : oneOf('--api', name, apiNames);
   if (list === undefined) return { workload: undefined, api };
   const workloadArgs = [...new Set(list.split(','))];

@@ -33,7 +33,7 @@ export type CheckFlags = CommonOptions & {
 };
 
 /** The parameters that both kinds of target share. */
-export type Asked = {
+export type CheckParams = {
   /** If undefined, the default workloads for the API are used. */
   readonly workload: readonly WorkloadName[] | undefined;
   readonly api: ApiName | undefined;
@@ -43,28 +43,28 @@ export type Asked = {
   readonly rate: number | undefined;
 };
 
-export type Checked = CheckRun & {
+export type CheckOutcome = CheckRun & {
   readonly workload: readonly WorkloadName[];
   /** A command line that repeats this check. */
-  readonly repeat: string;
+  readonly reproduceCommand: string;
   /** The requested faults that were never injected. */
-  readonly missing: readonly string[];
+  readonly skippedFaults: readonly string[];
   /** Identifies the code under test. Unknown for an external cluster. */
   readonly code?: string;
 };
 
 export interface CheckTarget {
   /** Prints the plan and runs the check. */
-  run(): Promise<Checked>;
+  run(): Promise<CheckOutcome>;
   /** Writes the members' logs from the time of the check to `dir`. */
   writeLogs?(dir: string): Promise<void>;
   /** Removes anything that was created for the check. */
-  end?(): Promise<void>;
+  close?(): Promise<void>;
 }
 
 /** Formats the options that the reproduce commands of both kinds of target have in common. */
-export function repeatWords(
-  { seed, clients, rate }: Pick<Asked, 'seed' | 'clients' | 'rate'>,
+export function formatSharedOptions(
+  { seed, clients, rate }: Pick<CheckParams, 'seed' | 'clients' | 'rate'>,
   time: string,
 ): readonly string[] {
   return [
@@ -74,6 +74,6 @@ export function repeatWords(
 }
 
 /** Joins a list as in "kill, partition and pause". */
-export function listed(items: readonly string[]): string {
+export function joinWithAnd(items: readonly string[]): string {
   return items.join(', ').replace(/, ([^,]*)$/, ' and $1');
 }

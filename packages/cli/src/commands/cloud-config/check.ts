@@ -19,13 +19,13 @@ import {
   exitCodes,
 } from '@corral/kit';
 import type { Context } from '../../context/context.js';
-import { show, colours } from '../../context/context.js';
+import { printOut, createColors } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { printObject } from '../../render/objects.js';
 import { pluralize } from '../../render/table.js';
 import { version } from '../../context/version.js';
 import type { CommonOptions } from '../../options/forms.js';
-import { fileName, readUserFile } from './user-file.js';
+import { displayName, readUserFile } from './user-file.js';
 import type { UserFile } from './user-file.js';
 
 type CheckedUserFile = CheckedFile & UserFile;
@@ -50,11 +50,11 @@ export async function runCheck(
   const files: CheckedUserFile[] = [];
   const isOnlyFile = names.length === 1;
   for (const name of names)
-    files.push(await checkFile(name, { strict, rules, isOnly: isOnlyFile }, context));
+    files.push(await checkFile(name, { strict, rules, isOnlyFile }, context));
   const report = buildCheckReport(files);
   if (format === 'sarif') await printObject(context, 'json', buildSarifReport(files, version()));
   else if (format !== 'table') await printObject(context, format, report);
-  else show(context, renderCheck(files, context));
+  else printOut(context, renderCheck(files, context));
   return report.valid ? 0 : exitCodes.E_CLOUD_CONFIG;
 }
 
@@ -68,12 +68,12 @@ type FileCheckOptions = {
   readonly strict: boolean;
   readonly rules: Release;
   /** If true, a read error is thrown instead of reported as a finding, because no other files remain to check. */
-  readonly isOnly: boolean;
+  readonly isOnlyFile: boolean;
 };
 
 async function checkFile(
   name: string,
-  { strict, rules, isOnly: isOnlyFile }: FileCheckOptions,
+  { strict, rules, isOnlyFile }: FileCheckOptions,
   context: Context,
 ): Promise<CheckedUserFile> {
   try {
@@ -86,7 +86,7 @@ async function checkFile(
     const check =
       toDecodingResult(error.cause) ?? (isOnlyFile ? undefined : toErrorResult(error.message));
     if (check === undefined) throw error;
-    return { file: fileName(name), text: '', check };
+    return { file: displayName(name), text: '', check };
   }
 }
 
@@ -123,7 +123,7 @@ function toErrorResult(
 
 /** Renders each finding with its source line, grouping similar findings, followed by a summary of all files. */
 function renderCheck(files: readonly CheckedUserFile[], context: Context): string {
-  const c = colours(context, 'stdout');
+  const c = createColors(context, 'stdout');
   const severityColors = { error: c.red, warning: c.yellow, info: c.cyan };
   const findings = files.flatMap(({ file, text, check }) =>
     groupFindings(check.findings).map(({ finding, others }) => {

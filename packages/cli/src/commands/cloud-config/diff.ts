@@ -2,12 +2,12 @@
 import { comparePlans, planCloudConfig } from '@corral/cloudinit';
 import type { Step, PlanChange } from '@corral/cloudinit';
 import type { Context } from '../../context/context.js';
-import { show, colours } from '../../context/context.js';
+import { printOut, createColors } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { printObject } from '../../render/objects.js';
-import { outputForm } from '../../options/forms.js';
+import { readOutputFormat } from '../../options/forms.js';
 import type { CommonOptions } from '../../options/forms.js';
-import { chosenAddress, configOf, readUserFile } from './user-file.js';
+import { readNodeAddress, parseCloudConfig, readUserFile } from './user-file.js';
 import type { AddressFlags } from './user-file.js';
 import { escapeControls } from '@corral/kit';
 
@@ -27,15 +27,15 @@ export async function runDiff(
   flags: DiffFlags,
   context: Context,
 ): Promise<0 | 1> {
-  const format = outputForm(flags);
-  const { addresses } = chosenAddress(flags);
+  const format = readOutputFormat(flags);
+  const { addresses } = readNodeAddress(flags);
   if (names.every((name) => name === '-'))
     throw new UsageError('only one of the files can be stdin');
   const plans: { readonly file: string; readonly steps: readonly Step[] }[] = [];
   for (const name of names) {
     const file = await readUserFile(name, context);
     const onFailure = (): void => undefined;
-    const steps = planCloudConfig(configOf(file, addresses), addresses, { onFailure });
+    const steps = planCloudConfig(parseCloudConfig(file, addresses), addresses, { onFailure });
     plans.push({ file: file.file, steps });
   }
   const [before, after] = plans as [(typeof plans)[0], (typeof plans)[0]];
@@ -48,7 +48,7 @@ export async function runDiff(
     changes,
   };
   if (format !== 'table') await printObject(context, format, result);
-  else if (!result.same) show(context, renderChanges(result, context));
+  else if (!result.same) printOut(context, renderChanges(result, context));
   return result.same ? 0 : 1;
 }
 
@@ -68,7 +68,7 @@ const kindLabels: Readonly<Record<PlanChange['kind'], string>> = {
 
 /** Renders each change as `+` (added), `-` (removed) or `~` (changed), followed by the changed lines of a file. */
 function renderChanges({ before, after, changes }: DiffResult, context: Context): string {
-  const c = colours(context, 'stdout');
+  const c = createColors(context, 'stdout');
   const markerColors = { '+': c.green, '-': c.red, '~': c.yellow, '@': c.cyan, ' ': c.dim };
   const colorize = (line: string): string => {
     const color = markerColors[line.charAt(0) as keyof typeof markerColors] as

@@ -8,18 +8,18 @@ import {
   substituteAddresses,
 } from '@corral/cloudinit';
 import type { ExplainedStep } from '@corral/cloudinit';
-import { forecastRole, forecastUnits } from '@corral/cluster/forecast';
-import type { DryRunUnit, Role, RoleForecast, RuntimeKind } from '@corral/cluster/forecast';
+import { dryRunRole, dryRunUnits } from '@corral/cluster/forecast';
+import type { DryRunUnit, Role, RoleDryRun, RuntimeKind } from '@corral/cluster/forecast';
 import { escapeControls } from '@corral/kit';
 import type { Context } from '../../context/context.js';
-import { show, tell, colours } from '../../context/context.js';
+import { printOut, printErr, createColors } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { printObject } from '../../render/objects.js';
-import { size, wrap } from '../../render/table.js';
-import { outputForm } from '../../options/forms.js';
+import { formatBytes, wrap } from '../../render/table.js';
+import { readOutputFormat } from '../../options/forms.js';
 import type { CommonOptions } from '../../options/forms.js';
-import { chosenAddress, configOf, readUserFile } from './user-file.js';
-import type { AddressFlags, UserFile, ChosenAddress } from './user-file.js';
+import { readNodeAddress, parseCloudConfig, readUserFile } from './user-file.js';
+import type { AddressFlags, UserFile, NodeAddress } from './user-file.js';
 
 type FilePlan = {
   readonly schema: 1;
@@ -51,15 +51,15 @@ export type PlanFlags = CommonOptions &
   };
 
 export async function runPlan(name: string, flags: PlanFlags, context: Context): Promise<void> {
-  const format = outputForm(flags);
+  const format = readOutputFormat(flags);
   const runtime = oneOf('--runtime', flags.runtime ?? defaultRuntime(context), [
     'process',
     'docker',
   ]);
   const role = flags.role && oneOf('--role', flags.role, ['central', 'worker']);
-  const nodeAddress = chosenAddress(flags);
+  const nodeAddress = readNodeAddress(flags);
   const file = await readUserFile(name, context);
-  const config = configOf(file, nodeAddress.addresses);
+  const config = parseCloudConfig(file, nodeAddress.addresses);
   if (flags.quiet !== true) printErrors(file, context);
   const steps = planCloudConfig(config, nodeAddress.addresses, { onFailure: () => undefined });
   const explainedSteps = explainPlanWithContent(config, nodeAddress.addresses);
@@ -69,7 +69,7 @@ export async function runPlan(name: string, flags: PlanFlags, context: Context):
   };
   const translateLocations = createLocationTranslator(substitutedFile, explainedSteps);
   const toUserText = (text: string): string => redactSecrets(translateLocations(text));
-  const units = runtime === 'process' ? await forecastUnits(steps, config.hostname) : [];
+  const units = runtime === 'process' ? await dryRunUnits(steps, config.hostname) : [];
   const plan: FilePlan = {
     schema: 1,
     file: file.file,
@@ -86,13 +86,13 @@ export async function runPlan(name: string, flags: PlanFlags, context: Context):
         ...(reason === undefined ? {} : { reason: toUserText(reason) }),
         warnings: warnings.map(toUserText),
       })),
-    ...(role ? { cluster: { role, ...toClusterSection(forecastRole(file, role, runtime)) } } : {}),
+    ...(role ? { cluster: { role, ...toClusterSection(dryRunRole(file, role, runtime)) } } : {}),
   };
   if (format !== 'table') await printObject(context, format, plan);
-  else show(context, renderPlan(plan, nodeAddress, context));
+  else printOut(context, renderPlan(plan, nodeAddress, context));
 }
 
-function toClusterSection(dryRun: RoleForecast): Omit<NonNullable<FilePlan['cluster']>, 'role'> {
+function toClusterSection(dryRun: RoleDryRun): Omit<NonNullable<FilePlan['cluster']>, 'role'> {
   const { refusal: rejection, ...rest } = dryRun;
   if (rejection === undefined) return rest;
   return { ...rest, refusal: rejection.message, remedies: rejection.remedies };
@@ -107,7 +107,7 @@ function encodeContent(bytes: Buffer): { readonly content: string } | { readonly
 function printErrors({ file, text }: UserFile, context: Context): void {
   for (const { severity, line, column, message } of checkUserData(text).findings) {
     if (severity !== 'error') continue;
-    tell(context, `${file}:${line}:${column}  error: ${escapeControls(message)}\n`);
+    printErr(context, `${file}:${line}:${column}  error: ${escapeControls(message)}\n`);
   }
 }
 
@@ -136,8 +136,8 @@ const margin = ' '.repeat(6);
  * Renders one row per step, with the line of the file that causes it. Anything that does not work
  * on a process node is noted below its step.
  */
-function renderPlan(plan: FilePlan, nodeAddress: ChosenAddress, context: Context): string {
-  const c = colours(context, 'stdout');
+function renderPlan(plan: FilePlan, nodeAddress: NodeAddress, context: Context): string {
+  const c = createColors(context, 'stdout');
   const width = Math.min(widthMax, context.terminal.width);
   const notes = notesByStepIndex(plan);
   const formatNote = (text: string): string =>
@@ -172,7 +172,9 @@ function renderPlan(plan: FilePlan, nodeAddress: ChosenAddress, context: Context
 function formatStep(step: PlannedStep, width: number): string {
   const { kind, line, words: description, file } = step;
   const isFileStep = kind === 'file' && file !== undefined;
-  const fileAttributes = isFileStep ? ` (${file.mode}, ${file.owner}, ${size(file.size)})` : '';
+  const fileAttributes = isFileStep
+    ? ` (${file.mode}, ${file.owner}, ${formatBytes(file.size)})`
+    : '';
   const action = kind === 'problem' ? `not applied: ${description}` : description;
   const text = wrap(escapeControls(`${action}${fileAttributes}`), width, margin);
   return `${String(line ?? '').padStart(4)}${text.slice(4)}`;

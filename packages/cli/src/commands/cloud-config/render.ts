@@ -10,23 +10,23 @@ import {
 } from '@corral/cloudinit';
 import { ClusterError, escapeControls } from '@corral/kit';
 import type { Context } from '../../context/context.js';
-import { tell } from '../../context/context.js';
+import { printErr } from '../../context/context.js';
 import type { CommonOptions } from '../../options/forms.js';
-import { chosenAddress, configOf, readUserFile } from './user-file.js';
+import { readNodeAddress, parseCloudConfig, readUserFile } from './user-file.js';
 import type { AddressFlags } from './user-file.js';
 
 export type RenderFlags = CommonOptions & AddressFlags & { readonly to?: string };
 
 export async function runRender(name: string, flags: RenderFlags, context: Context): Promise<void> {
-  const { address, addresses, isExample } = chosenAddress(flags);
+  const { address, addresses, isExample } = readNodeAddress(flags);
   const file = await readUserFile(name, context);
   const isQuiet = flags.quiet === true;
   if (isExample && !isQuiet && findUnresolvedVariables(file.text, {}).length > 0) {
-    tell(context, `using ${address} as the node address; set it with --address\n`);
+    printErr(context, `using ${address} as the node address; set it with --address\n`);
   }
   const missing = findUnresolvedVariables(file.text, addresses);
   if (missing.length > 0 && !isQuiet) {
-    tell(
+    printErr(
       context,
       `warning: ${missing.join(', ')} has no value and is replaced with an empty string\n`,
     );
@@ -40,8 +40,8 @@ export async function runRender(name: string, flags: RenderFlags, context: Conte
   const root = resolve(context.folder, flags.to);
   const failures: string[] = [];
   const onFailure = ({ message }: Error): void => void failures.push(message);
-  const steps = planCloudConfig(configOf(file, addresses), addresses, { onFailure });
-  const log = (line: string): void => tell(context, `${escapeControls(line)}\n`);
+  const steps = planCloudConfig(parseCloudConfig(file, addresses), addresses, { onFailure });
+  const log = (line: string): void => printErr(context, `${escapeControls(line)}\n`);
   await applyPlan(steps, rootTarget({ root }), {
     ...(isQuiet ? {} : { onLine: log }),
     onProblem: (problem) => log(`warning: ${problem}`),

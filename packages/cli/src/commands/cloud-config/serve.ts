@@ -2,11 +2,11 @@
 import { once } from 'node:events';
 import { isIP } from 'node:net';
 import { readPort, startValidator } from '@corral/validator';
-import { show, tell } from '../../context/context.js';
+import { printOut, printErr } from '../../context/context.js';
 import { openInBrowser } from '../../context/browser.js';
 import type { Context } from '../../context/context.js';
 import { printObject } from '../../render/objects.js';
-import { outputForm } from '../../options/forms.js';
+import { readOutputFormat } from '../../options/forms.js';
 import type { CommonOptions } from '../../options/forms.js';
 
 export type ServeFlags = CommonOptions & {
@@ -21,7 +21,7 @@ export async function runServe(
   context: Context,
   exit: (code: number) => void,
 ): Promise<void> {
-  const format = outputForm(flags);
+  const format = readOutputFormat(flags);
   const { host = '127.0.0.1', port, allowHost: names = [], quiet = false } = flags;
   const validator = await startValidator({
     host,
@@ -30,15 +30,15 @@ export async function runServe(
   });
   try {
     const { url } = validator;
-    if (format === 'table') show(context, `${url}\n`);
+    if (format === 'table') printOut(context, `${url}\n`);
     else await printObject(context, format, { url });
     if (!isLoopback(host)) {
-      tell(context, 'warning: anyone who can reach this address can use the validator\n');
+      printErr(context, 'warning: anyone who can reach this address can use the validator\n');
     }
     if (flags.open === true && !(await openInBrowser(url, context.environment))) {
-      tell(context, `could not start a browser: open ${url} manually\n`);
+      printErr(context, `could not start a browser: open ${url} manually\n`);
     }
-    if (!quiet) tell(context, 'the validator is running; press Ctrl-C to stop it\n');
+    if (!quiet) printErr(context, 'the validator is running; press Ctrl-C to stop it\n');
     if (!context.signal.aborted) await once(context.signal, 'abort');
   } finally {
     await validator.close();

@@ -21,7 +21,7 @@ import {
 } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
-import { offerExample } from '../../options/shipped-examples.js';
+import { rejectUncopiedExample } from '../../options/shipped-examples.js';
 
 /** A decoded cloud-config. `file` is the name to show in messages. */
 export type UserFile = {
@@ -33,7 +33,7 @@ export type UserFile = {
 
 export type AddressFlags = { readonly address?: string };
 
-export type ChosenAddress = {
+export type NodeAddress = {
   readonly address: string;
   /** True if `--address` was not given, so `address` is a placeholder. */
   readonly isExample: boolean;
@@ -43,14 +43,14 @@ export type ChosenAddress = {
 /** An address that RFC 5737 reserves for documentation, so no real machine has it. */
 const exampleAddress = '192.0.2.1';
 
-export function fileName(name: string): string {
+export function displayName(name: string): string {
   return name === '-' ? 'stdin' : escapeControls(name);
 }
 
 /** Reads a file, or stdin for `-`. Throws ClusterError E_CLOUD_CONFIG, with a remedy if there is one. */
 export async function readUserFile(name: string, context: Context): Promise<Required<UserFile>> {
-  const file = fileName(name);
-  offerExample(name, context.folder);
+  const file = displayName(name);
+  rejectUncopiedExample(name, context.folder);
   try {
     return { file, ...readUserData(await readBytes(name, context)) };
   } catch (error) {
@@ -78,7 +78,7 @@ async function readBytes(name: string, { ends: stdio, folder: cwd }: Context): P
 }
 
 /** Parses `--address`. Throws UsageError if it is not an IPv4 address. */
-export function chosenAddress({ address }: AddressFlags): ChosenAddress {
+export function readNodeAddress({ address }: AddressFlags): NodeAddress {
   if (address !== undefined && !isIPv4(address)) {
     throw new UsageError(`--address ${address}: must be an IPv4 address such as 10.0.0.1`);
   }
@@ -91,7 +91,7 @@ export function chosenAddress({ address }: AddressFlags): ChosenAddress {
 }
 
 /** Throws ClusterError E_CLOUD_CONFIG if the file is not a cloud-config, and so cannot be applied at all. */
-export function configOf({ file, text }: UserFile, addresses: Addresses): CloudConfig {
+export function parseCloudConfig({ file, text }: UserFile, addresses: Addresses): CloudConfig {
   const data = parseUserData(substituteAddresses(text, addresses));
   if (data.kind === 'cloud-config') return data.config;
   const [first] = checkUserData(text).findings;

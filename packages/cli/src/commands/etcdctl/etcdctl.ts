@@ -3,13 +3,13 @@ import {
   apiNames,
   checkServesV3,
   explainMissing,
-  leadsIntoNode,
+  pointsToNodeEngine,
   nameFlag,
   nodeEngineVariable,
   outerDockerHost,
   outerEngineVariable,
   requireApi,
-  runOnMachine,
+  runOnHost,
   servesV3,
   urlsForClients,
 } from '@corral/cluster';
@@ -18,13 +18,13 @@ import { etcdctlCommandVariable, unprotectedKeyWarnings } from '@corral/etcd-cli
 import { selectApi, isOfflineCommand } from '@corral/etcd-client/which-api';
 import { ClusterError, shellQuote, withMarkerVariables } from '@corral/kit';
 import type { Context } from '../../context/context.js';
-import { tell } from '../../context/context.js';
-import { formerExceptions, newExceptions } from '../../context/proxies.js';
+import { printErr } from '../../context/context.js';
+import { noProxyWithoutNodes, noProxyChanges } from '../../context/proxies.js';
 import type { CommonOptions } from '../../options/forms.js';
-import { clusterAmong, oneOf, openCluster } from '../../options/options.js';
-import { explainApi } from './other-api.js';
+import { extractClusterName, oneOf, openCluster } from '../../options/options.js';
+import { suggestOtherApi } from './other-api.js';
 import type { StatusView } from '../../render/status.js';
-import { viewOf } from '../../view/report.js';
+import { loadStatusView } from '../../view/report.js';
 
 /**
  * Runs etcdctl and passes its output and exit code through. If it fails because the cluster has no
@@ -44,10 +44,10 @@ export async function runEtcdctl(
     ...(apiVariable === undefined ? {} : { ETCDCTL_API: api }),
   };
   if (isOfflineCommand(args, api)) {
-    return runOnMachine(['etcdctl', ...args], context.ends, baseEnvironment);
+    return runOnHost(['etcdctl', ...args], context.ends, baseEnvironment);
   }
   const cluster = await openCluster(undefined, flags, context, 'ambiguous');
-  const view = await viewOf(cluster);
+  const view = await loadStatusView(cluster);
   requireRunning(view.status);
   // Check here, because etcdctl cannot tell the user how to enable v3 on this cluster.
   if (api === '3') checkServesV3(cluster.plan);
@@ -62,8 +62,8 @@ export async function runEtcdctl(
   context.signal.throwIfAborted();
   const code = await cluster.runHere(['etcdctl', ...args], context.ends, environment);
   if (code !== 0) await explainFailure(cluster, context);
-  await explainApi(cluster, args, { api, code }, context);
-  if (code === 0) for (const warning of warnings) tell(context, `corral: ${warning}\n`);
+  await suggestOtherApi(cluster, args, { api, code }, context);
+  if (code === 0) for (const warning of warnings) printErr(context, `corral: ${warning}\n`);
   return code;
 }
 
@@ -103,14 +103,14 @@ function stoppedError(cluster: string): ClusterError {
  * failures itself.
  */
 export async function explainFailure(cluster: Cluster, context: Context): Promise<void> {
-  const view = await viewOf(cluster).catch(() => undefined);
+  const view = await loadStatusView(cluster).catch(() => undefined);
   if (view?.status.state !== 'no-quorum') return;
   const { missing } = explainMissing(view);
   const missingNodes = missing.map(
     ({ node, why: cause, remedy }) => `${node} ${cause} (fix: ${remedy})`,
   );
   const reason = missingNodes.length === 0 ? 'an election is in progress' : missingNodes.join(', ');
-  tell(context, `corral: "${cluster.name}" has no quorum: ${reason}\n`);
+  printErr(context, `corral: "${cluster.name}" has no quorum: ${reason}\n`);
 }
 
 export type EnvFlags = CommonOptions & { readonly api?: string; readonly unset?: boolean };
@@ -154,11 +154,15 @@ async function printEnv(
   rawFlags: EnvFlags,
   context: Context,
 ): Promise<void> {
-  const { rest, options: flags } = clusterAmong(arg === undefined ? [] : [arg], rawFlags, context);
+  const { rest, options: flags } = extractClusterName(
+    arg === undefined ? [] : [arg],
+    rawFlags,
+    context,
+  );
   const { environment } = context;
   const outerHost = outerDockerHost(environment);
   if (flags.unset === true) {
-    const noProxyExports = formerExceptions(environment).map(([name, value]) =>
+    const noProxyExports = noProxyWithoutNodes(environment).map(([name, value]) =>
       formatExport(name, value),
     );
     context.streams.stdout(formatUnset(clientVariables, environment) + noProxyExports.join(''));
@@ -169,7 +173,7 @@ async function printEnv(
   const [target] = rest;
   const node =
     target === undefined ? await findSoleDockerNode(cluster) : await cluster.resolve(target);
-  const members = centralNodes(await viewOf(cluster));
+  const members = centralNodes(await loadStatusView(cluster));
   const nodes = [...(node === undefined ? [] : [node]), ...members];
   const [url] = nodes.flatMap(firstClientUrl);
   if (url === undefined) throw stoppedError(cluster.name);
@@ -188,7 +192,7 @@ async function printEnv(
     const value = values[i];
     return value === undefined ? `unset ${name}\n` : formatExport(name, value);
   });
-  const noProxyUpdates = newExceptions(environment, cluster.plan, endpoints);
+  const noProxyUpdates = noProxyChanges(environment, cluster.plan, endpoints);
   lines.push(...noProxyUpdates.map(([name, value]) => formatExport(name, value)));
   if (node !== undefined && cluster.plan.runtime === 'docker') {
     const host = await findDockerHost(cluster, node, context);
@@ -202,12 +206,12 @@ async function printEnv(
 
 /** Returns the node of a single-node cluster that runs Docker, so that the user does not have to name it. */
 async function findSoleDockerNode(cluster: Cluster): Promise<NodeStatus | undefined> {
-  if (!isMachineWithEngine(cluster)) return undefined;
+  if (!isSingleDockerNode(cluster)) return undefined;
   const { nodes } = await cluster.status({ units: false });
   return nodes.find(({ state }) => state === 'running');
 }
 
-export function isMachineWithEngine({ plan: { nodes } }: Cluster): boolean {
+export function isSingleDockerNode({ plan: { nodes } }: Cluster): boolean {
   return nodes.length === 1 && nodes[0]?.published?.[dockerPort] !== undefined;
 }
 
@@ -228,7 +232,7 @@ async function findDockerHost(
       ({ name, cloudConfig }) => name === node.name && /docker/.test(cloudConfig.text),
     );
     if (mentionsDocker)
-      tell(
+      printErr(
         context,
         `corral: DOCKER_HOST still points to this machine's Docker daemon: ${error.message}\n`,
       );
@@ -238,7 +242,7 @@ async function findDockerHost(
 
 /** Returns shell commands that unset `variables`. They also restore `DOCKER_HOST` if it points into a node. */
 function formatUnset(variables: readonly string[], environment: Context['environment']): string {
-  const pointsIntoNode = leadsIntoNode(environment);
+  const pointsIntoNode = pointsToNodeEngine(environment);
   const names = pointsIntoNode ? [...variables, ...dockerVariables] : variables;
   const outerHost = outerDockerHost(environment);
   const restoreLine =

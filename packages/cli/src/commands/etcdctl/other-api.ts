@@ -3,8 +3,8 @@ import { nameFlag, servesV3 } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import type { Remedy } from '@corral/kit';
 import type { Context } from '../../context/context.js';
-import { tell } from '../../context/context.js';
-import { lineOf } from '../../words/other-words.js';
+import { printErr } from '../../context/context.js';
+import { toCommandLine } from '../../words/other-words.js';
 
 /** The exit code of etcdctl v2 when the server returns an error. */
 const serverErrorExitCode = 4;
@@ -13,7 +13,7 @@ const requestTimeoutMs = 2_000;
 type ReadCommand = { readonly verb: string; readonly key: string; readonly isPrefix: boolean };
 
 /** Suggests the equivalent command for the other API, if the key exists there. `code` is etcdctl's exit code. */
-export async function explainApi(
+export async function suggestOtherApi(
   cluster: Cluster,
   args: readonly string[],
   { api, code }: { readonly api: '2' | '3'; readonly code: number },
@@ -25,14 +25,14 @@ export async function explainApi(
     if (api === '2' && code === serverErrorExitCode) {
       const command = await findV3Command(cluster, read);
       if (command !== undefined)
-        tell(context, `corral: that key exists in the v3 API: ${command}\n`);
+        printErr(context, `corral: that key exists in the v3 API: ${command}\n`);
     }
     // An empty v3 result is not an error, so look for a hint only on a terminal, and do not slow
     // scripts down.
     if (api === '3' && code === 0 && context.terminal.live) {
       const command = await findV2Command(cluster, read);
       if (command !== undefined)
-        tell(context, `corral: that key exists in the v2 API: ${command}\n`);
+        printErr(context, `corral: that key exists in the v2 API: ${command}\n`);
     }
   } catch {
     // The server requires authentication or does not respond. etcdctl has already reported that.
@@ -57,7 +57,11 @@ async function findV3Command(
     const { count } = await client.list(isPrefix ? { prefix: candidate } : candidate, { limit: 1 });
     if (count === 0) continue;
     const keysOnlyArgs = verb === 'ls' ? ['--keys-only'] : [];
-    const command = lineOf(['get', ...(isPrefix ? ['--prefix', ...keysOnlyArgs] : []), candidate]);
+    const command = toCommandLine([
+      'get',
+      ...(isPrefix ? ['--prefix', ...keysOnlyArgs] : []),
+      candidate,
+    ]);
     return `ETCDCTL_API=3 corral etcdctl${nameFlag(cluster.name)} ${command}`;
   }
   return undefined;
@@ -73,6 +77,6 @@ async function findV2Command(
   if (count > 0) return undefined;
   await using v2Client = await cluster.client({ timeoutMs: requestTimeoutMs });
   const { node } = await v2Client.keys.get(key);
-  const command = lineOf([node.dir ? 'ls' : 'get', node.key]);
+  const command = toCommandLine([node.dir ? 'ls' : 'get', node.key]);
   return `ETCDCTL_API=2 corral etcdctl${nameFlag(cluster.name)} ${command}`;
 }

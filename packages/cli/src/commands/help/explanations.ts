@@ -6,22 +6,22 @@ export type ErrorId = ClusterErrorCode | 'E_BUG';
 
 export type Explanation = {
   readonly exitCode: number;
-  readonly means: string;
+  readonly meaning: string;
   /** Each entry is printed as one list item. */
-  readonly when: readonly string[];
-  readonly todo: readonly Remedy[];
+  readonly causes: readonly string[];
+  readonly remedies: readonly Remedy[];
 };
 
 export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   E_FAILED: {
     exitCode: 1,
-    means: 'An operation failed, and no more specific error ID applies.',
-    when: [
+    meaning: 'An operation failed, and no more specific error ID applies.',
+    causes: [
       'A member exited during boot, exec could not start a program, a fault had no effect, or the cluster rejected a member.',
       'The test command of corral try fails even without a fault, or sends no request to the cluster.',
       'The message names the cause, followed by the last log lines if there is a log.',
     ],
-    todo: [
+    remedies: [
       'read the log lines below the message',
       'corral up --keep-on-failure; corral logs NODE  # debug a failed boot',
       'corral status  # show the current state of the cluster',
@@ -30,25 +30,25 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   },
   E_USAGE: {
     exitCode: 2,
-    means: 'The command line is invalid. Nothing was changed.',
-    when: [
+    meaning: 'The command line is invalid. Nothing was changed.',
+    causes: [
       'A command or option is unknown.',
       'A number, duration or link is malformed.',
       'Two options conflict.',
     ],
-    todo: [
+    remedies: [
       'corral help COMMAND  # show the arguments and options of a command',
       'corral help  # list all commands',
     ],
   },
   E_UNKNOWN_CLUSTER: {
     exitCode: 3,
-    means: 'No cluster with that name exists in the state directory.',
-    when: [
+    meaning: 'No cluster with that name exists in the state directory.',
+    causes: [
       'The name is misspelled, the cluster was removed, or it was created with a different CORRAL_HOME.',
       'You did not name a cluster. Corral then uses the first of these that applies: CORRAL_NAME, the only cluster, the only running cluster, "default".',
     ],
-    todo: [
+    remedies: [
       'corral ls  # list the clusters',
       'corral up NAME  # boot a cluster',
       'check that CORRAL_HOME has the same value as when you created the cluster',
@@ -56,24 +56,24 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   },
   E_UNKNOWN_NODE: {
     exitCode: 3,
-    means: 'The cluster has no node with that name, and no node currently has that role.',
-    when: [
+    meaning: 'The cluster has no node with that name, and no node currently has that role.',
+    causes: [
       'The node name is misspelled.',
       'A name prefix matches more than one node.',
       'You specified "leader" while the cluster has no leader.',
     ],
-    todo: [
+    remedies: [
       'corral node ls  # list the nodes',
       'corral wait --for leader  # wait until a leader is elected',
     ],
   },
   E_CLUSTER_EXISTS: {
     exitCode: 4,
-    means: 'A cluster with that name already exists, with a different configuration.',
-    when: [
+    meaning: 'A cluster with that name already exists, with a different configuration.',
+    causes: [
       'You ran corral up with a node count or cloud-config that differs from the existing cluster. If these options match, or you omit them, corral up keeps the cluster as it is.',
     ],
-    todo: [
+    remedies: [
       'corral node add  # or corral node rm: resize the cluster and keep its data',
       'corral node restart NODE  # apply a changed cloud-config and keep the data',
       'corral up NAME --recreate  # delete it first (preview with --dry-run)',
@@ -82,15 +82,15 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   },
   E_PORT_TAKEN: {
     exitCode: 5,
-    means: 'A port that Corral needs is in use by another program, or requires root.',
-    when: [
+    meaning: 'A port that Corral needs is in use by another program, or requires root.',
+    causes: [
       'You passed --port to corral up, corral run or corral try, and that port is in use on localhost. The program on it may be your own etcd. Test suites delete keys, so Corral stops instead of letting your tests connect to it.',
       "Another program listens on a node's port on all addresses (0.0.0.0 or [::]). Each node has its own address (127.C.0.D), so clusters do not conflict with each other, but such a program blocks all of them.",
       'The port is below 1024, which requires root.',
       'Container nodes use ports on 127.0.0.1 that are chosen once. If another program took one while the cluster was stopped, that node cannot start.',
       'The port of the discovery service or of corral cloud-config serve is in use.',
     ],
-    todo: [
+    remedies: [
       'stop the program named in the message, if you do not need it',
       'use a different --port. With corral run and corral try, you can instead let your tests read ETCD_ENDPOINTS or a variable set with --env',
       'make the other program listen on 127.0.0.1 only, if it blocks a node',
@@ -99,13 +99,13 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   },
   E_DISK_LOW: {
     exitCode: 5,
-    means:
+    meaning:
       "There is not enough free disk space for clusters, or for Docker's images and containers.",
-    when: [
+    causes: [
       'Corral checks the free space before it creates a cluster or an image. Each member reserves space for its log, because a full disk would stop it in the middle of a run.',
       'The disk filled up while a cluster or an image was being created.',
     ],
-    todo: [
+    remedies: [
       'corral ls  # show the disk usage of each cluster',
       'corral down NAME  # remove a cluster',
       'corral gc  # remove leftovers of killed commands',
@@ -116,24 +116,24 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   },
   E_FOLDER_UNFIT: {
     exitCode: 5,
-    means: 'Corral cannot use its state directory or the temporary directory.',
-    when: [
+    meaning: 'Corral cannot use its state directory or the temporary directory.',
+    causes: [
       'The path belongs to another user, is read-only, or is not a directory. A command that was run with sudo may have created it.',
       'Clusters are stored in ~/.local/state/corral, unless CORRAL_HOME or XDG_STATE_HOME is set. Temporary files go to /tmp, unless TMPDIR is set.',
     ],
-    todo: [
+    remedies: [
       'set CORRAL_HOME to a writable directory',
       'change the owner of the directory back to your user, if sudo created it',
     ],
   },
   E_NO_DOCKER: {
     exitCode: 5,
-    means: 'Containers are required, but no Docker daemon is reachable.',
-    when: [
+    meaning: 'Containers are required, but no Docker daemon is reachable.',
+    causes: [
       'You ran corral up --runtime docker, or a command on a cluster with container nodes.',
       'Like the docker command, Corral tries only DOCKER_HOST or the selected context. If neither is set, it tries /var/run/docker.sock and the rootless socket. The message shows the result of each attempt.',
     ],
-    todo: [
+    remedies: [
       'start Docker',
       'docker version  # check that the daemon responds',
       'unset DOCKER_HOST if it points to a daemon that no longer exists',
@@ -143,11 +143,11 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   },
   E_DOCKER_PERMISSION: {
     exitCode: 5,
-    means: 'A Docker daemon is running, but your user may not access its socket.',
-    when: [
+    meaning: 'A Docker daemon is running, but your user may not access its socket.',
+    causes: [
       'The socket belongs to root and a group (usually "docker"). You are not in that group, or have not logged in again since you were added.',
     ],
-    todo: [
+    remedies: [
       'sudo usermod -aG docker $USER  # then log in again',
       'install rootless Docker for your user',
       'corral up --runtime process  # does not need Docker',
@@ -155,22 +155,22 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   },
   E_DOCKER_OLD: {
     exitCode: 5,
-    means: 'The Docker daemon is too old to run systemd in a container without --privileged.',
-    when: [
+    meaning: 'The Docker daemon is too old to run systemd in a container without --privileged.',
+    causes: [
       'Its API is older than 1.41 (Docker 20.10), the first version with private cgroup namespaces.',
       'DOCKER_API_VERSION is set to a version that the daemon does not support.',
     ],
-    todo: ['upgrade Docker', 'corral up --runtime process  # does not need Docker'],
+    remedies: ['upgrade Docker', 'corral up --runtime process  # does not need Docker'],
   },
   E_IMAGE_MISSING: {
     exitCode: 5,
-    means: 'The node image is not on this machine.',
-    when: [
+    meaning: 'The node image is not on this machine.',
+    causes: [
       'You started a cluster with container nodes after its image was removed.',
       'An image that you named does not exist.',
       'corral up --runtime docker builds a missing node image automatically. It pulls the base image from a registry only if no tool on this machine can build a Debian system.',
     ],
-    todo: [
+    remedies: [
       'corral image build node  # build the image; works without a registry',
       'corral image load FILE.tar  # load an image saved on another machine',
       "corral image ls  # list Corral's images",
@@ -178,14 +178,14 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   },
   E_IMAGE_BUILD: {
     exitCode: 5,
-    means: 'An image could not be built.',
-    when: [
+    meaning: 'An image could not be built.',
+    causes: [
       'No registry is reachable, and neither mmdebstrap nor debootstrap is installed, or you lack the permission to run them.',
       'No package mirror is reachable.',
       'The node binary needs libraries that the image does not contain.',
       'The message ends with the last output of the failed step.',
     ],
-    todo: [
+    remedies: [
       'sudo apt-get install mmdebstrap  # if no registry is reachable',
       'corral image build --verbose  # show the full build output',
       'corral image load FILE.tar  # load an image saved on another machine',
@@ -193,41 +193,41 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   },
   E_FAULT_UNAVAILABLE: {
     exitCode: 5,
-    means: 'This fault cannot be injected here, so Corral refuses it instead of faking it.',
-    when: [
+    meaning: 'This fault cannot be injected here, so Corral refuses it instead of faking it.',
+    causes: [
       'Packet loss is not available for process nodes: they share one TCP stack, which hides lost packets.',
       'Delays between container nodes require a kernel with netem.',
       'Connection resets between container nodes require a kernel with INET_DIAG_DESTROY, which WSL2 lacks.',
       'no-leader needs a cluster with more than one central node.',
     ],
-    todo: [
+    remedies: [
       'corral fault --help  # list the available faults',
       'use corral fault slow with --jitter, or corral fault reset, to approximate a lossy link',
     ],
   },
   E_NODE_LACKS: {
     exitCode: 5,
-    means: 'The node does not run the service that the command needs.',
-    when: [
+    meaning: 'The node does not run the service that the command needs.',
+    causes: [
       'corral ssh: there is no sshd to connect to, because the node is a process node or its port 22 is not published.',
       'corral env NODE: the node has no reachable Docker daemon. Only container nodes can have one, and a unit in their cloud-config must open port 2375.',
       'corral fleetctl: no node runs fleet. The cloud-config must start fleet.service.',
     ],
-    todo: [
+    remedies: [
       'corral shell NODE  # open a shell without sshd',
       'corral up OTHER-NAME --runtime docker  # boot container nodes',
     ],
   },
   E_UNSUPPORTED_SYSTEM: {
     exitCode: 5,
-    means: 'Corral or its nodes cannot run on this system.',
-    when: [
+    meaning: 'Corral or its nodes cannot run on this system.',
+    causes: [
       'All commands and the test library require Node 20.19 or later.',
       'Process nodes require Linux or WSL2, for /proc, abstract sockets, and loopback addresses that work without setup.',
       'Container nodes require a Docker daemon on this machine, because their ports are published on its loopback address. The daemon must support cgroups, because the nodes run systemd.',
       "corral up --store etcd requires user namespaces, and a real etcd 3.4 or later on PATH. Corral's own etcd does not count.",
     ],
-    todo: [
+    remedies: [
       'use Linux or WSL2',
       'run Corral in a Linux virtual machine, or on the machine that runs the Docker daemon',
       'sudo apt-get install etcd-server  # if --store etcd finds no etcd',
@@ -235,26 +235,26 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   },
   E_INSTALLATION: {
     exitCode: 5,
-    means:
+    meaning:
       'Programs that the nodes run are missing from this installation of Corral, or are older than its sources. Nothing was started.',
-    when: [
+    causes: [
       'The installation was interrupted or only partly copied.',
       'The sources have not been built.',
       'In a working tree, corral check refuses to test a build that is older than the sources.',
     ],
-    todo: [
+    remedies: [
       'npm ci  # in the directory named in the message',
       'npm run package  # if only the build is missing or outdated',
     ],
   },
   E_TIMEOUT: {
     exitCode: 6,
-    means: 'An operation timed out.',
-    when: [
+    meaning: 'An operation timed out.',
+    causes: [
       'Booting a cluster, adding a node, or corral wait took longer than --timeout or the default timeout.',
       'The message describes the state of the cluster at that time. Any log lines below it come from the slow node.',
     ],
-    todo: [
+    remedies: [
       'read the log lines below the message',
       'increase the timeout: --timeout 2m',
       'corral status  # show lagging members and active faults',
@@ -262,12 +262,12 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   },
   E_NO_QUORUM: {
     exitCode: 7,
-    means:
+    meaning:
       'No majority of the central nodes can communicate, so writes and membership changes are impossible.',
-    when: [
+    causes: [
       'Too many nodes are killed, paused, stopped or partitioned. The message lists each missing node and the reason.',
     ],
-    todo: [
+    remedies: [
       'run the command that the message shows for each missing node',
       'corral fault heal --all  # heal all faults',
       'reads from the v2 API still work without a quorum (etcdctl get, without --quorum)',
@@ -275,12 +275,12 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   },
   E_CLOUD_CONFIG: {
     exitCode: 8,
-    means: 'A cloud-config is invalid, or (with corral up --strict) parts of it failed.',
-    when: [
+    meaning: 'A cloud-config is invalid, or (with corral up --strict) parts of it failed.',
+    causes: [
       'The file cannot be read, is not valid YAML, or contains a key that coreos-cloudinit does not know. The message shows the file, line and column. Nothing was created.',
       'With corral up --strict, parts of a cloud-config failed on a node. The cluster keeps running.',
     ],
-    todo: [
+    remedies: [
       'correct the line shown in the message',
       '--ignore-unknown turns unknown keys into warnings',
       'corral cloud-config check FILE  # list all problems at once',
@@ -288,74 +288,75 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   },
   E_CONFIG: {
     exitCode: 8,
-    means: 'The cluster configuration is invalid.',
-    when: [
+    meaning: 'The cluster configuration is invalid.',
+    causes: [
       'The cluster name is invalid. Use at most 39 lowercase letters, digits, dashes and underscores, starting with a letter or digit.',
       'A node count is out of range.',
       'An address does not belong to this machine.',
       'Two nodes have the same hostname.',
       'The data passed to --from is damaged, is in use, or is not etcd data.',
     ],
-    todo: ['correct the value named in the message; nothing was created'],
+    remedies: ['correct the value named in the message; nothing was created'],
   },
   E_KEEPER_GONE: {
     exitCode: 1,
-    means: 'The cluster daemon is not running, so the nodes are down. Their data is still on disk.',
-    when: [
+    meaning:
+      'The cluster daemon is not running, so the nodes are down. Their data is still on disk.',
+    causes: [
       'The daemon was killed, possibly by the kernel because memory ran out.',
       'The machine was restarted.',
       'Another command stopped the cluster while this one was running.',
     ],
-    todo: [
+    remedies: [
       'corral start  # restart the cluster with its data',
       'corral down  # remove the cluster',
     ],
   },
   E_PROGRAM_UNFIT: {
     exitCode: 126,
-    means: 'A program exists but cannot be executed.',
-    when: [
+    meaning: 'A program exists but cannot be executed.',
+    causes: [
       'You passed corral exec a file that is not executable, a directory, or a binary for another platform. Shells use the same exit code for this.',
     ],
-    todo: [
+    remedies: [
       'corral exec NODE -- ls -l FILE  # show its permissions',
       'corral exec NODE -- chmod +x FILE',
     ],
   },
   E_PROGRAM_MISSING: {
     exitCode: 127,
-    means: 'A program was not found.',
-    when: [
+    meaning: 'A program was not found.',
+    causes: [
       'You passed corral exec a program that the node does not have.',
       'corral ssh needs ssh, and corral cp needs tar, on this machine.',
       'Shells use the same exit code for this. If the program runs and exits with 127 itself, Corral does not print this error.',
     ],
-    todo: [
+    remedies: [
       'corral exec NODE -- env  # show PATH; also check the spelling',
       'sudo apt-get install openssh-client  # or tar, if this machine lacks it',
     ],
   },
   E_DEV_BUILD: {
     exitCode: 1,
-    means: 'A component could not be built from the working tree. No node was changed.',
-    when: [
+    meaning: 'A component could not be built from the working tree. No node was changed.',
+    causes: [
       'corral dev found a syntax error, or an import of a file or name that does not exist.',
       'Type errors do not cause this error: they are reported, and the code is deployed anyway.',
     ],
-    todo: [
+    remedies: [
       'correct the code at the file, line and column shown in the message',
       'dev --watch rebuilds automatically after the next change',
     ],
   },
   E_DEV_WORSE: {
     exitCode: 1,
-    means: 'The new code degraded a node or the cluster, so that node was rolled back.',
-    when: [
+    meaning: 'The new code degraded a node or the cluster, so that node was rolled back.',
+    causes: [
       'During corral dev, a node did not start with the new code or did not catch up within 10 s, or the cluster now tolerates fewer node failures than before.',
       'Nodes that were already updated keep the new code. The remaining nodes were not changed.',
       'An unrelated failure at the same moment has the same effect.',
     ],
-    todo: [
+    remedies: [
       'read the log lines below the message: they come from the new code',
       'corral status -o wide  # show which code each node runs',
       'corral dev --reset  # restore the installed code on all nodes',
@@ -363,38 +364,38 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   },
   E_UPGRADE_WORSE: {
     exitCode: 1,
-    means: 'The new system degraded a node or the cluster, so that node was rolled back.',
-    when: [
+    meaning: 'The new system degraded a node or the cluster, so that node was rolled back.',
+    causes: [
       'During corral upgrade, a node did not boot from the new system, did not catch up within 10 s or lost a unit that was running, or the cluster now tolerates fewer node failures than before.',
       'Nodes that were already upgraded keep the new system. The remaining nodes were not changed.',
     ],
-    todo: [
+    remedies: [
       'read the log lines below the message: they come from the new system',
       'corral status -o wide  # show which code each node runs',
     ],
   },
   E_DEV_TREE: {
     exitCode: 5,
-    means: "Nothing can be built, because Corral's sources or the bundler are missing.",
-    when: [
+    meaning: "Nothing can be built, because Corral's sources or the bundler are missing.",
+    causes: [
       'You ran corral dev in an installation without packages/*/src.',
       'The directory passed to --from is not a clone of Corral.',
       'The clone was installed with npm ci --omit=dev, which omits rolldown.',
     ],
-    todo: [
+    remedies: [
       'run the command in a clone of Corral, after npm ci',
       'corral dev COMPONENT --from DIR  # use a different clone',
     ],
   },
   E_DIVERGED: {
     exitCode: 9,
-    means:
+    meaning:
       'Members that applied the same writes contain different keys. This is the most serious failure of a store.',
-    when: [
+    causes: [
       'After corral check run, or in a test that waits for convergence, the central nodes returned different keys at the same index for longer than they could need to converge.',
       'Editing the data directory of a node by hand has the same effect.',
     ],
-    todo: [
+    remedies: [
       'keep the cluster for investigation',
       'corral logs  # also see the directories listed by corral node inspect',
       'run the command that the check printed for reproducing the run, to see whether the problem recurs',
@@ -403,23 +404,23 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
   },
   E_FAULT_LATE: {
     exitCode: 11,
-    means:
+    meaning:
       'The command passed to corral run succeeded, but exited before any planned fault was injected.',
-    when: [
+    causes: [
       "The fault was scheduled too late: for example --fault 'kill leader @2s', with tests that take less than 2 s. If you omit the time, corral run first measures the tests, and then injects the fault while they run.",
       'With --repeat, this happened in as many runs as you requested.',
       'If only some of several faults were too late, Corral prints a note and exits with 0.',
     ],
-    todo: [
+    remedies: [
       "corral run --fault 'kill leader' -- COMMAND  # let Corral choose the time",
       'set an earlier time for the fault',
     ],
   },
   E_BUG: {
     exitCode: 10,
-    means: 'Internal error: Corral reached an unexpected state.',
-    when: ['This is a bug in Corral, not a mistake of yours.'],
-    todo: [
+    meaning: 'Internal error: Corral reached an unexpected state.',
+    causes: ['This is a bug in Corral, not a mistake of yours.'],
+    remedies: [
       'run the command again with -v to print the stack trace',
       'corral version  # include this and the stack trace in your bug report',
       'corral down; corral gc  # remove the cluster and its leftovers',

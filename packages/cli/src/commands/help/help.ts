@@ -2,16 +2,16 @@
 import type { Hint } from '@corral/kit';
 import type { Command } from 'commander';
 import type { Context } from '../../context/context.js';
-import { colours, show } from '../../context/context.js';
+import { createColors, printOut } from '../../context/context.js';
 import { explanations } from './explanations.js';
 import type { ErrorId, Explanation } from './explanations.js';
-import { didYouMean, near } from '../../words/near.js';
+import { didYouMean, findSimilar } from '../../words/near.js';
 import { UsageError } from '../../render/error.js';
 import { printObject } from '../../render/objects.js';
-import { table, wrap } from '../../render/table.js';
-import { commandNamed } from '../../words/typed-words.js';
+import { formatTable, wrap } from '../../render/table.js';
+import { findSubcommand } from '../../words/typed-words.js';
 import { version } from '../../context/version.js';
-import { outputForm } from '../../options/forms.js';
+import { readOutputFormat } from '../../options/forms.js';
 import type { CommonOptions } from '../../options/forms.js';
 
 const errorIds = Object.keys(explanations) as ErrorId[];
@@ -25,15 +25,15 @@ export function runHelp(topic: readonly string[], program: Command, context: Con
   const [first = '', ...rest] = topic;
   const id = errorIds.find((errorId) => errorId === first.toUpperCase());
   if (id !== undefined && rest.length === 0)
-    show(context, formatExplanation(id, explanations[id], context));
-  else if (first === 'errors') show(context, listErrors());
+    printOut(context, formatExplanation(id, explanations[id], context));
+  else if (first === 'errors') printOut(context, listErrors());
   else if (/^E_/i.test(first))
     throw unknownTopicError(first, errorIds, 'To list all error IDs: corral help errors');
   else findCommand(topic, program).outputHelp();
 }
 
 export async function runVersion(flags: CommonOptions, context: Context): Promise<void> {
-  const format = outputForm(flags);
+  const format = readOutputFormat(flags);
   const versions = {
     corral: version(),
     etcd: '2.3.8',
@@ -43,16 +43,16 @@ export async function runVersion(flags: CommonOptions, context: Context): Promis
   if (format !== 'table') await printObject(context, format, versions);
   else {
     const { corral, etcd, etcd3, node } = versions;
-    show(context, `corral ${corral} (etcd ${etcd3}, etcd2 ${etcd}, node ${node})\n`);
+    printOut(context, `corral ${corral} (etcd ${etcd3}, etcd2 ${etcd}, node ${node})\n`);
   }
 }
 
 function formatExplanation(
   id: ErrorId,
-  { exitCode, means: meaning, when: causes, todo: remedies }: Explanation,
+  { exitCode, meaning, causes, remedies }: Explanation,
   context: Context,
 ): string {
-  const c = colours(context, 'stdout');
+  const c = createColors(context, 'stdout');
   const width = Math.min(helpWidthMax, context.terminal.width);
   const formatItem = (text: string): string => `  - ${wrap(text, width, '    ').trimStart()}`;
   // Do not wrap a command, so that it can be copied.
@@ -75,15 +75,19 @@ function formatExplanation(
 
 function listErrors(): string {
   const sorted = [...errorIds].sort((a, b) => explanations[a].exitCode - explanations[b].exitCode);
-  const rows = sorted.map((id) => [id, String(explanations[id].exitCode), explanations[id].means]);
-  return `${table([['ID', 'EXIT', 'DESCRIPTION'], ...rows])}\n`;
+  const rows = sorted.map((id) => [
+    id,
+    String(explanations[id].exitCode),
+    explanations[id].meaning,
+  ]);
+  return `${formatTable([['ID', 'EXIT', 'DESCRIPTION'], ...rows])}\n`;
 }
 
 function findCommand(topic: readonly string[], program: Command): Command {
   let command = program;
   for (const name of topic) {
     const names = command.commands.map((subcommand) => subcommand.name());
-    const next = commandNamed(command, name);
+    const next = findSubcommand(command, name);
     if (next === undefined)
       throw unknownTopicError(name, names, 'To list all commands: corral help');
     command = next;
@@ -99,6 +103,6 @@ function unknownTopicError(
   const normalized = /^E_/i.test(name) ? name.toUpperCase() : name;
   const hint = didYouMean(normalized, topics) ?? fallbackHint;
   return new UsageError(`unknown help topic '${name}'. ${hint}`, {
-    near: near(normalized, topics),
+    near: findSimilar(normalized, topics),
   });
 }

@@ -9,7 +9,7 @@ type Print = (line: OutputLine) => void;
 
 export type LogSource = {
   readonly logs: Pick<UnitLogs, 'next' | 'remainder'>;
-  readonly fits: (line: LogLine) => boolean;
+  readonly matches: (line: LogLine) => boolean;
 };
 
 export type BacklogOptions = LogSource & {
@@ -18,13 +18,13 @@ export type BacklogOptions = LogSource & {
   /** The number of most recent lines to print. May be `Infinity`. */
   readonly tail: number;
   /** If true, an unterminated last line is held back, because it may still grow. */
-  readonly isFollowed: boolean;
+  readonly isFollowing: boolean;
 };
 
-export async function showKnown(
-  { logs, fits: matches, events, tail, isFollowed: isFollowing }: BacklogOptions,
+export async function printBacklog(
+  { logs, matches, events, tail, isFollowing }: BacklogOptions,
   print: Print,
-): Promise<{ readonly isNothing: boolean; readonly isCut: boolean }> {
+): Promise<{ readonly isEmpty: boolean; readonly isTruncated: boolean }> {
   let isEmpty = true;
   let buffered: OutputLine[] = [];
   const add = (lines: readonly OutputLine[]): void => {
@@ -35,18 +35,18 @@ export async function showKnown(
     // Trim the buffer only occasionally, because trimming copies the remaining lines.
     if (buffered.length > 2 * (tail + 1)) buffered = buffered.slice(-tail - 1);
   };
-  for await (const chunk of readChunks({ logs, fits: matches }, events)) {
-    isEmpty &&= chunk.lines === 0;
+  for await (const chunk of readChunks({ logs, matches }, events)) {
+    isEmpty &&= chunk.logLineCount === 0;
     add(chunk.merged);
   }
   const partialLines = isFollowing ? [] : logs.remainder().filter(matches);
   add(partialLines);
   for (const line of buffered.slice(Math.max(0, buffered.length - tail))) print(line);
-  return { isNothing: isEmpty && partialLines.length === 0, isCut: buffered.length > tail };
+  return { isEmpty: isEmpty && partialLines.length === 0, isTruncated: buffered.length > tail };
 }
 
 /** Prints the lines that were logged since the previous call. */
-export async function showNews(
+export async function printNewLines(
   source: LogSource,
   events: readonly EventLine[],
   print: Print,
@@ -57,9 +57,9 @@ export async function showNews(
 }
 
 async function* readChunks(
-  { logs, fits: matches }: LogSource,
+  { logs, matches }: LogSource,
   events: readonly EventLine[],
-): AsyncGenerator<{ readonly merged: readonly OutputLine[]; readonly lines: number }> {
+): AsyncGenerator<{ readonly merged: readonly OutputLine[]; readonly logLineCount: number }> {
   let pendingEvents = events;
   for (;;) {
     const chunk = await logs.next();
@@ -68,7 +68,7 @@ async function* readChunks(
     const dueEvents = pendingEvents.filter(({ time }) => time < last.time);
     pendingEvents = pendingEvents.slice(dueEvents.length);
     const lines = chunk.filter(matches);
-    yield { merged: mergeByTime<OutputLine>([lines, dueEvents]), lines: lines.length };
+    yield { merged: mergeByTime<OutputLine>([lines, dueEvents]), logLineCount: lines.length };
   }
-  yield { merged: pendingEvents, lines: 0 };
+  yield { merged: pendingEvents, logLineCount: 0 };
 }

@@ -1,13 +1,19 @@
 // Formats cluster events as lines that can be interleaved with log lines.
 import type { Cluster, ClusterEvent, LogLine } from '@corral/cluster';
-import { faultStory, healStory, inOrderOfTime, lastIdOf, titleOf } from '@corral/cluster/words';
+import {
+  describeInjection,
+  describeHealing,
+  sortByTime,
+  highestEventId,
+  formatEventTitle,
+} from '@corral/cluster/words';
 import { hasErrorCode, systemClock } from '@corral/kit';
 
 /**
  * An event as a log line. `node` is the marker `--`, and `text` is JSON, like the log lines of
  * Corral's programs.
  */
-export type EventLine = LogLine & { readonly forPeople: string };
+export type EventLine = LogLine & { readonly displayText: string };
 
 const eventMarker = '--';
 const retryMs = 500;
@@ -24,9 +30,9 @@ export class LogEvents {
   }
 
   /** Returns the events recorded so far. A stopped cluster has none. Throws ClusterError. */
-  async past(): Promise<readonly EventLine[]> {
+  async readPast(): Promise<readonly EventLine[]> {
     const { events } = await this.#cluster.events(this.#lastId);
-    this.#lastId = lastIdOf(events, this.#lastId);
+    this.#lastId = highestEventId(events, this.#lastId);
     return toEventLines(events);
   }
 
@@ -35,7 +41,7 @@ export class LogEvents {
     void this.#follow();
   }
 
-  more(): readonly EventLine[] {
+  takePending(): readonly EventLine[] {
     const events = this.#pending;
     this.#pending = [];
     return toEventLines(events);
@@ -65,7 +71,7 @@ export class LogEvents {
 }
 
 function toEventLines(events: readonly ClusterEvent[]): readonly EventLine[] {
-  return inOrderOfTime(events).map(toEventLine);
+  return sortByTime(events).map(toEventLine);
 }
 
 function toEventLine(event: ClusterEvent): EventLine {
@@ -76,14 +82,15 @@ function toEventLine(event: ClusterEvent): EventLine {
     node: eventMarker,
     time,
     text: JSON.stringify({ time, level: 'info', msg, event }),
-    forPeople: `${eventMarker} ${timeOfDay}  ${msg} ${eventMarker}`,
+    displayText: `${eventMarker} ${timeOfDay}  ${msg} ${eventMarker}`,
   };
 }
 
 /** Describes an event. Faults include their ID, which `corral fault heal` accepts. */
 function describeEvent(event: ClusterEvent): string {
-  if (event.kind === 'healed') return `fault #${event.fault} healed: ${healStory(event.spec)}`;
+  if (event.kind === 'healed')
+    return `fault #${event.fault} healed: ${describeHealing(event.spec)}`;
   if (event.kind === 'rollout') return `rolling out ${event.text}`;
-  if (event.kind !== 'fault' || event.fault === null) return titleOf(event);
-  return `fault #${event.fault}: ${faultStory(event.spec)}`;
+  if (event.kind !== 'fault' || event.fault === null) return formatEventTitle(event);
+  return `fault #${event.fault}: ${describeInjection(event.spec)}`;
 }

@@ -1,23 +1,23 @@
 // Implements `corral logs`, which merges the logs of the selected nodes by time.
 import { existsSync } from 'node:fs';
 import { Cluster, UnitLogs, nameFlag } from '@corral/cluster';
-import type { LastLines, LogLine, NodeAccess } from '@corral/cluster';
+import type { TailOptions, LogLine, NodeAccess } from '@corral/cluster';
 import { ClusterError, errorMessage, formatLogLine, shellQuote, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { Context } from '../../context/context.js';
-import { colours, printable, show, tell } from '../../context/context.js';
+import { createColors, escapeForTerminal, printOut, printErr } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import type { CommonOptions } from '../../options/forms.js';
-import { showKnown, showNews } from './known-lines.js';
+import { printBacklog, printNewLines } from './known-lines.js';
 import { LogEvents } from './log-events.js';
 import type { EventLine } from './log-events.js';
 import {
-  clusterAmong,
-  duration,
+  extractClusterName,
+  readDuration,
   findNode,
   openCluster,
-  severalNodes,
-  whole,
+  splitNodeList,
+  readInteger,
 } from '../../options/options.js';
 
 export type LogFlags = CommonOptions & {
@@ -45,7 +45,11 @@ export async function runLogs(
   context: Context,
   exit: (code: number) => void,
 ): Promise<void> {
-  const { rest: names, options: flags } = clusterAmong(severalNodes(args), rawFlags, context);
+  const { rest: names, options: flags } = extractClusterName(
+    splitNodeList(args),
+    rawFlags,
+    context,
+  );
   const matches = createLineFilter(flags);
   const tail = readTail(flags, context);
   rejectNumericName(flags.name, context);
@@ -67,34 +71,34 @@ export async function runLogs(
     const isFollowing = flags.follow === true;
     const showsHints = flags.quiet !== true;
     const pastEvents = (await readPastEvents(events, flags)).filter(createSinceFilter(flags));
-    const backlog = await showKnown(
-      { logs, fits: matches, events: pastEvents, tail, isFollowed: isFollowing },
+    const backlog = await printBacklog(
+      { logs, matches, events: pastEvents, tail, isFollowing },
       print,
     );
-    if (backlog.isCut && flags.tail === undefined && showsHints) {
-      tell(context, 'earlier lines omitted; use --tail all to show them\n');
+    if (backlog.isTruncated && flags.tail === undefined && showsHints) {
+      printErr(context, 'earlier lines omitted; use --tail all to show them\n');
     }
     const logName = `log of ${flags.unit} on ${logs.accesses.map(({ node }) => node).join(' ')}`;
     if (!isFollowing) {
       if (!logs.seen)
         throw await noLogError(cluster, logs.accesses, selectedNodes ?? [], flags.unit);
-      if (backlog.isNothing && showsHints)
-        tell(context, `the ${logName} ${describeEmptyLog(flags)}\n`);
+      if (backlog.isEmpty && showsHints)
+        printErr(context, `the ${logName} ${describeEmptyLog(flags)}\n`);
       return;
     }
-    if (!logs.seen && showsHints) tell(context, `no ${logName} yet; waiting for it\n`);
+    if (!logs.seen && showsHints) printErr(context, `no ${logName} yet; waiting for it\n`);
     if (showsHints && (await cluster.status({ units: false })).state === 'stopped') {
-      tell(context, `"${cluster.name}" is stopped; waiting for it to start\n`);
+      printErr(context, `"${cluster.name}" is stopped; waiting for it to start\n`);
     }
     events?.follow();
     for (;;) {
       await systemClock.sleep(followIntervalMs, { signal: context.signal }).catch(() => undefined);
       if (context.signal.aborted) break;
       if (!existsSync(cluster.folder)) {
-        tell(context, `the cluster "${cluster.name}" was removed\n`);
+        printErr(context, `the cluster "${cluster.name}" was removed\n`);
         return;
       }
-      await showNews({ logs, fits: matches }, events?.more() ?? [], print);
+      await printNewLines({ logs, matches }, events?.takePending() ?? [], print);
     }
     exit(130);
   } finally {
@@ -109,7 +113,7 @@ async function readPastEvents(
   flags: LogFlags,
 ): Promise<readonly EventLine[]> {
   try {
-    return (await events?.past()) ?? [];
+    return (await events?.readPast()) ?? [];
   } catch (error) {
     if (flags.events === true) throw error;
     return [];
@@ -119,7 +123,7 @@ async function readPastEvents(
 /** Returns the number of lines to show. Throws UsageError if `--tail` is invalid. */
 function readTail({ tail, follow, since }: LogFlags, { terminal }: Context): number {
   if (tail === 'all') return Infinity;
-  if (tail !== undefined) return whole('--tail', tail);
+  if (tail !== undefined) return readInteger('--tail', tail);
   return follow === true && since === undefined && terminal.screen ? followTailLines : Infinity;
 }
 
@@ -131,7 +135,7 @@ function toLastLinesOption(
   tail: number,
   flags: LogFlags,
   matches: (line: LineContent) => boolean,
-): LastLines {
+): TailOptions {
   const count = flags.tail === undefined ? tail + 1 : Math.max(1, tail);
   return { count, fits: flags.grep === undefined ? undefined : matches };
 }
@@ -160,7 +164,7 @@ function createSinceFilter(flags: LogFlags): (line: LineContent) => boolean {
 function readSince({ since }: LogFlags): string | undefined {
   if (since === undefined) return undefined;
   // Date cannot represent a time arbitrarily far back.
-  const time = Math.max(0, systemClock.wallTime() - duration('--since', since));
+  const time = Math.max(0, systemClock.wallTime() - readDuration('--since', since));
   return new Date(time).toISOString();
 }
 
@@ -187,17 +191,17 @@ function describeEmptyLog({ grep, since }: LogFlags): string {
  * piped output may be parsed.
  */
 function createPrinter(context: Context, withName: boolean): (line: LogLine | EventLine) => void {
-  const c = colours(context, 'stdout');
+  const c = createColors(context, 'stdout');
   const seenNodes: string[] = [];
   return (line) => {
     const { node, text } = line;
     if (context.terminal.screen && 'displayText' in line) {
-      show(context, `${c.bold(line.forPeople)}\n`);
+      printOut(context, `${c.bold(line.displayText)}\n`);
       return;
     }
     if (!seenNodes.includes(node)) seenNodes.push(node);
     const color = nodeColors[seenNodes.indexOf(node) % nodeColors.length] ?? 'cyan';
-    const name = withName ? printable(`${c[color](node)}  `) : '';
+    const name = withName ? escapeForTerminal(`${c[color](node)}  `) : '';
     context.streams.stdout(`${name}${context.terminal.screen ? formatLogLine(text) : text}\n`);
   };
 }

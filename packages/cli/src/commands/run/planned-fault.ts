@@ -7,7 +7,7 @@ import { UsageError } from '../../render/error.js';
 
 export type PlannedFault = {
   /** The arguments for `corral fault`. */
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   /** The delay after the command starts. If undefined, a random time is chosen. */
   readonly atMs: number | undefined;
 };
@@ -42,7 +42,7 @@ export function readPlannedFault(text: string): PlannedFault {
     );
   }
   const atMs = time === undefined ? undefined : parseDuration(time);
-  if (time === undefined || atMs !== undefined) return { words: args, atMs };
+  if (time === undefined || atMs !== undefined) return { args, atMs };
   throw new UsageError(
     `--fault '${text}': @${time} is not a valid time; use a duration such as @250ms or @2s`,
   );
@@ -52,21 +52,21 @@ export function readPlannedFault(text: string): PlannedFault {
  * Sorts the faults by time. A fault without a time gets a random one in the first half of
  * `runDurationMs`, because the next run may be faster.
  */
-export function timed(
+export function scheduleFaults(
   faults: readonly PlannedFault[],
   runDurationMs: number,
   prng: Prng,
 ): readonly Required<PlannedFault>[] {
   return faults
-    .map(({ words: args, atMs = prng.below(Math.max(1, Math.round(runDurationMs / 2))) }) => ({
-      words: args,
+    .map(({ args, atMs = prng.below(Math.max(1, Math.round(runDurationMs / 2))) }) => ({
+      args,
       atMs,
     }))
     .toSorted((a, b) => a.atMs - b.atMs);
 }
 
 /** Formats the `--fault` option that reproduces this fault. */
-export function asOption({ words: args, atMs }: PlannedFault): string {
+export function formatFaultOption({ args, atMs }: PlannedFault): string {
   const duration = atMs === undefined || atMs % 1000 > 0 ? `${atMs}ms` : `${atMs / 1000}s`;
   const time = atMs === undefined ? [] : [`@${duration}`];
   return `--fault ${shellQuote([...args, ...time].join(' '))}`;

@@ -1,30 +1,30 @@
 // Implements `corral run`, which boots a temporary cluster, runs a command while injecting the
 // planned faults, and then removes the cluster.
 import { randomInt } from 'node:crypto';
-import { runHere } from '@corral/cluster';
+import { runWithStdio } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
-import { doneAt, lastIdOf } from '@corral/cluster/words';
+import { eventEndTime, highestEventId } from '@corral/cluster/words';
 import { ClusterError, seededPrng, shellQuote, systemClock } from '@corral/kit';
 import type { Context } from '../../context/context.js';
-import { tell } from '../../context/context.js';
-import { withUsersPath } from '../../context/users-path.js';
-import { protocolOf } from '../../protocols/choose.js';
+import { printErr } from '../../context/context.js';
+import { withUserPath } from '../../context/users-path.js';
+import { loadProtocol } from '../../protocols/choose.js';
 import { UsageError } from '../../render/error.js';
-import { whole } from '../../options/options.js';
+import { readInteger } from '../../options/options.js';
 import {
   bootTemporaryCluster,
   checkBootFlags,
-  optionsOf,
+  formatBootFlags,
   requireProgram,
 } from '../../temporary-cluster/boot.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
-import { environmentIn } from '../../temporary-cluster/environment.js';
-import { asOption, readPlannedFault, timed } from './planned-fault.js';
+import { buildCommandEnv } from '../../temporary-cluster/environment.js';
+import { formatFaultOption, readPlannedFault, scheduleFaults } from './planned-fault.js';
 import type { PlannedFault } from './planned-fault.js';
 import { RecordedOutput } from '../../temporary-cluster/recorded-output.js';
-import { storyOf } from './story.js';
-import type { Surroundings } from '../../temporary-cluster/surroundings.js';
-import type { Run } from './story.js';
+import { renderTimeline } from './story.js';
+import type { RunHarness } from '../../temporary-cluster/surroundings.js';
+import type { RunRecord } from './story.js';
 import { UnreachedWarning, warnOfBypass } from './unreached.js';
 
 export type RunFlags = BootFlags & {
@@ -34,15 +34,15 @@ export type RunFlags = BootFlags & {
 };
 
 /** Runs a `runCli` command line in this process and returns its exit code. */
-export type Corral = (args: readonly string[], context: Context) => Promise<number>;
+export type RunCli = (args: readonly string[], context: Context) => Promise<number>;
 
 type RunSession = {
   readonly cluster: Cluster;
   readonly command: readonly string[];
   readonly flags: RunFlags;
   readonly context: Context;
-  readonly corral: Corral;
-  readonly around: Surroundings;
+  readonly runCli: RunCli;
+  readonly harness: RunHarness;
   readonly warning: UnreachedWarning | undefined;
 };
 
@@ -57,33 +57,33 @@ const outputLinesMax = 2_000;
 const extraRandomRuns = 3;
 
 /** Returns the exit code of the first run that failed, or 0 if all passed. */
-export async function runCommand(
+export async function runWithCluster(
   command: readonly string[],
   flags: RunFlags,
   context: Context,
-  runCli: Corral,
+  runCli: RunCli,
 ): Promise<number> {
   const faults = flags.fault.map(readPlannedFault);
-  const repeat = whole('--repeat', flags.repeat ?? '1');
-  const seed = whole('--seed', flags.seed ?? String(randomInt(1_000_000)));
+  const repeat = readInteger('--repeat', flags.repeat ?? '1');
+  const seed = readInteger('--seed', flags.seed ?? String(randomInt(1_000_000)));
   if (repeat === 0) throw new UsageError('--repeat 0: must be at least 1');
   checkBootFlags(flags);
   requireProgram(command, context);
-  const { ports, surround: createHarness } = await (await protocolOf(flags)).forRun(flags, context);
+  const { ports, createHarness } = await (await loadProtocol(flags)).prepareRun(flags, context);
   const cluster = await bootTemporaryCluster('run', flags, context, ports);
-  let harness: Surroundings | undefined;
+  let harness: RunHarness | undefined;
   try {
     // Validate the faults first, so that the tests do not run for an impossible fault.
-    for (const { words: args } of faults) {
-      const code = await runFaultCommand({ cluster, context, corral: runCli }, args, '--check');
+    for (const { args } of faults) {
+      const code = await runFaultCommand({ cluster, context, runCli }, args, '--check');
       if (code !== 0) return code;
     }
     harness = await createHarness(cluster);
-    const checkUsage = faults.length > 0 ? harness.reach : undefined;
+    const checkUsage = faults.length > 0 ? harness.checkUsage : undefined;
     const warning = checkUsage && new UnreachedWarning(checkUsage, context);
-    const session = { cluster, command, flags, context, corral: runCli, around: harness, warning };
+    const session = { cluster, command, flags, context, runCli, harness, warning };
     const code = await runRepeatedly(session, faults, { repeat, seed }).finally(() =>
-      warning?.conclude(),
+      warning?.finish(),
     );
     const shouldCheckBypass = faults.length > 0 && code !== interruptedExitCode;
     if (shouldCheckBypass && flags.quiet !== true) warnOfBypass(harness, context);
@@ -99,17 +99,17 @@ async function runRepeatedly(
   faults: readonly PlannedFault[],
   { repeat, seed }: { readonly repeat: number; readonly seed: number },
 ): Promise<number> {
-  const { around: harness, flags, context } = session;
+  const { harness, flags, context } = session;
   const prng = seededPrng(seed);
   const hasRandomTimes = faults.some(({ atMs }) => atMs === undefined);
   let durationMs = Infinity;
   if (hasRandomTimes) {
     const baseline = await runOnce(session, []);
-    durationMs = baseline.lengthMs;
+    durationMs = baseline.durationMs;
     if (baseline.code !== 0) return reportFailure(session, baseline, 'without a fault');
     requireReached(harness);
     if (flags.quiet !== true) {
-      tell(
+      printErr(
         context,
         `corral: the baseline run passed in ${formatSeconds(durationMs)}; seed ${seed}\n`,
       );
@@ -120,16 +120,16 @@ async function runRepeatedly(
   let faultFreeRuns = 0;
   while (passed < repeat && !context.signal.aborted) {
     if (passed + faultFreeRuns > 0 || hasRandomTimes) await harness.reset();
-    const run = await runOnce(session, timed(faults, durationMs, prng));
+    const run = await runOnce(session, scheduleFaults(faults, durationMs, prng));
     const runLabel = repeat === 1 ? '' : `in run ${passed + 1} of ${repeat}`;
     if (run.code === interruptedExitCode) return run.code;
     if (run.code !== 0) return reportFailure(session, run, runLabel);
-    if (run.refused !== 0) return run.refused;
+    if (run.faultExitCode !== 0) return run.faultExitCode;
     if (faults.length > 0) requireReached(harness);
-    if (faults.length > 0 && !wasMet(run)) {
+    if (faults.length > 0 && !wasFaultInjected(run)) {
       faultFreeRuns += 1;
       // Lower the estimate, because the first run is the slowest if it compiles the tests.
-      durationMs = Math.min(durationMs, run.lengthMs);
+      durationMs = Math.min(durationMs, run.durationMs);
       if (faultFreeRuns < repeat + (hasRandomTimes ? extraRandomRuns : 0)) continue;
       throw faultTooLateError(session, faults, {
         repeat,
@@ -139,8 +139,8 @@ async function runRepeatedly(
       });
     }
     passed += 1;
-    for (const { words: args } of run.late) {
-      tell(
+    for (const { args } of run.missedFaults) {
+      printErr(
         context,
         `corral: the command exited before this fault was injected: ${args.join(' ')}\n`,
       );
@@ -152,7 +152,7 @@ async function runRepeatedly(
       faultFreeRuns > 0
         ? `; ${faultFreeRuns} more finished before any fault was injected, and did not count`
         : '';
-    tell(context, `corral: passed ${repeat} of ${repeat}${uncountedNote}\n`);
+    printErr(context, `corral: passed ${repeat} of ${repeat}${uncountedNote}\n`);
   }
   return 0;
 }
@@ -161,23 +161,23 @@ async function runRepeatedly(
  * Throws ClusterError if the tests bypassed the cluster, because passing against another server
  * says nothing about faults.
  */
-function requireReached(harness: Surroundings): void {
-  const error = harness.bypassed?.();
+function requireReached(harness: RunHarness): void {
+  const error = harness.bypassError?.();
   if (error !== undefined) throw error;
 }
 
 /** Reports whether a planned fault took effect before the command exited. */
-export function wasMet({
-  from: startWallTime,
-  lengthMs: durationMs,
+export function wasFaultInjected({
+  startWallTime,
+  durationMs,
   events,
   faults,
-  late: missedFaults,
+  missedFaults,
 }: CompletedRun): boolean {
   // Events alone are not enough, because the tests may inject faults of their own.
   if (missedFaults.length === faults.length) return false;
   return events.some(
-    (event) => event.kind === 'fault' && doneAt(event) <= startWallTime + durationMs,
+    (event) => event.kind === 'fault' && eventEndTime(event) <= startWallTime + durationMs,
   );
 }
 
@@ -198,8 +198,8 @@ function faultTooLateError(
       : `. This happened in ${faultFreeRuns} runs; only ${passed} of the ${repeat} requested runs passed with a fault`;
   const hasOnlyRandomTimes = faults.every(({ atMs }) => atMs === undefined);
   const options = [
-    ...optionsOf(flags),
-    ...faults.map(({ words: args }) => asOption({ words: args, atMs: undefined })),
+    ...formatBootFlags(flags),
+    ...faults.map(({ args }) => formatFaultOption({ args, atMs: undefined })),
     ...(hasOnlyRandomTimes ? [`--repeat ${repeat * 10}`] : []),
   ];
   const explanation = hasOnlyRandomTimes
@@ -212,52 +212,52 @@ function faultTooLateError(
   );
 }
 
-type CompletedRun = Run & {
+type CompletedRun = RunRecord & {
   readonly code: number;
-  readonly lengthMs: number;
+  readonly durationMs: number;
   readonly faults: readonly PlannedFault[];
   /** The faults that were not yet due when the command exited. */
-  readonly late: readonly PlannedFault[];
+  readonly missedFaults: readonly PlannedFault[];
   /** The exit code of the first `corral fault` that failed, or 0. */
-  readonly refused: number;
+  readonly faultExitCode: number;
 };
 
 async function runOnce(
   session: RunSession,
   faults: readonly Required<PlannedFault>[],
 ): Promise<CompletedRun> {
-  const { cluster, command, context, around: harness, warning } = session;
-  const lastEventId = lastIdOf((await cluster.events()).events);
+  const { cluster, command, context, harness, warning } = session;
+  const lastEventId = highestEventId((await cluster.events()).events);
   // Many test runners disable colors when their output is piped.
   const colorVariables = context.terminal.colour.stdout ? { FORCE_COLOR: '1' } : {};
-  const baseEnvironment = { ...colorVariables, ...withUsersPath(context.environment) };
-  const environment = await environmentIn(cluster, baseEnvironment, harness);
+  const baseEnvironment = { ...colorVariables, ...withUserPath(context.environment) };
+  const environment = await buildCommandEnv(cluster, baseEnvironment, harness);
   const recorded = new RecordedOutput(context.ends, outputLinesMax);
   const finished = new AbortController();
   const startWallTime = systemClock.wallTime();
   const startedAt = systemClock.now();
-  const running = runHere(command, recorded.ends, {
+  const running = runWithStdio(command, recorded.stdio, {
     cwd: context.folder,
     env: environment,
     where: 'on this machine',
     isAlone: true,
   });
   const injecting = injectOnSchedule(session, faults, finished.signal);
-  const code = await (warning?.during(running) ?? running).finally(() => finished.abort());
+  const code = await (warning?.monitor(running) ?? running).finally(() => finished.abort());
   const durationMs = systemClock.now() - startedAt;
   recorded.finish();
-  const { late: missedFaults, refused: faultExitCode } = await injecting;
+  const { missedFaults, faultExitCode } = await injecting;
   await warning?.check();
   const { events } = await cluster.events(lastEventId);
   return {
-    from: startWallTime,
+    startWallTime,
     events,
     output: recorded.lines,
     code,
-    lengthMs: durationMs,
+    durationMs,
     faults,
-    late: missedFaults,
-    refused: faultExitCode,
+    missedFaults,
+    faultExitCode,
   };
 }
 
@@ -265,24 +265,24 @@ async function injectOnSchedule(
   session: RunSession,
   faults: readonly Required<PlannedFault>[],
   signal: AbortSignal,
-): Promise<Pick<CompletedRun, 'late' | 'refused'>> {
+): Promise<Pick<CompletedRun, 'missedFaults' | 'faultExitCode'>> {
   let faultExitCode = 0;
   const startedAt = systemClock.now();
-  for (const [i, { words: args, atMs = 0 }] of faults.entries()) {
+  for (const [i, { args, atMs = 0 }] of faults.entries()) {
     const isDue = await systemClock.sleep(startedAt + atMs - systemClock.now(), { signal }).then(
       () => true,
       () => false,
     );
-    if (!isDue) return { late: faults.slice(i), refused: faultExitCode };
+    if (!isDue) return { missedFaults: faults.slice(i), faultExitCode };
     const code = await runFaultCommand(session, args);
     faultExitCode ||= code;
   }
-  return { late: [], refused: faultExitCode };
+  return { missedFaults: [], faultExitCode };
 }
 
 /** Runs `corral fault` and returns its exit code. Prints its error if it fails. */
 async function runFaultCommand(
-  { cluster, context, corral: runCli }: Pick<RunSession, 'cluster' | 'context' | 'corral'>,
+  { cluster, context, runCli }: Pick<RunSession, 'cluster' | 'context' | 'runCli'>,
   args: readonly string[],
   ...extraArgs: readonly string[]
 ): Promise<number> {
@@ -291,7 +291,7 @@ async function runFaultCommand(
   const argv = ['fault', ...args, ...extraArgs, '-q', '-n', cluster.name];
   const code = await runCli(argv, { ...context, streams });
   if (code !== 0)
-    tell(context, `corral: cannot inject the fault "${args.join(' ')}": ${errorOutput}`);
+    printErr(context, `corral: cannot inject the fault "${args.join(' ')}": ${errorOutput}`);
   return code;
 }
 
@@ -301,15 +301,15 @@ function reportFailure(
   runLabel: string,
 ): number {
   const reproduceCommand = formatRunCommand(
-    [...optionsOf(flags), ...run.faults.map(asOption)],
+    [...formatBootFlags(flags), ...run.faults.map(formatFaultOption)],
     command,
   );
-  const timing = [runLabel, `after ${formatSeconds(run.lengthMs)}`]
+  const timing = [runLabel, `after ${formatSeconds(run.durationMs)}`]
     .filter((part) => part !== '')
     .join(', ');
-  tell(
+  printErr(
     context,
-    `\ncorral: the command exited with ${run.code} ${timing}\n${storyOf(run)}Reproduce: ${reproduceCommand}\n`,
+    `\ncorral: the command exited with ${run.code} ${timing}\n${renderTimeline(run)}Reproduce: ${reproduceCommand}\n`,
   );
   return run.code;
 }

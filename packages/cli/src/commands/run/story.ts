@@ -1,12 +1,12 @@
 // Renders the timeline of a failed run: the cluster's events, each with the command's output from
 // around that time.
 import type { ClusterEvent } from '@corral/cluster';
-import { doneAt, titleOf } from '@corral/cluster/words';
+import { eventEndTime, formatEventTitle } from '@corral/cluster/words';
 import type { Said } from '@corral/search';
 
-export type Run = {
+export type RunRecord = {
   /** Milliseconds since the epoch. */
-  readonly from: number;
+  readonly startWallTime: number;
   readonly events: readonly ClusterEvent[];
   readonly output: readonly Said[];
 };
@@ -19,23 +19,23 @@ const contextLines = 2;
 const contextMs = 1_000;
 
 /** Marks the command's lines with `|`. Returns an empty string if there are no events. */
-export function storyOf({ from: startWallTime, events, output }: Run): string {
+export function renderTimeline({ startWallTime, events, output }: RunRecord): string {
   const lines = output.toSorted((a, b) => a.at - b.at);
   // A fault that takes a while to inject can affect the command at its start or at its end.
-  const times = events.flatMap((event) => [event.at, doneAt(event)]);
+  const times = events.flatMap((event) => [event.at, eventEndTime(event)]);
   const nearbyLines = new Set(times.flatMap((time) => findLinesNear(time, lines)));
   const entries = [
-    ...events.map((event) => ({ at: event.at, text: titleOf(event), isTold: true })),
+    ...events.map((event) => ({ at: event.at, text: formatEventTitle(event), isShown: true })),
     ...lines.map((line) => ({
       at: line.at,
       text: `| ${line.text}`,
-      isTold: nearbyLines.has(line),
+      isShown: nearbyLines.has(line),
     })),
   ].toSorted((a, b) => a.at - b.at);
   return entries
-    .map(({ at, text, isTold: isShown }, i) => {
+    .map(({ at, text, isShown }, i) => {
       if (!isShown) return '';
-      const gap = entries[i - 1]?.isTold === false ? `${'…'.padStart(9)}\n` : '';
+      const gap = entries[i - 1]?.isShown === false ? `${'…'.padStart(9)}\n` : '';
       return `${gap}${`${((at - startWallTime) / 1000).toFixed(2)} s`.padStart(9)}  ${text}\n`;
     })
     .join('');

@@ -1,9 +1,9 @@
 // Warns, early and again at the end, if the tests never reach the cluster. Faults prove nothing
 // about such tests.
 import { systemClock } from '@corral/kit';
-import { tell } from '../../context/context.js';
+import { printErr } from '../../context/context.js';
 import type { Context } from '../../context/context.js';
-import type { Reach, Surroundings } from '../../temporary-cluster/surroundings.js';
+import type { ClusterUsage, RunHarness } from '../../temporary-cluster/surroundings.js';
 
 /** Warn after this long without a request, because tests that hang would otherwise never get the warning. */
 const earlyWarningMs = 5_000;
@@ -22,30 +22,30 @@ const separateEtcdAdvice = `  The tests started their own etcd, but --fault only
  * Warns if the command sent no request. A failed command may not have started its tests, so this is
  * not an error.
  */
-export function warnOfBypass(harness: Surroundings, context: Context): void {
-  const error = harness.bypassed?.();
+export function warnOfBypass(harness: RunHarness, context: Context): void {
+  const error = harness.bypassError?.();
   if (error === undefined) return;
   const remedies = error.remedies.map((remedy) => `  ${remedy}\n`).join('');
-  tell(
+  printErr(
     context,
     `corral: ${error.message}\nIf the command failed before its tests ran, for example with a compile error, fix that first. Otherwise:\n${remedies}`,
   );
 }
 
 export class UnreachedWarning {
-  readonly #checkUsage: () => Promise<Reach>;
+  readonly #checkUsage: () => Promise<ClusterUsage>;
   readonly #context: Context;
   #isReached = false;
   #hasRun = false;
   #hasWarned = false;
 
-  constructor(checkUsage: () => Promise<Reach>, context: Context) {
+  constructor(checkUsage: () => Promise<ClusterUsage>, context: Context) {
     this.#checkUsage = checkUsage;
     this.#context = context;
   }
 
   /** Waits for one run of the command. During the first run, warns early if no request arrives. */
-  async during<T>(running: Promise<T>): Promise<T> {
+  async monitor<T>(running: Promise<T>): Promise<T> {
     let earlyWarning: Promise<void> | undefined;
     const warnEarly = (): void => {
       earlyWarning = this.#warn(
@@ -60,20 +60,20 @@ export class UnreachedWarning {
   }
 
   /** Call this after each run, because a reset may clear the cluster's record of requests. */
-  async check(): Promise<Reach> {
+  async check(): Promise<ClusterUsage> {
     // Do not warn if the cluster cannot be queried.
     const usage = this.#isReached
       ? 'reached'
       : await this.#checkUsage().catch(() => 'reached' as const);
     if (usage === 'reached' && !this.#isReached && this.#hasWarned) {
-      tell(this.#context, 'corral: requests are now reaching the cluster\n');
+      printErr(this.#context, 'corral: requests are now reaching the cluster\n');
     }
     this.#isReached = usage === 'reached';
     return usage;
   }
 
   /** Call this after the last run. Warns if no request ever reached the cluster. */
-  async conclude(): Promise<void> {
+  async finish(): Promise<void> {
     if (this.#hasRun) await this.#warn('no request reached the cluster');
   }
 
@@ -81,7 +81,7 @@ export class UnreachedWarning {
     const usage = await this.check();
     if (usage === 'reached') return;
     const advice = usage === 'own-etcd' ? separateEtcdAdvice : otherAddressAdvice;
-    tell(this.#context, `corral: ${text}.\n${advice}`);
+    printErr(this.#context, `corral: ${text}.\n${advice}`);
     this.#hasWarned = true;
   }
 }

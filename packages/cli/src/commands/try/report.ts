@@ -12,11 +12,11 @@ import {
 } from '@corral/search';
 import type { Findings, Verdict } from '@corral/search';
 import type { Context } from '../../context/context.js';
-import { show, tell } from '../../context/context.js';
+import { printOut, printErr } from '../../context/context.js';
 import { printObject } from '../../render/objects.js';
-import { optionsOf } from '../../temporary-cluster/boot.js';
-import { acceptedName } from './wishes.js';
-import type { TryFlags, Wishes } from './wishes.js';
+import { formatBootFlags } from '../../temporary-cluster/boot.js';
+import { acceptedFileName } from './wishes.js';
+import type { TryFlags, TryOptions } from './wishes.js';
 
 /**
  * Variables to include in reproduce commands, because they control how tests are built or find
@@ -35,17 +35,17 @@ const reproduceVariables = [
  * Writes the reports and returns their common verdict. With `--accept`, the verdict treats the
  * findings as accepted.
  */
-export async function report(
+export async function reportFindings(
   rawFindings: Findings,
-  { form: format, accepted, junitPath, pagePath: htmlPath }: Wishes,
+  { format, accepted, junitPath, htmlPath }: TryOptions,
   { command, flags, context }: { command: readonly string[]; flags: TryFlags; context: Context },
 ): Promise<Verdict> {
   const findings = flags.accept === true ? withAccepted(rawFindings) : rawFindings;
   if (flags.accept === true)
-    writeAccepted(resolve(context.folder, acceptedName), accepted, findings);
+    writeAccepted(resolve(context.folder, acceptedFileName), accepted, findings);
   const { kill, operator, list } = flags;
   const options = [
-    ...optionsOf(flags),
+    ...formatBootFlags(flags),
     ...Object.entries({ kill, operator, list }).flatMap(([name, value]) =>
       value === undefined ? [] : `--${name} ${shellQuote(value)}`,
     ),
@@ -58,14 +58,14 @@ export async function report(
   if (junitPath !== undefined) writeJunit(junitPath, findings, ...invocation);
   if (htmlPath !== undefined) writeFindingsPage(htmlPath, findings, ...invocation);
   // Print the raw findings, so that the user sees what `--accept` is accepting.
-  if (format === 'table') show(context, renderFindings(rawFindings, ...invocation));
+  if (format === 'table') printOut(context, renderFindings(rawFindings, ...invocation));
   else await printObject(context, format, objectOf(findings, ...invocation));
   const outputFiles = [
-    flags.accept === true ? acceptedName : undefined,
+    flags.accept === true ? acceptedFileName : undefined,
     flags.junit,
     flags.html ?? flags.page,
   ];
   const names = outputFiles.filter((name) => name !== undefined);
-  if (names.length > 0 && flags.quiet !== true) tell(context, `wrote ${names.join(', ')}\n`);
+  if (names.length > 0 && flags.quiet !== true) printErr(context, `wrote ${names.join(', ')}\n`);
   return verdictOf(findings);
 }

@@ -3,14 +3,14 @@
 import { exitCodes } from '@corral/kit';
 import { searchWhole, templateRunner } from '@corral/search';
 import type { Context } from '../../context/context.js';
-import { tell } from '../../context/context.js';
-import { withUsersPath } from '../../context/users-path.js';
-import { protocolOf } from '../../protocols/choose.js';
-import { exitCodeOf } from '../../render/error.js';
+import { printErr } from '../../context/context.js';
+import { withUserPath } from '../../context/users-path.js';
+import { loadProtocol } from '../../protocols/choose.js';
+import { errorExitCode } from '../../render/error.js';
 import { requireProgram } from '../../temporary-cluster/boot.js';
-import type { OpenStage } from '../../temporary-cluster/stage.js';
-import { report } from './report.js';
-import { wishesOf } from './wishes.js';
+import type { TestEnvironment } from '../../temporary-cluster/stage.js';
+import { reportFindings } from './report.js';
+import { readTryOptions } from './wishes.js';
 import type { TryFlags } from './wishes.js';
 
 /** Returns the exit code, which is 9 if there is a finding that has not been accepted. */
@@ -19,28 +19,28 @@ export async function runTry(
   flags: TryFlags,
   context: Context,
 ): Promise<number> {
-  const tryOptions = wishesOf(flags, context);
+  const tryOptions = readTryOptions(flags, context);
   requireProgram(command, context);
   const { kill } = flags;
   const options = { kill, command, context, only: tryOptions.only };
-  const setup = await (await protocolOf(flags)).forSearch(flags, options);
-  const { protocol, openStage: openTestEnvironment, jobsMax = Infinity } = setup;
+  const setup = await (await loadProtocol(flags)).prepareSearch(flags, options);
+  const { protocol, openTestEnvironment, jobsMax = Infinity } = setup;
   const jobs = Math.min(tryOptions.jobs, jobsMax);
-  const testEnvironments: OpenStage[] = [];
-  const open = async (): Promise<OpenStage> => {
+  const testEnvironments: TestEnvironment[] = [];
+  const open = async (): Promise<TestEnvironment> => {
     const testEnvironment = await openTestEnvironment();
     testEnvironments.push(testEnvironment);
     return testEnvironment;
   };
   const log = (text: string): void => {
-    if (flags.quiet !== true) tell(context, text);
+    if (flags.quiet !== true) printErr(context, text);
   };
   try {
     const { signal } = context;
     const suite = {
       command,
       cwd: context.folder,
-      env: withUsersPath(context.environment),
+      env: withUserPath(context.environment),
       runner: flags.list === undefined ? undefined : templateRunner(flags.list),
       test: flags.test,
     };
@@ -54,12 +54,12 @@ export async function runTry(
       signal,
       say: log,
     });
-    const verdict = await report(findings, tryOptions, { command, flags, context });
+    const verdict = await reportFindings(findings, tryOptions, { command, flags, context });
     if (verdict === 'broken') return 9;
     if (context.signal.aborted) return 130;
     const [problem] = findings.problems;
     // The JSON document already includes the problem. Throwing would print a second document.
-    if (problem !== undefined && tryOptions.form !== 'table') return exitCodeOf(problem);
+    if (problem !== undefined && tryOptions.format !== 'table') return errorExitCode(problem);
     if (problem !== undefined) throw problem;
     return verdict === 'untested' ? exitCodes.E_TIMEOUT : 0;
   } finally {

@@ -5,13 +5,13 @@ import { dirname, resolve } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import { readAccepted, readId } from '@corral/search';
 import type { Shard } from '@corral/search';
-import { failureKinds } from '@corral/witness';
-import type { Failure, FailureKind } from '@corral/witness';
+import { requestFaultKinds } from '@corral/witness';
+import type { RequestFault, RequestFaultKind } from '@corral/witness';
 import type { Context } from '../../context/context.js';
-import { outputForm } from '../../options/forms.js';
-import type { ResultForm } from '../../options/forms.js';
-import { duration, whole } from '../../options/options.js';
-import { protocolNameOf } from '../../protocols/choose.js';
+import { readOutputFormat } from '../../options/forms.js';
+import type { ResultFormat } from '../../options/forms.js';
+import { readDuration, readInteger } from '../../options/options.js';
+import { selectProtocolName } from '../../protocols/choose.js';
 import { UsageError } from '../../render/error.js';
 import { checkBootFlags } from '../../temporary-cluster/boot.js';
 import type { SearchFlags } from '../../temporary-cluster/protocol.js';
@@ -36,47 +36,49 @@ export type TryFlags = SearchFlags & {
   readonly page?: string;
 };
 
-export const acceptedName = 'corral-try.json';
+export const acceptedFileName = 'corral-try.json';
 const defaultSearchTimeMs = 300_000;
 
-export type Wishes = {
+export type TryOptions = {
   readonly shard: Shard | undefined;
   readonly isStrict: boolean;
-  readonly form: ResultForm;
+  readonly format: ResultFormat;
   readonly jobs: number;
-  readonly only: readonly Failure[];
+  readonly only: readonly RequestFault[];
   readonly timeMs: number;
   readonly limitMs: number | undefined;
   readonly accepted: ReadonlySet<string>;
   readonly junitPath: string | undefined;
-  readonly pagePath: string | undefined;
+  readonly htmlPath: string | undefined;
 };
 
 /** Validates the flags up front, so that mistakes are reported before a cluster boots. Throws UsageError. */
-export function wishesOf(flags: TryFlags, context: Context): Wishes {
+export function readTryOptions(flags: TryFlags, context: Context): TryOptions {
   checkBootFlags(flags);
   // Use half the CPUs, because each job runs both a cluster and the test command.
   const defaultJobs = Math.max(1, Math.floor(availableParallelism() / 2));
-  const jobs = whole('--jobs', flags.jobs ?? String(defaultJobs));
+  const jobs = readInteger('--jobs', flags.jobs ?? String(defaultJobs));
   if (jobs === 0) throw new UsageError('--jobs 0: must be at least 1');
   if (flags.kill?.trim() === '')
     throw new UsageError('--kill: expected part of the command line of the process to kill');
-  const only = flags.only.map((text) => parseOnlyOption(text, failureKinds[protocolNameOf(flags)]));
+  const only = flags.only.map((text) =>
+    parseOnlyOption(text, requestFaultKinds[selectProtocolName(flags)]),
+  );
   if (flags.kill === undefined && only.some(({ kind }) => kind.startsWith('killed-'))) {
     throw new UsageError(
       'killed-before and killed-after require --kill TEXT, which selects the processes to kill',
     );
   }
   return {
-    form: outputForm(flags),
+    format: readOutputFormat(flags),
     jobs,
     only,
     shard: readShard(flags),
     isStrict: flags.strict === true,
     ...readTimeouts(flags),
-    accepted: readAccepted(resolve(context.folder, acceptedName)),
+    accepted: readAccepted(resolve(context.folder, acceptedFileName)),
     junitPath: prepareReportPath('--junit', flags.junit, context),
-    pagePath:
+    htmlPath:
       flags.html === undefined
         ? prepareReportPath('--page', flags.page, context)
         : prepareReportPath('--html', flags.html, context),
@@ -97,8 +99,8 @@ function readTimeouts(flags: TryFlags): {
   const [defaultTimeMs, defaultRunTimeoutMs] =
     only.length > 0 ? [Infinity, Infinity] : [defaultSearchTimeMs, undefined];
   return {
-    timeMs: time === undefined ? defaultTimeMs : duration('--time', time),
-    limitMs: limit === undefined ? defaultRunTimeoutMs : duration(option, limit),
+    timeMs: time === undefined ? defaultTimeMs : readDuration('--time', time),
+    limitMs: limit === undefined ? defaultRunTimeoutMs : readDuration(option, limit),
   };
 }
 
@@ -123,7 +125,7 @@ function prepareReportPath(
   throw new UsageError(`${option} ${name}: not a regular file`);
 }
 
-function parseOnlyOption(text: string, kinds: readonly FailureKind[]): Failure {
+function parseOnlyOption(text: string, kinds: readonly RequestFaultKind[]): RequestFault {
   const fault = readId(text, kinds);
   if (fault !== undefined) return fault;
   throw new UsageError(

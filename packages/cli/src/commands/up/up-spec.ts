@@ -1,17 +1,17 @@
 // Builds a cluster spec from the flags of `corral up`.
 import {
-  architectures,
-  askedFailover,
-  askedSet,
-  fittingNumbers,
+  presetLayouts,
+  requestedFailover,
+  requestedSettings,
+  constrainNodeCounts,
   presets,
   readCloudConfig,
 } from '@corral/cluster';
 import type { CloudConfigFile, ClusterPlan, ClusterSpec, Role } from '@corral/cluster';
 import { UsageError } from '../../render/error.js';
-import { failoverNamed, readSettings, storeOf } from '../../options/options.js';
+import { readFailover, readSettings, readStore } from '../../options/options.js';
 import { readPorts } from '../../options/ports.js';
-import { offerExample } from '../../options/shipped-examples.js';
+import { rejectUncopiedExample } from '../../options/shipped-examples.js';
 
 export type SpecFlags = {
   readonly central?: string;
@@ -58,8 +58,8 @@ export function readSpec(
   const kind = preset ?? 'plain';
   const { central, workers } =
     existing === undefined
-      ? architectures[kind]
-      : fittingNumbers(kind, {
+      ? presetLayouts[kind]
+      : constrainNodeCounts(kind, {
           central: nodesWithRole('central').length,
           workers: nodesWithRole('worker').length,
         });
@@ -70,10 +70,10 @@ export function readSpec(
     cloudConfigs,
     preset,
     kept: keptRoles,
-    store: storeOf(flags.store) ?? (existing?.etcd === undefined ? undefined : 'etcd'),
+    store: readStore(flags.store) ?? (existing?.etcd === undefined ? undefined : 'etcd'),
     enableV3: flags.enableV3,
-    failover: failoverNamed(flags.failover) ?? (existing && askedFailover(existing)),
-    set: { ...(existing && askedSet(existing)), ...readSettings(flags.set) },
+    failover: readFailover(flags.failover) ?? (existing && requestedFailover(existing)),
+    set: { ...(existing && requestedSettings(existing)), ...readSettings(flags.set) },
     from: flags.from,
     ports: readPorts(flags.port) ?? existing?.ports,
     ignoreUnknown: flags.ignoreUnknown === true,
@@ -89,7 +89,7 @@ function readCloudConfigs(list: readonly string[]): Partial<Record<Role, CloudCo
     if (role !== 'central' && role !== 'worker') {
       throw new UsageError(`--cloud-config ${option}: expected central=FILE or worker=FILE`);
     }
-    offerExample(file);
+    rejectUncopiedExample(file);
     configs[role] = readCloudConfig(file);
   }
   return configs;

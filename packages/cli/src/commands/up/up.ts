@@ -4,38 +4,38 @@ import { ClusterError } from '@corral/kit';
 import type { Hint, Remedy } from '@corral/kit';
 import {
   Cluster,
-  architectures,
+  presetLayouts,
   chooseRuntime,
   describeData,
   describeAlarms,
   enableV3Command,
   nameFlag,
-  notEnding,
+  waitForPendingShutdown,
   recoverClusters,
   servesV3,
-  slowOf,
-  toleranceOf,
-  upCommand,
+  listSlowNodes,
+  describeTolerance,
+  formatUpCommand,
   urlsForClients,
 } from '@corral/cluster';
 import type { ChosenRuntime, ClusterPlan, ClusterSpec, ClusterStatus } from '@corral/cluster';
 import type { Context } from '../../context/context.js';
-import { show, tell } from '../../context/context.js';
-import { newExceptions, proxyIn } from '../../context/proxies.js';
-import { folderBytes } from '../../context/disk.js';
+import { printOut, printErr } from '../../context/context.js';
+import { noProxyChanges, findProxyVariable } from '../../context/proxies.js';
+import { diskUsage } from '../../context/disk.js';
 import { printObject } from '../../render/objects.js';
 import { renderStatus } from '../../render/status.js';
-import { pluralize, size } from '../../render/table.js';
-import { unitProblems } from '../../render/unit-problems.js';
+import { pluralize, formatBytes } from '../../render/table.js';
+import { formatUnitProblems } from '../../render/unit-problems.js';
 import { version } from '../../context/version.js';
-import { bounded } from '../../options/bounded.js';
-import { outputForm } from '../../options/forms.js';
-import type { CommonOptions, ResultForm } from '../../options/forms.js';
-import { clusterName, openCluster, progressOf } from '../../options/options.js';
-import { viewOf } from '../../view/report.js';
-import { leftInside } from '../reset.js';
-import { isMachineWithEngine } from '../etcdctl/etcdctl.js';
-import { askedRuntime } from '../../options/runtime.js';
+import { withTimeout } from '../../options/bounded.js';
+import { readOutputFormat } from '../../options/forms.js';
+import type { CommonOptions, ResultFormat } from '../../options/forms.js';
+import { resolveClusterName, openCluster, createProgress } from '../../options/options.js';
+import { loadStatusView } from '../../view/report.js';
+import { describeExistingState } from '../reset.js';
+import { isSingleDockerNode } from '../etcdctl/etcdctl.js';
+import { readRequestedRuntime } from '../../options/runtime.js';
 import { readSpec } from './up-spec.js';
 import type { SpecFlags } from './up-spec.js';
 
@@ -61,10 +61,10 @@ export async function runUp(
   flags: UpFlags,
   context: Context,
 ): Promise<void> {
-  const format = outputForm(flags);
-  const requestedRuntime = askedRuntime(flags.runtime, context);
-  const name = clusterName(argument, flags, context);
-  await notEnding(context.home, name);
+  const format = readOutputFormat(flags);
+  const requestedRuntime = readRequestedRuntime(flags.runtime, context);
+  const name = resolveClusterName(argument, flags, context);
+  await waitForPendingShutdown(context.home, name);
   if (!Cluster.list(context.home).includes(name)) {
     await recoverClusters(context.home, context.environment);
   }
@@ -80,7 +80,10 @@ export async function runUp(
   );
   if (flags.quiet !== true) {
     const reasonSuffix = reason === '' ? '' : ` (${reason})`;
-    tell(context, `corral ${version()} · runtime: ${runtime}${reasonSuffix} · cluster "${name}"\n`);
+    printErr(
+      context,
+      `corral ${version()} · runtime: ${runtime}${reasonSuffix} · cluster "${name}"\n`,
+    );
   }
   const spec = { ...requestedSpec, runtime };
   if (replaced !== undefined) await Cluster.check(context.home, spec, context.environment);
@@ -103,12 +106,15 @@ export async function runUp(
   const headline = { absent: 'Ready in', stopped: 'Started in', running: 'Unchanged,' }[
     previousState
   ];
-  show(context, `${headline} ${seconds} s. ${describeHealth(status)}\n`);
-  if (previousState !== 'absent') show(context, await leftInside(cluster, status));
+  printOut(context, `${headline} ${seconds} s. ${describeHealth(status)}\n`);
+  if (previousState !== 'absent') printOut(context, await describeExistingState(cluster, status));
   if (flags.quiet !== true) {
-    show(context, [...unitProblems(status), formatHints(cluster, status, context)].join('\n'));
+    printOut(
+      context,
+      [...formatUnitProblems(status), formatHints(cluster, status, context)].join('\n'),
+    );
   }
-  if (flags.verbose === true) show(context, formatDetails(cluster, status, context));
+  if (flags.verbose === true) printOut(context, formatDetails(cluster, status, context));
 }
 
 export async function runStart(
@@ -116,25 +122,28 @@ export async function runStart(
   flags: StartFlags,
   context: Context,
 ): Promise<void> {
-  const format = outputForm(flags);
+  const format = readOutputFormat(flags);
   const cluster = await openCluster(argument, flags, context);
-  const progress = progressOf(flags, context, `corral start ${cluster.name}`);
+  const progress = createProgress(flags, context, `corral start ${cluster.name}`);
   const hint: Hint = `to retry: corral start ${cluster.name}`;
   context.onLeave({ undoing: stoppedAgainMessage, hint });
-  await bounded(
+  await withTimeout(
     {
       context,
       timeout: flags.timeout,
-      what: 'corral start',
-      undoing: stoppedAgainMessage,
+      commandName: 'corral start',
+      cleanupMessage: stoppedAgainMessage,
       cluster: () => cluster,
     },
     (signal) => cluster.start(progress.on, signal),
   ).finally(() => progress.close());
-  const view = await viewOf(cluster, await cluster.status({ asTold: true }));
+  const view = await loadStatusView(cluster, await cluster.status({ asTold: true }));
   if (format !== 'table') return printObject(context, format, view.status);
-  show(context, flags.quiet === true ? `started ${cluster.name}\n` : renderStatus(view, context));
-  if (flags.verbose === true) show(context, formatDetails(cluster, view.status, context));
+  printOut(
+    context,
+    flags.quiet === true ? `started ${cluster.name}\n` : renderStatus(view, context),
+  );
+  if (flags.verbose === true) printOut(context, formatDetails(cluster, view.status, context));
 }
 
 /** Creates or starts the cluster, and undoes the work if it is interrupted or times out. */
@@ -151,15 +160,15 @@ async function boot(
     : isExisting
       ? stoppedAgainMessage
       : `"${name}" is removed, with its ${pluralize(spec.central + spec.workers, 'node')}`;
-  const progress = progressOf(flags, context, `corral up ${name}`);
-  const hint: Hint = `cleanup continues in the background; to check on it: corral ls; to retry: ${upCommand(spec)}`;
+  const progress = createProgress(flags, context, `corral up ${name}`);
+  const hint: Hint = `cleanup continues in the background; to check on it: corral ls; to retry: ${formatUpCommand(spec)}`;
   context.onLeave({ undoing: cleanupMessage, hint });
-  return bounded(
+  return withTimeout(
     {
       context,
       timeout: flags.timeout,
-      what: 'corral up',
-      undoing: cleanupMessage,
+      commandName: 'corral up',
+      cleanupMessage,
       cluster: () => attachIfExists(context.home, name),
     },
     (signal) =>
@@ -181,12 +190,12 @@ async function boot(
  */
 async function selectRuntime(
   { preset = 'plain' }: ClusterSpec,
-  requestedRuntime: ReturnType<typeof askedRuntime>,
+  requestedRuntime: ReturnType<typeof readRequestedRuntime>,
   existing: ClusterPlan | undefined,
   { environment }: Context,
 ): Promise<ChosenRuntime> {
   if (requestedRuntime !== 'auto') return { runtime: requestedRuntime, why: '' };
-  const requiredRuntime = architectures[preset].runtime;
+  const requiredRuntime = presetLayouts[preset].runtime;
   if (requiredRuntime !== undefined)
     return { runtime: requiredRuntime, why: `--preset ${preset} requires containers` };
   return existing === undefined
@@ -199,14 +208,14 @@ async function printDryRun(
   spec: ClusterSpec,
   existing: Cluster | undefined,
   replaced: Cluster | undefined,
-  format: ResultForm,
+  format: ResultFormat,
   context: Context,
 ): Promise<void> {
   const wouldBoot = existing === undefined || replaced !== undefined;
   const { home, environment } = context;
   const warnings = wouldBoot ? await Cluster.check(home, spec, environment) : [];
   if (!wouldBoot) await existing.checkSame(spec);
-  for (const { text } of warnings) tell(context, `  warning  ${text}\n`);
+  for (const { text } of warnings) printErr(context, `  warning  ${text}\n`);
   const isRunning = wouldBoot ? false : await existing.isRunning();
   const action = wouldBoot ? 'boot' : isRunning ? 'leave' : 'start';
   if (format !== 'table') {
@@ -215,9 +224,10 @@ async function printDryRun(
     await printObject(context, format, result);
     return;
   }
-  if (replaced !== undefined) show(context, `would remove ${await describeCluster(replaced)}\n`);
+  if (replaced !== undefined)
+    printOut(context, `would remove ${await describeCluster(replaced)}\n`);
   const nodes = `${pluralize(spec.central, 'central node')} and ${pluralize(spec.workers, 'worker')}`;
-  show(
+  printOut(
     context,
     wouldBoot
       ? `would boot "${spec.name}" with ${nodes}\n`
@@ -241,17 +251,17 @@ async function confirmAndRemove(
     const answer = await prompt(`This removes ${description}. Continue? [y/N] `);
     if (!/^y(es)?$/i.test(answer.trim())) {
       throw new ClusterError('E_FAILED', `not confirmed: "${cluster.name}" was not changed`, {
-        remedies: [upCommand(spec, '--recreate --yes')],
+        remedies: [formatUpCommand(spec, '--recreate --yes')],
       });
     }
   }
   await cluster.down();
-  if (flags.quiet !== true) tell(context, `removed ${description}\n`);
+  if (flags.quiet !== true) printErr(context, `removed ${description}\n`);
 }
 
 async function describeCluster(cluster: Cluster): Promise<string> {
-  const bytes = await folderBytes(cluster.folder);
-  return `"${cluster.name}": ${pluralize(cluster.plan.nodes.length, 'node')} with ${size(bytes)} of data`;
+  const bytes = await diskUsage(cluster.folder);
+  return `"${cluster.name}": ${pluralize(cluster.plan.nodes.length, 'node')} with ${formatBytes(bytes)} of data`;
 }
 
 function attachIfExists(home: string, name: string): Cluster | undefined {
@@ -261,11 +271,11 @@ function attachIfExists(home: string, name: string): Cluster | undefined {
 function describeHealth(status: ClusterStatus): string {
   const alarms = describeAlarms(status);
   if (alarms.length > 0) return `State: ${status.state}; ${alarms.join('; ')}.`;
-  const slow = slowOf(status);
+  const slow = listSlowNodes(status);
   if (slow.length > 0) return `State: ${status.state}; slow to respond: ${slow.join(' ')}.`;
   const failureSuffix = formatFailureCount(status);
   return status.state === 'healthy'
-    ? `Healthy: ${toleranceOf(status)}${failureSuffix}.`
+    ? `Healthy: ${describeTolerance(status)}${failureSuffix}.`
     : `State: ${status.state}${failureSuffix}.`;
 }
 
@@ -308,13 +318,13 @@ function formatHints(cluster: Cluster, status: ClusterStatus, { environment }: C
     .filter((node) => node.role === 'central')
     .map((node) => urlsForClients(node)[0] ?? '')
     .join(',');
-  const exampleCommand: Remedy = isMachineWithEngine(cluster)
+  const exampleCommand: Remedy = isSingleDockerNode(cluster)
     ? `eval "$(corral env${nameOption})" && docker ps`
     : `corral fault kill leader${nameOption}`;
   const dashboardUrl = cluster.pageUrl;
   const { etcd } = cluster.plan;
   const hasV3 = servesV3(cluster.plan);
-  const needsNoProxy = newExceptions(environment, cluster.plan).length > 0;
+  const needsNoProxy = noProxyChanges(environment, cluster.plan).length > 0;
   const writeArgs = hasV3 ? 'put hello world' : 'set /hello world';
   return (
     `  store  ${urls}\n` +
@@ -328,7 +338,7 @@ function formatHints(cluster: Cluster, status: ClusterStatus, { environment }: C
     `  next   corral etcdctl${nameOption} ${writeArgs}     ${exampleCommand}     corral status${nameOption}\n` +
     `  env    eval "$(corral env${nameOption})"  # configures etcdctl and your own clients\n` +
     (needsNoProxy
-      ? `  proxy  ${proxyIn(environment) ?? ''} is set, and no_proxy does not list the nodes; corral env adds them\n`
+      ? `  proxy  ${findProxyVariable(environment) ?? ''} is set, and no_proxy does not list the nodes; corral env adds them\n`
       : '')
   );
 }

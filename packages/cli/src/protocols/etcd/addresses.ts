@@ -1,10 +1,10 @@
 // Determines from `--port` and `--env` the addresses at which the test command expects etcd.
-import { freePort } from '@corral/witness';
+import { findFreePort } from '@corral/witness';
 import type { Environment } from '../../context/proxies.js';
 import {
   fillTemplates,
   lacksPort,
-  needSingleAddress,
+  needsSingleAddress,
   readEnvTemplates,
 } from '../../options/env-templates.js';
 import type { EnvTemplate } from '../../options/env-templates.js';
@@ -29,7 +29,7 @@ export async function chooseAddresses({ port, env }: BootFlags): Promise<Address
       '--env: {host} does not include the port. Set another variable from {port}, or add the port that your tests use, such as --port 2379',
     );
   }
-  const ports = readPorts(port) ?? (needSingleAddress(templates) ? [await freePort()] : []);
+  const ports = readPorts(port) ?? (needsSingleAddress(templates) ? [await findFreePort()] : []);
   return { ports, templates };
 }
 

@@ -2,36 +2,36 @@
 import { requireLocalPorts } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
-import { Witness, freePort } from '@corral/witness';
+import { FaultProxy, findFreePort } from '@corral/witness';
 import type { Context } from '../../context/context.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
-import type { RunSetting } from '../../temporary-cluster/protocol.js';
-import type { Surroundings } from '../../temporary-cluster/surroundings.js';
+import type { RunSetup } from '../../temporary-cluster/protocol.js';
+import type { RunHarness } from '../../temporary-cluster/surroundings.js';
 import { chooseAddresses, withTemplates } from './addresses.js';
 import { LocalPorts, rethrowPortError } from './local-ports.js';
 import { EtcdShim } from './shim/shim.js';
-import { certify } from './tls.js';
+import { issueClusterCertificates } from './tls.js';
 
 /** Validates the addresses before the cluster boots. Throws UsageError, or ClusterError E_PORT_TAKEN. */
-export async function prepareRun(flags: BootFlags, context: Context): Promise<RunSetting> {
+export async function prepareRun(flags: BootFlags, context: Context): Promise<RunSetup> {
   const addresses = await chooseAddresses(flags);
   const { ports } = addresses;
   await requireLocalPorts(ports).catch(rethrowPortError);
   const isTls = flags.tls === true;
   // With TLS, this process listens on the user's ports and forwards to a plaintext port of the cluster.
-  const clusterPorts = isTls && ports.length > 0 ? [await freePort()] : ports;
+  const clusterPorts = isTls && ports.length > 0 ? [await findFreePort()] : ports;
   return {
     ports: clusterPorts.length === 0 ? undefined : clusterPorts,
-    async surround(cluster) {
+    async createHarness(cluster) {
       await cluster.requests.watch();
       const shim = await EtcdShim.open({ cluster, context, templates: addresses.templates });
       const transport = isTls ? await openTlsProxy(cluster, ports) : createDirectHarness(cluster);
       return {
         ...transport,
-        complete: (environment) => shim.onPath(withTemplates(environment, addresses)),
-        async reach() {
+        finalize: (environment) => shim.addToPath(withTemplates(environment, addresses)),
+        async checkUsage() {
           if (await cluster.requests.hasClients()) return 'reached';
-          return shim.started > 0 ? 'own-etcd' : 'unreached';
+          return shim.startedCount > 0 ? 'own-etcd' : 'unreached';
         },
         async reset() {
           await shim.stopServers();
@@ -46,28 +46,25 @@ export async function prepareRun(flags: BootFlags, context: Context): Promise<Ru
   };
 }
 
-function createDirectHarness(cluster: Cluster): Surroundings {
+function createDirectHarness(cluster: Cluster): RunHarness {
   return { variables: {}, reset: () => cluster.reset(), close: () => Promise.resolve() };
 }
 
-async function openTlsProxy(
-  cluster: Cluster,
-  portNumbers: readonly number[],
-): Promise<Surroundings> {
-  const { tls, variables } = certify(cluster.folder);
+async function openTlsProxy(cluster: Cluster, portNumbers: readonly number[]): Promise<RunHarness> {
+  const { tls, variables } = issueClusterCertificates(cluster.folder);
   const members = await cluster.endpoints();
   const forwardingUrls = (cluster.plan.ports ?? []).map((port) => `http://127.0.0.1:${port}`);
-  const faultProxy = await Witness.open({
+  const faultProxy = await FaultProxy.open({
     members: [...members, ...forwardingUrls],
     clock: systemClock,
     tls,
   });
   faultProxy.begin({ isNoted: false });
-  const ports = await LocalPorts.take(portNumbers).catch(async (error: unknown) => {
+  const ports = await LocalPorts.bind(portNumbers).catch(async (error: unknown) => {
     await faultProxy.close();
     throw error;
   });
-  ports.leadTo(faultProxy, forwardingUrls);
+  ports.forwardTo(faultProxy, forwardingUrls);
   return {
     variables,
     urls: faultProxy.urls.slice(0, members.length),

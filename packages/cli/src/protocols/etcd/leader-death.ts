@@ -1,22 +1,22 @@
 // Kills the leader during a test run, and restores it before the next run.
 import { killAsLeader } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
-import type { FaithfulProxy } from '@corral/witness';
+import type { PassThroughProxy } from '@corral/witness';
 
 const electionTimeoutMs = 30_000;
 const recoveryTimeoutMs = 60_000;
 /** With fewer members, the survivors have no quorum to elect a new leader. */
-export const membersToLoseOne = 3;
+export const failoverMembersMin = 3;
 
-export class LeaderDeath {
+export class LeaderKiller {
   readonly #cluster: Cluster;
   readonly #members: readonly string[];
   /** Forwards to the last member, which is never killed. */
-  readonly #directProxy: FaithfulProxy;
+  readonly #directProxy: PassThroughProxy;
   #killing: Promise<string> | undefined;
   #election: Promise<unknown> = Promise.resolve();
 
-  constructor(cluster: Cluster, members: readonly string[], directProxy: FaithfulProxy) {
+  constructor(cluster: Cluster, members: readonly string[], directProxy: PassThroughProxy) {
     this.#cluster = cluster;
     this.#members = members;
     this.#directProxy = directProxy;
@@ -38,7 +38,7 @@ export class LeaderDeath {
   };
 
   /** Restarts the killed member and waits until the cluster is healthy. Returns false if no kill was attempted. */
-  async undo(): Promise<boolean> {
+  async restore(): Promise<boolean> {
     if (this.#killing === undefined) return false;
     // If the kill failed, the reason is already recorded with the request.
     await this.#killing.catch(() => undefined);

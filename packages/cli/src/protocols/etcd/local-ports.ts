@@ -1,8 +1,8 @@
 // Holds localhost ports in this process and forwards them through the fault proxy to a live member.
-import { localPortError, takeLocalPort } from '@corral/cluster';
+import { localPortError, bindLocalPort } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
 import type { Listener } from '@corral/kit';
-import type { Witness } from '@corral/witness';
+import type { FaultProxy } from '@corral/witness';
 
 /**
  * Replaces the default remedy, which also explains how to move a stopped cluster. `run` and `try`
@@ -25,7 +25,7 @@ export class LocalPorts {
   #isClosed = false;
 
   /** Binds all of the ports or none. Throws ClusterError E_PORT_TAKEN. */
-  static async take(portNumbers: readonly number[]): Promise<LocalPorts> {
+  static async bind(portNumbers: readonly number[]): Promise<LocalPorts> {
     const ports = new LocalPorts();
     try {
       for (const port of portNumbers) await ports.#add(port);
@@ -37,7 +37,7 @@ export class LocalPorts {
   }
 
   /** Forwards all ports through the fault proxy, including ports that are added later. */
-  leadTo(faultProxy: Witness, members?: readonly string[]): void {
+  forwardTo(faultProxy: FaultProxy, members?: readonly string[]): void {
     this.#serve = (listener) => faultProxy.serve(listener, members);
     this.#listeners.forEach(this.#serve);
   }
@@ -61,7 +61,7 @@ export class LocalPorts {
   isFree(port: number): Promise<boolean> {
     const probed = this.#queue
       .then(async () => {
-        if (!this.#listeners.has(port)) (await takeLocalPort(port)).close();
+        if (!this.#listeners.has(port)) (await bindLocalPort(port)).close();
       })
       .then(
         () => true,
@@ -74,7 +74,7 @@ export class LocalPorts {
   /** Releases the port, unless a client has connected to it. Returns false in that case. */
   releaseIfUnused(port: number): boolean {
     if (this.#listeners.get(port)?.isUsed === true) return false;
-    this.yield(port);
+    this.suspend(port);
     this.#suspended.delete(port);
     return true;
   }
@@ -83,7 +83,7 @@ export class LocalPorts {
    * Releases the port until `reopen`. The listener is closed permanently, because the end of an
    * outage would otherwise bind the port again.
    */
-  yield(port: number): void {
+  suspend(port: number): void {
     this.#listeners.get(port)?.close();
     if (this.#listeners.delete(port)) this.#suspended.add(port);
   }
@@ -109,7 +109,7 @@ export class LocalPorts {
 
   async #add(port: number): Promise<void> {
     if (this.#listeners.has(port)) return;
-    const listener = await takeLocalPort(port).catch(rethrowPortError);
+    const listener = await bindLocalPort(port).catch(rethrowPortError);
     this.#listeners.set(port, listener);
     if (this.#isClosed) listener.close();
     else this.#serve?.(listener);

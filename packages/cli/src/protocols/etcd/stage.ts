@@ -1,20 +1,20 @@
 // The test environment for etcd clients: a cluster behind a fault proxy, on which the test command
 // runs repeatedly, each time with a clean store.
-import { emptyStore } from '@corral/cluster';
+import { clearStore } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import type { Attempt, RunOptions, UsualPort } from '@corral/search';
-import { FaithfulProxy, Witness } from '@corral/witness';
+import { PassThroughProxy, FaultProxy } from '@corral/witness';
 import { hasAddress } from '../../options/env-templates.js';
-import { membersOf } from '../../temporary-cluster/boot.js';
+import { directMemberUrls } from '../../temporary-cluster/boot.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 import { runUnderTest } from '../../temporary-cluster/stage.js';
-import type { OpenStage, StageOptions } from '../../temporary-cluster/stage.js';
+import type { TestEnvironment, TestEnvironmentOptions } from '../../temporary-cluster/stage.js';
 import { chooseAddresses, withTemplates } from './addresses.js';
 import type { Addresses } from './addresses.js';
-import { certify } from './tls.js';
-import type { Certified } from './tls.js';
-import { LeaderDeath } from './leader-death.js';
+import { issueClusterCertificates } from './tls.js';
+import type { ClusterCertificates } from './tls.js';
+import { LeaderKiller } from './leader-death.js';
 import { LocalPorts } from './local-ports.js';
 import { EtcdShim } from './shim/shim.js';
 
@@ -23,22 +23,22 @@ const etcdPort = 2379;
 
 type Resources = {
   readonly cluster: Cluster;
-  readonly witness: Witness;
-  readonly side: FaithfulProxy;
+  readonly faultProxy: FaultProxy;
+  readonly directProxy: PassThroughProxy;
   readonly shim: EtcdShim;
-  readonly death: LeaderDeath;
-  readonly certified: Certified | undefined;
+  readonly leaderKiller: LeaderKiller;
+  readonly certificates: ClusterCertificates | undefined;
   readonly members: readonly string[];
   readonly endpoints: readonly string[];
   /** The member IDs right after the boot, for detecting membership changes. */
-  readonly ids: string | undefined;
+  readonly memberIds: string | undefined;
 };
 
-type EtcdTestEnvironmentOptions = StageOptions & {
+type EtcdTestEnvironmentOptions = TestEnvironmentOptions & {
   readonly flags: BootFlags;
 };
 
-export class EtcdStage implements OpenStage {
+export class EtcdTestEnvironment implements TestEnvironment {
   readonly usualPort: UsualPort;
   readonly #options: EtcdTestEnvironmentOptions;
   readonly #addresses: Addresses;
@@ -69,11 +69,11 @@ export class EtcdStage implements OpenStage {
     };
   }
 
-  static async open(options: EtcdTestEnvironmentOptions): Promise<EtcdStage> {
+  static async open(options: EtcdTestEnvironmentOptions): Promise<EtcdTestEnvironment> {
     const addresses = await chooseAddresses(options.flags);
-    const ports = await LocalPorts.take(addresses.ports);
+    const ports = await LocalPorts.bind(addresses.ports);
     try {
-      return new EtcdStage(
+      return new EtcdTestEnvironment(
         options,
         addresses,
         ports,
@@ -90,22 +90,15 @@ export class EtcdStage implements OpenStage {
     this.#isPreparing = true;
     await this.#reset();
     await this.#ports.reopen();
-    const {
-      cluster,
-      witness: faultProxy,
-      side: directProxy,
-      shim,
-      certified: certificates,
-      endpoints,
-    } = this.#resources;
+    const { cluster, faultProxy, directProxy, shim, certificates, endpoints } = this.#resources;
     const clients = { kill: this.#options.kill };
     const result = await runUnderTest(this.#options, options, {
       cluster,
       urls: faultProxy.urls,
       endpoints,
       variables: { ...certificates?.variables, CORRAL_DIRECT_ENDPOINTS: directProxy.url },
-      complete: (environment) => shim.onPath(withTemplates(environment, this.#addresses)),
-      begin: () => {
+      finalize: (environment) => shim.addToPath(withTemplates(environment, this.#addresses)),
+      onStart: () => {
         faultProxy.begin({
           clients,
           ...(fault && { failure: fault }),
@@ -115,7 +108,7 @@ export class EtcdStage implements OpenStage {
         this.#isPreparing = false;
       },
     });
-    const hasOwnServer = shim.started > 0;
+    const hasOwnServer = shim.startedCount > 0;
     await shim.stopServers();
     await faultProxy.end();
     const { outage, seen: requests } = faultProxy;
@@ -132,22 +125,16 @@ export class EtcdStage implements OpenStage {
 
   requestsSoFar(): number {
     if (this.#isPreparing) return 0;
-    const { witness: faultProxy, side: directProxy, shim } = this.#resources;
+    const { faultProxy, directProxy, shim } = this.#resources;
     // A test suite that started its own etcd counts as having reached a store, even before it sends
     // a request.
-    return Math.max(faultProxy.connections, shim.proxied) + directProxy.connections;
+    return Math.max(faultProxy.connections, shim.proxiedCount) + directProxy.connections;
   }
 
   /** Restores the state right after the boot, except for the hidden keys and the users of the v2 API. */
   async #reset(): Promise<void> {
-    const {
-      cluster,
-      witness: faultProxy,
-      death: leaderKiller,
-      members,
-      ids: memberIds,
-    } = this.#resources;
-    const wasLeaderKilled = await leaderKiller.undo();
+    const { cluster, faultProxy, leaderKiller, members, memberIds } = this.#resources;
+    const wasLeaderKilled = await leaderKiller.restore();
     const hasFaults = this.#isUsed && (await cluster.faults()).length > 0;
     if (hasFaults) {
       await cluster.heal();
@@ -162,7 +149,7 @@ export class EtcdStage implements OpenStage {
       await faultProxy.ready();
       return;
     }
-    const isEmpty = await emptyStore(members).then(
+    const isEmpty = await clearStore(members).then(
       async () => (await fetchMemberIds(members)) === memberIds,
       () => false,
     );
@@ -181,7 +168,7 @@ export class EtcdStage implements OpenStage {
   async #closeResources(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    const { cluster, witness: faultProxy, side: directProxy, shim } = this.#resources;
+    const { cluster, faultProxy, directProxy, shim } = this.#resources;
     await shim.close();
     await Promise.all([faultProxy.close(), directProxy.close()]);
     await cluster.down();
@@ -195,37 +182,40 @@ async function createResources(
   ports: LocalPorts,
 ): Promise<Resources> {
   const cluster = await boot();
-  let directProxy: FaithfulProxy | undefined;
-  let faultProxy: Witness | undefined;
+  let directProxy: PassThroughProxy | undefined;
+  let faultProxy: FaultProxy | undefined;
   try {
-    const [members, endpoints] = await Promise.all([membersOf(cluster), cluster.endpoints()]);
-    const certificates = flags.tls === true ? certify(cluster.folder) : undefined;
+    const [members, endpoints] = await Promise.all([
+      directMemberUrls(cluster),
+      cluster.endpoints(),
+    ]);
+    const certificates = flags.tls === true ? issueClusterCertificates(cluster.folder) : undefined;
     const proxyOptions = { clock: systemClock, tls: certificates?.tls };
-    directProxy = await FaithfulProxy.open({ ...proxyOptions, member: members.at(-1) ?? '' });
-    const leaderKiller = new LeaderDeath(cluster, members, directProxy);
-    faultProxy = await Witness.open({ ...proxyOptions, members, killLeader: leaderKiller.kill });
-    ports.leadTo(faultProxy);
+    directProxy = await PassThroughProxy.open({ ...proxyOptions, member: members.at(-1) ?? '' });
+    const leaderKiller = new LeaderKiller(cluster, members, directProxy);
+    faultProxy = await FaultProxy.open({ ...proxyOptions, members, killLeader: leaderKiller.kill });
+    ports.forwardTo(faultProxy);
     const memberIds = await fetchMemberIds(members);
     const releasePort = (port: number): void => {
       // A port that the user passed with `--port` keeps forwarding to the cluster.
-      if (!addresses.ports.includes(port)) ports.yield(port);
+      if (!addresses.ports.includes(port)) ports.suspend(port);
     };
     const shim = await EtcdShim.open({
       cluster,
       context,
       templates: addresses.templates,
-      proxy: { witness: faultProxy, yieldPort: releasePort },
+      proxy: { faultProxy, releasePort },
     });
     return {
       cluster,
-      witness: faultProxy,
-      side: directProxy,
+      faultProxy,
+      directProxy,
       shim,
-      death: leaderKiller,
-      certified: certificates,
+      leaderKiller,
+      certificates,
       members,
       endpoints,
-      ids: memberIds,
+      memberIds,
     };
   } catch (error) {
     await Promise.all([faultProxy?.close(), directProxy?.close()]);

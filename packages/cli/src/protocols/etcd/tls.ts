@@ -2,15 +2,15 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { issueCertificates, systemClock, withMarkerVariables } from '@corral/kit';
-import type { Tls } from '@corral/witness';
+import type { ProxyTlsOptions } from '@corral/witness';
 
-export type Certified = {
-  readonly tls: Tls;
+export type ClusterCertificates = {
+  readonly tls: ProxyTlsOptions;
   /** Environment variables that point etcd clients to the CA and to a client certificate. */
   readonly variables: Readonly<Record<string, string>>;
 };
 
-export function certify(clusterDir: string): Certified {
+export function issueClusterCertificates(clusterDir: string): ClusterCertificates {
   const { authority, server, issueClient } = issueCertificates({
     authorityName: 'corral',
     hosts: ['127.0.0.1', 'localhost', '::1'],

@@ -1,18 +1,18 @@
 // Sets up `corral run --kubernetes`: a control plane and the `fail-next` API.
-import { nextRequestsAt } from '@corral/cluster';
+import { createRequestFaultClient } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
-import { startFailNextFront } from '@corral/dashboard/fail-next';
+import { startFailNextServer } from '@corral/dashboard/fail-next';
 import { ClusterError } from '@corral/kit';
-import type { Programs } from '@corral/kubernetes';
-import { failureKinds } from '@corral/witness';
-import { bypass } from '@corral/witness/kubernetes';
+import type { KubernetesBinaries } from '@corral/kubernetes';
+import { requestFaultKinds } from '@corral/witness';
+import { bypassHelp } from '@corral/witness/kubernetes';
 import type { Context } from '../../context/context.js';
-import type { Surroundings } from '../../temporary-cluster/surroundings.js';
+import type { RunHarness } from '../../temporary-cluster/surroundings.js';
 import { startTestbed } from './testbed.js';
 
 const recoveryTimeoutMs = 60_000;
 /** The `killed-*` faults are excluded, because only `corral try` knows which processes it may kill. */
-const faultKinds = failureKinds.kubernetes.filter((kind) => !kind.startsWith('killed-'));
+const faultKinds = requestFaultKinds.kubernetes.filter((kind) => !kind.startsWith('killed-'));
 const noLongerReachedMessage =
   "this run sent no requests to Corral's API server, although earlier runs did, so no fault could affect it. The tests may have been skipped.";
 const testCacheRemedies = [
@@ -20,18 +20,18 @@ const testCacheRemedies = [
   'run go test with -count=1, or it prints cached results',
 ] as const;
 
-export async function surroundWithKubernetes(
+export async function createKubernetesHarness(
   cluster: Cluster,
-  programs: Programs,
+  programs: KubernetesBinaries,
   context: Context,
-): Promise<Surroundings> {
+): Promise<RunHarness> {
   const testbed = await startTestbed(cluster, programs, context);
-  const requests = nextRequestsAt(testbed.witness);
+  const requests = createRequestFaultClient(testbed.witness);
   const { pageUrl: dashboardUrl } = cluster;
   const failNextServer = await (
     dashboardUrl === undefined
       ? undefined
-      : startFailNextFront({ page: dashboardUrl, requests, kinds: faultKinds })
+      : startFailNextServer({ page: dashboardUrl, requests, kinds: faultKinds })
   )?.catch(async (error: unknown) => {
     await testbed[Symbol.asyncDispose]();
     throw error;
@@ -42,14 +42,14 @@ export async function surroundWithKubernetes(
       ...testbed.variables,
       ...(failNextServer && { CORRAL_API_URL: `${failNextServer.url}api/v1` }),
     },
-    bypassed() {
+    bypassError() {
       if (testbed.witness.isReached) return undefined;
       if (wasReached)
         return new ClusterError('E_FAILED', noLongerReachedMessage, {
           remedies: testCacheRemedies,
         });
-      const message = `no request reached Corral's API server, so no fault can affect the tests. ${bypass.said}`;
-      return new ClusterError('E_FAILED', message, { remedies: bypass.remedies });
+      const message = `no request reached Corral's API server, so no fault can affect the tests. ${bypassHelp.said}`;
+      return new ClusterError('E_FAILED', message, { remedies: bypassHelp.remedies });
     },
     async reset() {
       wasReached ||= testbed.witness.isReached;

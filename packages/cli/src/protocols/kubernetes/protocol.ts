@@ -1,18 +1,18 @@
 // Implements the Kubernetes protocol for `corral run` and `corral try`.
 import { bootTemporaryCluster } from '../../temporary-cluster/boot.js';
 import type { CommandProtocol } from '../../temporary-cluster/protocol.js';
-import { programsFor } from './testbed.js';
+import { findControlPlanePrograms } from './testbed.js';
 
 export const kubernetes: CommandProtocol = {
-  async forRun(flags, context) {
-    const programs = programsFor(flags, context);
-    const { surroundWithKubernetes } = await import('./around-run.js');
-    return { surround: (cluster) => surroundWithKubernetes(cluster, programs, context) };
+  async prepareRun(flags, context) {
+    const programs = findControlPlanePrograms(flags, context);
+    const { createKubernetesHarness } = await import('./around-run.js');
+    return { createHarness: (cluster) => createKubernetesHarness(cluster, programs, context) };
   },
 
-  async forSearch(flags, options) {
-    const programs = programsFor(flags, options.context);
-    const [{ kubernetesProtocol }, { KubernetesStage }] = await Promise.all([
+  async prepareSearch(flags, options) {
+    const programs = findControlPlanePrograms(flags, options.context);
+    const [{ kubernetesProtocol }, { KubernetesTestEnvironment }] = await Promise.all([
       import('@corral/search/kubernetes'),
       import('./stage.js'),
     ]);
@@ -20,7 +20,7 @@ export const kubernetes: CommandProtocol = {
     const boot = () => bootTemporaryCluster('try', { central: '1', ...flags }, options.context);
     return {
       protocol: kubernetesProtocol({ operator: flags.operator }),
-      openStage: () => KubernetesStage.open({ ...options, boot }, programs),
+      openTestEnvironment: () => KubernetesTestEnvironment.open({ ...options, boot }, programs),
     };
   },
 };

@@ -1,29 +1,32 @@
 // The test environment for Kubernetes clients: an API server behind a fault proxy, on which an
 // operator's tests run repeatedly, each time without leftover objects.
 import type { Cluster } from '@corral/cluster';
-import type { Programs, Testbed } from '@corral/kubernetes';
+import type { KubernetesBinaries, Testbed } from '@corral/kubernetes';
 import type { Attempt, RunOptions } from '@corral/search';
-import { membersOf } from '../../temporary-cluster/boot.js';
+import { directMemberUrls } from '../../temporary-cluster/boot.js';
 import { runUnderTest } from '../../temporary-cluster/stage.js';
-import type { OpenStage, StageOptions } from '../../temporary-cluster/stage.js';
+import type { TestEnvironment, TestEnvironmentOptions } from '../../temporary-cluster/stage.js';
 import { startTestbed } from './testbed.js';
 
-export class KubernetesStage implements OpenStage {
-  readonly #options: StageOptions;
+export class KubernetesTestEnvironment implements TestEnvironment {
+  readonly #options: TestEnvironmentOptions;
   readonly #cluster: Cluster;
   readonly #testbed: Testbed;
   #isUsed = false;
 
-  private constructor(options: StageOptions, cluster: Cluster, testbed: Testbed) {
+  private constructor(options: TestEnvironmentOptions, cluster: Cluster, testbed: Testbed) {
     this.#options = options;
     this.#cluster = cluster;
     this.#testbed = testbed;
   }
 
-  static async open(options: StageOptions, programs: Programs): Promise<KubernetesStage> {
+  static async open(
+    options: TestEnvironmentOptions,
+    programs: KubernetesBinaries,
+  ): Promise<KubernetesTestEnvironment> {
     const cluster = await options.boot();
     try {
-      return new KubernetesStage(
+      return new KubernetesTestEnvironment(
         options,
         cluster,
         await startTestbed(cluster, programs, options.context, { isForSearch: true }),
@@ -47,11 +50,11 @@ export class KubernetesStage implements OpenStage {
     const clients = { kill: this.#options.kill, isNamed: true };
     // Test code that requests a fault does nothing if `CORRAL_DIRECT_ENDPOINTS` differs from
     // `ETCD_ENDPOINTS`.
-    const [member] = await membersOf(this.#cluster);
+    const [member] = await directMemberUrls(this.#cluster);
     const result = await runUnderTest(this.#options, runOptions, {
       cluster: this.#cluster,
       variables: { ...variables, CORRAL_DIRECT_ENDPOINTS: member },
-      begin: () =>
+      onStart: () =>
         faultProxy.begin({
           clients,
           spares,

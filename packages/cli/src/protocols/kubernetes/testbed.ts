@@ -3,19 +3,22 @@
 import { join } from 'node:path';
 import { findInstallation } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
-import { Testbed, findPrograms } from '@corral/kubernetes';
-import type { Programs } from '@corral/kubernetes';
+import { Testbed, findBinaries } from '@corral/kubernetes';
+import type { KubernetesBinaries } from '@corral/kubernetes';
 import type { Context } from '../../context/context.js';
-import { withUsersPath } from '../../context/users-path.js';
-import { membersOf } from '../../temporary-cluster/boot.js';
+import { withUserPath } from '../../context/users-path.js';
+import { directMemberUrls } from '../../temporary-cluster/boot.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 
 /**
  * Call this before the boot, so that missing binaries are reported without delay. Throws
  * ClusterError E_PROGRAM_MISSING.
  */
-export function programsFor({ controllers }: BootFlags, { environment }: Context): Programs {
-  return findPrograms(withUsersPath(environment), { hasControllers: controllers === true });
+export function findControlPlanePrograms(
+  { controllers }: BootFlags,
+  { environment }: Context,
+): KubernetesBinaries {
+  return findBinaries(withUserPath(environment), { hasControllers: controllers === true });
 }
 
 /**
@@ -24,7 +27,7 @@ export function programsFor({ controllers }: BootFlags, { environment }: Context
  */
 export async function startTestbed(
   cluster: Cluster,
-  programs: Programs,
+  programs: KubernetesBinaries,
   { signal }: Context,
   { isForSearch = false } = {},
 ): Promise<Testbed> {
@@ -32,7 +35,7 @@ export async function startTestbed(
     programs,
     files: findInstallation(),
     etcdServers: await cluster.endpoints(),
-    members: await membersOf(cluster),
+    members: await directMemberUrls(cluster),
     folder: join(cluster.folder, 'kubernetes'),
     isForSearch,
     signal,

@@ -4,7 +4,11 @@ import { join } from 'node:path';
 import { ClusterError, shellQuote } from '@corral/kit';
 import { findInstallation } from '../../model/programs/installation.js';
 import type { Installation } from '../../model/programs/installation.js';
-import { codeOfStore, sourceSinceBuild, treeOf } from '../../model/programs/store-code.js';
+import {
+  hashStoreCode,
+  findChangedSource,
+  workingTreeOf,
+} from '../../model/programs/store-code.js';
 import { nameFlag } from '../../model/status/missing.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import { buildComponent } from '../dev/build.js';
@@ -16,10 +20,10 @@ const storeComponent = findComponent('kv-raft');
  * Throws ClusterError E_INSTALLATION if a source file has changed since the last build. Call it
  * before booting a cluster for a check.
  */
-export function requireNewBuild(installation: Installation = findInstallation()): void {
-  const changedSource = sourceSinceBuild(installation);
+export function requireFreshBuild(installation: Installation = findInstallation()): void {
+  const changedSource = findChangedSource(installation);
   if (changedSource === undefined) return;
-  const tree = treeOf(installation) ?? '.';
+  const tree = workingTreeOf(installation) ?? '.';
   throw new ClusterError(
     'E_INSTALLATION',
     `nodes would run older code than the sources: ${changedSource} has changed since the last build`,
@@ -32,7 +36,7 @@ export function requireNewBuild(installation: Installation = findInstallation())
  * node reports its code. Throws ClusterError E_INSTALLATION if a member runs code that is older
  * than the sources of this working tree.
  */
-export async function judgedCode(
+export async function identifyCodeUnderTest(
   { name, nodes, etcd }: Pick<ClusterStatus, 'name' | 'nodes' | 'etcd'>,
   installation: Installation = findInstallation(),
   getImageHash: () => Promise<string> = currentNodeImageHash,
@@ -43,21 +47,21 @@ export async function judgedCode(
     const hash = devHash ?? code;
     if (state !== 'running' || hash === undefined) return [];
     const runsImageCode = devHash === undefined && typeof container === 'string';
-    return [{ node, code: hash, isDeveloped: devHash !== undefined, isOfImage: runsImageCode }];
+    return [{ node, code: hash, runsDevCode: devHash !== undefined, runsImageCode }];
   });
-  const tree = treeOf(installation);
+  const tree = workingTreeOf(installation);
   if (tree !== undefined) {
-    const changedSource = sourceSinceBuild(installation);
+    const changedSource = findChangedSource(installation);
     const freshHashes = listInstallations(tree, installation)
-      .filter((build) => sourceSinceBuild(build) === undefined)
-      .map(codeOfStore);
+      .filter((build) => findChangedSource(build) === undefined)
+      .map(hashStoreCode);
     const hasImage =
-      changedSource === undefined && members.some(({ isOfImage: runsImageCode }) => runsImageCode);
+      changedSource === undefined && members.some(({ runsImageCode }) => runsImageCode);
     if (hasImage) freshHashes.push(await getImageHash());
-    const sourcesHash = members.some(({ isDeveloped: runsDevCode }) => runsDevCode)
+    const sourcesHash = members.some(({ runsDevCode }) => runsDevCode)
       ? (await buildComponent(storeComponent, tree)).hash
       : undefined;
-    const staleMembers = members.filter(({ code, isDeveloped: runsDevCode }) =>
+    const staleMembers = members.filter(({ code, runsDevCode }) =>
       runsDevCode ? code !== sourcesHash : !freshHashes.includes(code),
     );
     const reason =

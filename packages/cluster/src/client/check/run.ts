@@ -2,15 +2,25 @@
 // explanation that `corral status` would give.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { faultsOn, runCheck as runOn, checkNumbers, linkKinds } from '@corral/trials/check';
-import type { CheckOptions, CheckRun, StrikeKind } from '@corral/trials/check';
+import {
+  createNemesisPlan,
+  runCheck as runOn,
+  validateCheckOptions,
+  checkLinkFaultKinds,
+} from '@corral/trials/check';
+import type { CheckOptions, CheckRun, CheckFaultKind } from '@corral/trials/check';
 import { isLinkKind, linkFaults } from '@corral/trials/faults';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { Cluster } from '../cluster.js';
 import { requireApi } from '../../model/ask-stores/require-api.js';
 import { describeAlarms } from '../../model/status/alarms.js';
-import { addNodes, bringBack, explainAbsent, nameFlag } from '../../model/status/missing.js';
+import {
+  addNodesCommand,
+  recoveryRemedies,
+  explainAbsent,
+  nameFlag,
+} from '../../model/status/missing.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
@@ -26,7 +36,7 @@ export async function runCheck(
 ): Promise<CheckRun> {
   const faultyNodesMax = await preflight(cluster, options);
   onStart?.();
-  return runOn(cluster, options, faultsOn(cluster, options, faultyNodesMax));
+  return runOn(cluster, options, createNemesisPlan(cluster, options, faultyNodesMax));
 }
 
 /** The probe fault heals automatically after this time, in case this process dies before healing it. */
@@ -37,7 +47,7 @@ const probeFaultMs = 10_000;
  * Returns how many central nodes may be faulty at the same time. Throws ClusterError.
  */
 async function preflight(cluster: Cluster, options: CheckOptions): Promise<number> {
-  checkNumbers(options);
+  validateCheckOptions(options);
   const status = await waitForResponsiveMembers(cluster);
   await checkHealth(cluster, status);
   const url = status.nodes.find(({ role }) => role === 'central')?.clientUrls[0];
@@ -62,7 +72,7 @@ async function waitForResponsiveMembers(cluster: Cluster): Promise<ClusterStatus
 
 /** Rejects options that would not work on a new cluster with `central` central nodes. Throws ClusterError. */
 export function checkBeforeBoot(options: Omit<CheckOptions, 'workload'>, central: number): void {
-  checkNumbers(options);
+  validateCheckOptions(options);
   checkSize(options, { central, tolerates: Math.floor((central - 1) / 2), name: undefined });
 }
 
@@ -81,7 +91,7 @@ function checkSize(
     name === undefined
       ? ['use three central nodes: --central 3']
       : [
-          addNodes('central', 3 - central, name),
+          addNodesCommand('central', 3 - central, name),
           'run the check on a temporary three-node cluster: --fresh',
         ];
   if (loseQuorum !== true && tolerates === 0 && faults.some(takesNodeOut)) {
@@ -93,7 +103,7 @@ function checkSize(
       },
     );
   }
-  const linkKind = faults.find((kind) => linkKinds.includes(kind));
+  const linkKind = faults.find((kind) => checkLinkFaultKinds.includes(kind));
   if (central > 1 || linkKind === undefined) return;
   throw new ClusterError(
     'E_CONFIG',
@@ -102,7 +112,7 @@ function checkSize(
   );
 }
 
-function takesNodeOut(kind: StrikeKind): boolean {
+function takesNodeOut(kind: CheckFaultKind): boolean {
   return !isLinkKind(kind) || linkFaults[kind].blocks === true;
 }
 
@@ -132,7 +142,7 @@ async function checkHealth(cluster: Cluster, status: ClusterStatus): Promise<voi
                 ? `corral fault heal --all${flag}`
                 : `corral status${flag}`,
             ]
-          : bringBack(missing, cluster.name),
+          : recoveryRemedies(missing, cluster.name),
     },
   );
 }
@@ -143,7 +153,7 @@ async function checkHealth(cluster: Cluster, status: ClusterStatus): Promise<voi
  */
 async function checkAvailable(
   cluster: Cluster,
-  kind: StrikeKind,
+  kind: CheckFaultKind,
   names: readonly string[],
 ): Promise<void> {
   const [from = '', to = 'client'] = names;

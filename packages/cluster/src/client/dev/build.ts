@@ -19,7 +19,7 @@ export type BuiltCode = {
   readonly ms: number;
 };
 
-export type Problem = {
+export type BuildProblem = {
   /** Relative to the working tree. */
   readonly file: string;
   /** Line and column numbers start at 1. */
@@ -38,7 +38,7 @@ const manifestBytesMax = 1024 * 1024;
  * Returns the root of the Corral working tree that contains `from`, which is a directory or a file
  * of this installation. Throws ClusterError E_DEV_TREE if no sources are found.
  */
-export function findTree(from: string): string {
+export function findWorkingTree(from: string): string {
   const start = resolve(from);
   for (let dir = start; ; dir = dirname(dir)) {
     if (existsSync(join(dir, treeMarkerFile))) return dir;
@@ -155,7 +155,7 @@ function readManifest(file: string): string {
 
 async function loadRolldown(tree: string): Promise<typeof Rolldown> {
   try {
-    const file = pathToFileURL(fileOfTool('rolldown', tree));
+    const file = pathToFileURL(resolveDevTool('rolldown', tree));
     return (await import(file.href)) as typeof Rolldown;
   } catch (error) {
     throw new ClusterError(
@@ -176,13 +176,13 @@ function buildError(
   tree: string,
   logs: readonly Rolldown.RolldownLog[],
 ): ClusterError {
-  const problems = logs.map((log): Problem => ({
+  const problems = logs.map((log): BuildProblem => ({
     file: log.loc?.file === undefined ? '' : relative(tree, log.loc.file),
     line: log.loc?.line ?? 0,
     column: (log.loc?.column ?? 0) + 1,
     message: plainMessage(log),
   }));
-  const formatted = problems.map(showProblem);
+  const formatted = problems.map(formatBuildProblem);
   const moreText = formatted.length > 1 ? ` (and ${formatted.length - 1} more)` : '';
   return new ClusterError(
     'E_DEV_BUILD',
@@ -192,7 +192,7 @@ function buildError(
 }
 
 /** For example: `packages/raft/src/core.ts:275:11: Unexpected token` */
-export function showProblem({ file, line, column, message }: Problem): string {
+export function formatBuildProblem({ file, line, column, message }: BuildProblem): string {
   return file === '' ? message : `${file}:${line}:${column}: ${message}`;
 }
 
@@ -206,7 +206,7 @@ function plainMessage({ message }: Rolldown.RolldownLog): string {
  * Resolves a module from the working tree, or else from this installation. Throws if neither has
  * it: an installation without development dependencies lacks the bundler and the compiler.
  */
-export function fileOfTool(name: string, tree: string): string {
+export function resolveDevTool(name: string, tree: string): string {
   try {
     return createRequire(join(tree, 'package.json')).resolve(name);
   } catch {

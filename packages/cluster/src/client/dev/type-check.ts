@@ -7,12 +7,12 @@ import { constants, setPriority } from 'node:os';
 import { dirname, join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import { makeTempDir } from '@corral/kit/temporary';
-import { fileOfTool } from './build.js';
-import type { Problem } from './build.js';
+import { resolveDevTool } from './build.js';
+import type { BuildProblem } from './build.js';
 import type { Component } from '../../keeper/dev/components.js';
 
 export type TypeReport =
-  | { readonly state: 'checked'; readonly problems: readonly Problem[] }
+  | { readonly state: 'checked'; readonly problems: readonly BuildProblem[] }
   /** A later check replaced this one. */
   | { readonly state: 'canceled' }
   | { readonly state: 'failed'; readonly why: string };
@@ -56,8 +56,12 @@ export class TypeChecker {
   }
 
   #run(): Promise<TypeReport> {
-    const compiler = join(dirname(fileOfTool('typescript/package.json', this.#tree)), 'bin', 'tsc');
-    const typeRoot = dirname(dirname(fileOfTool('@types/node/package.json', this.#tree)));
+    const compiler = join(
+      dirname(resolveDevTool('typescript/package.json', this.#tree)),
+      'bin',
+      'tsc',
+    );
+    const typeRoot = dirname(dirname(resolveDevTool('@types/node/package.json', this.#tree)));
     const project = join(this.#tempDir, 'tsconfig.json');
     writeFileSync(project, JSON.stringify(this.#createTsconfig(typeRoot)));
     const args = [compiler, '-p', project, '--pretty', 'false'];
@@ -107,7 +111,7 @@ export class TypeChecker {
 }
 
 function parseReport(text: string, code: number): TypeReport {
-  const problems = text.split('\n').flatMap((line): readonly Problem[] => {
+  const problems = text.split('\n').flatMap((line): readonly BuildProblem[] => {
     const [, file = '', row, column, message = ''] = linePattern.exec(line) ?? [];
     return row === undefined ? [] : [{ file, line: Number(row), column: Number(column), message }];
   });

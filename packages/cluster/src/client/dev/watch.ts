@@ -7,7 +7,7 @@ import { packageNames } from '@corral/kit';
 import type { Clock, Timer } from '@corral/kit';
 
 /** Lists the `src` directories of all packages in a working tree. */
-export function sourceFolders(tree: string): readonly string[] {
+export function listSourceDirs(tree: string): readonly string[] {
   return packageNames(tree)
     .map((name) => join(tree, 'packages', name, 'src'))
     .filter((dir) => existsSync(dir));

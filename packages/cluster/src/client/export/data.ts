@@ -5,12 +5,12 @@ import { dirname, join, resolve } from 'node:path';
 import type { InitialData, Omission } from '@corral/export';
 import { ClusterError, errorMessage, randomPrng, silentLogger, systemClock } from '@corral/kit';
 import type { EtcdFiles } from '@corral/kv-raft/data';
-import { ofBoot } from '../../model/ask-stores/contents.js';
+import { bootKeys } from '../../model/ask-stores/contents.js';
 import type { StoreKind } from '../../model/plan/cluster-plan.js';
 import { newToken } from '../../nodes/machine/new-cluster.js';
-import { memberFolders } from './member-folders.js';
+import { collectMemberDirs } from './member-folders.js';
 import type { DataSource } from './member-folders.js';
-import { saveEtcd } from './real-etcd-data.js';
+import { saveRealEtcdData } from './real-etcd-data.js';
 
 export type ExportDataOptions = {
   /** The output directory. It must be empty or not exist yet. */
@@ -89,9 +89,9 @@ async function backUp(
   const { backUpNewest } = await import('@corral/kv-raft/data');
   const copy = async (from: DataSource): Promise<void> => {
     const options = { ...dependencies, prng: randomPrng(), pid: process.pid, to: { dataDir: to } };
-    await backUpNewest({ ...options, from: await memberFolders(from, workDir) });
+    await backUpNewest({ ...options, from: await collectMemberDirs(from, workDir) });
   };
-  if (source.plan.etcd !== undefined) return saveEtcd(source, to, copy);
+  if (source.plan.etcd !== undefined) return saveRealEtcdData(source, to, copy);
   await copy(source);
   return [];
 }
@@ -101,7 +101,7 @@ async function backUp(
  * not reported.
  */
 function describeOmittedV2Keys(keys: readonly string[]): readonly Omission[] {
-  const userKeys = keys.filter((key) => !ofBoot.includes(key));
+  const userKeys = keys.filter((key) => !bootKeys.includes(key));
   if (userKeys.length === 0) return [];
   return [
     {

@@ -16,11 +16,11 @@ import { storeVariables } from '../../model/store-settings/store-settings.js';
 import type { Variables } from '../../model/store-settings/store-settings.js';
 import { servesV3 } from '../../model/store-settings/v3-setting.js';
 import {
-  askedSettings,
-  machineParts,
-  onNodes,
-  carriedSettings,
-  lostSettings,
+  selectRequestedSettings,
+  listMachineParts,
+  groupByNodes,
+  selectPortableSettings,
+  listOmittedSettings,
 } from './left-behind.js';
 
 export type ExportOptions = {
@@ -37,7 +37,7 @@ export function describeForExport(
 ): ExportedCluster {
   const etcdNodes = plan.nodes.filter((node) => storeVariables(node) !== undefined);
   const otherNodes = plan.nodes.filter((node) => !etcdNodes.includes(node));
-  const omittedSettings = lostSettings(etcdNodes, kind);
+  const omittedSettings = listOmittedSettings(etcdNodes, kind);
   const store = describeStore(plan, kind);
   return {
     name: plan.name,
@@ -45,9 +45,9 @@ export function describeForExport(
     token: plan.token,
     nodes: etcdNodes.map((node) => describeNode(node, kind)),
     machineParts: [
-      ...machineParts(plan.nodes),
+      ...listMachineParts(plan.nodes),
       ...describeOmittedPorts(etcdNodes),
-      ...omittedSettings.ofMachine,
+      ...omittedSettings.nodeSpecific,
     ],
     omissions: [
       ...describeMissingImage(store),
@@ -100,8 +100,8 @@ function describeNode(node: NodePlan, kind: StoreKind): ExportedNode {
     role: node.role === 'central' ? 'member' : 'proxy',
     clientPorts: client.ports,
     peerPorts: node.role === 'central' ? peer.ports : [],
-    settings: carriedSettings(variables, kind),
-    asked: askedSettings(node, kind),
+    settings: selectPortableSettings(variables, kind),
+    asked: selectRequestedSettings(node, kind),
     ...findDataDirs(variables),
     ...(client.isSecure ? { clientTls: findTlsFiles(variables, 'ETCD_') } : {}),
     ...(peer.isSecure ? { peerTls: findTlsFiles(variables, 'ETCD_PEER_') } : {}),
@@ -117,7 +117,7 @@ function findDataDirs(variables: Variables): Pick<ExportedNode, 'dataFolders'> {
 
 /** Reports the extra ports of each node. An exported container has only one client port and one peer port. */
 function describeOmittedPorts(nodes: readonly NodePlan[]): readonly Omission[] {
-  const omittedPorts = onNodes(nodes, (node) => {
+  const omittedPorts = groupByNodes(nodes, (node) => {
     const { client, peer } = nodeUrls(node);
     return [client, peer].flatMap((urls) => {
       const [exportedPort] = summarizeUrls(urls).ports;

@@ -3,7 +3,7 @@
 import type { CloudConfig } from '@corral/cloudinit';
 import type { Omission } from '@corral/export';
 import { checkSetting, resolveSettingName } from '@corral/kv-raft/settings';
-import { userDataOf } from '../../model/plan/cloud-config.js';
+import { getUserData } from '../../model/plan/cloud-config.js';
 import type { NodePlan, StoreKind } from '../../model/plan/cluster-plan.js';
 import { defaultsVariable } from '../../model/store-settings/defaults-setting.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
@@ -61,10 +61,10 @@ const configParts: readonly ConfigPart[] = [
 ];
 
 /** Lists the parts of the cloud-configs other than the store. They are omitted when only the store is exported. */
-export function machineParts(nodes: readonly NodePlan[]): readonly Omission[] {
+export function listMachineParts(nodes: readonly NodePlan[]): readonly Omission[] {
   return configParts.flatMap(({ names, ...reason }) => {
-    const groups = onNodes(nodes, (node) => {
-      const data = userDataOf(node);
+    const groups = groupByNodes(nodes, (node) => {
+      const data = getUserData(node);
       return data.kind === 'cloud-config' ? names(data.config) : [];
     });
     return groups.map(([, description]) => ({ what: description, ...reason }));
@@ -75,7 +75,7 @@ export function machineParts(nodes: readonly NodePlan[]): readonly Omission[] {
  * Returns each item with a description of the nodes that have it, such as
  * `['fleet', 'fleet on n1 n2']`, in order of first occurrence.
  */
-export function onNodes<Item>(
+export function groupByNodes<Item>(
   nodes: readonly NodePlan[],
   getItems: (node: NodePlan) => Iterable<Item>,
 ): readonly (readonly [thing: Item, what: string])[] {
@@ -102,7 +102,7 @@ const corralOnlySettings =
 /** Settings whose values refer to files or addresses of the node. */
 const nodeSpecificSettings = /^ETCD_(LISTEN_\w+_URLS|\w+_FILE|AUTH_TOKEN|LOG_OUTPUTS?)$/;
 
-export function carriedSettings(
+export function selectPortableSettings(
   variables: Variables,
   kind: StoreKind,
 ): Readonly<Record<string, string>> {
@@ -117,7 +117,7 @@ export function carriedSettings(
  * Returns the settings that come from the node's `environment`, such as `--set` options, and are
  * therefore in no cloud-config.
  */
-export function askedSettings(
+export function selectRequestedSettings(
   { environment }: NodePlan,
   kind: StoreKind,
 ): Readonly<Record<string, string>> {
@@ -128,13 +128,13 @@ export function askedSettings(
 
 type OmittedSettings = {
   /** Node-specific settings. They are only kept if the cloud-config itself is exported. */
-  readonly ofMachine: readonly Omission[];
+  readonly nodeSpecific: readonly Omission[];
   readonly others: readonly Omission[];
 };
 
 /** Lists the settings that the exported members do not get, each with the nodes that have it. */
-export function lostSettings(nodes: readonly NodePlan[], kind: StoreKind): OmittedSettings {
-  const omittedByName = onNodes(nodes, (node) =>
+export function listOmittedSettings(nodes: readonly NodePlan[], kind: StoreKind): OmittedSettings {
+  const omittedByName = groupByNodes(nodes, (node) =>
     [...(storeVariables(node)?.keys() ?? [])].filter(
       // ETCD_DEFAULTS is not reported, because a real etcd always uses the defaults of its own version.
       (name) =>
@@ -145,7 +145,7 @@ export function lostSettings(nodes: readonly NodePlan[], kind: StoreKind): Omitt
     omittedByName
       .filter(([name]) => nodeSpecificSettings.test(name) === isNodeSpecific)
       .map(([name, description]) => ({ what: description, why: explainOmission(name, kind) }));
-  return { ofMachine: toOmissions(true), others: toOmissions(false) };
+  return { nodeSpecific: toOmissions(true), others: toOmissions(false) };
 }
 
 function isPortable(name: string, kind: StoreKind): boolean {

@@ -7,8 +7,8 @@ import { resolveInRoot } from '@corral/units';
 import type { NodeAccess } from '../../nodes/access/access.js';
 import { copyFiles } from '../../nodes/access/copy.js';
 import { openAccess } from '../../nodes/choose.js';
-import { keptOutput } from '../../nodes/access/run-here.js';
-import { filesBelow } from '../../nodes/access/tar-here.js';
+import { captureOutput } from '../../nodes/access/run-here.js';
+import { createFileAccess } from '../../nodes/access/tar-here.js';
 import type { ClusterState } from '../../model/home/state.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import type { Environment } from '../../model/runtime/provider.js';
@@ -30,7 +30,7 @@ export type MemberDirs = { readonly dataDir: string; readonly walDir: string | u
  * Returns the directories of all members that can be read. At least a majority is required, because
  * only a majority is certain to contain every acknowledged write.
  */
-export async function memberFolders(
+export async function collectMemberDirs(
   { state, plan, nodes, environment, signal }: DataSource,
   workDir: string,
 ): Promise<readonly [MemberDirs, ...MemberDirs[]]> {
@@ -86,7 +86,7 @@ async function copyOut(
   { dataDir, walDir }: MemberDirs,
   to: string,
 ): Promise<MemberDirs> {
-  const destination = { side: filesBelow('/', ''), path: to };
+  const destination = { side: createFileAccess('/', ''), path: to };
   if (state !== 'running') {
     await copyFiles({ side: access.files, path: dataDir }, destination);
     if (walDir === undefined) return { dataDir: to, walDir };
@@ -115,7 +115,7 @@ async function copyOut(
 }
 
 async function run(access: NodeAccess, args: readonly string[]): Promise<void> {
-  const output = keptOutput();
-  const code = await access.run(args, output.ends);
+  const output = captureOutput();
+  const code = await access.run(args, output.stdio);
   if (code !== 0) throw new Error(`${args.join(' ')} exited with ${code}: ${output.text()}`);
 }

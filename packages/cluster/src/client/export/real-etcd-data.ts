@@ -4,15 +4,15 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Omission } from '@corral/export';
 import { ClusterError, errorMessage } from '@corral/kit';
-import { keptOutput, runHere } from '../../nodes/access/run-here.js';
-import { machineEnvironment } from '../../model/programs/installation.js';
+import { captureOutput, runWithStdio } from '../../nodes/access/run-here.js';
+import { hostEnvironment } from '../../model/programs/installation.js';
 import type { DataSource } from './member-folders.js';
 
 /**
  * Saves the data into `to`, and returns what could not be saved. `copyV2` backs up the v2 keys into
  * the same directory. Throws ClusterError E_FAILED.
  */
-export async function saveEtcd(
+export async function saveRealEtcdData(
   source: DataSource,
   to: string,
   copyV2: (source: DataSource) => Promise<void>,
@@ -30,13 +30,13 @@ export async function saveEtcd(
   );
   if (!existsSync(to)) mkdirSync(to, { mode: 0o700 });
   const [url = ''] = leader.clientUrls;
-  const output = keptOutput();
-  const code = await runHere(
+  const output = captureOutput();
+  const code = await runWithStdio(
     ['etcdctl', 'snapshot', 'save', join(to, 'snapshot.db')],
-    output.ends,
+    output.stdio,
     {
       cwd: '.',
-      env: machineEnvironment({ ...environment, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: url }),
+      env: hostEnvironment({ ...environment, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: url }),
       where: 'on this machine',
     },
   );

@@ -19,12 +19,12 @@ import {
   systemClock,
 } from '@corral/kit';
 import type { Duration } from '@corral/kit';
-import { quickerWay } from '@corral/trials';
-import { userDataOf } from '../../model/plan/cloud-config.js';
+import { suggestQuickFailover } from '@corral/trials';
+import { getUserData } from '../../model/plan/cloud-config.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
-import { couldBeQuicker } from '../../model/store-settings/failover-setting.js';
+import { canUseQuickFailover } from '../../model/store-settings/failover-setting.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
-import { describeUnit, fleetStatus, isInState } from './units.js';
+import { describeUnit, toFleetStatus, isInState } from './units.js';
 import type { FleetStatus, FleetUnit } from './units.js';
 
 export type FleetWaitOptions = {
@@ -122,7 +122,7 @@ export class Fleet {
       const checkUnit = async (): Promise<FleetUnit | undefined> => {
         try {
           const status = await this.#readStatus(registry);
-          lastObserved = whereIs(status, name);
+          lastObserved = describeUnitLocation(status, name);
           const unit = findUnit(status, name);
           return unit !== undefined && isInState(unit, state) ? unit : undefined;
         } catch (error) {
@@ -142,7 +142,7 @@ export class Fleet {
         });
       } catch (error) {
         if (!(error instanceof PollTimeoutError)) throw error;
-        const advice = quickerWay(timeoutMs, couldBeQuicker(this.#cluster.plan));
+        const advice = suggestQuickFailover(timeoutMs, canUseQuickFailover(this.#cluster.plan));
         const message = `waited ${timeoutMs} ms for ${description}; now: ${lastObserved}${advice}`;
         throw new ClusterError('E_TIMEOUT', message, { cause: error });
       }
@@ -164,7 +164,7 @@ export class Fleet {
     const nodes = status.nodes.map(({ name, state }) => {
       return { name, state, machineId: ids.get(name) ?? '' };
     });
-    return fleetStatus(snapshot, nodes);
+    return toFleetStatus(snapshot, nodes);
   }
 
   async #withRegistry<T>(work: (registry: Registry) => Promise<T>): Promise<T> {
@@ -205,7 +205,7 @@ export class Fleet {
 /** Returns fleet's etcd key prefix as configured in the cloud-configs, or the default. */
 export function fleetKeyPrefix({ nodes }: Pick<ClusterPlan, 'nodes'>): string {
   const settings = nodes.flatMap((node) => {
-    const data = userDataOf(node);
+    const data = getUserData(node);
     return data.kind === 'cloud-config' ? data.config.fleet : [];
   });
   const setting = settings.find(({ variable }) => variable === 'FLEET_ETCD_KEY_PREFIX');
@@ -213,7 +213,7 @@ export function fleetKeyPrefix({ nodes }: Pick<ClusterPlan, 'nodes'>): string {
 }
 
 /** Describes where a unit runs, or why it is not on any node. */
-export function whereIs({ nodes, units }: FleetStatus, name: string): string {
+export function describeUnitLocation({ nodes, units }: FleetStatus, name: string): string {
   if (nodes.length === 0) return 'no node runs fleet';
   const unit = units.find((candidate) => candidate.name === name);
   return unit === undefined ? `fleet has no unit ${name}` : describeUnit(unit);

@@ -3,7 +3,7 @@
 import { explainUnit } from '@corral/fleet/client';
 import type { Job, Snapshot, TargetState } from '@corral/fleet/client';
 
-export type FleetPlace = {
+export type FleetPlacement = {
   readonly node: string;
   /** systemd's ActiveState and SubState, such as `active` and `running`. */
   readonly active: string;
@@ -18,7 +18,7 @@ export type FleetUnit = {
    */
   readonly wanted: TargetState;
   /** The running nodes that have the unit. Only a global unit can have more than one. */
-  readonly places: readonly FleetPlace[];
+  readonly places: readonly FleetPlacement[];
   /** The reason why no running node has the unit, although its target state requires one. */
   readonly why?: string;
 };
@@ -38,7 +38,7 @@ export type FleetNode = {
 };
 
 /** The registry keeps a lost machine for a while, so unit states from nodes that are not running are ignored. */
-export function fleetStatus(snapshot: Snapshot, nodes: readonly FleetNode[]): FleetStatus {
+export function toFleetStatus(snapshot: Snapshot, nodes: readonly FleetNode[]): FleetStatus {
   const running = nodes.filter(({ state }) => state === 'running');
   return {
     nodes: running.flatMap(({ name, machineId }) =>
@@ -46,7 +46,7 @@ export function fleetStatus(snapshot: Snapshot, nodes: readonly FleetNode[]): Fl
     ),
     units: [...snapshot.jobs.values()].map((job) => {
       const states = snapshot.states.get(job.name);
-      const places = running.flatMap(({ name, machineId }): readonly FleetPlace[] => {
+      const places = running.flatMap(({ name, machineId }): readonly FleetPlacement[] => {
         const state = states?.get(machineId);
         if (state === undefined) return [];
         return [{ node: name, active: state.activeState, sub: state.subState }];

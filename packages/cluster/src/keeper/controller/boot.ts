@@ -7,11 +7,11 @@ import { isMemberOf } from '../../model/status/member-views.js';
 import { isProxy } from '../../model/store-settings/store-urls.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import type { NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
-import type { ProofWrite, StoreAdapter } from '../../model/ask-stores/store-adapter.js';
+import type { TestWriteResult, StoreAdapter } from '../../model/ask-stores/store-adapter.js';
 import type { ClusterStatus, StepTiming } from '../../model/status/status.js';
-import { bootLimitMs, within } from '../../model/runtime/time-limit.js';
+import { bootTimeoutMs, withBootTimeout } from '../../model/runtime/time-limit.js';
 
-export type Boot = {
+export type BootContext = {
   readonly plan: ClusterPlan;
   readonly runtime: NodeRuntime;
   readonly store: StoreAdapter;
@@ -27,7 +27,7 @@ export type Boot = {
 };
 
 /** Resolves with the boot's duration in milliseconds. Rejects with ClusterError. */
-export async function bootCluster(context: Boot): Promise<number> {
+export async function bootCluster(context: BootContext): Promise<number> {
   const { plan, runtime, clock, signal } = context;
   const startedAt = clock.now();
   const central = plan.nodes.filter((node) => node.role === 'central');
@@ -52,31 +52,35 @@ export async function bootCluster(context: Boot): Promise<number> {
     await runtime.setPlan(plan);
     const discoveryStarted = discovery.start();
     if (discovery.mayLag) startAll();
-    await within(clock, discoveryStarted, 'the discovery service', signal);
+    await withBootTimeout(clock, discoveryStarted, 'the discovery service', signal);
     return `${discovery.url ?? ''}/${plan.token}  size ${plan.size}`;
   });
   startAll();
   const waitForNodes = async (nodes: readonly NodePlan[], description: string): Promise<void> => {
-    await within(clock, Promise.all(nodes.map(start)), description, signal).catch(
+    await withBootTimeout(clock, Promise.all(nodes.map(start)), description, signal).catch(
       (error: unknown) => throwExplained(context, error),
     );
   };
   await runStep(context, 'central nodes', async () => {
     await waitForNodes(central, 'the central nodes to start');
     const leader = await waitForLeader(context);
-    return `${namesOf(central)} · leader ${leader}`;
+    return `${joinNames(central)} · leader ${leader}`;
   });
   if (workers.length > 0) {
     await runStep(context, 'worker nodes', async () => {
       await waitForNodes(workers, 'the workers to start');
-      return namesOf(workers);
+      return joinNames(workers);
     });
   }
-  await runStep(context, 'proof', () => prove(context));
+  await runStep(context, 'proof', () => verifyCluster(context));
   return Math.round(clock.now() - startedAt);
 }
 
-async function runStep(context: Boot, name: string, run: () => Promise<string>): Promise<void> {
+async function runStep(
+  context: BootContext,
+  name: string,
+  run: () => Promise<string>,
+): Promise<void> {
   const { clock, emit, signal, steps } = context;
   signal.throwIfAborted();
   const startedAt = clock.now();
@@ -88,20 +92,20 @@ async function runStep(context: Boot, name: string, run: () => Promise<string>):
 }
 
 async function throwExplained(
-  context: Pick<Boot, 'plan' | 'handle'>,
+  context: Pick<BootContext, 'plan' | 'handle'>,
   error: unknown,
 ): Promise<never> {
   throw await explainTimeout(error, listHandles(context));
 }
 
-async function waitForLeader(context: Boot): Promise<string> {
+async function waitForLeader(context: BootContext): Promise<string> {
   const { clock, signal } = context;
   const status = await poll(
     async () => {
       const current = await context.status();
       return current.leader === null ? undefined : current;
     },
-    { clock, what: 'a leader', timeoutMs: bootLimitMs, signal },
+    { clock, what: 'a leader', timeoutMs: bootTimeoutMs, signal },
   ).catch((error: unknown) => {
     signal.throwIfAborted();
     return throwExplained(
@@ -118,7 +122,7 @@ async function waitForLeader(context: Boot): Promise<string> {
  * there is one), and reads it back from every central node. If authentication is enabled, each
  * central node only has to respond. Returns a summary line for the user.
  */
-export async function prove(context: Omit<Boot, 'steps' | 'emit'>): Promise<string> {
+export async function verifyCluster(context: Omit<BootContext, 'steps' | 'emit'>): Promise<string> {
   const { store, clock, prng, signal } = context;
   const handles = listHandles(context);
   // Skip workers that do not run etcd, which is a valid configuration.
@@ -126,13 +130,13 @@ export async function prove(context: Omit<Boot, 'steps' | 'emit'>): Promise<stri
   if (entryNode === undefined) throw new ClusterError('E_FAILED', 'the cluster has no store');
   const central = handles.filter(({ plan }) => plan.role === 'central');
   const value = String(prng.below(2 ** 31));
-  const pollOptions = { clock, timeoutMs: bootLimitMs, intervalMs: 5, signal };
+  const pollOptions = { clock, timeoutMs: bootTimeoutMs, intervalMs: 5, signal };
   let requiresAuth = false;
   try {
     requiresAuth = (await writeThrough(store, entryNode, value, pollOptions)) === 'guarded';
     for (const { plan, clientUrls } of central) {
       const [url = ''] = clientUrls;
-      const isReadable = () => (requiresAuth ? store.serves(url) : store.hasProof(url, value));
+      const isReadable = () => (requiresAuth ? store.serves(url) : store.hasTestKey(url, value));
       const isReady = async () =>
         (await isReadable()) && (await hasPublishedName(store, plan, url));
       await poll(async () => ((await isReady()) ? true : undefined), {
@@ -147,7 +151,7 @@ export async function prove(context: Omit<Boot, 'steps' | 'emit'>): Promise<stri
       new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error }),
     );
   }
-  const names = namesOf(central.map(({ plan }) => plan));
+  const names = joinNames(central.map(({ plan }) => plan));
   if (requiresAuth)
     return `authentication is enabled, so no test key was written; queried ${names}`;
   return `wrote /corral/ready through ${entryNode.plan.name}, read it back on ${names}`;
@@ -168,11 +172,14 @@ async function hasPublishedName(
   return list.value.find((member) => isMemberOf(node, member, store))?.name !== '';
 }
 
-function listHandles({ plan, handle }: Pick<Boot, 'plan' | 'handle'>): readonly NodeHandle[] {
+function listHandles({
+  plan,
+  handle,
+}: Pick<BootContext, 'plan' | 'handle'>): readonly NodeHandle[] {
   return plan.nodes.map(({ name }) => handle(name));
 }
 
-export function namesOf(nodes: readonly NodePlan[]): string {
+export function joinNames(nodes: readonly NodePlan[]): string {
   return nodes.map((node) => node.name).join(' ');
 }
 
@@ -184,8 +191,8 @@ export async function writeThrough(
   { plan, clientUrls: [url = ''] }: NodeHandle,
   value: string,
   pollOptions: PollOptions,
-): Promise<ProofWrite> {
-  return poll(() => store.writeProof(url, value), {
+): Promise<TestWriteResult> {
+  return poll(() => store.writeTestKey(url, value), {
     ...pollOptions,
     what: `a write through ${plan.name}`,
   });

@@ -4,22 +4,22 @@
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import type { FaultRecord, FaultSpec } from '@corral/trials';
-import { explainTimeout, undoneError } from '../../model/status/boot-failure.js';
-import { bootCluster, namesOf, writeThrough } from './boot.js';
-import type { Boot } from './boot.js';
+import { explainTimeout, adjustRemediesAfterRollback } from '../../model/status/boot-failure.js';
+import { bootCluster, joinNames, writeThrough } from './boot.js';
+import type { BootContext } from './boot.js';
 import { resetCluster } from './reset.js';
-import { rollCode, rollDiscovery } from '../dev/roll-code.js';
-import type { RollReport, RollRequest } from '../dev/roll-code.js';
-import { leaderLast } from '../rolling/choose.js';
-import type { RollContext, RollWorld } from '../rolling/world.js';
-import type { TellHappening } from '../../model/news/news.js';
-import { Faults } from './faults.js';
+import { rollOutCode, rollOutDiscovery } from '../dev/roll-code.js';
+import type { CodeRolloutReport, CodeRolloutRequest } from '../dev/roll-code.js';
+import { groupLeaderLast } from '../rolling/choose.js';
+import type { RolloutCaller, RolloutEnvironment } from '../rolling/world.js';
+import type { RecordEvent } from '../../model/news/news.js';
+import { FaultManager } from './faults.js';
 import { killAsLeader } from './kill-as-leader.js';
-import { linksOfMembers } from './leaderless.js';
-import { NextFailures } from './next-failures.js';
-import { MemberViews, alarmsIn, noView } from '../../model/status/member-views.js';
+import { listMemberLinks } from './leaderless.js';
+import { RequestFaultTracker } from './next-failures.js';
+import { MemberPoller, collectAlarms, emptyView } from '../../model/status/member-views.js';
 import type { MemberView } from '../../model/status/member-views.js';
-import { announceMember, dismissMember } from './membership.js';
+import { registerMember, unregisterMember } from './membership.js';
 import type { MembershipView } from './membership.js';
 import { planAddedNode } from '../../model/make-plan/plan.js';
 import type { ClusterPlan, Role } from '../../model/plan/cluster-plan.js';
@@ -27,27 +27,27 @@ import type {
   HealTarget,
   NodeAction,
   InspectOptions,
-  NodeEnd,
-  NodeFacts,
+  NodeStopResult,
+  NodeInfo,
   NodeHandle,
   NodeRuntime,
 } from '../../model/runtime/runtime.js';
-import { renewNode } from '../../model/make-plan/renew.js';
-import { isElecting, judge, leaderOf } from '../../model/status/status.js';
+import { reloadNodeConfig } from '../../model/make-plan/renew.js';
+import { isElecting, assessHealth, leaderOf } from '../../model/status/status.js';
 import type { ClusterStatus, NodeStatus, StepTiming } from '../../model/status/status.js';
-import { Upgrades } from '../upgrade/upgrades.js';
+import { UpgradeManager } from '../upgrade/upgrades.js';
 import type { NewSystem } from '../upgrade/system-change.js';
 import type { UpgradePlan } from '../upgrade/upgrade-plan.js';
 import type { UpgradeReport, UpgradeRequest } from '../upgrade/upgrade-nodes.js';
-import { adapterOf } from '../../model/ask-stores/adapters.js';
+import { getStoreAdapter } from '../../model/ask-stores/adapters.js';
 import type { StoreAdapter } from '../../model/ask-stores/store-adapter.js';
-import { routeOf } from './route.js';
-import { storeFacts } from '../../model/status/store-facts.js';
-import { endNode } from '../../model/runtime/end-node.js';
-import type { Tell } from '../../model/runtime/end-node.js';
-import { endedWell } from '../../model/runtime/runtime.js';
-import { bootLimitMs, within } from '../../model/runtime/time-limit.js';
-import { unitStatus } from '../../model/status/unit-status.js';
+import { rankEndpoints } from './route.js';
+import { getStoreInfo } from '../../model/status/store-facts.js';
+import { stopWithProgress } from '../../model/runtime/end-node.js';
+import type { Warn } from '../../model/runtime/end-node.js';
+import { cleanStop } from '../../model/runtime/runtime.js';
+import { bootTimeoutMs, withBootTimeout } from '../../model/runtime/time-limit.js';
+import { toUnitStatus } from '../../model/status/unit-status.js';
 import { listCode } from '../../model/programs/code-files.js';
 
 export type ControllerOptions = {
@@ -56,7 +56,7 @@ export type ControllerOptions = {
   /** Persists the plan after a change. */
   readonly writePlan: (plan: ClusterPlan) => void;
   /** Records an event when a fault is injected or healed, and when a node is added or removed. */
-  readonly tell?: TellHappening | undefined;
+  readonly recordEvent?: RecordEvent | undefined;
   readonly clock: Clock;
   readonly prng: Prng;
   readonly logger: Logger;
@@ -70,10 +70,10 @@ export class Controller {
   readonly #options: ControllerOptions;
   readonly #handles = new Map<string, NodeHandle>();
   readonly #store: StoreAdapter;
-  readonly #members: MemberViews;
-  readonly faults: Faults;
-  readonly nextFailures: NextFailures;
-  readonly upgrades: Upgrades;
+  readonly #members: MemberPoller;
+  readonly faults: FaultManager;
+  readonly requestFaults: RequestFaultTracker;
+  readonly upgrades: UpgradeManager;
   #plan: ClusterPlan;
   /** The warnings from each node's last start, by node name. */
   readonly #warnings = new Map<string, readonly string[]>();
@@ -88,23 +88,23 @@ export class Controller {
   constructor(options: ControllerOptions) {
     this.#options = options;
     this.#plan = options.plan;
-    this.#store = adapterOf(options.plan);
+    this.#store = getStoreAdapter(options.plan);
     const { runtime, clock, logger } = options;
-    this.upgrades = new Upgrades(options.prng);
-    this.#members = new MemberViews(clock, this.#store);
-    runtime.watchOrders?.((name) => this.#countAction(name));
+    this.upgrades = new UpgradeManager(options.prng);
+    this.#members = new MemberPoller(clock, this.#store);
+    runtime.watchPowerActions?.((name) => this.#countAction(name));
     for (const node of this.#plan.nodes) this.#handles.set(node.name, runtime.create(node));
-    this.faults = new Faults({
+    this.faults = new FaultManager({
       runtime,
       clock,
       logger,
       handle: (name) => this.#handle(name),
       start: (name) => this.#start(name),
-      linksOfMembers: () => linksOfMembers(this.#plan),
-      tell: options.tell,
+      linksOfMembers: () => listMemberLinks(this.#plan),
+      recordEvent: options.recordEvent,
     });
     const { requests } = runtime;
-    this.nextFailures = new NextFailures({
+    this.requestFaults = new RequestFaultTracker({
       requests,
       clock,
       killLeader: (url) => this.#killAsLeader(url),
@@ -116,7 +116,7 @@ export class Controller {
     const steps: StepTiming[] = [];
     this.#timings = { total: 0, steps };
     await this.#servePorts();
-    await this.upgrades.layProven([...this.#handles.values()]);
+    await this.upgrades.revertUnverified([...this.#handles.values()]);
     for (const { name } of this.#plan.nodes) {
       await this.#reloadCloudConfig(name);
       for (const text of this.#warnings.get(name) ?? []) emit({ kind: 'warning', text });
@@ -137,11 +137,11 @@ export class Controller {
     const { ports = [] } = this.#plan;
     if (ports.length === 0) return;
     await this.#options.runtime.clients?.servePorts(ports, () =>
-      routeOf([...this.#handles.values()], this.faults.list(), this.#leader),
+      rankEndpoints([...this.#handles.values()], this.faults.list(), this.#leader),
     );
   }
 
-  #bootContext(signal: AbortSignal): Omit<Boot, 'steps' | 'emit'> {
+  #bootContext(signal: AbortSignal): Omit<BootContext, 'steps' | 'emit'> {
     return {
       ...this.#options,
       plan: this.#plan,
@@ -169,7 +169,7 @@ export class Controller {
    * Starts the nodes of a booted cluster that are down, whether they powered themselves off, were
    * stopped or were killed. A node that a fault took down stays down, unless all nodes are down.
    */
-  async startThoseOff(emit: (event: unknown) => void, signal: AbortSignal): Promise<void> {
+  async startDownNodes(emit: (event: unknown) => void, signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
     const { nodes } = await this.status({ units: false });
     const isDown = ({ state }: NodeStatus): boolean => state === 'stopped' || state === 'killed';
@@ -206,7 +206,7 @@ export class Controller {
    */
   async shutdown(
     options: { readonly orderly: boolean; readonly remove: boolean },
-    warn: Tell = () => undefined,
+    warn: Warn = () => undefined,
   ): Promise<void> {
     this.faults.close();
     const handles = [...this.#handles.values()];
@@ -222,9 +222,9 @@ export class Controller {
    * Nodes send final requests to etcd while they stop. So the workers stop first, then the
    * followers, and last the leader, which can respond as long as it has a quorum.
    */
-  async #stopAll(warn: Tell): Promise<void> {
+  async #stopAll(warn: Warn): Promise<void> {
     const { nodes, leader } = await this.status({ units: false });
-    for (const group of leaderLast(nodes, leader)) {
+    for (const group of groupLeaderLast(nodes, leader)) {
       await Promise.all(group.map(({ name }) => this.#stopNode(this.#handle(name), warn)));
     }
   }
@@ -240,7 +240,7 @@ export class Controller {
   }
 
   async #collectStatus(
-    inspect: (handle: NodeHandle) => Promise<NodeFacts>,
+    inspect: (handle: NodeHandle) => Promise<NodeInfo>,
     includeOtherMembers = true,
   ): Promise<ClusterStatus> {
     const inspections = await Promise.all(
@@ -250,19 +250,21 @@ export class Controller {
       const isMember = info.state === 'running' && plan.role === 'central';
       return isMember ? clientUrls.slice(0, 1).map((url) => [plan.name, url] as const) : [];
     });
-    const views = await this.#members.ask(new Map(memberUrls));
+    const views = await this.#members.query(new Map(memberUrls));
     const nodes = await Promise.all(
       inspections.map(async ({ handle, facts: info }) => {
         const view = views.get(handle.plan.name);
         if (view?.slowToAnswer !== true) return this.#nodeStatus(handle, info, view);
         // The node may have been paused or killed during the request.
         const { state } = await handle.inspect({ units: false });
-        return this.#nodeStatus(handle, { ...info, state }, state === 'running' ? view : noView);
+        return this.#nodeStatus(handle, { ...info, state }, state === 'running' ? view : emptyView);
       }),
     );
     const plans = inspections.map(({ handle }) => handle.plan);
-    const otherMembers = includeOtherMembers ? await this.#members.findOthers(plans, nodes) : [];
-    const alarms = alarmsIn(views);
+    const otherMembers = includeOtherMembers
+      ? await this.#members.findExternalMembers(plans, nodes)
+      : [];
+    const alarms = collectAlarms(views);
     const { token, size } = this.#plan;
     const { runtime } = this.#options;
     const { kind, discovery } = runtime;
@@ -272,14 +274,14 @@ export class Controller {
       schema: 1,
       name: this.#plan.name,
       runtime: kind,
-      ...judge(nodes, otherMembers, alarms),
+      ...assessHealth(nodes, otherMembers, alarms),
       leader: this.#leader,
       discovery: discovery.url === undefined ? null : { url: discovery.url, token, size },
       nodes,
       ...(otherMembers.length === 0 ? {} : { otherMembers }),
       ...(alarms.length === 0 ? {} : { alarms }),
       timings: this.#timings,
-      ...storeFacts(this.#plan),
+      ...getStoreInfo(this.#plan),
       ...(notes.length === 0 ? {} : { notes }),
     };
   }
@@ -293,7 +295,7 @@ export class Controller {
    * Starts, stops, restarts or reboots a node. This ends any fault on the node itself, but not
    * faults on its links.
    */
-  async act(name: string, action: NodeAction, warn: Tell = () => undefined): Promise<void> {
+  async act(name: string, action: NodeAction, warn: Warn = () => undefined): Promise<void> {
     const handle = this.#handle(name);
     this.#countAction(name);
     if (action === 'reboot') {
@@ -325,7 +327,7 @@ export class Controller {
   async heal(target: HealTarget): Promise<void> {
     if (target.id !== undefined) await this.faults.heal(target.id);
     else if (target.node !== undefined) await this.faults.healNode(target.node);
-    else await Promise.all([this.faults.healAll(), this.nextFailures.forget()]);
+    else await Promise.all([this.faults.healAll(), this.requestFaults.cancelPending()]);
   }
 
   /**
@@ -344,7 +346,7 @@ export class Controller {
       const placed = await runtime.place(planAddedNode(this.#plan, role));
       const environment =
         role === 'central'
-          ? await announceMember(placed, await this.#membershipView(user), this.#store)
+          ? await registerMember(placed, await this.#membershipView(user), this.#store)
           : placed.environment;
       const plan = { ...placed, environment };
       this.#handles.set(plan.name, runtime.create(plan));
@@ -354,26 +356,32 @@ export class Controller {
         await this.#waitForWrite(this.#handle(plan.name), signal);
       } catch (error) {
         await this.#remove(this.#handle(plan.name), user);
-        throw undoneError(error);
+        throw adjustRemediesAfterRollback(error);
       }
-      this.#options.tell?.({ kind: 'member', node: plan.name, role, change: 'added' }, startedAt);
+      this.#options.recordEvent?.(
+        { kind: 'member', node: plan.name, role, change: 'added' },
+        startedAt,
+      );
       return plan.name;
     });
   }
 
   /** Stops and removes a node. A central node is first removed from the etcd membership. Throws ClusterError. */
-  removeNode(name: string, warn: Tell = () => undefined, user?: string): Promise<void> {
+  removeNode(name: string, warn: Warn = () => undefined, user?: string): Promise<void> {
     return this.#serialize(async () => {
       const startedAt = this.#options.clock.wallTime();
       const handle = this.#handle(name);
       await this.#remove(handle, user, warn);
       const { role } = handle.plan;
-      this.#options.tell?.({ kind: 'member', node: name, role, change: 'removed' }, startedAt);
+      this.#options.recordEvent?.(
+        { kind: 'member', node: name, role, change: 'removed' },
+        startedAt,
+      );
     });
   }
 
   /** Deploys code from a working tree, or removes such code. See `rollOutCode`. */
-  dev(request: RollRequest, context: RollContext): Promise<RollReport> {
+  dev(request: CodeRolloutRequest, context: RolloutCaller): Promise<CodeRolloutReport> {
     const { runtime } = this.#options;
     const { name, etcd } = this.#plan;
     if (etcd !== undefined && request.component.program === 'etcd2') {
@@ -384,19 +392,19 @@ export class Controller {
     const rolloutEnv = this.#rolloutEnvironment(context);
     return this.#serialize(() =>
       request.component.renewal.by === 'cluster'
-        ? rollDiscovery(request, runtime.discovery, rolloutEnv)
-        : rollCode(request, rolloutEnv),
+        ? rollOutDiscovery(request, runtime.discovery, rolloutEnv)
+        : rollOutCode(request, rolloutEnv),
     );
   }
 
   /** Upgrades all nodes to a new system. See `upgradeNodes`. */
-  upgrade(request: UpgradeRequest, context: RollContext): Promise<UpgradeReport> {
+  upgrade(request: UpgradeRequest, context: RolloutCaller): Promise<UpgradeReport> {
     return this.#serialize(() =>
       this.upgrades.run(request, this.#plan, this.#rolloutEnvironment(context)),
     );
   }
 
-  planUpgrade(system: NewSystem, context: RollContext): Promise<UpgradePlan> {
+  planUpgrade(system: NewSystem, context: RolloutCaller): Promise<UpgradePlan> {
     return this.upgrades.plan(system, this.#plan, this.#rolloutEnvironment(context));
   }
 
@@ -411,11 +419,11 @@ export class Controller {
   }
 
   /** Builds the view of the cluster that a rollout works with. */
-  #rolloutEnvironment({ emit, signal }: RollContext): RollWorld {
-    const lastInfo = new Map<NodeHandle, NodeFacts>();
+  #rolloutEnvironment({ emit, signal }: RolloutCaller): RolloutEnvironment {
+    const lastInfo = new Map<NodeHandle, NodeInfo>();
     const serves = async ({ clientUrls: [url] }: NodeHandle): Promise<boolean> =>
       url !== undefined && (await this.#store.serves(url));
-    const inspect = async (node: NodeHandle): Promise<NodeFacts> => {
+    const inspect = async (node: NodeHandle): Promise<NodeInfo> => {
       // If etcd responds, it is running, and cached unit states will do. Querying the units would
       // run a command in each container.
       const info = await node.inspect({ units: true, asTold: await serves(node) });
@@ -425,9 +433,9 @@ export class Controller {
     return {
       handle: (name) => this.#handle(name),
       status: () => this.#collectStatus(inspect),
-      look: () => this.#collectStatus(async (node) => lastInfo.get(node) ?? inspect(node)),
+      quickStatus: () => this.#collectStatus(async (node) => lastInfo.get(node) ?? inspect(node)),
       serves,
-      orders: (name) => this.#actionCounts.get(name) ?? 0,
+      actionCount: (name) => this.#actionCounts.get(name) ?? 0,
       emit,
       clock: this.#options.clock,
       signal,
@@ -449,21 +457,21 @@ export class Controller {
     return { status, faults: this.faults.list(), wallTime: clock.wallTime(), user };
   }
 
-  #stopNode(handle: NodeHandle, warn: Tell): Promise<void> {
-    return endNode(handle, () => handle.stop(), { clock: this.#options.clock, tell: warn });
+  #stopNode(handle: NodeHandle, warn: Warn): Promise<void> {
+    return stopWithProgress(handle, () => handle.stop(), { clock: this.#options.clock, warn });
   }
 
   /** The boot timeout only starts once the node has stopped completely. */
-  async #reboot(handle: NodeHandle, warn: Tell): Promise<void> {
+  async #reboot(handle: NodeHandle, warn: Warn): Promise<void> {
     const { clock } = this.#options;
     let booted = Promise.resolve();
-    const stopped = new Promise<NodeEnd>((resolve) => {
+    const stopped = new Promise<NodeStopResult>((resolve) => {
       booted = handle.reboot(resolve);
       // If the reboot fails before the node has stopped, stop waiting, so that its error is thrown
       // below.
-      booted.finally(() => resolve(endedWell)).catch(() => undefined);
+      booted.finally(() => resolve(cleanStop)).catch(() => undefined);
     });
-    await endNode(handle, () => stopped, { clock, tell: warn });
+    await stopWithProgress(handle, () => stopped, { clock, warn });
     await this.#waitForBoot(handle.plan.name, booted, 'reboot');
   }
 
@@ -480,9 +488,11 @@ export class Controller {
     signal: AbortSignal = new AbortController().signal,
   ): Promise<void> {
     const { clock } = this.#options;
-    await within(clock, booted, `${name} to ${verb}`, signal).catch(async (error: unknown) => {
-      throw await explainTimeout(error, [this.#handle(name)]);
-    });
+    await withBootTimeout(clock, booted, `${name} to ${verb}`, signal).catch(
+      async (error: unknown) => {
+        throw await explainTimeout(error, [this.#handle(name)]);
+      },
+    );
   }
 
   #countAction(name: string): void {
@@ -497,7 +507,7 @@ export class Controller {
     const { state } = await this.#handle(name).inspect({ units: false });
     if (state !== 'stopped' && state !== 'killed') return;
     const before = this.#handle(name).plan;
-    const { node, warnings } = renewNode(this.#plan, before);
+    const { node, warnings } = reloadNodeConfig(this.#plan, before);
     this.#warnings.set(name, warnings);
     if (node === before) return;
     this.#handles.set(name, this.#options.runtime.create(node));
@@ -507,7 +517,7 @@ export class Controller {
 
   async #waitForWrite(handle: NodeHandle, signal: AbortSignal): Promise<void> {
     const { clock, prng } = this.#options;
-    const pollOptions = { clock, timeoutMs: bootLimitMs, intervalMs: 5, signal };
+    const pollOptions = { clock, timeoutMs: bootTimeoutMs, intervalMs: 5, signal };
     const write = writeThrough(this.#store, handle, String(prng.below(2 ** 31)), pollOptions);
     await write.catch(async (cause: unknown) => {
       signal.throwIfAborted();
@@ -519,11 +529,11 @@ export class Controller {
   async #remove(
     handle: NodeHandle,
     user: string | undefined,
-    warn: Tell = () => undefined,
+    warn: Warn = () => undefined,
   ): Promise<void> {
     const { name, role } = handle.plan;
     if (role === 'central')
-      await dismissMember(handle.plan, await this.#membershipView(user), this.#store);
+      await unregisterMember(handle.plan, await this.#membershipView(user), this.#store);
     this.faults.forgetNode(name);
     this.faults.forgetLinks(name);
     // Stop gracefully, so that the node's units can still report their shutdown to the remaining
@@ -548,8 +558,8 @@ export class Controller {
   }
 
   /** Combines what the runtime knows about a node with what its etcd member reports. */
-  #nodeStatus(handle: NodeHandle, info: NodeFacts, view: MemberView = noView): NodeStatus {
-    const { plan, clientUrls, peerUrls, doorUrls, devFolder } = handle;
+  #nodeStatus(handle: NodeHandle, info: NodeInfo, view: MemberView = emptyView): NodeStatus {
+    const { plan, clientUrls, peerUrls, doorUrls, devDir } = handle;
     const warnings = [...(this.#warnings.get(plan.name) ?? []), ...(info.warnings ?? [])];
     return {
       name: plan.name,
@@ -568,10 +578,10 @@ export class Controller {
       raft: view.raft,
       ...(view.slowToAnswer === true ? { slowToAnswer: true } : {}),
       ...(view.waitsForQuorum === true ? { waitsForQuorum: true } : {}),
-      units: info.units.map(unitStatus),
+      units: info.units.map(toUnitStatus),
       ...(warnings.length === 0 ? {} : { warnings }),
-      faults: this.faults.wordsOf(plan.name),
-      dev: listCode(devFolder),
+      faults: this.faults.labelsOf(plan.name),
+      dev: listCode(devDir),
       ...(info.code === undefined ? {} : { code: info.code }),
     };
   }
@@ -587,7 +597,7 @@ export class Controller {
     if (handle !== undefined) return handle;
     throw new ClusterError(
       'E_UNKNOWN_NODE',
-      `no node "${name}" in "${this.#plan.name}". Nodes: ${namesOf(this.#plan.nodes)}`,
+      `no node "${name}" in "${this.#plan.name}". Nodes: ${joinNames(this.#plan.nodes)}`,
     );
   }
 }

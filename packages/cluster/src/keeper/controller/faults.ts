@@ -3,9 +3,9 @@
 // other.
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
-import type { Fault, FaultRecord, FaultSpec, LinkName } from '@corral/trials';
-import { blockedLinks, nodesOf, whyNot } from '@corral/trials/faults';
-import type { TellHappening } from '../../model/news/news.js';
+import type { Fault, FaultRecord, FaultSpec, DirectedLink } from '@corral/trials';
+import { blockedLinks, getAffectedNodes, getUnsupportedReason } from '@corral/trials/faults';
+import type { RecordEvent } from '../../model/news/news.js';
 import type { RuntimeKind } from '../../model/plan/cluster-plan.js';
 import { passRule } from '../../model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
@@ -20,14 +20,14 @@ export type FaultManagerOptions = {
   /** Starts a node, subject to the boot timeout. */
   readonly start: (node: string) => Promise<void>;
   /** Returns the links between all central nodes. Throws ClusterError E_FAULT_UNAVAILABLE if there are none. */
-  readonly linksOfMembers: () => readonly LinkName[];
+  readonly linksOfMembers: () => readonly DirectedLink[];
   readonly clock: Clock;
   readonly logger: Logger;
   /** Records an event when a fault is injected or healed. */
-  readonly tell?: TellHappening | undefined;
+  readonly recordEvent?: RecordEvent | undefined;
 };
 
-export class Faults {
+export class FaultManager {
   readonly #options: FaultManagerOptions;
   readonly #active = new Map<number, ActiveFault>();
   /** The faults whose injection is in progress. */
@@ -42,7 +42,7 @@ export class Faults {
     return [...this.#active.values()].map(({ record }) => record);
   }
 
-  isBreaking(node: string): boolean {
+  isInjecting(node: string): boolean {
     return [...this.#injecting].some((spec) => 'node' in spec && spec.node === node);
   }
 
@@ -50,7 +50,7 @@ export class Faults {
    * Returns a label for each active fault that affects a node: kill, pause, stop, no-leader,
    * cut:n1>n2, slow:n1>n2, refuse:n1>n2.
    */
-  wordsOf(node: string): readonly string[] {
+  labelsOf(node: string): readonly string[] {
     const labels = this.list().flatMap(({ spec }): string[] => {
       if ('node' in spec) return spec.node === node ? [spec.kind] : [];
       const links = this.#affectedLinks(spec).filter(touches(node));
@@ -69,13 +69,13 @@ export class Faults {
   async inject(spec: FaultSpec, forMs: number): Promise<FaultRecord | undefined> {
     const { runtime, clock } = this.#options;
     checkAvailable(spec, runtime.kind);
-    for (const node of nodesOf(spec)) this.#options.handle(node);
+    for (const node of getAffectedNodes(spec)) this.#options.handle(node);
     // Take the time first, because applications notice a node's death before all its processes have
     // exited.
     const at = clock.wallTime();
     if (spec.kind === 'reset') {
       for (const link of spec.links) await runtime.resetLink(link);
-      this.#options.tell?.({ kind: 'fault', fault: null, spec }, at);
+      this.#options.recordEvent?.({ kind: 'fault', fault: null, spec }, at);
       return undefined;
     }
     const isLinkFault = this.#affectedLinks(spec).length > 0;
@@ -114,7 +114,7 @@ export class Faults {
     } catch (error) {
       const record = { ...fault.record, until: null };
       this.#active.set(id, { record, at: this.#options.clock.wallTime(), timer: undefined });
-      this.#options.tell?.({ kind: 'fault', fault: id, spec: record.spec });
+      this.#options.recordEvent?.({ kind: 'fault', fault: id, spec: record.spec });
       throw error;
     }
   }
@@ -163,7 +163,7 @@ export class Faults {
     const since = new Date(this.#options.clock.wallTime()).toISOString();
     const record = { id: this.#lastId, spec, since, until: null };
     this.#active.set(record.id, { record, at, timer: undefined });
-    this.#options.tell?.({ kind: 'fault', fault: record.id, spec }, at);
+    this.#options.recordEvent?.({ kind: 'fault', fault: record.id, spec }, at);
     return record;
   }
 
@@ -208,7 +208,7 @@ export class Faults {
     else await this.#applyLinks(this.#affectedLinks(spec));
   }
 
-  async #applyLinks(links: readonly LinkName[]): Promise<void> {
+  async #applyLinks(links: readonly DirectedLink[]): Promise<void> {
     await Promise.all(
       links.map((link) => this.#options.runtime.setLink(link, this.#combinedRule(link))),
     );
@@ -230,19 +230,20 @@ export class Faults {
   }
 
   /** Combines all active faults on a link. Delays add up, the lowest rate wins, and packet losses compound. */
-  #combinedRule(link: LinkName): LinkRule {
-    const isSameLink = ({ from, to }: LinkName): boolean => from === link.from && to === link.to;
+  #combinedRule(link: DirectedLink): LinkRule {
+    const isSameLink = ({ from, to }: DirectedLink): boolean =>
+      from === link.from && to === link.to;
     return this.list()
       .filter(({ spec }) => this.#affectedLinks(spec).some(isSameLink))
       .reduce((rule, { spec }) => addFaultToRule(rule, spec), passRule);
   }
 
-  #affectedLinks(spec: Fault): readonly LinkName[] {
+  #affectedLinks(spec: Fault): readonly DirectedLink[] {
     if (spec.kind === 'no-leader') return this.#options.linksOfMembers();
     return 'links' in spec ? spec.links : [];
   }
 
-  #keepLinks(id: number, keep: (link: LinkName) => boolean): void {
+  #keepLinks(id: number, keep: (link: DirectedLink) => boolean): void {
     const fault = this.#active.get(id);
     if (fault === undefined || !('links' in fault.record.spec)) return;
     const links = fault.record.spec.links.filter(keep);
@@ -258,13 +259,13 @@ export class Faults {
     // The replacing fault may have started earlier than this one. Do not date the healing before
     // the injection.
     const at = replacedAt === undefined ? undefined : Math.max(replacedAt, fault.at);
-    this.#options.tell?.({ kind: 'healed', fault: id, spec: fault.record.spec }, at);
+    this.#options.recordEvent?.({ kind: 'healed', fault: id, spec: fault.record.spec }, at);
   }
 }
 
 /** Throws ClusterError E_FAULT_UNAVAILABLE. */
 function checkAvailable(spec: FaultSpec, runtime: RuntimeKind): asserts spec is Fault {
-  const reason = whyNot(spec, runtime);
+  const reason = getUnsupportedReason(spec, runtime);
   if (reason === undefined) return;
   const message = `fault ${spec.kind} is not available here: ${reason}`;
   throw new ClusterError('E_FAULT_UNAVAILABLE', message, { details: { fault: spec.kind } });
@@ -298,6 +299,6 @@ function addFaultToRule(rule: LinkRule, spec: Fault): LinkRule {
   }
 }
 
-function touches(node: string): (link: LinkName) => boolean {
+function touches(node: string): (link: DirectedLink) => boolean {
   return ({ from, to }) => from === node || to === node;
 }

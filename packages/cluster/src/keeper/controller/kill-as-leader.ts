@@ -1,7 +1,7 @@
 // Kills the leader in the way that affects an application most: the member that the application is
 // connected to first becomes the leader, and is then killed.
 import { ClusterError, errorMessage, poll, systemClock } from '@corral/kit';
-import { ask } from '../../model/ask-stores/ask.js';
+import { httpProbe } from '../../model/ask-stores/ask.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 
 type KillableCluster = {
@@ -23,7 +23,7 @@ export async function killAsLeader(cluster: KillableCluster, url: string): Promi
     if (node.name === leader) return node.name;
     const [leaderUrl] = nodes.find(({ name }) => name === leader)?.clientUrls ?? [];
     if (leaderUrl === undefined || node.memberId === null) return undefined;
-    await ask(`${leaderUrl}/v3/maintenance/transfer-leadership`, {
+    await httpProbe(`${leaderUrl}/v3/maintenance/transfer-leadership`, {
       method: 'POST',
       body: JSON.stringify({ targetID: String(BigInt(`0x${node.memberId}`)) }),
       timeoutMs,

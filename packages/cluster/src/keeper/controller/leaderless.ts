@@ -2,12 +2,12 @@
 // another, so no leader can be elected.
 import { ClusterError } from '@corral/kit';
 import { linksAmong } from '@corral/trials';
-import type { LinkName } from '@corral/trials';
+import type { DirectedLink } from '@corral/trials';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { nameFlag } from '../../model/status/missing.js';
 
 /** Returns the links between all central nodes. Throws ClusterError E_FAULT_UNAVAILABLE if there are none. */
-export function linksOfMembers({ nodes, name }: ClusterPlan): readonly LinkName[] {
+export function listMemberLinks({ nodes, name }: ClusterPlan): readonly DirectedLink[] {
   const central = nodes.filter(({ role }) => role === 'central').map((node) => node.name);
   if (central.length > 1) return linksAmong(central);
   const [onlyNode = 'n1'] = central;

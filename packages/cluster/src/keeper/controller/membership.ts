@@ -3,9 +3,9 @@
 // afterwards.
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import { wantsRoot } from '../../model/ask-stores/ask.js';
+import { isAuthError } from '../../model/ask-stores/ask.js';
 import {
-  bringBack,
+  recoveryRemedies,
   explainMissing,
   nameFlag,
   countReachable,
@@ -15,7 +15,7 @@ import type { QuorumView } from '../../model/status/missing.js';
 import { isMemberOf } from '../../model/status/member-views.js';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import type { ClusterStatus } from '../../model/status/status.js';
-import type { Member, StoreAdapter, Told } from '../../model/ask-stores/store-adapter.js';
+import type { Member, StoreAdapter, MemberResponse } from '../../model/ask-stores/store-adapter.js';
 
 const retryTimeoutMs = 10_000;
 const retryIntervalMs = 200;
@@ -32,7 +32,7 @@ export type MembershipView = QuorumView & {
  * started with. If a later step fails, the member is removed again, or else the error explains how
  * to remove it. Throws ClusterError E_NO_QUORUM or E_FAILED.
  */
-export async function announceMember(
+export async function registerMember(
   newNode: NodePlan,
   view: MembershipView,
   store: StoreAdapter,
@@ -44,7 +44,7 @@ export async function announceMember(
     store.addMember(urls[0], peerUrl, view.user),
   );
   if (added?.kind === 'refused')
-    throw rejectionError('the cluster refused a new member', added.why, view);
+    throw rejectionError('the cluster refused a new member', added.reason, view);
   try {
     if (added === undefined) {
       const message = `${newNode.name} cannot join: the cluster did not respond in time`;
@@ -83,7 +83,7 @@ function toListenUrl({ address }: NodePlan, peerUrl: string): string {
 }
 
 /** Removes a node's member from the cluster. Does nothing if the node is not a member. */
-export async function dismissMember(
+export async function unregisterMember(
   node: NodePlan,
   view: MembershipView,
   store: StoreAdapter,
@@ -104,7 +104,7 @@ async function removeMember(
     tryEachMember(urls, (url) => store.removeMember(url, id, view.user)),
   );
   if (removed?.kind === 'done') return;
-  const reason = removed?.why ?? 'no response';
+  const reason = removed?.reason ?? 'no response';
   throw rejectionError(`the cluster refused to remove ${node.name}`, reason, view, node.name);
 }
 
@@ -119,9 +119,9 @@ function rejectionError(
   leaving?: string,
 ): ClusterError {
   const missing = explainMissing(view).missing.filter(({ node }) => node !== leaving);
-  const remedies: readonly Remedy[] = wantsRoot(reason)
+  const remedies: readonly Remedy[] = isAuthError(reason)
     ? ["pass root's credentials, because authentication is enabled: --user root:PASSWORD"]
-    : bringBack(missing, view.status.name);
+    : recoveryRemedies(missing, view.status.name);
   return new ClusterError('E_FAILED', `${summary}: ${reason}`, { remedies });
 }
 
@@ -144,7 +144,7 @@ async function listMembers(
 ): Promise<readonly Member[]> {
   const list = await tryEachMember(urls, (url) => store.members(url, undefined, view.user));
   if (list?.kind === 'done') return list.value;
-  const reason = list?.why ?? 'no response';
+  const reason = list?.reason ?? 'no response';
   throw rejectionError(`${failedAction}: failed to list the cluster's members`, reason, view);
 }
 
@@ -173,8 +173,8 @@ function orphanedMemberError(
 async function retryWhileUnhealthy<T>(
   view: MembershipView,
   leaving: string | undefined,
-  send: () => Promise<Told<T> | undefined>,
-): Promise<Told<T> | undefined> {
+  send: () => Promise<MemberResponse<T> | undefined>,
+): Promise<MemberResponse<T> | undefined> {
   const { missing, slow } = explainMissing(view);
   const downCount = missing.filter(({ node }) => node !== leaving && !slow.includes(node)).length;
   const { total } = countVoters(view.status);
@@ -184,7 +184,7 @@ async function retryWhileUnhealthy<T>(
   const deadline = systemClock.now() + retryTimeoutMs;
   for (;;) {
     const response = await send();
-    const reason = response?.kind === 'refused' ? response.why : '';
+    const reason = response?.kind === 'refused' ? response.reason : '';
     const isRetryable = /unhealthy cluster|not enough started/.test(reason);
     if (!isRetryable || !canSucceed || systemClock.now() >= deadline) return response;
     await systemClock.sleep(retryIntervalMs);
@@ -196,9 +196,9 @@ type Urls = readonly [string, ...string[]];
 /** Tries each member until one succeeds or rejects the request for good. The request must be safe to repeat. */
 async function tryEachMember<T>(
   urls: Urls,
-  send: (url: string) => Promise<Told<T> | undefined>,
-): Promise<Told<T> | undefined> {
-  let lastResponse: Told<T> | undefined;
+  send: (url: string) => Promise<MemberResponse<T> | undefined>,
+): Promise<MemberResponse<T> | undefined> {
+  let lastResponse: MemberResponse<T> | undefined;
   for (const url of urls) {
     const response = await send(url);
     if (response?.kind === 'done' || response?.isFinal === true) return response;
@@ -234,7 +234,7 @@ export function noQuorumError(summary: string, view: QuorumView): ClusterError {
     ...reasons,
     ...(hasMajority ? ['an election is in progress'] : []),
   ].join(', ');
-  const remedies = bringBack(missing, view.status.name);
+  const remedies = recoveryRemedies(missing, view.status.name);
   return new ClusterError('E_NO_QUORUM', `${summary}: ${explanation}`, {
     details: { reachable, missing },
     remedies: hasMajority

@@ -3,31 +3,31 @@
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type {
-  FailureOrder,
-  FailureOutcome,
+  RequestFaultSpec,
+  RequestFaultOutcome,
   KillLeader,
-  NextFailure,
-  RequestFailures,
+  RequestFaultStatus,
+  RequestFaultInjector,
 } from '../../model/runtime/request-failures.js';
 
 type TrackedFault = {
   readonly id: number;
-  readonly order: FailureOrder;
-  outcome: FailureOutcome;
+  readonly spec: RequestFaultSpec;
+  outcome: RequestFaultOutcome;
   /** Aborted once the outcome is known. */
-  readonly over: AbortController;
+  readonly done: AbortController;
 };
 
 /** The number of faults to remember. A test suite may register faults indefinitely. */
 const trackedMax = 1_000;
 
 export type RequestFaultTrackerOptions = {
-  readonly requests: RequestFailures;
+  readonly requests: RequestFaultInjector;
   readonly clock: Clock;
   readonly killLeader: KillLeader;
 };
 
-export class NextFailures {
+export class RequestFaultTracker {
   readonly #options: RequestFaultTrackerOptions;
   readonly #tracked = new Map<number, TrackedFault>();
   #lastId = 0;
@@ -48,17 +48,12 @@ export class NextFailures {
    * Registers a fault, and resolves once arriving requests count toward it. Throws ClusterError as
    * `watch` does.
    */
-  async ask(spec: FailureOrder): Promise<NextFailure> {
+  async add(spec: RequestFaultSpec): Promise<RequestFaultStatus> {
     await this.watch();
     this.#makeRoom();
     this.#lastId += 1;
     const outcome = { hit: null, problem: null };
-    const fault: TrackedFault = {
-      id: this.#lastId,
-      order: spec,
-      outcome,
-      over: new AbortController(),
-    };
+    const fault: TrackedFault = { id: this.#lastId, spec, outcome, done: new AbortController() };
     this.#tracked.set(fault.id, fault);
     void this.#awaitOutcome(fault);
     return this.#toStatus(fault);
@@ -68,36 +63,40 @@ export class NextFailures {
    * Returns a fault's status, or undefined for an unknown ID. If the fault is still pending, waits
    * up to `waitMs` for its outcome.
    */
-  async look(id: number, waitMs: number, signal: AbortSignal): Promise<NextFailure | undefined> {
+  async getStatus(
+    id: number,
+    waitMs: number,
+    signal: AbortSignal,
+  ): Promise<RequestFaultStatus | undefined> {
     const fault = this.#tracked.get(id);
     if (fault === undefined) return undefined;
-    const wakeSignal = AbortSignal.any([signal, fault.over.signal]);
+    const wakeSignal = AbortSignal.any([signal, fault.done.signal]);
     if (waitMs > 0)
       await this.#options.clock.sleep(waitMs, { signal: wakeSignal }).catch(() => undefined);
     return this.#toStatus(fault);
   }
 
   /** Cancels all pending faults. */
-  forget(): Promise<void> {
+  cancelPending(): Promise<void> {
     return this.#options.requests.forget();
   }
 
   async #awaitOutcome(fault: TrackedFault): Promise<void> {
     try {
-      fault.outcome = await this.#options.requests.failNext(fault.order);
+      fault.outcome = await this.#options.requests.failNext(fault.spec);
     } catch (error) {
       fault.outcome = { hit: null, problem: errorMessage(error) };
     }
-    fault.over.abort();
+    fault.done.abort();
   }
 
-  async #toStatus({ id, order: spec, outcome }: TrackedFault): Promise<NextFailure> {
+  async #toStatus({ id, spec, outcome }: TrackedFault): Promise<RequestFaultStatus> {
     return { id, ...spec, ...outcome, unwatched: await this.#options.requests.unwatched() };
   }
 
   #makeRoom(): void {
     if (this.#tracked.size < trackedMax) return;
-    const oldest = [...this.#tracked.values()].find(({ over: done }) => done.signal.aborted);
+    const oldest = [...this.#tracked.values()].find(({ done }) => done.signal.aborted);
     if (oldest === undefined) {
       const message = `too many request faults: ${trackedMax} are already waiting for a matching request`;
       throw new ClusterError('E_FAILED', message, { remedies: ['corral fault heal --all'] });

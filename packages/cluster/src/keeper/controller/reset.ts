@@ -1,14 +1,14 @@
 // Resets a cluster to its state after the boot: all nodes run, no fault is active, and the store is
 // empty.
 import { ClusterError, errorMessage, poll } from '@corral/kit';
-import { emptyStore } from '../../model/ask-stores/contents.js';
-import { bootLimitMs } from '../../model/runtime/time-limit.js';
-import { judge, leaderOf } from '../../model/status/status.js';
+import { clearStore } from '../../model/ask-stores/contents.js';
+import { bootTimeoutMs } from '../../model/runtime/time-limit.js';
+import { assessHealth, leaderOf } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
-import { prove } from './boot.js';
-import type { Boot } from './boot.js';
+import { verifyCluster } from './boot.js';
+import type { BootContext } from './boot.js';
 
-export type ResetContext = Omit<Boot, 'steps' | 'emit'> & {
+export type ResetContext = Omit<BootContext, 'steps' | 'emit'> & {
   readonly healAll: () => Promise<void>;
   readonly start: (node: string) => Promise<void>;
   /** root:PASSWORD, needed if authentication is enabled. */
@@ -29,14 +29,16 @@ export async function resetCluster(context: ResetContext): Promise<void> {
     async () => {
       const current = await context.status();
       // Ignore alarms here, because clearing the store also clears them.
-      return judge(current.nodes, current.otherMembers).state === 'healthy' ? current : undefined;
+      return assessHealth(current.nodes, current.otherMembers).state === 'healthy'
+        ? current
+        : undefined;
     },
-    { clock, what: 'all nodes to be healthy', timeoutMs: bootLimitMs, intervalMaxMs: 50, signal },
+    { clock, what: 'all nodes to be healthy', timeoutMs: bootTimeoutMs, intervalMaxMs: 50, signal },
   ).catch((error: unknown) => {
     throw new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error });
   });
-  await emptyStore(listMemberUrls(status), context.user);
-  await prove(context);
+  await clearStore(listMemberUrls(status), context.user);
+  await verifyCluster(context);
 }
 
 /** Returns a client URL of each member, with the leader first. */

@@ -8,7 +8,7 @@ import { urlsForClients } from '../../model/status/targets.js';
  * isolated member still accepts connections. Among equals the leader comes first, so that a fault
  * on the leader affects the client.
  */
-export function routeOf(
+export function rankEndpoints(
   nodes: readonly Pick<NodeHandle, 'plan' | 'clientUrls' | 'doorUrls'>[],
   faults: readonly FaultRecord[],
   leader: string | null,

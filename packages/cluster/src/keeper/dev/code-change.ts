@@ -3,7 +3,7 @@ import type { NodeChange, Version } from '../rolling/change.js';
 import type { NodeHandle, NodeState } from '../../model/runtime/runtime.js';
 import type { NodeStatus } from '../../model/status/status.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
-import { hashOf, readCode, removeCode, writeCode } from '../../model/programs/code-files.js';
+import { parseCodeHash, readCode, removeCode, writeCode } from '../../model/programs/code-files.js';
 import { runsOn } from './components.js';
 import type { Component } from './components.js';
 
@@ -26,7 +26,7 @@ export type CodeChangeOptions = {
 export class CodeChange implements NodeChange {
   readonly title: string;
   readonly noun = 'code';
-  readonly worse = 'E_DEV_WORSE';
+  readonly errorCode = 'E_DEV_WORSE';
   readonly version: Version;
   readonly unit: string | undefined;
   readonly steadyMs: number;
@@ -37,28 +37,28 @@ export class CodeChange implements NodeChange {
   constructor(options: CodeChangeOptions) {
     const { component, text } = options;
     this.#options = options;
-    this.version = codeName(text);
+    this.version = toCodeVersion(text);
     this.title = `${component.name} ${this.version ?? 'the installed code'}`;
     this.unit = findWatchedUnit(component);
     this.steadyMs = this.unit === storeUnit ? storeSteadyMs : otherSteadyMs;
   }
 
-  refusal(node: NodeStatus): string | undefined {
+  skipReason(node: NodeStatus): string | undefined {
     const { component } = this.#options;
     return runsOn(component, node) ? undefined : `does not run ${component.program}`;
   }
 
-  versionOf({ devFolder }: NodeHandle): Version {
-    return codeName(readCode(devFolder, this.#options.component.program));
+  versionOf({ devDir }: NodeHandle): Version {
+    return toCodeVersion(readCode(devDir, this.#options.component.program));
   }
 
-  has(node: NodeHandle): boolean {
+  isAppliedTo(node: NodeHandle): boolean {
     return this.versionOf(node) === this.version;
   }
 
   async apply(node: NodeHandle, state: NodeState): Promise<string | undefined> {
     const { component, text, bootLater = [] } = this.#options;
-    this.#previousCode.set(node.plan.name, readCode(node.devFolder, component.program));
+    this.#previousCode.set(node.plan.name, readCode(node.devDir, component.program));
     this.#install(node, text);
     if (state !== 'running') return state;
     if (component.renewal.by === 'nothing')
@@ -73,10 +73,10 @@ export class CodeChange implements NodeChange {
     await this.#restart(node);
   }
 
-  #install({ devFolder }: NodeHandle, text: string | undefined): void {
+  #install({ devDir }: NodeHandle, text: string | undefined): void {
     const { program } = this.#options.component;
-    if (text === undefined) removeCode(devFolder, program);
-    else writeCode(devFolder, program, text);
+    if (text === undefined) removeCode(devDir, program);
+    else writeCode(devDir, program, text);
   }
 
   /** Makes the node run the code that is now in its dev directory. */
@@ -89,8 +89,8 @@ export class CodeChange implements NodeChange {
   }
 }
 
-export function codeName(text: string | undefined): Version {
-  return text === undefined ? null : (hashOf(text) ?? 'unknown');
+export function toCodeVersion(text: string | undefined): Version {
+  return text === undefined ? null : (parseCodeHash(text) ?? 'unknown');
 }
 
 /** Returns the unit whose health shows whether a restart succeeded. */

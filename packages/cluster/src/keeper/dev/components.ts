@@ -38,7 +38,7 @@ export const components: readonly Component[] = builtinPrograms.flatMap(
 );
 
 /** Returns the component with this name or alias, or undefined. */
-export function componentOf(nameOrAlias: string): Component | undefined {
+export function lookUpComponent(nameOrAlias: string): Component | undefined {
   return components.find(
     ({ name, aliases }) => name === nameOrAlias || aliases.includes(nameOrAlias),
   );
@@ -46,7 +46,7 @@ export function componentOf(nameOrAlias: string): Component | undefined {
 
 /** Like `lookUpComponent`, but throws ClusterError E_USAGE with a list of the valid names. */
 export function findComponent(nameOrAlias: string): Component {
-  const component = componentOf(nameOrAlias);
+  const component = lookUpComponent(nameOrAlias);
   if (component !== undefined) return component;
   const list = components
     .map(({ name, aliases }) => (aliases.length === 0 ? name : `${name} (${aliases.join(', ')})`))

@@ -1,9 +1,11 @@
 // Reconstructs elections from the members' logs, in Corral's format and in that of etcd 3.4. Pure.
 import { blockedLinks } from '@corral/trials/faults';
-import { doneAt } from '../../model/news/event-times.js';
-import type { ClusterEvent, ElectionStep, Happening } from '../../model/news/news.js';
+import { eventEndTime } from '../../model/news/event-times.js';
+import type { ClusterEvent, ElectionStep, ClusterEventData } from '../../model/news/news.js';
 
-export type Election = Extract<Happening, { readonly kind: 'election' }> & { readonly at: number };
+export type Election = Extract<ClusterEventData, { readonly kind: 'election' }> & {
+  readonly at: number;
+};
 
 type TermStep = ElectionStep & { readonly term: number };
 /** A member logged that it follows a leader, which may be a new one or the same one again. */
@@ -13,7 +15,7 @@ type LogRecord = TermStep | FollowStep;
 /** Maps a hex member ID to its node name. Only members that have responded to a status request are known. */
 type ResolveName = (id: string) => string | undefined;
 
-export function readSteps(
+export function parseElectionLog(
   node: string,
   lines: readonly string[],
   resolveName: ResolveName,
@@ -75,7 +77,7 @@ function parseEtcdLine(line: string, resolveName: ResolveName): ParsedLine | und
 }
 
 /** Returns the elections that were won after the election `since`, each with the steps that led to it. */
-export function electionsOf(
+export function findElections(
   records: readonly LogRecord[],
   since: { readonly at: number; readonly leader: string | null; readonly term: number },
 ): readonly Omit<Election, 'waitedMs'>[] {
@@ -143,7 +145,7 @@ function withoutTerm({ at, node, did, about }: TermStep): ElectionStep {
  * fault that disabled the previous leader, or else the time at which it lost its majority. Returns
  * undefined if there is no evidence.
  */
-export function outageBegin(
+export function findOutageStart(
   { before, steps, at }: Pick<Election, 'before' | 'steps' | 'at'>,
   events: readonly ClusterEvent[],
   central: readonly string[],
@@ -155,7 +157,7 @@ export function outageBegin(
   // Use each event's completion time, because a leader that is being stopped keeps serving until it
   // hands over.
   const earlierEvents = events.filter((event) => {
-    const time = doneAt(event);
+    const time = eventEndTime(event);
     return time > lastWinAt && time <= (noticedAt ?? at);
   });
   const healedIds = earlierEvents.flatMap((event) =>
@@ -168,7 +170,7 @@ export function outageBegin(
       blocksQuorum(event, before, central) &&
       !healedIds.some((id) => id === event.fault),
   );
-  return fault === undefined ? noticedAt : doneAt(fault);
+  return fault === undefined ? noticedAt : eventEndTime(fault);
 }
 
 /** Whether the fault prevents `leader` from reaching a majority. */

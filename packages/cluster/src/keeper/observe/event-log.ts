@@ -1,6 +1,11 @@
 // Retains a cluster's recent events, so that a watcher can catch up after a disconnect.
-import { inOrderOfTime } from '../../model/news/event-times.js';
-import type { ClusterEvent, ClusterNews, Happening, Past } from '../../model/news/news.js';
+import { sortByTime } from '../../model/news/event-times.js';
+import type {
+  ClusterEvent,
+  ClusterUpdate,
+  ClusterEventData,
+  EventHistory,
+} from '../../model/news/news.js';
 
 const eventsMax = 10_000;
 
@@ -23,7 +28,7 @@ export class EventLog {
     return this.#events;
   }
 
-  add(at: number, data: Happening, tookMs?: number): ClusterEvent {
+  add(at: number, data: ClusterEventData, tookMs?: number): ClusterEvent {
     const durationField = tookMs === undefined ? {} : { tookMs };
     const event = { ...data, id: this.#nextId, at, ...durationField };
     this.#nextId += 1;
@@ -38,7 +43,7 @@ export class EventLog {
    * Returns the events after `id`, and whether the log still has all of them. An `id` of 0 requests
    * all retained events.
    */
-  after(id: number): Past {
+  after(id: number): EventHistory {
     const oldestId = this.#events[0]?.id ?? this.#nextId;
     // The ID comes from an earlier log, and the clock has been set back since.
     if (id >= this.#nextId) return { events: this.#events, isWhole: false };
@@ -63,11 +68,11 @@ export class EventLog {
  * Converts events to updates, sorted by time. IDs may then be out of order, so `resume` gives the
  * ID from which a reader that disconnects can continue without missing an event.
  */
-export function newsInOrder(events: readonly ClusterEvent[]): readonly ClusterNews[] {
+export function toEventUpdates(events: readonly ClusterEvent[]): readonly ClusterUpdate[] {
   let lowestLaterId = Infinity;
-  const updates = inOrderOfTime(events)
+  const updates = sortByTime(events)
     .toReversed()
-    .map((event): ClusterNews => {
+    .map((event): ClusterUpdate => {
       const resume = Math.min(event.id, lowestLaterId - 1);
       lowestLaterId = Math.min(event.id, lowestLaterId);
       return { kind: 'event', event, ...(resume === event.id ? {} : { resume }) };

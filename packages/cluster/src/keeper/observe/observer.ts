@@ -6,11 +6,16 @@ import type { FaultRecord } from '@corral/trials';
 import type { InspectOptions } from '../../model/runtime/runtime.js';
 import { isElecting } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
-import { electionsOf, outageBegin, readSteps } from './elections.js';
-import { EventLog, newsInOrder } from './event-log.js';
-import { doneAt, inOrderOfTime } from '../../model/news/event-times.js';
-import type { ClusterEvent, ClusterNews, Happening, Past } from '../../model/news/news.js';
-import { ratesOf, readCounters } from './rates.js';
+import { findElections, findOutageStart, parseElectionLog } from './elections.js';
+import { EventLog, toEventUpdates } from './event-log.js';
+import { eventEndTime, sortByTime } from '../../model/news/event-times.js';
+import type {
+  ClusterEvent,
+  ClusterUpdate,
+  ClusterEventData,
+  EventHistory,
+} from '../../model/news/news.js';
+import { computeRates, parseCounters } from './rates.js';
 import type { Counters } from './rates.js';
 
 export type MonitorSource = {
@@ -19,14 +24,14 @@ export type MonitorSource = {
   /** Whether nodes are being started and stopped because of a deliberate change to the cluster. */
   isChanging(): boolean;
   /** Whether a fault is being injected into the node. Its event is recorded once the injection has finished. */
-  isBreaking(node: string): boolean;
+  isInjecting(node: string): boolean;
   /** Returns the last lines of a running node's etcd log. */
   logLines(node: string, count: number): Promise<readonly string[]>;
   /** Returns the body of a member's /metrics, or undefined if the member does not respond. */
   metrics(clientUrl: string): Promise<string | undefined>;
 };
 
-const pollIntervalMs = { calm: 1_000, moving: 50 };
+const pollIntervalMs = { idle: 1_000, fast: 50 };
 const ratesIntervalMs = 2_000;
 /** Unit states are refreshed on every tenth poll. The other polls may use cached states. */
 const pollsPerUnitRefresh = 10;
@@ -41,14 +46,14 @@ const fastPollingMs = 3_000;
 /** How long a node may take to complete a requested action. */
 const actionDurationMaxMs = 60_000;
 
-export class Observer {
+export class ClusterMonitor {
   readonly log: EventLog;
   readonly #source: MonitorSource;
   readonly #clock: Clock;
   readonly #logger: Logger;
-  readonly #watchers = new Set<(update: ClusterNews) => void>();
+  readonly #watchers = new Set<(update: ClusterUpdate) => void>();
   readonly #namesById = new Map<string, string>();
-  #lastStatus: Extract<ClusterNews, { readonly kind: 'status' }> | undefined;
+  #lastStatus: Extract<ClusterUpdate, { readonly kind: 'status' }> | undefined;
   #lastStatusJson = '';
   #pollCount = 0;
   #wasChanging = false;
@@ -71,8 +76,8 @@ export class Observer {
    * Elections before `since` (milliseconds since the epoch) are not recorded. This excludes those
    * from before the cluster was last stopped.
    */
-  constructor(options: { sights: MonitorSource; clock: Clock; logger: Logger; since: number }) {
-    this.#source = options.sights;
+  constructor(options: { source: MonitorSource; clock: Clock; logger: Logger; since: number }) {
+    this.#source = options.source;
     this.#clock = options.clock;
     this.#logger = options.logger;
     this.log = new EventLog(options.clock.wallTime());
@@ -83,7 +88,7 @@ export class Observer {
    * Records an event and polls faster for a while, because the cluster is likely to change. `at` is
    * the time at which the event started.
    */
-  tell(data: Happening, at?: number): void {
+  record(data: ClusterEventData, at?: number): void {
     const now = this.#clock.wallTime();
     if (at === undefined || at >= now) this.log.add(now, data);
     else this.log.add(at, data, now - at);
@@ -95,14 +100,14 @@ export class Observer {
    * Returns the events after the ID `after`. With `elections`, it first polls for elections that
    * have finished by now.
    */
-  async past(after: number, elections: boolean): Promise<Past> {
+  async history(after: number, elections: boolean): Promise<EventHistory> {
     if (elections) await this.#poll();
     while (elections && this.#unexplainedSince !== undefined) {
-      await this.#clock.sleep(pollIntervalMs.moving);
+      await this.#clock.sleep(pollIntervalMs.fast);
       await this.#poll();
     }
     const history = this.log.after(after);
-    return elections ? { ...history, events: inOrderOfTime(history.events) } : history;
+    return elections ? { ...history, events: sortByTime(history.events) } : history;
   }
 
   /**
@@ -111,7 +116,7 @@ export class Observer {
    */
   async watch(
     { after }: { readonly after?: number | undefined },
-    emit: (update: ClusterNews) => void,
+    emit: (update: ClusterUpdate) => void,
     signal: AbortSignal,
   ): Promise<void> {
     const from = after ?? this.log.nextId - 1;
@@ -125,7 +130,7 @@ export class Observer {
     if (this.#lastStatus !== undefined) emit(this.#lastStatus);
     const { events, isWhole } = this.log.after(from);
     if (!isWhole) emit({ kind: 'missed', first: events[0]?.id ?? this.log.nextId });
-    for (const update of newsInOrder(events)) emit(update);
+    for (const update of toEventUpdates(events)) emit(update);
     const unsubscribe = this.log.listen((event) => emit({ kind: 'event', event }));
     this.#watchers.add(emit);
     if (!this.#isRunning) void this.#run();
@@ -144,7 +149,7 @@ export class Observer {
         this.#clock.now() < this.#fastPollingUntil ||
         this.#unexplainedSince !== undefined ||
         (this.#lastStatus !== undefined && isElecting(this.#lastStatus.status));
-      await this.#pause(pollsFast ? pollIntervalMs.moving : pollIntervalMs.calm);
+      await this.#pause(pollsFast ? pollIntervalMs.fast : pollIntervalMs.idle);
       if (this.#watchers.size === 0) break;
       await this.#poll().catch((error: unknown) => {
         this.#logger.warn('failed to poll the cluster status', { error: errorMessage(error) });
@@ -186,7 +191,7 @@ export class Observer {
     await Promise.all([this.#detectElections(status), this.#updateRates(status)]);
   }
 
-  #broadcast(update: ClusterNews): void {
+  #broadcast(update: ClusterUpdate): void {
     for (const emit of this.#watchers) emit(update);
   }
 
@@ -201,7 +206,7 @@ export class Observer {
     for (const { name, state, faults } of areChangesExpected ? [] : nodes) {
       const previous = before.get(name);
       if (previous === undefined || previous.state === state || faults.length > 0) continue;
-      if (this.#source.isBreaking(name)) continue;
+      if (this.#source.isInjecting(name)) continue;
       if (
         isExpectedState(this.log.all, {
           node: name,
@@ -228,13 +233,13 @@ export class Observer {
       central
         .filter(({ state }) => state === 'running')
         .map(async ({ name }) =>
-          readSteps(name, await this.#source.logLines(name, logLinesMax), resolveName),
+          parseElectionLog(name, await this.#source.logLines(name, logLinesMax), resolveName),
         ),
     );
     const names = central.map(({ name }) => name);
-    for (const election of electionsOf(logs.flat(), this.#lastElection)) {
+    for (const election of findElections(logs.flat(), this.#lastElection)) {
       const { at, ...data } = election;
-      const outageStart = outageBegin(election, this.log.all, names);
+      const outageStart = findOutageStart(election, this.log.all, names);
       const waitedMs =
         outageStart === undefined || election.before === null ? null : at - outageStart;
       this.log.add(at, { ...data, waitedMs });
@@ -264,13 +269,13 @@ export class Observer {
     const counters = await Promise.all(
       members.map(async ({ name, clientUrls: [url = ''] }) => {
         const text = await this.#source.metrics(url);
-        return text === undefined ? [] : [[name, readCounters(text)] as const];
+        return text === undefined ? [] : [[name, parseCounters(text)] as const];
       }),
     );
     const current = { at, members: new Map(counters.flat()) };
     this.#lastCounters = current;
     if (previous === undefined) return;
-    const rates = { at: wallTime, ...ratesOf(previous, current) };
+    const rates = { at: wallTime, ...computeRates(previous, current) };
     this.#broadcast({ kind: 'rates', rates });
   }
 }
@@ -286,7 +291,11 @@ function isExpectedState(
       'node' in event.spec &&
       event.spec.node === node,
   );
-  if (lastFaultEvent?.kind === 'fault' && state !== 'running' && doneAt(lastFaultEvent) >= since)
+  if (
+    lastFaultEvent?.kind === 'fault' &&
+    state !== 'running' &&
+    eventEndTime(lastFaultEvent) >= since
+  )
     return true;
   return events.some((event) => {
     if (event.at < since) return false;

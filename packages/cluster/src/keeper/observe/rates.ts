@@ -1,5 +1,5 @@
 // Computes the clients' write rate and latency from two samples of the members' metrics. Pure.
-import type { Rates } from '../../model/news/news.js';
+import type { WriteRates } from '../../model/news/news.js';
 
 /** One member's counters since it started. */
 export type Counters = {
@@ -17,7 +17,7 @@ const writeMetrics = [
 const proposalMetric = 'etcd_server_proposal_durations_seconds_bucket';
 
 /** Parses the body of a member's /metrics. */
-export function readCounters(text: string): Counters {
+export function parseCounters(text: string): Counters {
   const totals = new Map<string, number>();
   const proposals = new Map<number, number>();
   for (const line of text.split('\n')) {
@@ -35,7 +35,7 @@ export function readCounters(text: string): Counters {
 type Sample = { readonly at: number; readonly members: ReadonlyMap<string, Counters> };
 
 /** Ignores a member that restarted between the two samples, or that is missing from either. */
-export function ratesOf(before: Sample, after: Sample): Omit<Rates, 'at'> {
+export function computeRates(before: Sample, after: Sample): Omit<WriteRates, 'at'> {
   const seconds = Math.max(0.001, (after.at - before.at) / 1_000);
   const pairs = [...after.members].flatMap(([name, next]) => {
     const last = before.members.get(name);
@@ -58,7 +58,7 @@ export function ratesOf(before: Sample, after: Sample): Omit<Rates, 'at'> {
   };
 }
 
-function computeLatency(buckets: readonly (readonly [number, number])[]): Rates['writeMs'] {
+function computeLatency(buckets: readonly (readonly [number, number])[]): WriteRates['writeMs'] {
   const total = buckets.at(-1)?.[1] ?? 0;
   if (total <= 0) return null;
   return { p50: quantile(buckets, total * 0.5), p99: quantile(buckets, total * 0.99) };

@@ -13,22 +13,22 @@ export interface NodeChange {
   /** What is being changed, for messages. */
   readonly noun: 'code' | 'system';
   /** The error code to use if the change makes a node less healthy. */
-  readonly worse: ClusterErrorCode;
+  readonly errorCode: ClusterErrorCode;
   readonly version: Version;
   /** The unit that is restarted and must then keep running. Undefined if nothing is restarted. */
   readonly unit: string | undefined;
   /** How long a node must stay healthy before the rollout moves on. */
   readonly steadyMs: number;
   /** Set if the entire node reboots. All units that were running must then run again. */
-  readonly keepsUnits?: boolean;
+  readonly rebootsNode?: boolean;
   /** Returns the reason why the change does not apply to a running node, or undefined if it applies. */
-  refusal(node: NodeStatus): string | undefined;
+  skipReason(node: NodeStatus): string | undefined;
   /** Returns the node's current version. */
   versionOf(node: NodeHandle): Version;
   /** Whether the node already has the new version. */
-  has(node: NodeHandle): boolean;
+  isAppliedTo(node: NodeHandle): boolean;
   /** Waits until the node may be changed. Returns false if the wait was aborted. */
-  begin?(node: NodeHandle): Promise<boolean>;
+  prepare?(node: NodeHandle): Promise<boolean>;
   /**
    * Installs the change and makes the node run it. If there is no restart to wait for, returns a
    * short note that says why, or when the change takes effect.
@@ -37,5 +37,5 @@ export interface NodeChange {
   /** Restores what the node had before `apply`, and makes the node run it. */
   undo(node: NodeHandle): Promise<void>;
   /** Called for each changed node once it has reached its final state. */
-  end?(node: NodeHandle, isHealthy: boolean): Promise<void>;
+  finish?(node: NodeHandle, isHealthy: boolean): Promise<void>;
 }

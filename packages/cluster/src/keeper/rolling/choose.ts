@@ -2,7 +2,7 @@
 import { ClusterError } from '@corral/kit';
 import { nameFlag } from '../../model/status/missing.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
-import { isJudgeable } from './health.js';
+import { canCheckHealth } from './health.js';
 import type { NodeChange } from './change.js';
 
 export type NodeSelection = {
@@ -17,12 +17,12 @@ export type NodeSelection = {
  * E_FAILED if a named node is not running or cannot take the change, and E_NO_QUORUM if the result
  * could not be verified.
  */
-export function chooseNodes(
+export function selectNodes(
   status: ClusterStatus,
-  change: Pick<NodeChange, 'noun' | 'refusal'>,
+  change: Pick<NodeChange, 'noun' | 'skipReason'>,
   names: readonly string[] | undefined,
 ): NodeSelection {
-  if (!isJudgeable(status)) {
+  if (!canCheckHealth(status)) {
     throw new ClusterError(
       'E_NO_QUORUM',
       `"${status.name}" has no quorum, so Corral could not verify that the new ${change.noun} works`,
@@ -34,7 +34,7 @@ export function chooseNodes(
     );
   }
   const findSkipReason = (node: NodeStatus): string | undefined =>
-    node.state === 'running' ? change.refusal(node) : `is ${node.state}`;
+    node.state === 'running' ? change.skipReason(node) : `is ${node.state}`;
   const candidates = status.nodes.filter((node) => names?.includes(node.name) ?? true);
   const skipped = candidates.flatMap((node) => {
     const reason = findSkipReason(node);
@@ -52,7 +52,7 @@ export function chooseNodes(
 }
 
 /** Selects the named nodes, or else all nodes, whatever their state. */
-export function chooseAny(
+export function selectNodesInAnyState(
   status: ClusterStatus,
   names: readonly string[] | undefined,
 ): NodeSelection {
@@ -69,11 +69,11 @@ function sortForRollout(
   nodes: readonly NodeStatus[],
   leader: string | null,
 ): readonly NodeStatus[] {
-  return leaderLast(nodes, leader).flat();
+  return groupLeaderLast(nodes, leader).flat();
 }
 
 /** Returns three groups: the workers, the followers and the leader. */
-export function leaderLast(
+export function groupLeaderLast(
   nodes: readonly NodeStatus[],
   leader: string | null,
 ): readonly (readonly NodeStatus[])[] {

@@ -3,14 +3,14 @@ import { leaderOf } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 
 /** Health can only be checked while there is a leader to compare the other members with. */
-export function isJudgeable(status: ClusterStatus): boolean {
+export function canCheckHealth(status: ClusterStatus): boolean {
   return status.state !== 'no-quorum' && status.state !== 'stopped';
 }
 
 const stateRanks = { healthy: 3, degraded: 2, 'no-quorum': 1, stopped: 0 };
 
 /** Whether the cluster has a leader, is in no worse a state than before, and tolerates as many failures. */
-export function isAsWell(before: ClusterStatus, now: ClusterStatus): boolean {
+export function isAsHealthy(before: ClusterStatus, now: ClusterStatus): boolean {
   return (
     stateRanks[now.state] >= stateRanks[before.state] &&
     now.tolerates >= before.tolerates &&
@@ -19,7 +19,7 @@ export function isAsWell(before: ClusterStatus, now: ClusterStatus): boolean {
 }
 
 /** A member that has applied this index counts as caught up. */
-export function committedIn(status: ClusterStatus): number {
+export function highestCommitIndex(status: ClusterStatus): number {
   return Math.max(0, ...status.nodes.map((node) => node.raft?.commit ?? 0));
 }
 
@@ -27,7 +27,7 @@ export function committedIn(status: ClusterStatus): number {
  * Describes why a node is not ready yet. Returns undefined for a running worker, and for a member
  * that leads or follows and has applied `targetIndex`.
  */
-export function lagOf(
+export function describeLag(
   status: ClusterStatus,
   name: string,
   targetIndex: number,
@@ -50,11 +50,11 @@ export function lagOf(
 }
 
 /** If another member is slow to respond too, the cause is the load on the host and not the change to `name`. */
-export function isBusy({ nodes }: ClusterStatus, name: string): boolean {
+export function isHostBusy({ nodes }: ClusterStatus, name: string): boolean {
   return nodes.some((node) => node.name !== name && node.slowToAnswer === true);
 }
 
-export function describeLoss(before: ClusterStatus, now: ClusterStatus): string {
+export function describeDegradation(before: ClusterStatus, now: ClusterStatus): string {
   if (now.leader === null) return 'there is no leader';
   const beforeText = `${before.state}, can lose ${before.tolerates}`;
   return `the cluster is ${now.state}, can lose ${now.tolerates} (it was ${beforeText})`;

@@ -2,19 +2,19 @@
 // and the cluster are as healthy as before. If a step makes them less healthy, it is rolled back
 // and the rollout stops.
 import { ClusterError, errorMessage } from '@corral/kit';
-import { lookInside } from '../../model/status/boot-failure.js';
+import { viewLogsRemedy } from '../../model/status/boot-failure.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { nameFlag } from '../../model/status/missing.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import type { NodeChange, Version } from './change.js';
-import { chooseAny, chooseNodes } from './choose.js';
-import { isJudgeable, lagOf } from './health.js';
-import { settle } from './settle.js';
-import { healthyMs, lookMs } from './world.js';
-import type { RollWorld } from './world.js';
+import { selectNodesInAnyState, selectNodes } from './choose.js';
+import { canCheckHealth, describeLag } from './health.js';
+import { waitUntilHealthy } from './settle.js';
+import { healthTimeoutMs, pollIntervalMs } from './world.js';
+import type { RolloutEnvironment } from './world.js';
 
-export type RolledNode = {
+export type RolloutNodeResult = {
   readonly node: string;
   readonly was: Version;
   readonly now: Version;
@@ -22,9 +22,9 @@ export type RolledNode = {
   readonly ms: number;
 };
 
-export type Rolled = {
+export type RolloutResult = {
   /** The results for each node, in rollout order. */
-  readonly nodes: readonly RolledNode[];
+  readonly nodes: readonly RolloutNodeResult[];
   readonly skipped: readonly { readonly node: string; readonly why: string }[];
   readonly ms: number;
 };
@@ -37,40 +37,48 @@ export type RolloutScope = {
 };
 
 /** Throws ClusterError E_FAILED or E_NO_QUORUM before any node is changed, and `change.errorCode` afterwards. */
-export async function rollNodes(
+export async function runRollout(
   change: NodeChange,
   { names, inAnyState = false }: RolloutScope,
-  rolloutEnv: RollWorld,
-): Promise<Rolled> {
+  rolloutEnv: RolloutEnvironment,
+): Promise<RolloutResult> {
   const { clock, emit, signal } = rolloutEnv;
   const startedAt = clock.now();
   const before = await readBaselineStatus(rolloutEnv);
   const { nodes, skipped } = inAnyState
-    ? chooseAny(before, names)
-    : chooseNodes(before, change, names);
+    ? selectNodesInAnyState(before, names)
+    : selectNodes(before, change, names);
   for (const { node, why } of skipped) emit({ kind: 'warning', text: `${node} ${why}: skipped` });
-  const nodesToChange = nodes.filter(({ name }) => !change.has(rolloutEnv.handle(name)));
-  const outageWarning = change.unit === storeUnit ? gapOf(before, nodesToChange) : undefined;
+  const nodesToChange = nodes.filter(({ name }) => !change.isAppliedTo(rolloutEnv.handle(name)));
+  const outageWarning =
+    change.unit === storeUnit ? describeWriteOutage(before, nodesToChange) : undefined;
   if (outageWarning !== undefined) emit({ kind: 'warning', text: outageWarning });
   const rollout = new Rollout(change, rolloutEnv, before);
   for (const node of nodes) {
     if (signal.aborted) break;
-    if (!nodesToChange.includes(node)) rollout.pass(node);
-    else if (!(await rollout.step(node))) break;
+    if (!nodesToChange.includes(node)) rollout.recordUnchanged(node);
+    else if (!(await rollout.changeNode(node))) break;
   }
-  return { nodes: rollout.done, skipped, ms: Math.round(clock.now() - startedAt) };
+  return { nodes: rollout.results, skipped, ms: Math.round(clock.now() - startedAt) };
 }
 
 /**
  * Reads the status that later health checks are compared with. It waits for slow members, because a
  * baseline without them would be too easy to meet.
  */
-async function readBaselineStatus({ status, look, clock }: RollWorld): Promise<ClusterStatus> {
+async function readBaselineStatus({
+  status,
+  quickStatus,
+  clock,
+}: RolloutEnvironment): Promise<ClusterStatus> {
   const startedAt = clock.now();
   let current = await status();
-  while (current.nodes.some((node) => node.slowToAnswer) && clock.now() - startedAt < healthyMs) {
-    await clock.sleep(lookMs);
-    current = await look();
+  while (
+    current.nodes.some((node) => node.slowToAnswer) &&
+    clock.now() - startedAt < healthTimeoutMs
+  ) {
+    await clock.sleep(pollIntervalMs);
+    current = await quickStatus();
   }
   return current;
 }
@@ -79,7 +87,10 @@ async function readBaselineStatus({ status, look, clock }: RollWorld): Promise<C
  * Returns a warning that writes block while these nodes restart, or undefined if the cluster can
  * spare a member or no member restarts.
  */
-export function gapOf(before: ClusterStatus, nodes: readonly NodeStatus[]): string | undefined {
+export function describeWriteOutage(
+  before: ClusterStatus,
+  nodes: readonly NodeStatus[],
+): string | undefined {
   const centralCount = before.nodes.filter((node) => node.role === 'central').length;
   if (before.tolerates > 0 || !nodes.some((node) => node.role === 'central')) return undefined;
   return centralCount === 1
@@ -88,32 +99,32 @@ export function gapOf(before: ClusterStatus, nodes: readonly NodeStatus[]): stri
 }
 
 class Rollout {
-  readonly done: RolledNode[] = [];
+  readonly results: RolloutNodeResult[] = [];
   readonly #change: NodeChange;
-  readonly #env: RollWorld;
+  readonly #env: RolloutEnvironment;
   readonly #before: ClusterStatus;
   /** The previous version of each node that was changed. */
   readonly #previousVersions = new Map<string, Version>();
 
-  constructor(change: NodeChange, rolloutEnv: RollWorld, before: ClusterStatus) {
+  constructor(change: NodeChange, rolloutEnv: RolloutEnvironment, before: ClusterStatus) {
     this.#change = change;
     this.#env = rolloutEnv;
     this.#before = before;
   }
 
-  pass({ name }: NodeStatus): void {
+  recordUnchanged({ name }: NodeStatus): void {
     const { version } = this.#change;
-    this.done.push({ node: name, was: version, now: version, ms: 0 });
+    this.results.push({ node: name, was: version, now: version, ms: 0 });
   }
 
   /** Changes one node. Returns false if the rollout was aborted before the node was changed. */
-  async step({ name, state, units }: NodeStatus): Promise<boolean> {
+  async changeNode({ name, state, units }: NodeStatus): Promise<boolean> {
     const change = this.#change;
     const { clock, emit, handle } = this.#env;
     const node = handle(name);
     const was = change.versionOf(node);
     emit({ kind: 'step', name, state: 'started' });
-    if (change.begin !== undefined && !(await change.begin(node))) return false;
+    if (change.prepare !== undefined && !(await change.prepare(node))) return false;
     const startedAt = clock.now();
     this.#previousVersions.set(name, was);
     let outcomeText: string;
@@ -122,9 +133,9 @@ class Rollout {
     } catch (error) {
       throw await this.#rollBack(node, error);
     }
-    await change.end?.(node, true);
+    await change.finish?.(node, true);
     const ms = Math.round(clock.now() - startedAt);
-    this.done.push({ node: name, was, now: change.version, ms });
+    this.results.push({ node: name, was, now: change.version, ms });
     const installed = `installed ${change.noun}`;
     const newVersion = change.version ?? installed;
     const text = `${was === change.version ? `${newVersion}, restarted` : `${was ?? installed} → ${newVersion}`} · ${outcomeText}`;
@@ -135,10 +146,10 @@ class Rollout {
   /** Waits until a restarted node is healthy, and returns a short description of its state. */
   async #waitAndDescribe(node: NodeHandle, units: NodeStatus['units']): Promise<string> {
     // Without a quorum, there is no healthy state to wait for.
-    if (!isJudgeable(this.#before)) return 'restarted';
+    if (!canCheckHealth(this.#before)) return 'restarted';
     const status = await this.#waitUntilHealthy(
       node,
-      this.#change.keepsUnits === true ? units : [],
+      this.#change.rebootsNode === true ? units : [],
     );
     if (this.#change.unit !== storeUnit) return 'running';
     const raft =
@@ -153,7 +164,7 @@ class Rollout {
   ): Promise<ClusterStatus | undefined> {
     const { unit, steadyMs } = this.#change;
     if (unit === undefined) return undefined;
-    return settle(node, { before: this.#before, unit, units, steadyMs }, this.#env);
+    return waitUntilHealthy(node, { before: this.#before, unit, units, steadyMs }, this.#env);
   }
 
   /**
@@ -161,18 +172,18 @@ class Rollout {
    * Returns the error to throw.
    */
   async #rollBack(node: NodeHandle, cause: unknown): Promise<ClusterError> {
-    const { title, noun, worse, unit } = this.#change;
+    const { title, noun, errorCode, unit } = this.#change;
     const { name } = node.plan;
     const log = await node.lastLogLines(10, unit);
     const current = await this.#env.status();
     const isDown = (other: string): boolean =>
-      lagOf(current, other, 0) !== undefined &&
+      describeLag(current, other, 0) !== undefined &&
       current.nodes.find((candidate) => candidate.name === other)?.slowToAnswer !== true;
     const nodesToRestore = [...this.#previousVersions.keys()].filter(
       (other) => other === name || isDown(other),
     );
     const rollbackText = await this.#restore(nodesToRestore);
-    const stillChanged = this.done.filter(
+    const stillChanged = this.results.filter(
       (result) => result.was !== result.now && !nodesToRestore.includes(result.node),
     );
     const keptText =
@@ -180,12 +191,12 @@ class Rollout {
         ? ''
         : `; ${stillChanged.map((result) => result.node).join(' ')} kept the new ${noun}`;
     return new ClusterError(
-      worse,
+      errorCode,
       `${title} failed the health check on ${name}: ${errorMessage(cause)}. ${rollbackText}${keptText}`,
       {
         cause,
         details: { node: name, log },
-        remedies: [lookInside(node), `corral status -o wide${nameFlag(node.cluster)}`],
+        remedies: [viewLogsRemedy(node), `corral status -o wide${nameFlag(node.cluster)}`],
       },
     );
   }
@@ -211,7 +222,7 @@ class Rollout {
     await forEachNode((node) => this.#waitUntilHealthy(node));
     for (const name of names) {
       const isHealthy = !problems.has(name);
-      await change.end?.(this.#env.handle(name), isHealthy).catch((error: unknown) => {
+      await change.finish?.(this.#env.handle(name), isHealthy).catch((error: unknown) => {
         problems.set(name, errorMessage(error));
       });
     }

@@ -1,14 +1,20 @@
 // Waits until a restarted node and its cluster are as healthy as before, and stay that way.
 import { backoff } from '@corral/kit';
-import { bootLimitMs } from '../../model/runtime/time-limit.js';
-import type { NodeFacts, NodeHandle } from '../../model/runtime/runtime.js';
+import { bootTimeoutMs } from '../../model/runtime/time-limit.js';
+import type { NodeInfo, NodeHandle } from '../../model/runtime/runtime.js';
 import type { ClusterStatus } from '../../model/status/status.js';
-import { unitStatus } from '../../model/status/unit-status.js';
+import { toUnitStatus } from '../../model/status/unit-status.js';
 import type { UnitStatus } from '../../model/status/unit-status.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
-import { committedIn, describeLoss, isAsWell, isBusy, lagOf } from './health.js';
-import { healthyMs, lookMs } from './world.js';
-import type { RollWorld } from './world.js';
+import {
+  highestCommitIndex,
+  describeDegradation,
+  isAsHealthy,
+  isHostBusy,
+  describeLag,
+} from './health.js';
+import { healthTimeoutMs, pollIntervalMs } from './world.js';
+import type { RolloutEnvironment } from './world.js';
 
 /**
  * The shorter timeout that applies after an abort, while the caller waits for the node to reach its
@@ -30,29 +36,29 @@ export type HealthExpectation = {
  * Identifies one run of the unit's process. `pid` is undefined while the process is starting after
  * a deliberate action on the node.
  */
-type ProcessIdentity = { readonly pid: number | null | undefined; readonly orders: number };
+type ProcessIdentity = { readonly pid: number | null | undefined; readonly actionCount: number };
 
 /** Returns the cluster's status once it is healthy. Rejects with a description of the problem. */
-export async function settle(
+export async function waitUntilHealthy(
   handle: NodeHandle,
   expected: HealthExpectation,
-  rolloutEnv: RollWorld,
+  rolloutEnv: RolloutEnvironment,
 ): Promise<ClusterStatus> {
   const { before, unit, units = [], steadyMs } = expected;
-  const { clock, look, signal } = rolloutEnv;
+  const { clock, quickStatus, signal } = rolloutEnv;
   const startedAt = clock.now();
   // Back off, because each poll loads all members, and the starting node needs the CPU.
-  const pauses = backoff({ firstMs: lookMs, maxMs: 4 * lookMs });
+  const pauses = backoff({ firstMs: pollIntervalMs, maxMs: 4 * pollIntervalMs });
   const { name } = handle.plan;
-  const actionCount = rolloutEnv.orders(name);
+  const actionCount = rolloutEnv.actionCount(name);
   const [firstStatus, { pid }] = await Promise.all([
-    look(),
+    quickStatus(),
     handle.inspect({ units: true, pidOf: unit }),
   ]);
-  let identity: ProcessIdentity = { pid, orders: actionCount };
-  const targetIndex = committedIn(firstStatus);
+  let identity: ProcessIdentity = { pid, actionCount };
+  const targetIndex = highestCommitIndex(firstStatus);
   let healthySince: number | undefined;
-  for (let current = firstStatus; ; current = await look()) {
+  for (let current = firstStatus; ; current = await quickStatus()) {
     let problem = await findProblem(handle, before, current, targetIndex, rolloutEnv);
     if (problem === undefined) healthySince ??= clock.now();
     else healthySince = undefined;
@@ -67,7 +73,7 @@ export async function settle(
     if (identity !== previousIdentity || problem !== undefined) healthySince = undefined;
     else if (isSteady) return current;
     const waitedMs = clock.now() - startedAt;
-    const timeoutMs = isBusy(current, name) ? bootLimitMs : healthyMs;
+    const timeoutMs = isHostBusy(current, name) ? bootTimeoutMs : healthTimeoutMs;
     if (problem !== undefined && waitedMs >= (signal.aborted ? abortTimeoutMs : timeoutMs)) {
       throw new Error(`${problem} after ${Math.round(waitedMs / 1000)} s`);
     }
@@ -83,12 +89,12 @@ function checkSameProcess(
   handle: NodeHandle,
   unit: string,
   identity: ProcessIdentity,
-  info: NodeFacts,
-  rolloutEnv: RollWorld,
+  info: NodeInfo,
+  rolloutEnv: RolloutEnvironment,
 ): ProcessIdentity {
-  const actionCount = rolloutEnv.orders(handle.plan.name);
-  if (actionCount !== identity.orders || (identity.pid === undefined && info.pid !== null)) {
-    return { pid: info.pid ?? undefined, orders: actionCount };
+  const actionCount = rolloutEnv.actionCount(handle.plan.name);
+  if (actionCount !== identity.actionCount || (identity.pid === undefined && info.pid !== null)) {
+    return { pid: info.pid ?? undefined, actionCount };
   }
   if (identity.pid === undefined) return identity;
   const mayHaveNoProcess = unit === storeUnit && handle.clientUrls.length === 0;
@@ -104,12 +110,12 @@ function checkSameProcess(
  */
 function describeBrokenUnit(
   before: readonly UnitStatus[],
-  { units }: NodeFacts,
+  { units }: NodeInfo,
 ): string | undefined {
   const wasActive = new Set(
     before.filter(({ state }) => state === 'active').map(({ name }) => name),
   );
-  const broken = units.map(unitStatus).find(({ name, state, reason }) => {
+  const broken = units.map(toUnitStatus).find(({ name, state, reason }) => {
     return wasActive.has(name) && (state === 'failed' || reason === 'starting');
   });
   return broken === undefined
@@ -122,12 +128,12 @@ async function findProblem(
   before: ClusterStatus,
   current: ClusterStatus,
   targetIndex: number,
-  { serves }: RollWorld,
+  { serves }: RolloutEnvironment,
 ): Promise<string | undefined> {
   const { name, role } = handle.plan;
-  const lag = lagOf(current, name, targetIndex);
+  const lag = describeLag(current, name, targetIndex);
   if (lag !== undefined) return `it ${lag}`;
   const hasStore = role === 'worker' && handle.clientUrls.length > 0;
   if (hasStore && !(await serves(handle))) return 'its store is not responding';
-  return isAsWell(before, current) ? undefined : describeLoss(before, current);
+  return isAsHealthy(before, current) ? undefined : describeDegradation(before, current);
 }

@@ -4,16 +4,16 @@ import type { Progress } from '../../model/make-plan/up-options.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 
-export type RollEvent = Progress;
+export type RolloutEvent = Progress;
 
-export type RollWorld = {
+export type RolloutEnvironment = {
   readonly handle: (name: string) => NodeHandle;
   readonly status: () => Promise<ClusterStatus>;
   /**
    * Like `status`, but only queries the etcd members, and reuses the node information from the last
    * `status`. Querying the runtime is slow for container nodes.
    */
-  readonly look: () => Promise<ClusterStatus>;
+  readonly quickStatus: () => Promise<ClusterStatus>;
   /**
    * Whether the node's etcd responds to a read. This is the health check for workers, which have no
    * Raft status.
@@ -23,8 +23,8 @@ export type RollWorld = {
    * How often others have deliberately started or stopped the node. Such a restart must not be
    * blamed on the change.
    */
-  readonly orders: (node: string) => number;
-  readonly emit: (event: RollEvent) => void;
+  readonly actionCount: (node: string) => number;
+  readonly emit: (event: RolloutEvent) => void;
   readonly clock: Clock;
   /**
    * After an abort, no further node is changed. The current node is completed, or rolled back after
@@ -33,8 +33,8 @@ export type RollWorld = {
   readonly signal: AbortSignal;
 };
 
-export type RollContext = Pick<RollWorld, 'emit' | 'signal'>;
+export type RolloutCaller = Pick<RolloutEnvironment, 'emit' | 'signal'>;
 
-export const lookMs = 10;
+export const pollIntervalMs = 10;
 /** A restarted member must catch up within this time, or the change is considered broken. */
-export const healthyMs = 10_000;
+export const healthTimeoutMs = 10_000;

@@ -4,16 +4,22 @@
 import type { Clock } from '@corral/kit';
 import { idleUpdateStatus, updateStatusFile, formatUpdateStatus } from '@corral/locksmith';
 import type { UpdateStatus } from '@corral/locksmith';
-import { endNode } from '../../model/runtime/end-node.js';
-import { within } from '../../model/runtime/time-limit.js';
+import { stopWithProgress } from '../../model/runtime/end-node.js';
+import { withBootTimeout } from '../../model/runtime/time-limit.js';
 import type { NodeChange, Version } from '../rolling/change.js';
-import type { RollWorld } from '../rolling/world.js';
+import type { RolloutEnvironment } from '../rolling/world.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
-import { beforeFolder, readRecord, writeRecord, replaceCode, versionOf } from './system.js';
-import type { NodeRecord, System } from './system.js';
-import { groupOf } from './turn.js';
-import type { RebootTurn } from './turn.js';
+import {
+  previousCodeDir,
+  readSystemRecord,
+  writeSystemRecord,
+  replaceCode,
+  systemVersion,
+} from './system.js';
+import type { SystemRecord, System } from './system.js';
+import { lockGroupOf } from './turn.js';
+import type { RebootCoordinator } from './turn.js';
 
 export type NewSystem = System & {
   /** The directory with the system's programs. Undefined if it uses only installed programs. */
@@ -23,58 +29,58 @@ export type NewSystem = System & {
 export type SystemChangeOptions = {
   readonly system: NewSystem;
   /** The current system of each node, by node name. */
-  readonly had: ReadonlyMap<string, System>;
-  readonly turn: RebootTurn;
-  readonly world: RollWorld;
+  readonly currentSystems: ReadonlyMap<string, System>;
+  readonly coordinator: RebootCoordinator;
+  readonly rolloutEnv: RolloutEnvironment;
 };
 
 export class SystemChange implements NodeChange {
   readonly title: string;
   readonly noun = 'system';
-  readonly worse = 'E_UPGRADE_WORSE';
+  readonly errorCode = 'E_UPGRADE_WORSE';
   readonly version: Version;
   readonly unit = storeUnit;
   readonly steadyMs = 1_000;
-  readonly keepsUnits = true;
+  readonly rebootsNode = true;
   readonly #options: SystemChangeOptions;
   /** The nodes on which the installation of the new system has started. */
   readonly #changedNodes = new Set<string>();
 
   constructor(options: SystemChangeOptions) {
     this.#options = options;
-    this.version = versionOf(options.system);
+    this.version = systemVersion(options.system);
     this.title = this.version ?? 'the installed system';
   }
 
-  refusal(): undefined {
+  skipReason(): undefined {
     return undefined;
   }
 
   versionOf({ plan }: NodeHandle): Version {
-    return versionOf(this.#previousSystem(plan.name));
+    return systemVersion(this.#previousSystem(plan.name));
   }
 
-  has(node: NodeHandle): boolean {
+  isAppliedTo(node: NodeHandle): boolean {
     return hasSystem(node, this.#previousSystem(node.plan.name), this.#options.system);
   }
 
-  async begin(node: NodeHandle): Promise<boolean> {
-    const { turn: coordinator, world: rolloutEnv } = this.#options;
+  async prepare(node: NodeHandle): Promise<boolean> {
+    const { coordinator, rolloutEnv } = this.#options;
     if (!(await coordinator.waitForQuorum(node.plan, rolloutEnv))) return false;
     if (!coordinator.hasLock) return true;
     // Record the lock before taking it, because a successor daemon releases only the locks that are
     // recorded.
-    this.#updateRecord(node, { lock: groupOf(node.plan) });
+    this.#updateRecord(node, { lock: lockGroupOf(node.plan) });
     if (await coordinator.lock(node.plan, `an upgrade to ${this.title}`, rolloutEnv)) return true;
     this.#updateRecord(node, { lock: null });
     return false;
   }
 
   async apply(node: NodeHandle): Promise<undefined> {
-    const { system, world: rolloutEnv } = this.#options;
+    const { system, rolloutEnv } = this.#options;
     await this.#writeUpdateStatus(node, 'UPDATE_STATUS_DOWNLOADING');
     const before = this.#previousSystem(node.plan.name);
-    replaceCode(beforeFolder(node), node.devFolder);
+    replaceCode(previousCodeDir(node), node.devDir);
     await this.#writeUpdateStatus(node, 'UPDATE_STATUS_FINALIZING');
     const { image = before.image, code, folder } = system;
     this.#updateRecord(node, {
@@ -88,14 +94,14 @@ export class SystemChange implements NodeChange {
   }
 
   async undo(node: NodeHandle): Promise<void> {
-    const { world: rolloutEnv } = this.#options;
+    const { rolloutEnv } = this.#options;
     if (!this.#changedNodes.has(node.plan.name)) return startNode(node, rolloutEnv.clock);
-    await takeBack(node, rolloutEnv);
+    await rollBackSystem(node, rolloutEnv);
     this.#updateRecord(node, { failed: this.version });
   }
 
-  async end(node: NodeHandle, isHealthy: boolean): Promise<void> {
-    const record = readRecord(node);
+  async finish(node: NodeHandle, isHealthy: boolean): Promise<void> {
+    const record = readSystemRecord(node);
     // An unhealthy node keeps the lock, so that no other node can reboot.
     if (record === undefined || !isHealthy) return;
     const { active, failed, lock } = record;
@@ -104,24 +110,24 @@ export class SystemChange implements NodeChange {
       failed: failed === active.version ? null : failed,
     });
     await this.#writeUpdateStatus(node, 'UPDATE_STATUS_IDLE');
-    if (lock !== null) await this.#options.turn.unlock(node.plan, lock);
+    if (lock !== null) await this.#options.coordinator.unlock(node.plan, lock);
     this.#updateRecord(node, { lock: null });
   }
 
   #previousSystem(name: string): System {
-    return this.#options.had.get(name) ?? { code: null };
+    return this.#options.currentSystems.get(name) ?? { code: null };
   }
 
-  #updateRecord(node: NodeHandle, fields: Partial<NodeRecord>): void {
+  #updateRecord(node: NodeHandle, fields: Partial<SystemRecord>): void {
     const current = this.#previousSystem(node.plan.name);
-    const record = readRecord(node) ?? {
+    const record = readSystemRecord(node) ?? {
       schema: 1,
-      active: { ...current, version: versionOf(current), successful: true },
+      active: { ...current, version: systemVersion(current), successful: true },
       before: null,
       failed: null,
       lock: null,
     };
-    writeRecord(node, { ...record, ...fields });
+    writeSystemRecord(node, { ...record, ...fields });
   }
 
   /**
@@ -133,7 +139,7 @@ export class SystemChange implements NodeChange {
     const status = {
       ...idleUpdateStatus,
       operation,
-      checkedAt: this.#options.world.clock.wallTime(),
+      checkedAt: this.#options.rolloutEnv.clock.wallTime(),
       ...(isIdle ? {} : { progress: 1, newVersion: this.title }),
     };
     await node.replaceFile(updateStatusFile, formatUpdateStatus(status)).catch(() => undefined);
@@ -144,24 +150,24 @@ export function hasSystem(node: NodeHandle, current: System, target: System): bo
   const { image = current.image, code } = target;
   if (current.code !== code || current.image !== image) return false;
   // Installed programs have no version to compare, and may have been rebuilt since the node booted.
-  return code !== null || image !== undefined || node.hasInstalled?.() === true;
+  return code !== null || image !== undefined || node.runsInstalledCode?.() === true;
 }
 
 /** Reboots the node into its previous system. */
-export async function takeBack(node: NodeHandle, rolloutEnv: StopContext): Promise<void> {
+export async function rollBackSystem(node: NodeHandle, rolloutEnv: StopContext): Promise<void> {
   await stopNode(node, rolloutEnv);
-  await layBefore(node);
+  await restorePreviousSystem(node);
   await startNode(node, rolloutEnv.clock);
 }
 
 /** Reinstalls the previous system on a node that is down. */
-export async function layBefore(node: NodeHandle): Promise<void> {
-  const record = readRecord(node);
+export async function restorePreviousSystem(node: NodeHandle): Promise<void> {
+  const record = readSystemRecord(node);
   if (record?.before == null) return;
   const { active, before } = record;
-  await installSystem(node, active, { ...before, folder: beforeFolder(node) });
-  const restored = { ...before, version: versionOf(before), successful: true };
-  writeRecord(node, { ...record, active: restored, before: null });
+  await installSystem(node, active, { ...before, folder: previousCodeDir(node) });
+  const restored = { ...before, version: systemVersion(before), successful: true };
+  writeSystemRecord(node, { ...record, active: restored, before: null });
 }
 
 async function installSystem(
@@ -169,18 +175,18 @@ async function installSystem(
   current: System,
   { image, folder }: NewSystem,
 ): Promise<void> {
-  replaceCode(node.devFolder, folder);
+  replaceCode(node.devDir, folder);
   if (image !== undefined && image !== current.image) await node.useImage?.(image);
 }
 
-type StopContext = Pick<RollWorld, 'clock' | 'emit'>;
+type StopContext = Pick<RolloutEnvironment, 'clock' | 'emit'>;
 
 function stopNode(node: NodeHandle, { clock, emit }: StopContext): Promise<void> {
   const warn = (text: string): void => emit({ kind: 'warning', text });
-  return endNode(node, () => node.stop(), { clock, tell: warn });
+  return stopWithProgress(node, () => node.stop(), { clock, warn });
 }
 
 async function startNode(node: NodeHandle, clock: Clock): Promise<void> {
   const signal = new AbortController().signal;
-  await within(clock, node.start(), `${node.plan.name} to start`, signal);
+  await withBootTimeout(clock, node.start(), `${node.plan.name} to start`, signal);
 }

@@ -15,12 +15,12 @@ export type System = {
   readonly code: Version;
 };
 
-export function versionOf({ image, code }: System): Version {
+export function systemVersion({ image, code }: System): Version {
   return code ?? image ?? null;
 }
 
 /** Returns one hash of all programs in `dir`, or null if there are none. */
-export function codeIn(dir: string): Version {
+export function hashPrograms(dir: string): Version {
   const programs = Object.entries(listCode(dir));
   if (programs.length === 0) return null;
   const lines = programs.map(([program, hash]) => `${program} ${hash}\n`);
@@ -44,7 +44,7 @@ export function replaceCode(dir: string, from: string | undefined): void {
  * the state of an upgrade in progress. A successor daemon reads it to recover from an interrupted
  * upgrade.
  */
-export type NodeRecord = {
+export type SystemRecord = {
   readonly schema: 1;
   readonly active: System & {
     readonly version: Version;
@@ -59,27 +59,27 @@ export type NodeRecord = {
   readonly lock: string | null;
 };
 
-type NodeLocation = Pick<NodeHandle, 'devFolder'>;
+type NodeLocation = Pick<NodeHandle, 'devDir'>;
 
 /** Returns undefined for a node that was never upgraded. */
-export function readRecord(node: NodeLocation): NodeRecord | undefined {
+export function readSystemRecord(node: NodeLocation): SystemRecord | undefined {
   const path = recordPath(node);
-  return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as NodeRecord) : undefined;
+  return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as SystemRecord) : undefined;
 }
 
-export function writeRecord(node: NodeLocation, record: NodeRecord): void {
+export function writeSystemRecord(node: NodeLocation, record: SystemRecord): void {
   replaceFile(recordPath(node), `${JSON.stringify(record, null, 2)}\n`);
 }
 
 /** Whether the node has a new system that has not passed the health check yet. */
-export function isHalfway(node: NodeLocation): boolean {
-  return readRecord(node)?.active.successful === false;
+export function hasUnverifiedSystem(node: NodeLocation): boolean {
+  return readSystemRecord(node)?.active.successful === false;
 }
 
-export function beforeFolder({ devFolder }: NodeLocation): string {
-  return join(dirname(devFolder), 'before');
+export function previousCodeDir({ devDir }: NodeLocation): string {
+  return join(dirname(devDir), 'before');
 }
 
-function recordPath({ devFolder }: NodeLocation): string {
-  return join(dirname(devFolder), 'system.json');
+function recordPath({ devDir }: NodeLocation): string {
+  return join(dirname(devDir), 'system.json');
 }

@@ -4,9 +4,14 @@ import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { LockStatus, RebootLock } from '@corral/locksmith';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
-import type { RollWorld } from '../rolling/world.js';
+import type { RolloutEnvironment } from '../rolling/world.js';
 import { nameFlag } from '../../model/status/missing.js';
-import { hasQuorum, servingOf, votersOf, withOthers } from '../../model/status/status.js';
+import {
+  hasQuorum,
+  servingMembers,
+  votersOf,
+  withExternalVoters,
+} from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import { locksmithSettings } from '../../model/store-settings/fleet-and-locksmith.js';
 
@@ -16,24 +21,24 @@ const pollIntervalMs = 500;
 
 export type GroupLock = Pick<RebootLock, 'lock' | 'unlock' | 'status'>;
 
-export type RebootTurnOptions = {
+export type RebootCoordinatorOptions = {
   readonly plan: ClusterPlan;
   /** Returns the reboot lock of a group. Undefined if the store has no v2 API, which the lock requires. */
-  readonly lockOf: ((group: string) => GroupLock) | undefined;
+  readonly getLock: ((group: string) => GroupLock) | undefined;
   readonly clock: Clock;
 };
 
-type WaitContext = Pick<RollWorld, 'status' | 'emit' | 'signal'>;
+type WaitContext = Pick<RolloutEnvironment, 'status' | 'emit' | 'signal'>;
 
-export class RebootTurn {
-  readonly #options: RebootTurnOptions;
+export class RebootCoordinator {
+  readonly #options: RebootCoordinatorOptions;
 
-  constructor(options: RebootTurnOptions) {
+  constructor(options: RebootCoordinatorOptions) {
     this.#options = options;
   }
 
   get hasLock(): boolean {
-    return this.#options.lockOf !== undefined;
+    return this.#options.getLock !== undefined;
   }
 
   /**
@@ -62,7 +67,7 @@ export class RebootTurn {
   /** Acquires the reboot lock of the node's group, waiting if necessary. Returns false if aborted. */
   async lock(node: NodePlan, reason: string, { emit, signal }: WaitContext): Promise<boolean> {
     const { clock } = this.#options;
-    const lock = this.#getLock(groupOf(node));
+    const lock = this.#getLock(lockGroupOf(node));
     const releasedBy = 'corral';
     for (let lastWarning = ''; !signal.aborted;) {
       const { kind } = await lock
@@ -75,7 +80,7 @@ export class RebootTurn {
       const status = await lock.status();
       // The lock was released just now, so retry at once.
       if (status.available > 0) continue;
-      const text = `${node.name} is waiting for the reboot lock: ${this.holders(status)}`;
+      const text = `${node.name} is waiting for the reboot lock: ${this.describeHolders(status)}`;
       if (text !== lastWarning) emit({ kind: 'warning', text });
       lastWarning = text;
       await clock.sleep(pollIntervalMs, { signal }).catch(() => undefined);
@@ -90,11 +95,11 @@ export class RebootTurn {
 
   /** Returns undefined if the store does not support the lock. */
   async lockStatus(node: NodePlan): Promise<LockStatus | undefined> {
-    return this.hasLock ? this.#getLock(groupOf(node)).status() : undefined;
+    return this.hasLock ? this.#getLock(lockGroupOf(node)).status() : undefined;
   }
 
   /** For example: `n2 has held it since 2015-10-21T07:28:00.000Z (a new kernel)` */
-  holders({ holders, max }: LockStatus): string {
+  describeHolders({ holders, max }: LockStatus): string {
     if (holders.length === 0) return `it has ${max} slots`;
     return holders
       .map(({ id, note }) => {
@@ -107,7 +112,7 @@ export class RebootTurn {
   }
 
   #getLock(group: string): GroupLock {
-    const { lockOf: getLock } = this.#options;
+    const { getLock } = this.#options;
     if (getLock === undefined) throw new Error('the store has no v2 API');
     return getLock(group);
   }
@@ -118,8 +123,8 @@ export class RebootTurn {
  * simply too small, because waiting would not help.
  */
 function canSpare(status: ClusterStatus, name: string): boolean {
-  const members = withOthers(status);
-  const serving = votersOf(servingOf(members));
+  const members = withExternalVoters(status);
+  const serving = votersOf(servingMembers(members));
   if (!serving.some((member) => member.name === name)) return hasQuorum(members);
   return status.tolerates > 0 || serving.length === votersOf(members).length;
 }
@@ -138,7 +143,7 @@ function describeMissingMembers({ nodes }: ClusterStatus, name: string): string 
 }
 
 /** Returns the node's locksmith group. The machines of a group share one reboot lock. */
-export function groupOf(node: NodePlan): string {
+export function lockGroupOf(node: NodePlan): string {
   return locksmithSetting(node, 'GROUP') ?? '';
 }
 

@@ -3,21 +3,27 @@
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import type { Version } from '../rolling/change.js';
-import { rollNodes } from '../rolling/roll.js';
-import type { Rolled } from '../rolling/roll.js';
-import { settle } from '../rolling/settle.js';
-import type { RollWorld } from '../rolling/world.js';
+import { runRollout } from '../rolling/roll.js';
+import type { RolloutResult } from '../rolling/roll.js';
+import { waitUntilHealthy } from '../rolling/settle.js';
+import type { RolloutEnvironment } from '../rolling/world.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { nameFlag } from '../../model/status/missing.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
-import { isHalfway, readRecord, writeRecord, codeIn, versionOf } from './system.js';
+import {
+  hasUnverifiedSystem,
+  readSystemRecord,
+  writeSystemRecord,
+  hashPrograms,
+  systemVersion,
+} from './system.js';
 import type { System } from './system.js';
-import { SystemChange, takeBack } from './system-change.js';
+import { SystemChange, rollBackSystem } from './system-change.js';
 import type { NewSystem } from './system-change.js';
-import { RebootTurn } from './turn.js';
-import type { RebootTurnOptions } from './turn.js';
+import { RebootCoordinator } from './turn.js';
+import type { RebootCoordinatorOptions } from './turn.js';
 
-export type UpgradeReport = Rolled & {
+export type UpgradeReport = RolloutResult & {
   /**
    * The system that the nodes now boot: an image, or a hash of Corral's programs. Null means the
    * installed programs.
@@ -31,20 +37,20 @@ export type UpgradeRequest = {
   readonly isNamed: boolean;
 };
 
-export type UpgradeWorld = {
+export type UpgradeContext = {
   readonly plan: ClusterPlan;
-  readonly roll: RollWorld;
-  readonly lockOf: RebootTurnOptions['lockOf'];
+  readonly rolloutEnv: RolloutEnvironment;
+  readonly getLock: RebootCoordinatorOptions['getLock'];
 };
 
 /** Throws ClusterError E_FAILED or E_NO_QUORUM before any node is changed, and E_UPGRADE_WORSE afterwards. */
 export async function upgradeNodes(
   { system, isNamed }: UpgradeRequest,
-  { plan, roll: rolloutEnv, lockOf: getLock }: UpgradeWorld,
+  { plan, rolloutEnv, getLock }: UpgradeContext,
 ): Promise<UpgradeReport> {
   const nodes = plan.nodes.map(({ name }) => rolloutEnv.handle(name));
   if (!isNamed) rejectFailedVersion(system, nodes);
-  const coordinator = new RebootTurn({ plan, lockOf: getLock, clock: rolloutEnv.clock });
+  const coordinator = new RebootCoordinator({ plan, getLock, clock: rolloutEnv.clock });
   for (const node of nodes) await recoverInterruptedUpgrade(node, coordinator, rolloutEnv);
   if (!coordinator.hasLock) {
     const text =
@@ -54,30 +60,32 @@ export async function upgradeNodes(
   }
   const change = new SystemChange({
     system,
-    had: await systemsOf(nodes),
-    turn: coordinator,
-    world: rolloutEnv,
+    currentSystems: await readCurrentSystems(nodes),
+    coordinator,
+    rolloutEnv,
   });
   return {
     version: change.version,
-    ...(await rollNodes(change, { names: undefined }, rolloutEnv)),
+    ...(await runRollout(change, { names: undefined }, rolloutEnv)),
   };
 }
 
-export async function systemsOf(
+export async function readCurrentSystems(
   nodes: readonly NodeHandle[],
 ): Promise<ReadonlyMap<string, System>> {
   const systems = nodes.map(async (node): Promise<readonly [string, System]> => {
     const { image } = await node.inspect({ units: false });
-    return [node.plan.name, { image, code: codeIn(node.devFolder) }];
+    return [node.plan.name, { image, code: hashPrograms(node.devDir) }];
   });
   return new Map(await Promise.all(systems));
 }
 
 /** Throws if this version has failed the health check on a node before. It is never retried implicitly. */
 function rejectFailedVersion(system: System, nodes: readonly NodeHandle[]): void {
-  const version = versionOf(system);
-  const failedNode = nodes.find((node) => version !== null && readRecord(node)?.failed === version);
+  const version = systemVersion(system);
+  const failedNode = nodes.find(
+    (node) => version !== null && readSystemRecord(node)?.failed === version,
+  );
   if (failedNode === undefined) return;
   const { cluster, plan } = failedNode;
   throw new ClusterError(
@@ -95,18 +103,18 @@ function rejectFailedVersion(system: System, nodes: readonly NodeHandle[]): void
  */
 async function recoverInterruptedUpgrade(
   node: NodeHandle,
-  coordinator: RebootTurn,
-  rolloutEnv: RollWorld,
+  coordinator: RebootCoordinator,
+  rolloutEnv: RolloutEnvironment,
 ): Promise<void> {
   const { name } = node.plan;
-  if (isHalfway(node)) {
+  if (hasUnverifiedSystem(node)) {
     const text = `an earlier upgrade of ${name} was interrupted: rolling it back to its previous system`;
     rolloutEnv.emit({ kind: 'warning', text });
     const before = await rolloutEnv.status();
-    await takeBack(node, rolloutEnv);
+    await rollBackSystem(node, rolloutEnv);
     // Refresh the cached node states, since the node may have been down.
     await rolloutEnv.status();
-    await settle(node, { before, unit: storeUnit, steadyMs: 100 }, rolloutEnv).catch(
+    await waitUntilHealthy(node, { before, unit: storeUnit, steadyMs: 100 }, rolloutEnv).catch(
       (cause: unknown) => {
         const message = `${name} is not healthy after the rollback to its previous system: ${errorMessage(cause)}`;
         throw new ClusterError('E_FAILED', `${message}. No other node was changed`, { cause });
@@ -117,9 +125,9 @@ async function recoverInterruptedUpgrade(
 }
 
 /** Releases the reboot lock if the node still holds it from an upgrade. */
-export async function releaseLock(node: NodeHandle, coordinator: RebootTurn): Promise<void> {
-  const record = readRecord(node);
+export async function releaseLock(node: NodeHandle, coordinator: RebootCoordinator): Promise<void> {
+  const record = readSystemRecord(node);
   if (record === undefined || record.lock === null) return;
   await coordinator.unlock(node.plan, record.lock);
-  writeRecord(node, { ...record, lock: null });
+  writeSystemRecord(node, { ...record, lock: null });
 }

@@ -2,14 +2,14 @@
 import type { Progress } from '../../model/make-plan/up-options.js';
 import type { Role } from '../../model/plan/cluster-plan.js';
 import type { Version } from '../rolling/change.js';
-import { chooseNodes } from '../rolling/choose.js';
-import { gapOf } from '../rolling/roll.js';
+import { selectNodes } from '../rolling/choose.js';
+import { describeWriteOutage } from '../rolling/roll.js';
 import { hasSystem } from './system-change.js';
 import type { NewSystem } from './system-change.js';
-import { RebootTurn } from './turn.js';
-import { systemsOf } from './upgrade-nodes.js';
-import type { UpgradeWorld } from './upgrade-nodes.js';
-import { versionOf } from './system.js';
+import { RebootCoordinator } from './turn.js';
+import { readCurrentSystems } from './upgrade-nodes.js';
+import type { UpgradeContext } from './upgrade-nodes.js';
+import { systemVersion } from './system.js';
 
 export type PlannedNode = {
   readonly node: string;
@@ -34,26 +34,28 @@ export type UpgradePlan = {
 };
 
 /** Changes nothing. Throws ClusterError E_NO_QUORUM. */
-export async function planUpgrade(system: NewSystem, context: UpgradeWorld): Promise<UpgradePlan> {
-  const { plan, roll: rolloutEnv } = context;
+export async function planUpgrade(
+  system: NewSystem,
+  context: UpgradeContext,
+): Promise<UpgradePlan> {
+  const { plan, rolloutEnv } = context;
   const handles = plan.nodes.map(({ name }) => rolloutEnv.handle(name));
-  const [status, currentSystems] = await Promise.all([rolloutEnv.status(), systemsOf(handles)]);
+  const [status, currentSystems] = await Promise.all([
+    rolloutEnv.status(),
+    readCurrentSystems(handles),
+  ]);
   const skipReason = (): undefined => undefined;
-  const { nodes, skipped } = chooseNodes(
-    status,
-    { noun: 'system', refusal: skipReason },
-    undefined,
-  );
+  const { nodes, skipped } = selectNodes(status, { noun: 'system', skipReason }, undefined);
   const isUpToDate = (name: string): boolean =>
     hasSystem(rolloutEnv.handle(name), currentSystems.get(name) ?? { code: null }, system);
   const describe = (name: string): Pick<PlannedNode, 'node' | 'role' | 'was' | 'now'> => {
     const before = currentSystems.get(name) ?? { code: null };
     const role = status.nodes.find((node) => node.name === name)?.role ?? 'worker';
-    return { node: name, role, was: versionOf(before), now: versionOf(system) };
+    return { node: name, role, was: systemVersion(before), now: systemVersion(system) };
   };
   const nodesToChange = nodes.filter(({ name }) => !isUpToDate(name));
   return {
-    version: versionOf(system),
+    version: systemVersion(system),
     underWay: false,
     nodes: [
       ...nodes.map(({ name }): PlannedNode => {
@@ -63,20 +65,20 @@ export async function planUpgrade(system: NewSystem, context: UpgradeWorld): Pro
         return { ...describe(node), state: 'left out', why };
       }),
     ],
-    writes: gapOf(status, nodesToChange) ?? null,
+    writes: describeWriteOutage(status, nodesToChange) ?? null,
     lock: await describeLockHolders(context, nodesToChange[0]?.name),
   };
 }
 
 /** Describes the holders of the lock that the first node needs, or returns null if the lock is available. */
 async function describeLockHolders(
-  { plan, roll: rolloutEnv, lockOf: getLock }: UpgradeWorld,
+  { plan, rolloutEnv, getLock }: UpgradeContext,
   firstNodeName: string | undefined,
 ): Promise<string | null> {
-  const coordinator = new RebootTurn({ plan, lockOf: getLock, clock: rolloutEnv.clock });
+  const coordinator = new RebootCoordinator({ plan, getLock, clock: rolloutEnv.clock });
   const node = plan.nodes.find(({ name }) => name === firstNodeName);
   const lock = node === undefined ? undefined : await coordinator.lockStatus(node);
-  return lock === undefined || lock.available > 0 ? null : coordinator.holders(lock);
+  return lock === undefined || lock.available > 0 ? null : coordinator.describeHolders(lock);
 }
 
 /** Updates the plan of a running upgrade from its progress events. */
@@ -91,7 +93,7 @@ export class UpgradeProgress {
     return this.#plan;
   }
 
-  on(event: Progress): void {
+  update(event: Progress): void {
     const { nodes } = this.#plan;
     this.#plan = { ...this.#plan, nodes: nodes.map((node) => applyProgress(node, event)) };
   }

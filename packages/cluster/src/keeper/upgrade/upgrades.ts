@@ -4,19 +4,19 @@ import { EtcdClient } from '@corral/etcd-client';
 import type { Prng } from '@corral/kit';
 import { RebootLock } from '@corral/locksmith';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
-import type { RollWorld } from '../rolling/world.js';
+import type { RolloutEnvironment } from '../rolling/world.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
-import { adapterOf } from '../../model/ask-stores/adapters.js';
-import { isHalfway, readRecord } from './system.js';
-import { layBefore } from './system-change.js';
+import { getStoreAdapter } from '../../model/ask-stores/adapters.js';
+import { hasUnverifiedSystem, readSystemRecord } from './system.js';
+import { restorePreviousSystem } from './system-change.js';
 import type { NewSystem } from './system-change.js';
-import { RebootTurn, locksmithSetting } from './turn.js';
+import { RebootCoordinator, locksmithSetting } from './turn.js';
 import { releaseLock, upgradeNodes } from './upgrade-nodes.js';
-import type { UpgradeReport, UpgradeRequest, UpgradeWorld } from './upgrade-nodes.js';
+import type { UpgradeReport, UpgradeRequest, UpgradeContext } from './upgrade-nodes.js';
 import { UpgradeProgress, planUpgrade } from './upgrade-plan.js';
 import type { UpgradePlan } from './upgrade-plan.js';
 
-export class Upgrades {
+export class UpgradeManager {
   readonly #prng: Prng;
   #progress: UpgradeProgress | undefined;
 
@@ -25,11 +25,11 @@ export class Upgrades {
   }
 
   /** The plan of the running upgrade, with its progress. Undefined if none is running. */
-  get underWay(): UpgradePlan | undefined {
+  get current(): UpgradePlan | undefined {
     return this.#progress?.plan;
   }
 
-  plan(system: NewSystem, plan: ClusterPlan, rolloutEnv: RollWorld): Promise<UpgradePlan> {
+  plan(system: NewSystem, plan: ClusterPlan, rolloutEnv: RolloutEnvironment): Promise<UpgradePlan> {
     return this.#withLocks(plan, rolloutEnv, (context) => planUpgrade(system, context));
   }
 
@@ -37,14 +37,14 @@ export class Upgrades {
   async run(
     request: UpgradeRequest,
     plan: ClusterPlan,
-    rolloutEnv: RollWorld,
+    rolloutEnv: RolloutEnvironment,
   ): Promise<UpgradeReport> {
     const { folder } = request.system;
     try {
       const progress = new UpgradeProgress(await this.plan(request.system, plan, rolloutEnv));
       this.#progress = progress;
-      const emit: RollWorld['emit'] = (event) => {
-        progress.on(event);
+      const emit: RolloutEnvironment['emit'] = (event) => {
+        progress.update(event);
         rolloutEnv.emit(event);
       };
       const trackedEnv = { ...rolloutEnv, emit };
@@ -59,11 +59,11 @@ export class Upgrades {
    * Restores the previous system on stopped or killed nodes whose new system never passed the
    * health check. A new system gets only one boot to pass it.
    */
-  async layProven(nodes: readonly NodeHandle[]): Promise<void> {
+  async revertUnverified(nodes: readonly NodeHandle[]): Promise<void> {
     for (const node of nodes) {
-      if (!isHalfway(node)) continue;
+      if (!hasUnverifiedSystem(node)) continue;
       const { state } = await node.inspect({ units: false });
-      if (state === 'stopped' || state === 'killed') await layBefore(node);
+      if (state === 'stopped' || state === 'killed') await restorePreviousSystem(node);
     }
   }
 
@@ -71,12 +71,12 @@ export class Upgrades {
    * Releases the reboot locks that an interrupted upgrade left behind. Call it after all nodes have
    * booted, when none is still rebooting.
    */
-  async releaseLocks(plan: ClusterPlan, rolloutEnv: RollWorld): Promise<void> {
+  async releaseLocks(plan: ClusterPlan, rolloutEnv: RolloutEnvironment): Promise<void> {
     const nodes = plan.nodes.map(({ name }) => rolloutEnv.handle(name));
-    const lockHolders = nodes.filter((node) => typeof readRecord(node)?.lock === 'string');
+    const lockHolders = nodes.filter((node) => typeof readSystemRecord(node)?.lock === 'string');
     if (lockHolders.length === 0) return;
-    await this.#withLocks(plan, rolloutEnv, async ({ lockOf: getLock }) => {
-      const coordinator = new RebootTurn({ plan, lockOf: getLock, clock: rolloutEnv.clock });
+    await this.#withLocks(plan, rolloutEnv, async ({ getLock }) => {
+      const coordinator = new RebootCoordinator({ plan, getLock, clock: rolloutEnv.clock });
       for (const node of lockHolders) await releaseLock(node, coordinator);
     });
   }
@@ -84,10 +84,10 @@ export class Upgrades {
   /** Runs `work` with access to the reboot locks, through a client for all members. */
   async #withLocks<T>(
     plan: ClusterPlan,
-    rolloutEnv: RollWorld,
-    work: (context: UpgradeWorld) => Promise<T>,
+    rolloutEnv: RolloutEnvironment,
+    work: (context: UpgradeContext) => Promise<T>,
   ): Promise<T> {
-    if (adapterOf(plan).api !== 'v2') return work({ plan, roll: rolloutEnv, lockOf: undefined });
+    if (getStoreAdapter(plan).api !== 'v2') return work({ plan, rolloutEnv, getLock: undefined });
     const central = plan.nodes.filter(({ role }) => role === 'central');
     const endpoints = central.flatMap(({ name }) => rolloutEnv.handle(name).clientUrls.slice(0, 1));
     const [first] = central;
@@ -98,6 +98,6 @@ export class Upgrades {
     const { clock } = rolloutEnv;
     const getLock = (group: string): RebootLock =>
       new RebootLock({ etcd, group, clock, prng: this.#prng });
-    return await work({ plan, roll: rolloutEnv, lockOf: getLock });
+    return await work({ plan, rolloutEnv, getLock });
   }
 }

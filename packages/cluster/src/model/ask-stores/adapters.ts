@@ -4,6 +4,6 @@ import type { StoreAdapter } from './store-adapter.js';
 import { v2Adapter } from './v2-adapter.js';
 import { v3Adapter } from './v3-adapter.js';
 
-export function adapterOf({ etcd }: Pick<ClusterPlan, 'etcd'>): StoreAdapter {
+export function getStoreAdapter({ etcd }: Pick<ClusterPlan, 'etcd'>): StoreAdapter {
   return etcd === undefined ? v2Adapter : v3Adapter;
 }

@@ -5,7 +5,7 @@ import { Agent as SecureAgent, request as httpsRequest } from 'node:https';
 import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 
-export type ProbeAnswer = {
+export type HttpResponse = {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: string;
@@ -15,7 +15,7 @@ export type ProbeAnswer = {
  * Why there was no response. `late` means a timeout, which can also happen to a healthy member on a
  * busy host. `none` means that nothing is listening, or that the connection broke.
  */
-export type Silence = 'late' | 'none';
+export type NoResponse = 'late' | 'none';
 
 type RequestOptions = {
   readonly method?: string;
@@ -40,19 +40,19 @@ const agents = {
 };
 
 /** Sends one request. Returns undefined if there is no response in time. */
-export async function ask(
+export async function httpProbe(
   url: string,
   options: RequestOptions = {},
-): Promise<ProbeAnswer | undefined> {
-  const response = await askOnce(url, options);
+): Promise<HttpResponse | undefined> {
+  const response = await httpProbeWithReason(url, options);
   return typeof response === 'string' ? undefined : response;
 }
 
 /** Like `httpProbe`, but returns the reason if there is no response. */
-export async function askOnce(
+export async function httpProbeWithReason(
   url: string,
   options: RequestOptions,
-): Promise<ProbeAnswer | Silence> {
+): Promise<HttpResponse | NoResponse> {
   // Only a GET may be retried. Other requests use a new connection from the start, so that they are
   // never sent twice.
   const isRead = (options.method ?? 'GET') === 'GET';
@@ -68,13 +68,13 @@ function send(
   url: string,
   options: RequestOptions,
   connection: 'kept' | 'new',
-): Promise<ProbeAnswer | Silence | 'stale'> {
+): Promise<HttpResponse | NoResponse | 'stale'> {
   return new Promise((resolve) => {
     const { method = 'GET', body, timeoutMs = defaultTimeoutMs, clock = systemClock } = options;
     const { authorization } = options;
     const contentType =
       body?.startsWith('{') === true ? 'application/json' : 'application/x-www-form-urlencoded';
-    const finish = (response: ProbeAnswer | Silence | 'stale'): void => {
+    const finish = (response: HttpResponse | NoResponse | 'stale'): void => {
       timer.cancel();
       resolve(response);
       // Destroy only failed requests. After a response, the connection returns to the pool.
@@ -114,17 +114,17 @@ function send(
 }
 
 /** Whether an etcd server of any version responds at the URL. */
-export async function answers(clientUrl: string): Promise<boolean> {
-  return (await ask(`${clientUrl}/version`)) !== undefined;
+export async function isResponding(clientUrl: string): Promise<boolean> {
+  return (await httpProbe(`${clientUrl}/version`)) !== undefined;
 }
 
 /** Returns the Authorization header for NAME:PASSWORD. */
-export function basic(user: string | undefined): string | undefined {
+export function basicAuthHeader(user: string | undefined): string | undefined {
   return user === undefined ? undefined : `Basic ${Buffer.from(user).toString('base64')}`;
 }
 
 /** Extracts the message from a JSON error of either API. Returns any other body as text. */
-export function messageOf(body: string): string {
+export function parseErrorMessage(body: string): string {
   try {
     const { message, error } = JSON.parse(body) as Readonly<Record<string, unknown>>;
     const text = message ?? error;
@@ -135,7 +135,7 @@ export function messageOf(body: string): string {
 }
 
 /** Whether the error message means that the request needs root's credentials. */
-export function wantsRoot(message: string): boolean {
+export function isAuthError(message: string): boolean {
   return /insufficient credentials|requires user authentication|user name is empty|permission denied|authentication failed/i.test(
     message,
   );

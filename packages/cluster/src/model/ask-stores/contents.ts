@@ -2,10 +2,10 @@
 // v3 APIs it serves. The summary excludes the keys that a boot creates.
 import { errorMessage } from '@corral/kit';
 import { ClusterError } from '../errors.js';
-import { ask, basic, messageOf, wantsRoot } from './ask.js';
-import { base64, postAs } from './v3-adapter.js';
+import { httpProbe, basicAuthHeader, parseErrorMessage, isAuthError } from './ask.js';
+import { base64, postAsUser } from './v3-adapter.js';
 
-export type Contents = {
+export type StoreContents = {
   /** The number of v3 keys. */
   readonly v3Keys: number;
   /** The top-level v2 keys. */
@@ -22,14 +22,14 @@ const requestTimeoutMs = 10_000;
  * The v2 directories that a boot creates: one for its test write, and one for the settings that
  * CoreOS programs share.
  */
-export const ofBoot = ['/corral', '/coreos.com'];
+export const bootKeys = ['/corral', '/coreos.com'];
 const proofKey = '/corral/ready';
 /** The key `\0`, which selects all keys when it is used as both the start and the end of a range. */
 const allKeys = base64('\0');
 const markerKey = base64('corral/emptied');
 const batchSize = 32;
 
-export async function contentsOf(url: string): Promise<Contents> {
+export async function readStoreContents(url: string): Promise<StoreContents> {
   try {
     const [before, after, v2Keys] = await Promise.all([
       countV3Keys(url, { key: allKeys, range_end: base64(proofKey) }),
@@ -37,7 +37,7 @@ export async function contentsOf(url: string): Promise<Contents> {
       listV2Keys(url),
     ]);
     const v3Keys = (before ?? 0) + (after ?? 0);
-    return { v3Keys, v2Keys: v2Keys.filter((key) => !ofBoot.includes(key)) };
+    return { v3Keys, v2Keys: v2Keys.filter((key) => !bootKeys.includes(key)) };
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     return { v3Keys: 0, v2Keys: [], refusal: error.message };
@@ -50,11 +50,11 @@ export async function contentsOf(url: string): Promise<Contents> {
  * password, `user` (root:PASSWORD) is used to disable authentication first. Throws ClusterError
  * E_FAILED.
  */
-export async function emptyStore(urls: readonly string[], user?: string): Promise<void> {
+export async function clearStore(urls: readonly string[], user?: string): Promise<void> {
   try {
     await clearWithoutAuth(urls);
   } catch (error) {
-    if (user === undefined || !wantsRoot(errorMessage(error))) throw error;
+    if (user === undefined || !isAuthError(errorMessage(error))) throw error;
     await disableAuthentication(urls[0] ?? '', user);
     await clearWithoutAuth(urls);
   }
@@ -62,10 +62,14 @@ export async function emptyStore(urls: readonly string[], user?: string): Promis
 
 /** Disables authentication in both APIs, because `etcdctl auth enable` enables it in both. */
 async function disableAuthentication(url: string, user: string): Promise<void> {
-  const v2Options = { method: 'DELETE', authorization: basic(user), timeoutMs: requestTimeoutMs };
+  const v2Options = {
+    method: 'DELETE',
+    authorization: basicAuthHeader(user),
+    timeoutMs: requestTimeoutMs,
+  };
   const requests = [
-    () => postAs(user, url, 'auth/disable', {}),
-    () => ask(`${url}/v2/auth/enable`, v2Options),
+    () => postAsUser(user, url, 'auth/disable', {}),
+    () => httpProbe(`${url}/v2/auth/enable`, v2Options),
   ];
   for (const request of requests) {
     const response = await request();
@@ -183,7 +187,7 @@ type RequestOptions = { readonly method: string; readonly body?: string };
 
 /** Returns the response body, or undefined on a 404. */
 async function sendRead(url: string, options: RequestOptions): Promise<string | undefined> {
-  const response = await ask(url, { ...options, timeoutMs: requestTimeoutMs });
+  const response = await httpProbe(url, { ...options, timeoutMs: requestTimeoutMs });
   if (response === undefined) throw noResponseError(url);
   if (response.status === 404) return undefined;
   if (response.status === 200) return response.body;
@@ -192,7 +196,7 @@ async function sendRead(url: string, options: RequestOptions): Promise<string | 
 
 /** Returns the response body. */
 async function sendWrite(url: string, options: RequestOptions): Promise<string> {
-  const response = await ask(url, { ...options, timeoutMs: requestTimeoutMs });
+  const response = await httpProbe(url, { ...options, timeoutMs: requestTimeoutMs });
   if (response === undefined) throw noResponseError(url);
   // A 404 is fine: another client has deleted the item, or it went with its lease.
   if ([200, 404].includes(response.status) || compactedPattern.test(response.body))
@@ -215,11 +219,11 @@ function noResponseError(url: string): ClusterError {
 }
 
 function rejectionError(text: string): ClusterError {
-  const reason = messageOf(text);
+  const reason = parseErrorMessage(text);
   const credentialsRemedy =
     "pass root's credentials, because authentication is enabled: reset accepts --user root:PASSWORD, or ETCDCTL_USER";
   return new ClusterError('E_FAILED', `the store refused access to its keys: ${reason}`, {
-    remedies: [wantsRoot(reason) ? credentialsRemedy : 'start over: corral up --recreate'],
+    remedies: [isAuthError(reason) ? credentialsRemedy : 'start over: corral up --recreate'],
   });
 }
 

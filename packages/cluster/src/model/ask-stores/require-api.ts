@@ -3,7 +3,7 @@
 import { ClusterError } from '@corral/kit';
 import type { ApiName } from '@corral/trials';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
-import { ask } from './ask.js';
+import { httpProbe } from './ask.js';
 import { enableV3Command, servesV3 } from '../store-settings/v3-setting.js';
 
 const requestTimeoutMs = 5_000;
@@ -42,13 +42,13 @@ export function checkServesV3(plan: Pick<ClusterPlan, 'name' | 'etcd' | 'nodes'>
 async function findVersionIfApiMissing(url: string, api: ApiName): Promise<string | undefined> {
   const response =
     api === 'v2'
-      ? await ask(`${url}/v2/keys/`, { timeoutMs: requestTimeoutMs })
-      : await ask(`${url}/v3/kv/range`, {
+      ? await httpProbe(`${url}/v2/keys/`, { timeoutMs: requestTimeoutMs })
+      : await httpProbe(`${url}/v3/kv/range`, {
           method: 'POST',
           body: '{"key":"Lw=="}',
           timeoutMs: requestTimeoutMs,
         });
   if (response?.status !== 404) return undefined;
-  const version = await ask(`${url}/version`, { timeoutMs: requestTimeoutMs });
+  const version = await httpProbe(`${url}/version`, { timeoutMs: requestTimeoutMs });
   return /"etcdserver":"([^"]+)"/.exec(version?.body ?? '')?.[1] ?? 'unknown';
 }

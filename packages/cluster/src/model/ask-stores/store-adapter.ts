@@ -3,10 +3,10 @@
 import type { Clock } from '@corral/kit';
 import type { ApiName } from '@corral/trials';
 import type { NodePlan } from '../plan/cluster-plan.js';
-import type { Silence } from './ask.js';
+import type { NoResponse } from './ask.js';
 
 /** The Raft status that a member reports about itself. */
-export type RaftAnswer = {
+export type RaftStatus = {
   readonly role: 'leader' | 'follower' | 'candidate';
   readonly term: number;
   readonly commit: number;
@@ -37,12 +37,12 @@ export type Member = {
 };
 
 /** A member's response to a request. `isFinal` means that every other member would reject the request too. */
-export type Told<T> =
+export type MemberResponse<T> =
   | { readonly kind: 'done'; readonly value: T }
-  | { readonly kind: 'refused'; readonly why: string; readonly isFinal: boolean };
+  | { readonly kind: 'refused'; readonly reason: string; readonly isFinal: boolean };
 
 /** `guarded` means that the store works, but writes require credentials that Corral does not have. */
-export type ProofWrite = 'written' | 'guarded';
+export type TestWriteResult = 'written' | 'guarded';
 
 /** Each `url` is a client URL of one member. A result of undefined means that there was no response in time. */
 export interface StoreAdapter {
@@ -54,13 +54,13 @@ export interface StoreAdapter {
    * Returns the member's role and term as of the same moment. Also returns `none` if the server is
    * not a member.
    */
-  raft(url: string, clock?: Clock): Promise<RaftAnswer | Silence>;
+  raft(url: string, clock?: Clock): Promise<RaftStatus | NoResponse>;
   /** Whether the member responds to key requests, even if only with an authentication error. */
   serves(url: string): Promise<boolean>;
   /** Writes the test key that verifies a boot. Returns undefined if the write failed. */
-  writeProof(url: string, value: string): Promise<ProofWrite | undefined>;
+  writeTestKey(url: string, value: string): Promise<TestWriteResult | undefined>;
   /** Whether the test key has this value. */
-  hasProof(url: string, value: string): Promise<boolean>;
+  hasTestKey(url: string, value: string): Promise<boolean>;
   /**
    * In this and the following methods, `user` is NAME:PASSWORD of a root user. It is needed if
    * authentication is enabled.
@@ -69,7 +69,7 @@ export interface StoreAdapter {
     url: string,
     timeoutMs?: number,
     user?: string,
-  ): Promise<Told<readonly Member[]> | undefined>;
+  ): Promise<MemberResponse<readonly Member[]> | undefined>;
   /** Returns the IDs of the non-voting members, or an empty list if there is no response. */
   learners(url: string, timeoutMs?: number): Promise<readonly string[]>;
   /** The result is the new member's ID, if the response includes it. */
@@ -77,7 +77,11 @@ export interface StoreAdapter {
     url: string,
     peerUrl: string,
     user?: string,
-  ): Promise<Told<string | undefined> | undefined>;
+  ): Promise<MemberResponse<string | undefined> | undefined>;
   /** Also succeeds if the member has already been removed. */
-  removeMember(url: string, id: string, user?: string): Promise<Told<undefined> | undefined>;
+  removeMember(
+    url: string,
+    id: string,
+    user?: string,
+  ): Promise<MemberResponse<undefined> | undefined>;
 }

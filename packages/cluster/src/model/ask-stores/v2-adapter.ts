@@ -2,9 +2,9 @@
 // in the etcd 2.3 documentation.
 import { memberProbePath, parseMemberProbe, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { ask, askOnce, basic, messageOf } from './ask.js';
-import type { ProbeAnswer, Silence } from './ask.js';
-import type { Member, RaftAnswer, StoreAdapter, Told } from './store-adapter.js';
+import { httpProbe, httpProbeWithReason, basicAuthHeader, parseErrorMessage } from './ask.js';
+import type { HttpResponse, NoResponse } from './ask.js';
+import type { Member, RaftStatus, StoreAdapter, MemberResponse } from './store-adapter.js';
 import { v3Adapter } from './v3-adapter.js';
 
 const testKeyPath = '/v2/keys/corral/ready';
@@ -19,11 +19,11 @@ export const v2Adapter: StoreAdapter = {
   raft,
 
   async serves(url) {
-    return [200, unauthorized].includes((await ask(`${url}/v2/keys/`))?.status ?? 0);
+    return [200, unauthorized].includes((await httpProbe(`${url}/v2/keys/`))?.status ?? 0);
   },
 
-  async writeProof(url, value) {
-    const put = await ask(`${url}${testKeyPath}`, {
+  async writeTestKey(url, value) {
+    const put = await httpProbe(`${url}${testKeyPath}`, {
       method: 'PUT',
       body: `value=${value}`,
       timeoutMs: testKeyTimeoutMs,
@@ -32,13 +32,13 @@ export const v2Adapter: StoreAdapter = {
     return put !== undefined && put.status < 300 ? 'written' : undefined;
   },
 
-  async hasProof(url, value) {
-    const response = await ask(`${url}${testKeyPath}`, { timeoutMs: testKeyTimeoutMs });
+  async hasTestKey(url, value) {
+    const response = await httpProbe(`${url}${testKeyPath}`, { timeoutMs: testKeyTimeoutMs });
     return response?.body.includes(`"value":"${value}"`) === true;
   },
 
   async members(url, timeoutMs = membershipTimeoutMs) {
-    const list = await ask(`${url}/v2/members`, { timeoutMs });
+    const list = await httpProbe(`${url}/v2/members`, { timeoutMs });
     return toMemberResponse(list, [200], ({ body }) => {
       const { members } = JSON.parse(body) as { readonly members: readonly MemberJson[] };
       return members.map(({ id, name, peerURLs, clientURLs }): Member => {
@@ -50,15 +50,15 @@ export const v2Adapter: StoreAdapter = {
   // Prefer the member probe: the v2 member list does not mark learners, and the v3 list may require
   // a password.
   async learners(url, timeoutMs = membershipTimeoutMs) {
-    const response = await ask(`${url}${memberProbePath}`, { timeoutMs });
+    const response = await httpProbe(`${url}${memberProbePath}`, { timeoutMs });
     return parseMemberProbe(response?.body ?? '')?.learners ?? v3Adapter.learners(url, timeoutMs);
   },
 
   async addMember(url, peerUrl, user) {
-    const added = await ask(`${url}/v2/members`, {
+    const added = await httpProbe(`${url}/v2/members`, {
       method: 'POST',
       body: JSON.stringify({ peerURLs: [peerUrl] }),
-      authorization: basic(user),
+      authorization: basicAuthHeader(user),
       timeoutMs: membershipTimeoutMs,
     });
     return toMemberResponse(
@@ -71,12 +71,12 @@ export const v2Adapter: StoreAdapter = {
   async removeMember(url, id, user) {
     const options = {
       method: 'DELETE',
-      authorization: basic(user),
+      authorization: basicAuthHeader(user),
       timeoutMs: membershipTimeoutMs,
     };
     // 410 means that an earlier request, whose response was lost, has already removed the member.
     return toMemberResponse(
-      await ask(`${url}/v2/members/${id}`, options),
+      await httpProbe(`${url}/v2/members/${id}`, options),
       [204, 410],
       () => undefined,
     );
@@ -91,18 +91,18 @@ type MemberJson = {
 };
 
 function toMemberResponse<T>(
-  response: ProbeAnswer | undefined,
+  response: HttpResponse | undefined,
   successCodes: readonly number[],
-  parseValue: (response: ProbeAnswer) => T,
-): Told<T> | undefined {
+  parseValue: (response: HttpResponse) => T,
+): MemberResponse<T> | undefined {
   if (response === undefined) return undefined;
   const { status, body } = response;
   if (successCodes.includes(status)) return { kind: 'done', value: parseValue(response) };
-  return { kind: 'refused', why: messageOf(body), isFinal: status < 500 };
+  return { kind: 'refused', reason: parseErrorMessage(body), isFinal: status < 500 };
 }
 
-async function raft(url: string, clock: Clock = systemClock): Promise<RaftAnswer | Silence> {
-  const response = await askOnce(`${url}${memberProbePath}`, { clock });
+async function raft(url: string, clock: Clock = systemClock): Promise<RaftStatus | NoResponse> {
+  const response = await httpProbeWithReason(`${url}${memberProbePath}`, { clock });
   if (typeof response === 'string') return response;
   const probe = parseMemberProbe(response.body);
   if (probe === undefined) return raftWithoutProbe(url, clock);
@@ -120,10 +120,10 @@ async function raft(url: string, clock: Clock = systemClock): Promise<RaftAnswer
   };
 }
 
-async function raftWithoutProbe(url: string, clock: Clock): Promise<RaftAnswer | Silence> {
+async function raftWithoutProbe(url: string, clock: Clock): Promise<RaftStatus | NoResponse> {
   const [variables, keysResponse] = await Promise.all([
-    askOnce(`${url}/debug/vars`, { clock }),
-    askOnce(`${url}/v2/keys/`, { clock }),
+    httpProbeWithReason(`${url}/debug/vars`, { clock }),
+    httpProbeWithReason(`${url}/v2/keys/`, { clock }),
   ]);
   if (variables === 'none' || keysResponse === 'none') return 'none';
   if (variables === 'late' || keysResponse === 'late') return 'late';

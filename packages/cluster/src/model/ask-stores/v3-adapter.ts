@@ -2,10 +2,10 @@
 // in the etcd 3.4 documentation.
 import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { ask, askOnce, messageOf } from './ask.js';
-import type { ProbeAnswer, Silence } from './ask.js';
+import { httpProbe, httpProbeWithReason, parseErrorMessage } from './ask.js';
+import type { HttpResponse, NoResponse } from './ask.js';
 import { peerUrlOf } from '../store-settings/etcd-plan.js';
-import type { RaftAnswer, StoreAdapter, Told } from './store-adapter.js';
+import type { RaftStatus, StoreAdapter, MemberResponse } from './store-adapter.js';
 
 const testKey = base64('/corral/ready');
 const testKeyTimeoutMs = 8_000;
@@ -22,23 +22,25 @@ export const v3Adapter: StoreAdapter = {
     return response?.status === 200 || requiresAuth(response);
   },
 
-  async writeProof(url, value) {
+  async writeTestKey(url, value) {
     const put = { key: testKey, value: base64(value) };
     const response = await post(url, 'kv/put', put, testKeyTimeoutMs);
     if (requiresAuth(response)) return 'guarded';
     return response?.status === 200 ? 'written' : undefined;
   },
 
-  async hasProof(url, value) {
+  async hasTestKey(url, value) {
     const response = await post(url, 'kv/range', { key: testKey }, testKeyTimeoutMs);
     return response?.body.includes(`"value":"${base64(value)}"`) === true;
   },
 
   async members(url, timeoutMs = membershipTimeoutMs, user) {
-    return toMemberResponse(await postAs(user, url, 'cluster/member/list', {}, timeoutMs), (list) =>
-      parseMembers(list).map(({ ID, name = '', peerURLs, clientURLs = [] }) => {
-        return { id: toHex(ID), name, peerUrls: peerURLs, clientUrls: clientURLs };
-      }),
+    return toMemberResponse(
+      await postAsUser(user, url, 'cluster/member/list', {}, timeoutMs),
+      (list) =>
+        parseMembers(list).map(({ ID, name = '', peerURLs, clientURLs = [] }) => {
+          return { id: toHex(ID), name, peerUrls: peerURLs, clientUrls: clientURLs };
+        }),
     );
   },
 
@@ -51,7 +53,7 @@ export const v3Adapter: StoreAdapter = {
   },
 
   async addMember(url, peerUrl, user) {
-    const added = await postAs(user, url, 'cluster/member/add', { peerURLs: [peerUrl] });
+    const added = await postAsUser(user, url, 'cluster/member/add', { peerURLs: [peerUrl] });
     return toMemberResponse(added, ({ body }) => {
       return toHex((JSON.parse(body) as { readonly member: MemberJson }).member.ID);
     });
@@ -59,7 +61,7 @@ export const v3Adapter: StoreAdapter = {
 
   async removeMember(url, id, user) {
     const request = { ID: BigInt(`0x${id}`).toString() };
-    const removed = await postAs(user, url, 'cluster/member/remove', request);
+    const removed = await postAsUser(user, url, 'cluster/member/remove', request);
     // An earlier request, whose response was lost, has already removed the member.
     if (removed?.body.includes('etcdserver: member not found') === true) {
       return { kind: 'done', value: undefined };
@@ -87,9 +89,9 @@ type StatusJson = {
   readonly isLearner?: boolean;
 };
 
-async function raft(url: string, clock: Clock = systemClock): Promise<RaftAnswer | Silence> {
+async function raft(url: string, clock: Clock = systemClock): Promise<RaftStatus | NoResponse> {
   const request = { method: 'POST', body: '{}', clock };
-  const response = await askOnce(`${url}/v3/maintenance/status`, request);
+  const response = await httpProbeWithReason(`${url}/v3/maintenance/status`, request);
   if (typeof response === 'string') return response;
   // While etcd starts or stops, the gateway responds with an error although the member is not running.
   if (response.status !== 200) return 'none';
@@ -118,23 +120,23 @@ function post(
   message: object,
   timeoutMs?: number,
   authorization?: string,
-): Promise<ProbeAnswer | undefined> {
+): Promise<HttpResponse | undefined> {
   const timeoutOption = timeoutMs === undefined ? {} : { timeoutMs };
   const body = JSON.stringify(message);
-  return ask(`${url}/v3/${path}`, { method: 'POST', body, authorization, ...timeoutOption });
+  return httpProbe(`${url}/v3/${path}`, { method: 'POST', body, authorization, ...timeoutOption });
 }
 
 /**
  * Sends a request, logging in first if `user` is given and authentication is enabled. If the login
  * fails, returns the login's response.
  */
-export async function postAs(
+export async function postAsUser(
   user: string | undefined,
   url: string,
   path: string,
   message: object,
   timeoutMs = membershipTimeoutMs,
-): Promise<ProbeAnswer | undefined> {
+): Promise<HttpResponse | undefined> {
   if (user === undefined) return post(url, path, message, timeoutMs);
   const [name, password = ''] = user.split(/:(.*)/s);
   const login = await post(url, 'auth/authenticate', { name, password }, timeoutMs);
@@ -144,21 +146,21 @@ export async function postAs(
   return post(url, path, message, timeoutMs, token);
 }
 
-function requiresAuth(response: ProbeAnswer | undefined): boolean {
+function requiresAuth(response: HttpResponse | undefined): boolean {
   return /etcdserver: (user name is empty|permission denied)/.test(response?.body ?? '');
 }
 
 function toMemberResponse<T>(
-  response: ProbeAnswer | undefined,
-  parseValue: (response: ProbeAnswer) => T,
-): Told<T> | undefined {
+  response: HttpResponse | undefined,
+  parseValue: (response: HttpResponse) => T,
+): MemberResponse<T> | undefined {
   if (response === undefined) return undefined;
   const { status, body } = response;
   if (status === 200) return { kind: 'done', value: parseValue(response) };
-  return { kind: 'refused', why: messageOf(body), isFinal: status < 500 };
+  return { kind: 'refused', reason: parseErrorMessage(body), isFinal: status < 500 };
 }
 
-function parseMembers({ body }: ProbeAnswer): readonly MemberJson[] {
+function parseMembers({ body }: HttpResponse): readonly MemberJson[] {
   return (JSON.parse(body) as { readonly members: readonly MemberJson[] }).members;
 }
 

@@ -21,7 +21,7 @@ export type Mount =
  * `table` is the content of /proc/self/mountinfo. It is needed because an unprivileged mount cannot
  * clear locked options, and so must repeat them.
  */
-export function fstab(mounts: readonly Mount[], table: string): string {
+export function formatFstab(mounts: readonly Mount[], table: string): string {
   const entries = parseMountTable(table);
   return mounts
     .flatMap((mount) => [mount, ...listReadOnlySubmounts(mount, entries)])

@@ -8,34 +8,34 @@ import { join } from 'node:path';
  * The environment variable that passes the token to the dashboard server. On the command line, any
  * local user could read it.
  */
-export const pageTokenVariable = 'CORRAL_PAGE_TOKEN';
+export const dashboardTokenVariable = 'CORRAL_PAGE_TOKEN';
 
-export type PageAddress = { readonly port: number; readonly token: string };
+export type DashboardAddress = { readonly port: number; readonly token: string };
 
 /** Returns undefined if the cluster has never had a dashboard. */
-export function readPageAddress(stateDir: string): PageAddress | undefined {
+export function readDashboardAddress(stateDir: string): DashboardAddress | undefined {
   try {
     const { port, token } = JSON.parse(
       readFileSync(addressPath(stateDir), 'utf8'),
-    ) as Partial<PageAddress>;
+    ) as Partial<DashboardAddress>;
     // Validate both values, so that a damaged file cannot send a browser to another site.
     const isValid = Number.isInteger(port) && /^[\w-]+$/.test(token ?? '');
-    return isValid ? ({ port, token } as PageAddress) : undefined;
+    return isValid ? ({ port, token } as DashboardAddress) : undefined;
   } catch {
     return undefined;
   }
 }
 
-export function writePageAddress(stateDir: string, address: PageAddress): void {
+export function writeDashboardAddress(stateDir: string, address: DashboardAddress): void {
   writeFileSync(addressPath(stateDir), `${JSON.stringify(address)}\n`, { mode: 0o600 });
 }
 
-export function newPageToken(): string {
+export function newDashboardToken(): string {
   return randomBytes(16).toString('base64url');
 }
 
 /** The URL includes the token, without which the server does not serve the dashboard. */
-export function pageUrl({ port, token }: PageAddress): string {
+export function dashboardUrl({ port, token }: DashboardAddress): string {
   return `http://127.0.0.1:${port}/${token}/`;
 }
 
@@ -43,9 +43,9 @@ export function pageUrl({ port, token }: PageAddress): string {
  * Writes an HTML file that redirects to the dashboard, to pass to the browser in place of the URL.
  * Any local user can read a command line, but only the owner can read this file.
  */
-export function writePageFile(stateDir: string, address: PageAddress): string {
+export function writeRedirectFile(stateDir: string, address: DashboardAddress): string {
   const path = join(stateDir, 'page.html');
-  const url = pageUrl(address);
+  const url = dashboardUrl(address);
   const text = `<!doctype html>
 <meta charset="utf-8">
 <meta name="referrer" content="no-referrer">

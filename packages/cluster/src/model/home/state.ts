@@ -31,46 +31,46 @@ export function canonicalPath(path: string): string {
 }
 
 export class ClusterState {
-  readonly folder: string;
+  readonly dir: string;
 
   constructor(home: string, name: string) {
-    this.folder = join(canonicalPath(home), 'clusters', name);
+    this.dir = join(canonicalPath(home), 'clusters', name);
   }
 
   get name(): string {
-    return basename(this.folder);
+    return basename(this.dir);
   }
 
   get exists(): boolean {
-    return existsSync(this.folder);
+    return existsSync(this.dir);
   }
 
-  get keeperLog(): string {
-    return join(this.folder, 'keeper.log');
+  get daemonLog(): string {
+    return join(this.dir, 'keeper.log');
   }
 
   /** Returns the last lines of the daemon's log, which usually explain why it exited. */
-  lastKeeperLines(count: number): readonly string[] {
-    return lastLines(this.keeperLog, count);
+  lastDaemonLogLines(count: number): readonly string[] {
+    return lastLines(this.daemonLog, count);
   }
 
-  nodeFolder(node: string): string {
-    return join(this.folder, 'nodes', node);
+  nodeDir(node: string): string {
+    return join(this.dir, 'nodes', node);
   }
 
   nodeRoot(node: string): string {
-    return join(this.nodeFolder(node), 'root');
+    return join(this.nodeDir(node), 'root');
   }
 
   nodeLogs(node: string): string {
-    return join(this.nodeFolder(node), 'log');
+    return join(this.nodeDir(node), 'log');
   }
 
   /**
    * Whether the directory exists and still belongs to the cluster with this plan. Nodes may have
    * been added or removed since.
    */
-  holds({ createdAt, token }: Pick<ClusterPlan, 'createdAt' | 'token'>): boolean {
+  matchesPlan({ createdAt, token }: Pick<ClusterPlan, 'createdAt' | 'token'>): boolean {
     try {
       const current = this.readPlan();
       return current.createdAt === createdAt && current.token === token;
@@ -81,14 +81,14 @@ export class ClusterState {
 
   /** Throws ClusterError E_CONFIG if the plan file is damaged. */
   readPlan(): ClusterPlan {
-    const path = join(this.folder, 'plan.json');
+    const path = join(this.dir, 'plan.json');
     try {
       const plan = JSON.parse(readFileSync(path, 'utf8')) as Partial<ClusterPlan>;
       if (plan.schema !== 1 || !Array.isArray(plan.nodes))
         throw new Error('it is not a cluster plan');
       return { ...plan, runtime: plan.runtime ?? 'process' } as ClusterPlan;
     } catch (error) {
-      const name = basename(this.folder);
+      const name = basename(this.dir);
       throw new ClusterError(
         'E_CONFIG',
         `the plan of cluster "${name}" cannot be read: ${path}: ${errorMessage(error)}`,
@@ -98,8 +98,8 @@ export class ClusterState {
   }
 
   writePlan(plan: ClusterPlan): void {
-    mkdirSync(this.folder, { recursive: true, mode: 0o700 });
-    const path = join(this.folder, 'plan.json');
+    mkdirSync(this.dir, { recursive: true, mode: 0o700 });
+    const path = join(this.dir, 'plan.json');
     writeDurably(`${path}.tmp`, serializePlan(plan));
     renameSync(`${path}.tmp`, path);
   }
@@ -110,13 +110,13 @@ export class ClusterState {
    * only be removed. `creatorPid` is the process that will boot the cluster.
    */
   createPlan(plan: Partial<ClusterPlan>, creatorPid: number): boolean {
-    const clustersDir = dirname(this.folder);
+    const clustersDir = dirname(this.dir);
     mkdirSync(clustersDir, { recursive: true, mode: 0o700 });
-    const stagingDir = mkdtempSync(join(clustersDir, `.${basename(this.folder)}.${creatorPid}.`));
+    const stagingDir = mkdtempSync(join(clustersDir, `.${basename(this.dir)}.${creatorPid}.`));
     try {
       writeFileSync(join(stagingDir, 'maker'), `${creatorPid}\n`, { mode: 0o600 });
       writeDurably(join(stagingDir, 'plan.json'), serializePlan(plan));
-      renameSync(stagingDir, this.folder);
+      renameSync(stagingDir, this.dir);
       return true;
     } catch (error) {
       if (['ENOTEMPTY', 'EEXIST'].includes(systemErrorCode(error) ?? '')) return false;
@@ -127,8 +127,8 @@ export class ClusterState {
   }
 
   /** The process that created the cluster, which may not have started the daemon yet. */
-  get maker(): number {
-    const path = join(this.folder, 'maker');
+  get creatorPid(): number {
+    const path = join(this.dir, 'maker');
     return existsSync(path) ? Number(readFileSync(path, 'utf8')) : 0;
   }
 
@@ -136,21 +136,21 @@ export class ClusterState {
    * Whether a test write has ever succeeded. This distinguishes a real cluster from the remains of
    * a failed boot.
    */
-  get isProven(): boolean {
-    return existsSync(join(this.folder, 'proven'));
+  get isVerified(): boolean {
+    return existsSync(join(this.dir, 'proven'));
   }
 
-  markProven(): void {
-    writeFileSync(join(this.folder, 'proven'), '', { mode: 0o600 });
+  markVerified(): void {
+    writeFileSync(join(this.dir, 'proven'), '', { mode: 0o600 });
   }
 
   /** Whether a failed boot was kept on disk, because the user wants to inspect it. */
   get isKept(): boolean {
-    return existsSync(join(this.folder, 'kept'));
+    return existsSync(join(this.dir, 'kept'));
   }
 
   markKept(): void {
-    writeFileSync(join(this.folder, 'kept'), '', { mode: 0o600 });
+    writeFileSync(join(this.dir, 'kept'), '', { mode: 0o600 });
   }
 
   /**
@@ -158,7 +158,7 @@ export class ClusterState {
    * directory know. Throws if the directory is gone, or if no daemon has run yet.
    */
   secret(): string {
-    return readFileSync(join(this.folder, 'secret'), 'utf8').trim();
+    return readFileSync(join(this.dir, 'secret'), 'utf8').trim();
   }
 
   /**
@@ -167,7 +167,7 @@ export class ClusterState {
    */
   writeSecret(secret: string): void {
     const { O_CREAT, O_WRONLY } = constants;
-    const file = openSync(join(this.folder, 'secret'), O_CREAT | O_WRONLY, 0o600);
+    const file = openSync(join(this.dir, 'secret'), O_CREAT | O_WRONLY, 0o600);
     try {
       writeSync(file, `${secret}\n`, 0);
     } finally {
@@ -181,17 +181,17 @@ export class ClusterState {
    * names.
    */
   socketPath(): string {
-    const hash = createHash('sha256').update(this.folder).digest('hex');
+    const hash = createHash('sha256').update(this.dir).digest('hex');
     return `\0corral-${hash}`.padEnd(108, '.');
   }
 
   remove(): void {
-    removeTree(this.folder);
+    removeTree(this.dir);
   }
 
   /** Deletes everything that a boot created and the nodes wrote. The plan and the addresses are kept. */
   removeNodes(): void {
-    for (const name of ['nodes', 'discovery', 'proven']) removeTree(join(this.folder, name));
+    for (const name of ['nodes', 'discovery', 'proven']) removeTree(join(this.dir, name));
   }
 }
 
@@ -235,12 +235,12 @@ export function readPlans(home: string): readonly ClusterPlan[] {
 }
 
 /** Lists the staging directories of `createPlan`, each with the PID of the process that created it. */
-export function listStaged(
+export function listStagingDirs(
   home: string,
-): readonly { readonly path: string; readonly maker: number }[] {
+): readonly { readonly path: string; readonly creatorPid: number }[] {
   const clustersDir = join(home, 'clusters');
   if (!existsSync(clustersDir)) return [];
   return readdirSync(clustersDir)
     .filter((name) => name.startsWith('.'))
-    .map((name) => ({ path: join(clustersDir, name), maker: Number(name.split('.')[2]) }));
+    .map((name) => ({ path: join(clustersDir, name), creatorPid: Number(name.split('.')[2]) }));
 }

@@ -12,17 +12,17 @@ const diskFullCodes = new Set(['ENOSPC', 'EDQUOT']);
  * Converts an access or disk space error under `home` or the temporary directory to a ClusterError
  * with remedies. Returns any other error unchanged.
  */
-export function asUnfitFolder(error: unknown, home: string): unknown {
+export function explainDirError(error: unknown, home: string): unknown {
   const code = systemErrorCode(error) ?? '';
   const { path } = error as { readonly path?: string };
   if (path === undefined || (!accessErrorCodes.has(code) && !diskFullCodes.has(code))) return error;
   // If a path is under both directories, CORRAL_HOME takes precedence.
   const match = [
-    { variable: 'CORRAL_HOME', place: home, what: 'the directory for clusters' },
-    { variable: 'TMPDIR', place: tmpdir(), what: 'the directory for temporary files' },
-  ].find(({ place: dir }) => containsPath(dir, path) || containsPath(path, dir));
+    { variable: 'CORRAL_HOME', dir: home, description: 'the directory for clusters' },
+    { variable: 'TMPDIR', dir: tmpdir(), description: 'the directory for temporary files' },
+  ].find(({ dir }) => containsPath(dir, path) || containsPath(path, dir));
   if (match === undefined) return error;
-  const { variable, place: dir, what: description } = match;
+  const { variable, dir, description } = match;
   const message = `cannot use ${dir} (${description}): ${errorMessage(error)}. Set ${variable} to use another directory`;
   return new ClusterError(diskFullCodes.has(code) ? 'E_DISK_LOW' : 'E_FOLDER_UNFIT', message, {
     cause: error,
@@ -44,7 +44,7 @@ export function checkHome(home: string): void {
     // The trailing `/.` makes the check fail if the path is a file.
     accessSync(`${dir}/.`, constants.W_OK);
   } catch (error) {
-    throw asUnfitFolder(error, home);
+    throw explainDirError(error, home);
   }
 }
 

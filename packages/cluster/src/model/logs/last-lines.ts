@@ -3,12 +3,12 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { LineSplitter } from '@corral/kit';
 
 /** How much of the file's end is read first. The amount is quadrupled until it contains enough lines. */
-export const endBytes = 64 * 1024;
-export const pieceBytes = 256 * 1024;
+export const initialTailBytes = 64 * 1024;
+export const chunkBytes = 256 * 1024;
 
 export type LastLinesOptions = {
   /** Only lines for which this returns true are counted and returned. */
-  readonly fits?: (line: string) => boolean;
+  readonly accepts?: (line: string) => boolean;
   readonly read?: typeof readSync;
 };
 
@@ -16,7 +16,7 @@ export type LastLinesOptions = {
 export function lastLines(
   path: string,
   count: number,
-  { fits: accepts = () => true, read = readSync }: LastLinesOptions = {},
+  { accepts = () => true, read = readSync }: LastLinesOptions = {},
 ): readonly string[] {
   let file: number;
   try {
@@ -26,7 +26,7 @@ export function lastLines(
   }
   try {
     const { size } = fstatSync(file);
-    for (let bytes = endBytes; ; bytes *= 4) {
+    for (let bytes = initialTailBytes; ; bytes *= 4) {
       const from = Math.max(0, size - bytes);
       const lines = readLines(file, { from, size, read }).filter((line) => line !== '');
       const matching = lines.filter(accepts);
@@ -43,7 +43,7 @@ function readLines(
 ): readonly string[] {
   const splitter = new LineSplitter();
   const lines: string[] = [];
-  const chunk = Buffer.alloc(Math.min(pieceBytes, size - from));
+  const chunk = Buffer.alloc(Math.min(chunkBytes, size - from));
   for (let position = from; position < size;) {
     const bytesRead = read(file, chunk, 0, Math.min(chunk.length, size - position), position);
     if (bytesRead === 0) break;

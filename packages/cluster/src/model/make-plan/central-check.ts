@@ -1,15 +1,15 @@
 // Checks, before anything is created, that all central nodes are configured as members of one etcd
 // cluster. Pure.
 import { ClusterError, shellQuote } from '@corral/kit';
-import { placeOf } from '../plan/cloud-config.js';
+import { locateSetting } from '../plan/cloud-config.js';
 import { isProxy, nodeUrls } from '../store-settings/store-urls.js';
-import { centralOf } from './plan.js';
+import { centralNodes } from './plan.js';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
-import { namesItselfAlone } from '../store-settings/store-plan.js';
+import { listsOnlyItself } from '../store-settings/store-plan.js';
 
 /** Throws ClusterError E_CLOUD_CONFIG, with the location in the file. */
 export function checkCentralNodes({ nodes }: Pick<ClusterPlan, 'nodes'>): void {
-  const central = centralOf(nodes);
+  const central = centralNodes(nodes);
   for (const node of central) {
     const { file } = node.cloudConfig;
     if (nodeUrls(node).client.length === 0) {
@@ -26,16 +26,16 @@ export function checkCentralNodes({ nodes }: Pick<ClusterPlan, 'nodes'>): void {
     if (isProxy(node)) {
       throw new ClusterError(
         'E_CLOUD_CONFIG',
-        `${placeOf(node, 'ETCD_PROXY')} configures etcd2 as a proxy, but a central node must be an etcd member`,
+        `${locateSetting(node, 'ETCD_PROXY')} configures etcd2 as a proxy, but a central node must be an etcd member`,
         {
           remedies: [`--cloud-config ${shellQuote(`worker=${file}`)}`, 'remove the proxy option'],
         },
       );
     }
-    if (central.length > 1 && namesItselfAlone(node)) {
+    if (central.length > 1 && listsOnlyItself(node)) {
       throw new ClusterError(
         'E_CLOUD_CONFIG',
-        `${placeOf(node, 'ETCD_INITIAL_CLUSTER')} lists only one member, so each of the ` +
+        `${locateSetting(node, 'ETCD_INITIAL_CLUSTER')} lists only one member, so each of the ` +
           `${central.length} central nodes would form a separate cluster`,
         {
           remedies: [

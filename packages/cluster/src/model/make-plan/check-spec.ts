@@ -1,11 +1,11 @@
 // Rejects cluster specs that can never be satisfied, before the host is inspected. Pure.
 import { ClusterError } from '@corral/kit';
-import { architectures, fittingNumbers } from '../plan/presets.js';
+import { presetLayouts, constrainNodeCounts } from '../plan/presets.js';
 import type { Preset } from '../plan/presets.js';
-import { checkSet } from '../store-settings/asked-settings.js';
+import { checkSettings } from '../store-settings/asked-settings.js';
 import { checkFailover } from '../store-settings/failover-setting.js';
 import type { ClusterPlan, ClusterSpec, Role } from '../plan/cluster-plan.js';
-import { presetOf, specOf, upCommand } from './up-command.js';
+import { inferPreset, planToSpec, formatUpCommand } from './up-command.js';
 
 const centralMax = 99;
 const workersMax = 140;
@@ -33,36 +33,36 @@ export function checkSpec(spec: ClusterSpec): void {
     if (spec.ports?.indexOf(port) !== i) throw configError(`--port ${port}: specified twice`);
   }
   checkFailover(spec);
-  checkSet(spec, (set) => upCommand({ ...spec, set }));
+  checkSettings(spec, (set) => formatUpCommand({ ...spec, set }));
   for (const role of ['central', 'workers'] as const) {
     const reason = explainFixedCount(preset, role, spec[role]);
     if (reason === undefined) continue;
     throw new ClusterError('E_CONFIG', `--${role} ${spec[role]}: ${reason}`, {
       remedies: [
-        upCommand({ ...spec, ...fittingNumbers(preset, spec) }),
-        upCommand({ ...spec, preset: suggestLargerPreset(preset, spec) }),
+        formatUpCommand({ ...spec, ...constrainNodeCounts(preset, spec) }),
+        formatUpCommand({ ...spec, preset: suggestLargerPreset(preset, spec) }),
       ],
     });
   }
-  const { runtime } = architectures[preset];
+  const { runtime } = presetLayouts[preset];
   if (runtime === undefined || spec.runtime === runtime) return;
   throw new ClusterError(
     'E_CONFIG',
     `--preset ${preset} needs container nodes: process nodes have no Docker daemon`,
-    { remedies: [upCommand({ ...spec, runtime })] },
+    { remedies: [formatUpCommand({ ...spec, runtime })] },
   );
 }
 
 /** Throws ClusterError E_CONFIG if the cluster's preset does not allow another node of this role. */
-export function checkRoom(plan: ClusterPlan, role: Role): void {
-  const spec = specOf(plan);
-  const preset = presetOf(spec);
+export function checkCanAddNode(plan: ClusterPlan, role: Role): void {
+  const spec = planToSpec(plan);
+  const preset = inferPreset(spec);
   const countKey = role === 'central' ? 'central' : 'workers';
   const grownSpec = { ...spec, [countKey]: spec[countKey] + 1 };
   const reason = explainFixedCount(preset, countKey, grownSpec[countKey]);
   if (reason === undefined) return;
   const largerPreset = suggestLargerPreset(preset, grownSpec);
-  const { central, workers } = architectures[largerPreset];
+  const { central, workers } = presetLayouts[largerPreset];
   const secondSpec = {
     ...spec,
     name: 'OTHER-NAME',
@@ -73,7 +73,7 @@ export function checkRoom(plan: ClusterPlan, role: Role): void {
     workers,
   };
   throw new ClusterError('E_CONFIG', `cannot add a ${role} node to "${plan.name}": ${reason}`, {
-    remedies: [`${upCommand(secondSpec)}  # boots a second cluster`],
+    remedies: [`${formatUpCommand(secondSpec)}  # boots a second cluster`],
   });
 }
 
@@ -82,7 +82,7 @@ function explainFixedCount(
   role: 'central' | 'workers',
   count: number,
 ): string | undefined {
-  const { fixed, ...defaults } = architectures[preset];
+  const { fixed, ...defaults } = presetLayouts[preset];
   if (fixed[role] === undefined || count === defaults[role]) return undefined;
   return `the preset "${preset}" has ${defaults[role] === 0 ? 'none' : 'one'}, because ${fixed[role]}`;
 }

@@ -4,13 +4,13 @@ import { resolve } from 'node:path';
 import { ClusterError, joinRemedies, shellQuote } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { readCloudConfig } from '../plan/cloud-config.js';
-import { addNodes, nameFlag } from '../status/missing.js';
-import { askedCloudConfig, builtInCloudConfig } from './plan.js';
+import { addNodesCommand, nameFlag } from '../status/missing.js';
+import { requestedCloudConfig, builtInCloudConfig } from './plan.js';
 import { withCloudConfig } from './renew.js';
-import { changedBy, setOptions } from '../store-settings/asked-settings.js';
-import { failoverCommand, failoverOf } from '../store-settings/failover-setting.js';
+import { findChangedSettings, formatSetOptions } from '../store-settings/asked-settings.js';
+import { failoverCommand, effectiveFailover } from '../store-settings/failover-setting.js';
 import { enableV3Command, servesV3 } from '../store-settings/v3-setting.js';
-import { portOptions, upCommand } from './up-command.js';
+import { portOptions, formatUpCommand } from './up-command.js';
 import type {
   CloudConfigFile,
   ClusterPlan,
@@ -25,7 +25,7 @@ type Difference = { readonly text: string; readonly remedy?: Remedy };
  * Returns an empty list if `plan` matches `spec`. For a stopped cluster, a different cloud-config
  * is not a difference, because the next start applies it.
  */
-export function differences(
+export function listDifferences(
   spec: ClusterSpec,
   plan: ClusterPlan,
   running = true,
@@ -50,7 +50,7 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
     diffs.push({ text: 'v3 API: off -> on', remedy: enableV3Command(spec.name) });
   }
   const { name, failover } = spec;
-  const currentFailover = failoverOf(plan);
+  const currentFailover = effectiveFailover(plan);
   if (running && failover !== undefined && failover !== currentFailover) {
     const remedy = failoverCommand(name, failover);
     diffs.push({ text: `failover: ${currentFailover} -> ${failover}`, remedy });
@@ -64,10 +64,10 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
       remedy: `corral stop ${name} && corral up ${name} ${portOptions(spec.ports).join(' ')}`,
     });
   }
-  const changed = running ? changedBy(spec.set ?? {}, plan) : [];
+  const changed = running ? findChangedSettings(spec.set ?? {}, plan) : [];
   diffs.push(
     ...changed.map(({ name: setting, before: previous, value }): Difference => {
-      const option = setOptions({ [setting]: value }).join('');
+      const option = formatSetOptions({ [setting]: value }).join('');
       return {
         text: `${setting}: ${previous === '' ? 'default' : previous} -> ${value === '' ? 'default' : value}`,
         remedy: `corral stop ${name} && corral up ${name} ${option}`,
@@ -77,7 +77,7 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
   for (const role of ['central', 'worker'] as const) {
     diffs.push(...compareNodeCount(spec, plan, role));
     // Starting a stopped cluster applies a requested file, but never removes a file.
-    const requested = askedCloudConfig(spec, role, plan);
+    const requested = requestedCloudConfig(spec, role, plan);
     if (running || requested === undefined) {
       diffs.push(...compareCloudConfig(spec, plan, role, requested));
     }
@@ -98,7 +98,7 @@ function compareNodeCount(spec: ClusterSpec, plan: ClusterPlan, role: Role): rea
   const missingCount = requestedCount - names.length;
   const remedy =
     missingCount > 0
-      ? addNodes(role, missingCount, spec.name)
+      ? addNodesCommand(role, missingCount, spec.name)
       : joinRemedies(
           names
             .slice(Math.max(requestedCount, 0))
@@ -192,7 +192,7 @@ function findRequiredFix(node: NodePlan, plan: ClusterPlan): Remedy | undefined 
  * commands that make them reread it. Only covers roles for which no other file was requested. A
  * deleted file counts as unchanged.
  */
-export function changedFiles(spec: ClusterSpec, plan: ClusterPlan): readonly string[] {
+export function warnOfChangedFiles(spec: ClusterSpec, plan: ClusterPlan): readonly string[] {
   const groups = new Map<string, { readonly first: NodePlan; readonly names: string[] }>();
   for (const node of plan.nodes) {
     const { name, role, cloudConfig } = node;
@@ -218,7 +218,11 @@ function hasChanged({ file, path, text }: CloudConfigFile): boolean {
 }
 
 /** Builds an E_CLUSTER_EXISTS error that describes the existing cluster, and how it differs from `spec`. */
-export function existsError(spec: ClusterSpec, plan: ClusterPlan, running: boolean): ClusterError {
+export function clusterExistsError(
+  spec: ClusterSpec,
+  plan: ClusterPlan,
+  running: boolean,
+): ClusterError {
   const { name } = spec;
   const count = (role: Role): number => plan.nodes.filter((node) => node.role === role).length;
   const diffs = compare(spec, plan, running);
@@ -244,8 +248,8 @@ export function existsError(spec: ClusterSpec, plan: ClusterPlan, running: boole
           : running
             ? ([`corral reset${nameFlag(name)}  # resets it to its initial state`] as const)
             : ([`corral start ${name}  # starts it unchanged`] as const)),
-        `${upCommand(spec, '--recreate')}  # deletes its data`,
-        `${upCommand({ ...spec, name: 'OTHER-NAME', ports: undefined })}  # boots a second cluster`,
+        `${formatUpCommand(spec, '--recreate')}  # deletes its data`,
+        `${formatUpCommand({ ...spec, name: 'OTHER-NAME', ports: undefined })}  # boots a second cluster`,
       ],
     },
   );

@@ -23,10 +23,10 @@ export function loopbackWarnings({ cloudConfig: { file, text } }: NodePlan): rea
       .filter((line) => !/^\s*[#;]/.test(line) && !mappedSettingPattern.test(line))
       .flatMap((line) => {
         const [address] = loopbackPattern.exec(line) ?? [];
-        return address === undefined ? [] : [{ begin: unitLine, line: line.trim(), address }];
+        return address === undefined ? [] : [{ unitLine, line: line.trim(), address }];
       }),
   );
-  const warnings = matches.slice(0, warningsMax).map(({ begin: unitLine, line, address }) => {
+  const warnings = matches.slice(0, warningsMax).map(({ unitLine, line, address }) => {
     const lineNumber =
       lines.findIndex((candidate, i) => i >= unitLine - 1 && candidate.includes(line)) + 1;
     const port = address.split(':')[1] ?? '';

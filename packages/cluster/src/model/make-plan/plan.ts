@@ -3,25 +3,29 @@
 import { createHash } from 'node:crypto';
 import { ClusterError } from '@corral/kit';
 import { nodeAddress } from '../plan/addresses.js';
-import { checkRoom, checkSpec } from './check-spec.js';
+import { checkCanAddNode, checkSpec } from './check-spec.js';
 import { hostnameOf, inspectCloudConfig, lineOfKey } from '../plan/cloud-config.js';
-import { presetOf, specOf } from './up-command.js';
-import { openDoorUrl, portBehindOpenDoor } from '../plan/doors.js';
+import { inferPreset, planToSpec } from './up-command.js';
+import { publicPortUrl, portBehindPublicPort } from '../plan/doors.js';
 import { builtInName, defaultCloudConfigs } from '../plan/presets.js';
 import type { Preset } from '../plan/presets.js';
 import { publicHost, publicToken } from '../plan/discovery-url.js';
-import { askedSet, inspectSettings, withSet } from '../store-settings/asked-settings.js';
-import { withDefaultsOf, withUsualDefaults } from '../store-settings/defaults-setting.js';
-import { planMeeting, planStore } from '../store-settings/store-plan.js';
-import { askedFailover, withFailover } from '../store-settings/failover-setting.js';
-import { enablesV3, wantsV3, withV3 } from '../store-settings/v3-setting.js';
+import {
+  requestedSettings,
+  inspectSettings,
+  withSettings,
+} from '../store-settings/asked-settings.js';
+import { withInheritedDefaults, withInitialDefaults } from '../store-settings/defaults-setting.js';
+import { planBootstrap, planStore } from '../store-settings/store-plan.js';
+import { requestedFailover, withFailover } from '../store-settings/failover-setting.js';
+import { isV3Requested, getsV3ByDefault, withV3 } from '../store-settings/v3-setting.js';
 import type {
-  Meeting,
+  Bootstrap,
   Role,
   CloudConfigFile,
   ClusterSpec,
   NodePlan,
-  OpenDoor,
+  PublicPort,
   ClusterPlan,
   PlanWarning,
   RealEtcd,
@@ -59,7 +63,7 @@ export function makePlan(
   const nodes: NodePlan[] = [];
   for (let i = 1; i <= spec.central; i += 1) {
     const node = planNode(spec, 'central', i, shared);
-    nodes.push(spec.store === 'etcd' ? node : withUsualDefaults(node));
+    nodes.push(spec.store === 'etcd' ? node : withInitialDefaults(node));
   }
   for (let i = 1; i <= spec.workers; i += 1) {
     nodes.push(planNode(spec, 'worker', i, shared));
@@ -68,7 +72,7 @@ export function makePlan(
     warnings.push(...inspectCloudConfig(node, spec));
   }
   const namedNodes = applyHostnames(nodes, spec);
-  const { meeting: bootstrap, ...stores } = planStores(
+  const { bootstrap, ...stores } = planStores(
     namedNodes,
     buildDiscoveryUrl(shared),
     allocation.etcd !== undefined,
@@ -95,37 +99,37 @@ export function makePlan(
 
 /** Plans a node that is added to an existing cluster. It gets the next free name for its role. */
 export function planAddedNode(plan: ClusterPlan, role: Role): NodePlan {
-  checkRoom(plan, role);
+  checkCanAddNode(plan, role);
   const used = new Set(plan.nodes.map((node) => node.name));
   let index = 1;
   while (used.has(nodeName(role, index))) index += 1;
   const template = plan.nodes.find((node) => node.role === role);
   const cloudConfigs = template === undefined ? {} : { [role]: template.cloudConfig };
   if (template !== undefined && hostnameOf(template) !== '') {
-    throw sharedHostname(template, plan.nodes.filter((node) => node.role === role).length + 1);
+    throw sharedHostnameError(template, plan.nodes.filter((node) => node.role === role).length + 1);
   }
-  const preset = presetOf(specOf(plan));
+  const preset = inferPreset(planToSpec(plan));
   const spec = {
     name: plan.name,
     central: 0,
     workers: 0,
     cloudConfigs,
     preset,
-    enableV3: enablesV3(plan),
-    failover: askedFailover(plan),
-    set: askedSet(plan),
+    enableV3: isV3Requested(plan),
+    failover: requestedFailover(plan),
+    set: requestedSettings(plan),
     ignoreUnknown: true,
   };
-  const node = withDefaultsOf(plan, planNode(spec, role, index, plan));
-  return withStore(node, meetingOf(plan), centralOf([...plan.nodes, node])).node;
+  const node = withInheritedDefaults(plan, planNode(spec, role, index, plan));
+  return withStoreOverrides(node, getBootstrap(plan), centralNodes([...plan.nodes, node])).node;
 }
 
 /**
  * Returns how the members find each other. For an older plan that does not record this, it is
  * derived from the central nodes.
  */
-export function meetingOf(plan: ClusterPlan): Meeting {
-  return plan.meeting ?? planMeeting(centralOf(plan.nodes), buildDiscoveryUrl(plan)).meeting;
+export function getBootstrap(plan: ClusterPlan): Bootstrap {
+  return plan.meeting ?? planBootstrap(centralNodes(plan.nodes), buildDiscoveryUrl(plan)).bootstrap;
 }
 
 function planStores(
@@ -134,32 +138,32 @@ function planStores(
   isEtcd: boolean,
 ): {
   readonly nodes: readonly NodePlan[];
-  readonly meeting: Meeting;
+  readonly bootstrap: Bootstrap;
   readonly warnings: readonly PlanWarning[];
 } {
-  const central = centralOf(nodes);
-  const { meeting: bootstrap, warnings } = isEtcd
-    ? { meeting: { by: 'names' } as const, warnings: [] }
-    : planMeeting(central, localDiscoveryUrl);
-  const planned = nodes.map((node) => withStore(node, bootstrap, central));
+  const central = centralNodes(nodes);
+  const { bootstrap, warnings } = isEtcd
+    ? { bootstrap: { by: 'names' } as const, warnings: [] }
+    : planBootstrap(central, localDiscoveryUrl);
+  const planned = nodes.map((node) => withStoreOverrides(node, bootstrap, central));
   return {
     nodes: planned.map(({ node }) => node),
-    meeting: bootstrap,
+    bootstrap,
     warnings: [...warnings, ...planned.flatMap((result) => result.warnings)],
   };
 }
 
 /** Returns the node with the etcd settings that it needs in addition to its cloud-config. */
-export function withStore(
+export function withStoreOverrides(
   node: NodePlan,
-  bootstrap: Meeting,
+  bootstrap: Bootstrap,
   central: readonly NodePlan[],
 ): { readonly node: NodePlan; readonly warnings: readonly PlanWarning[] } {
   const { store, warnings } = planStore(node, bootstrap, central);
   return { node: { ...node, store }, warnings };
 }
 
-export function centralOf(nodes: readonly NodePlan[]): readonly NodePlan[] {
+export function centralNodes(nodes: readonly NodePlan[]): readonly NodePlan[] {
   return nodes.filter(({ role }) => role === 'central');
 }
 
@@ -167,7 +171,7 @@ export function centralOf(nodes: readonly NodePlan[]): readonly NodePlan[] {
  * Returns all cluster numbers, 2 to 250, starting at one that depends on the name. The caller takes
  * the first free number.
  */
-export function numbersFrom(name: string): readonly number[] {
+export function candidateClusterNumbers(name: string): readonly number[] {
   const first = createHash('sha256').update(name).digest().readUInt32BE(0) % 249;
   return Array.from({ length: 249 }, (_, i) => 2 + ((first + i) % 249));
 }
@@ -190,24 +194,27 @@ function planNode(spec: ClusterSpec, role: Role, index: number, shared: SharedSe
   const environment = { ...nameSetting, ...publicProxyEnvironment(address, openDoor) };
   const identity = { name, role, number, address, hostname: name, machineId };
   const node = { ...identity, cloudConfig, environment, ...(openDoor && { openDoor }) };
-  const configured = spec.set === undefined ? node : withSet(node, spec.set);
+  const configured = spec.set === undefined ? node : withSettings(node, spec.set);
   if (spec.store === 'etcd') return configured;
-  return withAskedSettings(configured, { ...spec, enableV3: spec.enableV3 ?? wantsV3(node) });
+  return withRequestedSettings(configured, {
+    ...spec,
+    enableV3: spec.enableV3 ?? getsV3ByDefault(node),
+  });
 }
 
 function publicProxyEnvironment(
   address: string,
-  publicPort: OpenDoor | undefined,
+  publicPort: PublicPort | undefined,
 ): Readonly<Record<string, string>> {
   if (publicPort === undefined) return {};
   return {
-    ETCD_LISTEN_CLIENT_URLS: `http://${address}:${portBehindOpenDoor}`,
-    ETCD_ADVERTISE_CLIENT_URLS: openDoorUrl(publicPort),
+    ETCD_LISTEN_CLIENT_URLS: `http://${address}:${portBehindPublicPort}`,
+    ETCD_ADVERTISE_CLIENT_URLS: publicPortUrl(publicPort),
   };
 }
 
 /** Applies the requested options that only Corral's etcd has, on top of the cloud-config. */
-export function withAskedSettings(
+export function withRequestedSettings(
   node: NodePlan,
   { enableV3, failover }: Pick<ClusterSpec, 'enableV3' | 'failover'>,
 ): NodePlan {
@@ -219,7 +226,7 @@ export function withAskedSettings(
  * Returns the cloud-config that the spec requests for a role of an existing cluster, or undefined
  * if it requests none.
  */
-export function askedCloudConfig(
+export function requestedCloudConfig(
   { cloudConfigs, preset }: Pick<ClusterSpec, 'cloudConfigs' | 'preset'>,
   role: Role,
   plan: ClusterPlan,
@@ -255,7 +262,7 @@ function applyHostnames(nodes: readonly NodePlan[], spec: ClusterSpec): NodePlan
     const hostname = hostnameOf(node);
     if (hostname === '') return node;
     const count = node.role === 'central' ? spec.central : spec.workers;
-    if (count > 1) throw sharedHostname(node, count);
+    if (count > 1) throw sharedHostnameError(node, count);
     if (hostnamePattern.test(hostname) && !reservedNamePattern.test(hostname)) {
       return { ...node, name: hostname, hostname };
     }
@@ -277,7 +284,7 @@ function applyHostnames(nodes: readonly NodePlan[], spec: ClusterSpec): NodePlan
   });
 }
 
-export function sharedHostname(node: NodePlan, count: number): ClusterError {
+export function sharedHostnameError(node: NodePlan, count: number): ClusterError {
   const option = node.role === 'central' ? 'central' : 'workers';
   return new ClusterError(
     'E_CLOUD_CONFIG',

@@ -6,25 +6,25 @@ import {
   hasUnknownKeys,
   hostnameOf,
   inspectCloudConfig,
-  placeOf,
+  locateSetting,
   readCloudConfig,
 } from '../plan/cloud-config.js';
-import { mapUrls, nodeUrls } from '../store-settings/store-urls.js';
+import { mapLocalHosts, nodeUrls } from '../store-settings/store-urls.js';
 import {
-  askedCloudConfig,
-  centralOf,
-  meetingOf,
-  sharedHostname,
-  withAskedSettings,
-  withStore,
+  requestedCloudConfig,
+  centralNodes,
+  getBootstrap,
+  sharedHostnameError,
+  withRequestedSettings,
+  withStoreOverrides,
 } from './plan.js';
 import type { CloudConfigFile, ClusterPlan, ClusterSpec, NodePlan } from '../plan/cluster-plan.js';
 import { loopbackWarnings } from './loopback.js';
 import { storeVariables } from '../store-settings/store-settings.js';
-import { inspectSettings, withSet } from '../store-settings/asked-settings.js';
-import { failoverOf } from '../store-settings/failover-setting.js';
+import { inspectSettings, withSettings } from '../store-settings/asked-settings.js';
+import { effectiveFailover } from '../store-settings/failover-setting.js';
 import { servesV3 } from '../store-settings/v3-setting.js';
-import { specOf, upCommand } from './up-command.js';
+import { planToSpec, formatUpCommand } from './up-command.js';
 
 export type ReloadedNode = { readonly node: NodePlan; readonly warnings: readonly string[] };
 
@@ -35,7 +35,7 @@ export type ReloadedNode = { readonly node: NodePlan; readonly warnings: readonl
 const identityVariables = ['ETCD_DATA_DIR', 'ETCD_WAL_DIR', 'ETCD_LISTEN_PEER_URLS'] as const;
 
 /** Returns the node with the current contents of its cloud-config file. */
-export function renewNode(plan: ClusterPlan, node: NodePlan): ReloadedNode {
+export function reloadNodeConfig(plan: ClusterPlan, node: NodePlan): ReloadedNode {
   const { file, path, text } = node.cloudConfig;
   if (path === undefined) return { node, warnings: [] };
   try {
@@ -59,12 +59,13 @@ export function withCloudConfig(
   const warnings = inspectCloudConfig(changed, { ignoreUnknown: hasUnknownKeys(node) });
   const hostname = hostnameOf(changed);
   const siblings = plan.nodes.filter(({ name, role }) => role === node.role && name !== node.name);
-  if (hostname !== '' && siblings.length > 0) throw sharedHostname(changed, siblings.length + 1);
+  if (hostname !== '' && siblings.length > 0)
+    throw sharedHostnameError(changed, siblings.length + 1);
   const withHostname = hostname === '' ? changed : { ...changed, hostname };
-  const central = centralOf(plan.nodes).map((other) =>
+  const central = centralNodes(plan.nodes).map((other) =>
     other.name === node.name ? withHostname : other,
   );
-  const configured = withStore(withHostname, meetingOf(plan), central);
+  const configured = withStoreOverrides(withHostname, getBootstrap(plan), central);
   if (node.role === 'central') checkCentralNodes({ nodes: [configured.node] });
   checkPortsPublished(configured.node, plan);
   const preserved = node.role === 'central' ? findPreservedSettings(node, configured.node) : {};
@@ -74,7 +75,8 @@ export function withCloudConfig(
       ...[...warnings, ...configured.warnings].map(({ text }) => text),
       ...(plan.runtime === 'process' ? loopbackWarnings(changed) : []),
       ...Object.keys(preserved).map(
-        (name) => `${placeOf(withHostname, name)} a member that already has data keeps its ${name}`,
+        (name) =>
+          `${locateSetting(withHostname, name)} a member that already has data keeps its ${name}`,
       ),
     ],
   };
@@ -86,7 +88,7 @@ function findPreservedSettings(
   newNode: NodePlan,
 ): Readonly<Record<string, string>> {
   const [before, after] = [storeVariables(oldNode), storeVariables(newNode)];
-  const normalize = (value = ''): string => mapUrls(value, newNode.address);
+  const normalize = (value = ''): string => mapLocalHosts(value, newNode.address);
   return Object.fromEntries(
     identityVariables
       .filter((name) => normalize(before?.get(name)) !== normalize(after?.get(name)))
@@ -100,12 +102,12 @@ function checkPortsPublished(node: NodePlan, plan: ClusterPlan): void {
   const ports = nodeUrls(node).client.map((url) => new URL(url).port);
   if (published === undefined || ports.length === 0) return;
   if (ports.some((port) => published[port] !== undefined)) return;
-  const location = placeOf(node, 'ETCD_LISTEN_CLIENT_URLS');
+  const location = locateSetting(node, 'ETCD_LISTEN_CLIENT_URLS');
   const message = `${location} the container of ${node.name} does not publish port ${ports.join(', ')}`;
-  const { cloudConfigs, ...spec } = specOf(plan);
+  const { cloudConfigs, ...spec } = planToSpec(plan);
   const newSpec = { ...spec, cloudConfigs: { ...cloudConfigs, [node.role]: node.cloudConfig } };
   throw new ClusterError('E_CLOUD_CONFIG', message, {
-    remedies: [`${upCommand(newSpec, '--recreate')}  # deletes its data`],
+    remedies: [`${formatUpCommand(newSpec, '--recreate')}  # deletes its data`],
   });
 }
 
@@ -118,14 +120,14 @@ export function withCloudConfigs(
   const { failover } = spec;
   const requested = {
     enableV3: spec.enableV3 === true && !servesV3(plan),
-    failover: failover === failoverOf(plan) ? undefined : failover,
+    failover: failover === effectiveFailover(plan) ? undefined : failover,
   };
   const nodesWithSettings = plan.nodes.map((node) => {
-    const configured = withAskedSettings(node, requested);
-    return spec.set === undefined ? configured : withSet(configured, spec.set);
+    const configured = withRequestedSettings(node, requested);
+    return spec.set === undefined ? configured : withSettings(configured, spec.set);
   });
   const nodes = nodesWithSettings.map((node): NodePlan => {
-    const file = askedCloudConfig(spec, node.role, plan);
+    const file = requestedCloudConfig(spec, node.role, plan);
     if (file === undefined || spec.kept?.includes(node.role) === true) return node;
     if (file.text === node.cloudConfig.text) return { ...node, cloudConfig: file };
     // If another version of Corral wrote the built-in file differently, keep it, because the user

@@ -1,11 +1,11 @@
 // Builds the `corral up` command line for a spec, for errors that suggest booting the cluster
 // differently.
 import { shellQuote } from '@corral/kit';
-import { architectures, builtInName, presets } from '../plan/presets.js';
+import { presetLayouts, builtInName, presets } from '../plan/presets.js';
 import type { Preset } from '../plan/presets.js';
 import { hasUnknownKeys } from '../plan/cloud-config.js';
-import { askedSet, setOptions } from '../store-settings/asked-settings.js';
-import { askedFailover } from '../store-settings/failover-setting.js';
+import { requestedSettings, formatSetOptions } from '../store-settings/asked-settings.js';
+import { requestedFailover } from '../store-settings/failover-setting.js';
 import type { CloudConfigFile, ClusterPlan, ClusterSpec, Role } from '../plan/cluster-plan.js';
 
 const roles = ['central', 'worker'] as const;
@@ -18,7 +18,7 @@ function presetOfFile(role: Role, file: CloudConfigFile | undefined): Preset | u
 }
 
 /** Returns the spec's preset, or infers it from the names of its built-in files. */
-export function presetOf({ preset, cloudConfigs }: ClusterSpec): Preset {
+export function inferPreset({ preset, cloudConfigs }: ClusterSpec): Preset {
   const filePresets = roles.map((role) => presetOfFile(role, cloudConfigs[role]));
   return (
     preset ??
@@ -28,7 +28,7 @@ export function presetOf({ preset, cloudConfigs }: ClusterSpec): Preset {
 }
 
 /** Formats a `corral up` command with all options of `spec`, plus `extraArgs`. */
-export function upCommand(spec: ClusterSpec, extraArgs = ''): `corral up ${string}` {
+export function formatUpCommand(spec: ClusterSpec, extraArgs = ''): `corral up ${string}` {
   const { name, runtime, store, failover, central, workers, ignoreUnknown } = spec;
   const files = roles.flatMap((role) => {
     const file = spec.cloudConfigs[role];
@@ -36,15 +36,15 @@ export function upCommand(spec: ClusterSpec, extraArgs = ''): `corral up ${strin
     const isKept = spec.kept?.includes(role) === true;
     return [`--cloud-config ${shellQuote(`${role}=${cloudConfigArgument(file, isKept)}`)}`];
   });
-  const preset = presetOf(spec);
-  const defaults = architectures[preset];
+  const preset = inferPreset(spec);
+  const defaults = presetLayouts[preset];
   const args = [
     shellQuote(name),
     ...(extraArgs === '' ? [] : [extraArgs]),
     ...(preset === 'plain' ? [] : [`--preset ${preset}`]),
     ...(store === 'etcd' ? ['--store etcd'] : []),
     ...(failover === undefined ? [] : [`--failover ${failover}`]),
-    ...setOptions(spec.set ?? {}),
+    ...formatSetOptions(spec.set ?? {}),
     ...(spec.from === undefined ? [] : [`--from ${shellQuote(spec.from)}`]),
     ...portOptions(spec.ports),
     ...(runtime === undefined ? [] : [`--runtime ${runtime}`]),
@@ -61,7 +61,7 @@ export function portOptions(ports: readonly number[] = []): readonly string[] {
 }
 
 /** Returns a spec that would create a cluster like the existing one. */
-export function specOf(plan: ClusterPlan): ClusterSpec {
+export function planToSpec(plan: ClusterPlan): ClusterSpec {
   const { name, runtime, nodes, etcd, data, ports } = plan;
   const nodesWithRole = (role: Role): ClusterPlan['nodes'] =>
     nodes.filter((node) => node.role === role);
@@ -72,7 +72,7 @@ export function specOf(plan: ClusterPlan): ClusterSpec {
         .map((node) => [role, node.cloudConfig]),
     ),
   );
-  const failover = askedFailover({ nodes });
+  const failover = requestedFailover({ nodes });
   return {
     name,
     runtime,
@@ -84,7 +84,7 @@ export function specOf(plan: ClusterPlan): ClusterSpec {
     ...(failover === undefined ? {} : { failover }),
     ...(data === undefined ? {} : { from: data.path }),
     ...(ports === undefined ? {} : { ports }),
-    set: askedSet(plan),
+    set: requestedSettings(plan),
     ignoreUnknown: nodes.some(hasUnknownKeys),
   };
 }

@@ -5,7 +5,7 @@ import type { ClusterEvent } from './news.js';
  * Returns the time at which an event was complete. It may affect an application at any time from
  * `at` until then.
  */
-export function doneAt(event: ClusterEvent): number {
+export function eventEndTime(event: ClusterEvent): number {
   return event.at + (event.tookMs ?? 0);
 }
 
@@ -13,11 +13,11 @@ export function doneAt(event: ClusterEvent): number {
  * IDs do not follow time, because they are assigned when an event is recorded: a fault once it is
  * active, and an election once a poll finds it.
  */
-export function inOrderOfTime(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
+export function sortByTime(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
   return events.toSorted((a, b) => a.at - b.at || a.id - b.id);
 }
 
 /** Returns the ID after which a reader should resume. It is not always the ID of the latest event. */
-export function lastIdOf(events: readonly ClusterEvent[], initial = 0): number {
+export function highestEventId(events: readonly ClusterEvent[], initial = 0): number {
   return events.reduce((highest, { id }) => Math.max(highest, id), initial);
 }

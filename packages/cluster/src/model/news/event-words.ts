@@ -1,16 +1,16 @@
 // Describes cluster events as text. Pure.
 import type { ClusterEvent } from './news.js';
-import { faultStory, healStory } from './fault-words.js';
+import { describeInjection, describeHealing } from './fault-words.js';
 
 /** Returns a short description, such as "n1 became leader, term 7". */
-export function titleOf(event: ClusterEvent): string {
+export function formatEventTitle(event: ClusterEvent): string {
   switch (event.kind) {
     case 'fault':
-      return sentence(faultStory(event.spec));
+      return toSentenceCase(describeInjection(event.spec));
     case 'healed':
-      return sentence(healStory(event.spec));
+      return toSentenceCase(describeHealing(event.spec));
     case 'order':
-      return sentence(orderStory(event));
+      return toSentenceCase(describeAction(event));
     case 'member':
       return `${event.node} was ${event.change}${event.role === 'central' ? ' as a member' : ''}`;
     case 'node':
@@ -20,13 +20,13 @@ export function titleOf(event: ClusterEvent): string {
     case 'election':
       return `${event.leader} became leader, term ${event.term}`;
     case 'rollout':
-      return sentence(event.text);
+      return toSentenceCase(event.text);
     default:
       return event satisfies never;
   }
 }
 
-export function orderStory({
+export function describeAction({
   node,
   action,
 }: Extract<ClusterEvent, { readonly kind: 'order' }>): string {
@@ -34,7 +34,7 @@ export function orderStory({
   return `${node} was ${pastTense[action]}`;
 }
 
-export function sentence(text: string): string {
+export function toSentenceCase(text: string): string {
   // Only capitalize a leading "the", because node names must keep their case.
   return /^(the)\b/.test(text) ? `${text[0]?.toUpperCase() ?? ''}${text.slice(1)}` : text;
 }

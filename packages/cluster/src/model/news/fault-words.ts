@@ -1,9 +1,14 @@
 // Describes faults as text, either as a label or as a sentence about what happened. Pure.
-import { linkFaults, nodeFaults, sidesOf, wholeFaultOf } from '@corral/trials/faults';
+import {
+  linkFaults,
+  nodeFaults,
+  getPartitionSides,
+  getClusterFaultTexts,
+} from '@corral/trials/faults';
 import type { Fault, LinkFault } from '@corral/trials/faults';
 
 /** Joins names as in "n1, n2 and n3". With more than `max` names, the last ones are only counted. */
-export function listed(names: readonly string[], max = 6): string {
+export function formatList(names: readonly string[], max = 6): string {
   const [first = '', ...rest] = names;
   if (rest.length === 0) return first;
   const items =
@@ -12,47 +17,49 @@ export function listed(names: readonly string[], max = 6): string {
 }
 
 /** For example "n2 killed", "n1 ⇄ n3 cut" or "n1 → n3 slow, 80 ms". */
-export function faultTitle(spec: Fault): string {
+export function formatFaultLabel(spec: Fault): string {
   if ('node' in spec) return `${spec.node} ${nodeFaults[spec.kind].past}`;
-  if (!('links' in spec)) return wholeFaultOf(spec.kind).title;
-  const { left, right, isMutual } = sidesOf(spec.links);
-  const linkText = `${left.join(' ')} ${isMutual ? '⇄' : '→'} ${listed(right, 4)}`;
-  return `${linkText} ${effectOf(spec)}`;
+  if (!('links' in spec)) return getClusterFaultTexts(spec.kind).title;
+  const { left, right, isMutual } = getPartitionSides(spec.links);
+  const linkText = `${left.join(' ')} ${isMutual ? '⇄' : '→'} ${formatList(right, 4)}`;
+  return `${linkText} ${describeLinkEffect(spec)}`;
 }
 
 /** Returns a past-tense sentence without a final period, such as "n2 was killed". */
-export function faultStory(spec: Fault): string {
+export function describeInjection(spec: Fault): string {
   if ('node' in spec) return `${spec.node} was ${nodeFaults[spec.kind].past}`;
-  if (!('links' in spec)) return wholeFaultOf(spec.kind).story;
-  const { left, right, isMutual } = sidesOf(spec.links);
+  if (!('links' in spec)) return getClusterFaultTexts(spec.kind).story;
+  const { left, right, isMutual } = getPartitionSides(spec.links);
   if (spec.kind === 'cut' && isMutual)
-    return `${withWasOrWere(left)} cut off from ${listed(right)}`;
+    return `${withWasOrWere(left)} cut off from ${formatList(right)}`;
   return `${describeLink(spec)} was ${linkFaults[spec.kind].past}`;
 }
 
 /** For example "n2 is back" or "the link between n1 and n3 is healed". */
-export function healStory(spec: Fault): string {
+export function describeHealing(spec: Fault): string {
   if ('node' in spec) return `${spec.node} is back`;
-  if (!('links' in spec)) return wholeFaultOf(spec.kind).healed;
+  if (!('links' in spec)) return getClusterFaultTexts(spec.kind).healed;
   return `${describeLink(spec)} is healed`;
 }
 
 function describeLink({ links }: LinkFault): string {
-  const { left, right, isMutual } = sidesOf(links);
+  const { left, right, isMutual } = getPartitionSides(links);
   return isMutual
-    ? `the link between ${listed(left)} and ${listed(right)}`
-    : `the link from ${listed(left)} to ${listed(right)}`;
+    ? `the link between ${formatList(left)} and ${formatList(right)}`
+    : `the link from ${formatList(left)} to ${formatList(right)}`;
 }
 
 /** For example "cut", "slow, 80 ms, 1 Mbit/s" or "loses 30%". */
-export function effectOf(spec: LinkFault): string {
-  if (spec.kind === 'slow') return ['slow', ...slownessOf(spec)].join(', ');
-  if (spec.kind === 'drop') return `loses ${percentOf(spec.lossRatio)}`;
+export function describeLinkEffect(spec: LinkFault): string {
+  if (spec.kind === 'slow') return ['slow', ...describeSlowLink(spec)].join(', ');
+  if (spec.kind === 'drop') return `loses ${formatPercent(spec.lossRatio)}`;
   return linkFaults[spec.kind].past;
 }
 
 /** Returns the delay and the rate limit, if set, such as "80 ms" and "1 Mbit/s". */
-export function slownessOf(spec: Extract<Fault, { readonly kind: 'slow' }>): readonly string[] {
+export function describeSlowLink(
+  spec: Extract<Fault, { readonly kind: 'slow' }>,
+): readonly string[] {
   const { delayMs, jitterMs, bytesPerSecond } = spec;
   return [
     ...(delayMs > 0 || jitterMs > 0
@@ -64,10 +71,10 @@ export function slownessOf(spec: Extract<Fault, { readonly kind: 'slow' }>): rea
   ];
 }
 
-export function percentOf(ratio: number): string {
+export function formatPercent(ratio: number): string {
   return `${Number((ratio * 100).toFixed(2))}%`;
 }
 
 function withWasOrWere(names: readonly string[]): string {
-  return `${listed(names)} ${names.length === 1 ? 'was' : 'were'}`;
+  return `${formatList(names)} ${names.length === 1 ? 'was' : 'were'}`;
 }

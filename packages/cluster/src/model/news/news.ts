@@ -15,7 +15,7 @@ export type ElectionStep = {
   readonly about?: string;
 };
 
-export type Happening =
+export type ClusterEventData =
   /** `fault` is the ID from the `FaultRecord`, or null for a one-shot fault. */
   | { readonly kind: 'fault'; readonly fault: number | null; readonly spec: Fault }
   | { readonly kind: 'healed'; readonly fault: number; readonly spec: Fault }
@@ -44,9 +44,9 @@ export type Happening =
   | { readonly kind: 'rollout'; readonly text: string };
 
 /** `at` is the time at which the event started, in milliseconds since the epoch. It defaults to now. */
-export type TellHappening = (data: Happening, at?: number) => void;
+export type RecordEvent = (data: ClusterEventData, at?: number) => void;
 
-export type ClusterEvent = Happening & {
+export type ClusterEvent = ClusterEventData & {
   /** Increases with each event, even across restarts of the cluster. */
   readonly id: number;
   /** When the event happened or started, in milliseconds since the epoch. */
@@ -56,10 +56,10 @@ export type ClusterEvent = Happening & {
 };
 
 /** A list of events. `isWhole` is false if some of the requested events are no longer retained. */
-export type Past = { readonly events: readonly ClusterEvent[]; readonly isWhole: boolean };
+export type EventHistory = { readonly events: readonly ClusterEvent[]; readonly isWhole: boolean };
 
 /** The clients' write rate and latency over the last few seconds. */
-export type Rates = {
+export type WriteRates = {
   readonly at: number;
   readonly writesPerSecond: number;
   /**
@@ -69,7 +69,7 @@ export type Rates = {
   readonly writeMs: { readonly p50: number; readonly p99: number } | null;
 };
 
-export type ClusterNews =
+export type ClusterUpdate =
   | {
       readonly kind: 'status';
       readonly status: ClusterStatus;
@@ -81,6 +81,6 @@ export type ClusterNews =
       /** The ID from which to resume after a disconnect at this point, if it differs from the event's own ID. */
       readonly resume?: number;
     }
-  | { readonly kind: 'rates'; readonly rates: Rates }
+  | { readonly kind: 'rates'; readonly rates: WriteRates }
   /** The events between the requested ID and `first` are no longer retained. */
   | { readonly kind: 'missed'; readonly first: number };

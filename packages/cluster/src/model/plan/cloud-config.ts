@@ -29,7 +29,7 @@ export function readCloudConfig(file: string, path: string = resolve(file)): Clo
 }
 
 /** Returns the text of the node's cloud-config, with the node's addresses substituted. */
-export function addressed(node: NodePlan): string {
+export function renderCloudConfig(node: NodePlan): string {
   const { address } = node;
   return substituteAddresses(node.cloudConfig.text, { privateIpv4: address, publicIpv4: address });
 }
@@ -38,10 +38,10 @@ export function addressed(node: NodePlan): string {
 const userDataCache = new WeakMap<CloudConfigFile, Map<string, UserData>>();
 
 /** Returns the node's parsed cloud-config, with the node's addresses substituted. */
-export function userDataOf(node: NodePlan): UserData {
+export function getUserData(node: NodePlan): UserData {
   const byAddress = userDataCache.get(node.cloudConfig) ?? new Map<string, UserData>();
   userDataCache.set(node.cloudConfig, byAddress);
-  const data = byAddress.get(node.address) ?? parseUserData(addressed(node));
+  const data = byAddress.get(node.address) ?? parseUserData(renderCloudConfig(node));
   byAddress.set(node.address, data);
   return data;
 }
@@ -55,7 +55,7 @@ export function inspectCloudConfig(
   spec: Pick<ClusterSpec, 'ignoreUnknown'>,
 ): readonly PlanWarning[] {
   const { file, text } = node.cloudConfig;
-  const data = userDataOf(node);
+  const data = getUserData(node);
   const errors = data.findings.filter(
     (finding) => finding.severity === 'error' || (isUnknownKey(finding) && !spec.ignoreUnknown),
   );
@@ -100,17 +100,17 @@ function formatFinding({ message, hint }: Finding): string {
 }
 
 /** Prefixes a message with the file name, turning "line N: text" into "FILE:N text". */
-export function placedIn(file: string, text: string): string {
+export function prefixWithFile(file: string, text: string): string {
   const line = /^line (\d+): /.exec(text);
   return line === null ? `${file}: ${text}` : `${file}:${line[1]} ${text.slice(line[0].length)}`;
 }
 
 export function hasUnknownKeys(node: NodePlan): boolean {
-  return userDataOf(node).findings.some(isUnknownKey);
+  return getUserData(node).findings.some(isUnknownKey);
 }
 
 export function hostnameOf(node: NodePlan): string {
-  const data = userDataOf(node);
+  const data = getUserData(node);
   return data.kind === 'cloud-config' ? data.config.hostname : '';
 }
 
@@ -123,7 +123,7 @@ export function lineOfKey(text: string, key: string): number {
  * Returns "FILE:LINE" of the option that sets an etcd variable. If no line sets it, falls back to a
  * commented-out option, and then to the etcd section.
  */
-export function placeOf({ cloudConfig: { file, text } }: NodePlan, variable: string): string {
+export function locateSetting({ cloudConfig: { file, text } }: NodePlan, variable: string): string {
   const lines = text.split('\n');
   const option = variable.replace('ETCD_', '').toLowerCase().replaceAll('_', '[-_]');
   const keyPattern = (name: string): RegExp => new RegExp(`(^|[\\s#{,"'])${name}["']?\\s*:`);

@@ -54,14 +54,14 @@ export type ClusterSpec = {
    * One public port for each central node, so that clients on other machines can connect. Requires
    * process nodes.
    */
-  readonly openDoors?: readonly OpenDoor[] | undefined;
+  readonly openDoors?: readonly PublicPort[] | undefined;
 };
 
 /**
  * A port that listens on all of the host's addresses and forwards clients to a node. `host` is the
  * name by which those clients know the host.
  */
-export type OpenDoor = { readonly host: string; readonly port: number };
+export type PublicPort = { readonly host: string; readonly port: number };
 
 export type NodePlan = {
   readonly name: string;
@@ -82,7 +82,7 @@ export type NodePlan = {
   /** For a container, maps each of its ports to the port on 127.0.0.1 where it is published. */
   readonly published?: Readonly<Record<string, number>>;
   /** A public port, which replaces the client proxy address that only the host can reach. See plan/doors.ts. */
-  readonly openDoor?: OpenDoor;
+  readonly openDoor?: PublicPort;
 };
 
 export type ClusterPlan = {
@@ -100,7 +100,7 @@ export type ClusterPlan = {
   readonly publicTokens: readonly string[];
   readonly size: number;
   /** How the members found each other. Absent in plans from older versions. */
-  readonly meeting?: Meeting;
+  readonly meeting?: Bootstrap;
   readonly nodes: readonly NodePlan[];
   readonly createdAt: string;
   /** The etcd binary from the host that the nodes run. Absent if they run Corral's etcd. */
@@ -147,7 +147,7 @@ export type Failover = 'etcd' | 'quick';
 export type RealEtcd = { readonly file: string; readonly version: string };
 
 /** How the initial members find each other. */
-export type Meeting =
+export type Bootstrap =
   | { readonly by: 'discovery'; readonly url: string }
   /** A static member list, in the format of `initial-cluster`. */
   | { readonly by: 'members'; readonly list: string }

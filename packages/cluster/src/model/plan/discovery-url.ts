@@ -10,7 +10,7 @@ export function publicToken(text: string): string | undefined {
 }
 
 /** Returns the URL's host if it is neither the public discovery service nor local. */
-export function foreignService(text: string): string | undefined {
+export function findExternalHost(text: string): string | undefined {
   const host = tryParseUrl(text)?.hostname ?? publicHost;
   const isLocal = host === publicHost || host === 'localhost' || /^(127\.|\[::1\])/.test(host);
   return isLocal ? undefined : host;

@@ -6,7 +6,7 @@
 // directly, so it still sees them during such a fault.
 import { externalClientOctet } from '@corral/kit';
 import { linkAddress } from './addresses.js';
-import type { ClusterPlan, NodePlan, OpenDoor, RuntimeKind } from './cluster-plan.js';
+import type { ClusterPlan, NodePlan, PublicPort, RuntimeKind } from './cluster-plan.js';
 
 /** The third octet differs by runtime, because a process cluster and a Docker cluster may have the same number. */
 const octetByRuntime: Readonly<Record<RuntimeKind, number>> = {
@@ -14,7 +14,7 @@ const octetByRuntime: Readonly<Record<RuntimeKind, number>> = {
   docker: externalClientOctet + 1,
 };
 
-export function doorAddress(
+export function clientProxyAddress(
   { runtime, number }: Pick<ClusterPlan, 'runtime' | 'number'>,
   node: Pick<NodePlan, 'number'>,
 ): string {
@@ -25,9 +25,9 @@ export function doorAddress(
  * The port on which a member listens behind a public port. It must differ from the public one,
  * because a port that is bound on one address cannot also be bound on all addresses.
  */
-export const portBehindOpenDoor = 4001;
+export const portBehindPublicPort = 4001;
 
 /** Returns the URL that a member advertises to clients that connect through a public port. */
-export function openDoorUrl({ host, port }: OpenDoor): string {
+export function publicPortUrl({ host, port }: PublicPort): string {
   return `http://${host}:${port}`;
 }

@@ -6,7 +6,7 @@ import type { ClusterPlan, InitialData, NodePlan } from './cluster-plan.js';
 
 /** The name of the copy in the cluster's directory. `initialDataContainerPath` is its path inside containers. */
 export const initialDataName = 'initial-data';
-export const initialDataInside = `/usr/lib/corral/${initialDataName}`;
+export const initialDataContainerPath = `/usr/lib/corral/${initialDataName}`;
 
 /**
  * Adds imported data to a plan. The initial members load the copy at their first start, and members
@@ -19,7 +19,7 @@ export function withInitialData(
   copyPath: string,
 ): ClusterPlan {
   if (plan.etcd !== undefined) return { ...plan, data };
-  const path = plan.runtime === 'docker' ? initialDataInside : copyPath;
+  const path = plan.runtime === 'docker' ? initialDataContainerPath : copyPath;
   const nodes = plan.nodes.map((node) =>
     node.role === 'worker'
       ? node
@@ -32,9 +32,9 @@ export function withInitialData(
  * Returns the ExecStartPre command that copies the imported data into a real etcd's data directory
  * at a container's first start. In a unit file, `$$` passes a `$` to the shell.
  */
-export function fetchCommand({ data, etcd }: ClusterPlan, { name, role }: NodePlan): string {
+export function seedDataCommand({ data, etcd }: ClusterPlan, { name, role }: NodePlan): string {
   if (data === undefined || etcd === undefined || role === 'worker') return '';
-  const copy = `cp -r ${initialDataInside}/${name}/member "$$ETCD_DATA_DIR"`;
+  const copy = `cp -r ${initialDataContainerPath}/${name}/member "$$ETCD_DATA_DIR"`;
   return `/bin/sh -c 'test -e "$$ETCD_DATA_DIR/member" || { mkdir -p "$$ETCD_DATA_DIR" && ${copy}; }'`;
 }
 

@@ -14,7 +14,7 @@ type PresetLayout = NodeCounts & {
 const defaultLayout = { central: 3, workers: 2, fixed: {} };
 const singleMachineReason = 'it is a single machine';
 
-export const architectures: Readonly<Record<Preset, PresetLayout>> = {
+export const presetLayouts: Readonly<Record<Preset, PresetLayout>> = {
   plain: defaultLayout,
   laptop: {
     central: 1,
@@ -28,8 +28,8 @@ export const architectures: Readonly<Record<Preset, PresetLayout>> = {
 };
 
 /** Returns the requested node counts, except for those that the preset fixes. */
-export function fittingNumbers(preset: Preset, { central, workers }: NodeCounts): NodeCounts {
-  const layout = architectures[preset];
+export function constrainNodeCounts(preset: Preset, { central, workers }: NodeCounts): NodeCounts {
+  const layout = presetLayouts[preset];
   return {
     central: layout.fixed.central === undefined ? central : layout.central,
     workers: layout.fixed.workers === undefined ? workers : layout.workers,

@@ -32,7 +32,7 @@ export function stampCode(code: string): { readonly text: string; readonly hash:
 }
 
 /** Returns the hash from a program's header, or undefined if the text was not stamped. */
-export function hashOf(text: string): string | undefined {
+export function parseCodeHash(text: string): string | undefined {
   return headerPattern.exec(text)?.[1];
 }
 
@@ -75,18 +75,18 @@ export function listCode(dir: string): Readonly<Record<string, string>> {
   for (const file of listFiles(dir)) {
     const match = /^([^.].*)\.mjs$/.exec(file);
     if (match?.[1] === undefined) continue;
-    hashes[match[1]] = hashOf(readHeader(join(dir, file))) ?? 'unknown';
+    hashes[match[1]] = parseCodeHash(readHeader(join(dir, file))) ?? 'unknown';
   }
   return hashes;
 }
 
 /** Returns the directory to put on the PATH, which links to each program under its command name. */
-export function codeBins(dir: string): string {
+export function codeBinDir(dir: string): string {
   return join(dir, 'bin');
 }
 
 function linkPath(dir: string, program: string): string {
-  return join(codeBins(dir), program);
+  return join(codeBinDir(dir), program);
 }
 
 function codePath(dir: string, program: string): string {
@@ -121,5 +121,5 @@ export async function loadCode<T>(dir: string, program: string, installed: T): P
   if (text === undefined) return installed;
   // Node caches modules by URL, so the hash gives each version its own URL.
   const url = pathToFileURL(join(dir, `${program}.mjs`));
-  return (await import(`${url.href}?${hashOf(text) ?? ''}`)) as T;
+  return (await import(`${url.href}?${parseCodeHash(text) ?? ''}`)) as T;
 }

@@ -16,13 +16,13 @@ const commandNames = programNamesIn('everywhere');
 const nodeOnlyNames = programNamesIn('process nodes');
 
 /** The paths of Corral's programs, by the file name that each has on CoreOS. */
-export type OwnPrograms = Readonly<Record<string, string>>;
+export type ProgramPaths = Readonly<Record<string, string>>;
 
 export type Installation = {
   /** The root directory of the installation. Undefined if none of Corral's programs were found. */
   readonly folder: string | undefined;
   /** The script that Node runs for each of Corral's programs. Missing programs are omitted. */
-  readonly programs: OwnPrograms;
+  readonly programs: ProgramPaths;
   /** The directory that has the same programs as executables, for the PATH. */
   readonly commands: string | undefined;
   /** The daemon's entry point. Like the next three paths, it always refers to a built file. */
@@ -40,7 +40,7 @@ export type Installation = {
 };
 
 /** Returns a string that changes whenever Corral's programs are reinstalled or rebuilt. */
-export function stateOf({ marks }: Pick<Installation, 'marks'>): string {
+export function installationFingerprint({ marks }: Pick<Installation, 'marks'>): string {
   const files = marks().map((file) => {
     const stats = statSync(file, { throwIfNoEntry: false });
     return `${file} ${stats?.ino} ${stats?.size} ${stats?.ctimeMs}`;
@@ -70,7 +70,7 @@ export function requirePrograms(from: string = import.meta.dirname): void {
  * Returns the environment for commands that run on the host. Its PATH starts with `firstDir`,
  * followed by Corral's programs.
  */
-export function machineEnvironment(base: Environment, firstDir?: string): Environment {
+export function hostEnvironment(base: Environment, firstDir?: string): Environment {
   const { commands } = findInstallation();
   const path = [firstDir, commands, base['PATH']].filter((dir) => dir !== undefined).join(':');
   return { ...base, PATH: path };
@@ -146,7 +146,7 @@ function findAbove(from: string, file: string): string | undefined {
 }
 
 /** Removes the user's FLEETCTL_ variables, which would point fleetctl at the user's own fleet cluster. */
-export function withoutFleetctl(environment: Environment): Environment {
+export function withoutFleetctlVariables(environment: Environment): Environment {
   return Object.fromEntries(
     Object.entries(environment).filter(([name]) => !name.startsWith('FLEETCTL_')),
   );

@@ -12,7 +12,7 @@ const storeProgram = builtinPrograms[0];
  * Returns a hash of the installed code, as 12 hex digits. Returns undefined if Corral's etcd is not
  * installed, or if a build is in progress.
  */
-export function codeOfStore(installation: Installation): string | undefined {
+export function hashStoreCode(installation: Installation): string | undefined {
   const hash = createHash('sha256');
   try {
     const files = listBuildFiles(installation);
@@ -25,7 +25,7 @@ export function codeOfStore(installation: Installation): string | undefined {
 }
 
 /** Returns the working tree that contains the installation, or undefined if there are no sources. */
-export function treeOf({ folder }: Installation): string | undefined {
+export function workingTreeOf({ folder }: Installation): string | undefined {
   const main = join(packageSourceDir(storeProgram.package), `${storeProgram.main}.ts`);
   return folder !== undefined && existsSync(join(folder, main)) ? folder : undefined;
 }
@@ -34,8 +34,8 @@ export function treeOf({ folder }: Installation): string | undefined {
  * Returns a source file of Corral's etcd that has changed since the last build, relative to the
  * working tree. Returns undefined if there is none.
  */
-export function sourceSinceBuild(installation: Installation): string | undefined {
-  const tree = treeOf(installation);
+export function findChangedSource(installation: Installation): string | undefined {
+  const tree = workingTreeOf(installation);
   if (tree === undefined) return undefined;
   const buildFiles = listBuildFiles(installation);
   const belongsToPackage = (file: string, name: string): boolean =>

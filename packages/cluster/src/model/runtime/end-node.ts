@@ -1,21 +1,21 @@
 // Stops a node gracefully, as a real machine shuts down: each unit gets the stop timeout from its
 // unit file. Reports which units the node is waiting for, and afterwards which had to be killed.
 import type { Clock } from '@corral/kit';
-import type { NodeEnd, NodeHandle } from './runtime.js';
+import type { NodeStopResult, NodeHandle } from './runtime.js';
 
 /** The same limit that systemd gives a machine to power off (JobTimeoutSec= in poweroff.target). */
-export const endLimitMs = 30 * 60_000;
+export const shutdownTimeoutMs = 30 * 60_000;
 
 const pollIntervalMs = 3_000;
 
 /** Receives warnings for the user who is waiting for a node to stop. */
-export type Tell = (text: string) => void;
+export type Warn = (text: string) => void;
 
 /** `stop` must resolve when the node has stopped. */
-export async function endNode(
+export async function stopWithProgress(
   node: NodeHandle,
-  stop: () => Promise<NodeEnd>,
-  { clock, tell: warn }: { readonly clock: Clock; readonly tell: Tell },
+  stop: () => Promise<NodeStopResult>,
+  { clock, warn }: { readonly clock: Clock; readonly warn: Warn },
 ): Promise<void> {
   const { name } = node.plan;
   const finished = new AbortController();
@@ -38,7 +38,7 @@ export async function endNode(
   }
 }
 
-function describeKills(name: string, { killedUnits, isKilled }: NodeEnd): readonly string[] {
+function describeKills(name: string, { killedUnits, isKilled }: NodeStopResult): readonly string[] {
   const dataLossText = 'data that it had not yet written is lost';
   return [
     ...killedUnits.map((unit) => {

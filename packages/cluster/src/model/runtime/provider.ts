@@ -53,7 +53,7 @@ export interface ClusterProvider {
    */
   preflight(plan: ClusterPlan, home: string): Promise<string>;
   /** Whether the cluster's nodes are running, even though no daemon is. */
-  outlives(state: ClusterState): Promise<boolean>;
+  hasRunningNodes(state: ClusterState): Promise<boolean>;
   /** Stops whatever an exited daemon left running. With `remove`, also deletes it. */
   sweep(state: ClusterState, options: { readonly remove: boolean }): Promise<void>;
 }

@@ -1,14 +1,14 @@
 // The interfaces of a node runtime, whose nodes are processes, containers or in-memory fakes. The
 // daemon's `Controller` and `Faults` use only these interfaces. Every implementation passes
 // test/nodes/runtime.contract.ts.
-import type { LinkName } from '@corral/trials';
-import type { RequestFailures } from './request-failures.js';
+import type { DirectedLink } from '@corral/trials';
+import type { RequestFaultInjector } from './request-failures.js';
 import type { ClusterPlan, NodePlan, RuntimeKind } from '../plan/cluster-plan.js';
 
 export type NodeState = 'running' | 'killed' | 'paused' | 'stopped';
 
 /** A unit's state in systemd's terms. Skipped and failed units have a `reason`. */
-export type UnitFacts = {
+export type NodeUnitInfo = {
   readonly name: string;
   /** systemd's ActiveState (see org.freedesktop.systemd1(5)), or `skipped` if the unit cannot run on this node. */
   readonly state: string;
@@ -24,7 +24,7 @@ export type UnitFacts = {
 };
 
 /** What a runtime knows about a node without querying its etcd. */
-export type NodeFacts = {
+export type NodeInfo = {
   readonly state: NodeState;
   /**
    * The PID of etcd, or of the unit in `pidOf`, as seen from inside the node. Null if that process
@@ -37,7 +37,7 @@ export type NodeFacts = {
   readonly root: string | null;
   /** The hash of the installed code that the node's etcd started with, or of the code in its image. */
   readonly code?: string | undefined;
-  readonly units: readonly UnitFacts[];
+  readonly units: readonly NodeUnitInfo[];
   /** The parts of the cloud-config that could not be applied at the node's last start. */
   readonly warnings?: readonly string[];
 };
@@ -53,17 +53,17 @@ export type InspectOptions = {
 };
 
 /** The result of stopping a node. */
-export type NodeEnd = {
+export type NodeStopResult = {
   /** The units that were killed because they exceeded their stop timeout. */
   readonly killedUnits: readonly string[];
   /** Whether the entire node was killed before it had finished stopping. */
   readonly isKilled: boolean;
 };
 
-export const endedWell: NodeEnd = { killedUnits: [], isKilled: false };
+export const cleanStop: NodeStopResult = { killedUnits: [], isKilled: false };
 
 /** The listeners to which applications on the host connect. */
-export interface ClientSide {
+export interface ClientListeners {
   /**
    * Whether an application has sent any data. Also true if applications can reach a member without
    * being observed.
@@ -94,7 +94,7 @@ export interface NodeHandle {
    * NAME (etcd2, etcdctl and so on) on this node, from that program's next start. `corral dev`
    * writes to it.
    */
-  readonly devFolder: string;
+  readonly devDir: string;
   /**
    * Applies the cloud-config and boots the node, or resumes it if it is paused. Resolves when etcd
    * is serving, or when the boot is done if the config does not start etcd. Throws ClusterError
@@ -102,7 +102,7 @@ export interface NodeHandle {
    */
   start(): Promise<void>;
   /** Stops the node gracefully, giving each unit its stop timeout. A paused node is resumed first. */
-  stop(): Promise<NodeEnd>;
+  stop(): Promise<NodeStopResult>;
   /** Returns the units that are still stopping, or an empty list if the node does not report them. */
   stopping(): Promise<readonly string[]>;
   /**
@@ -110,7 +110,7 @@ export interface NodeHandle {
    * started. It uses the cloud-config from its last start. Resolves and throws as `start` does.
    * `onStopped` is called between the stop and the boot.
    */
-  reboot(onStopped?: (result: NodeEnd) => void): Promise<void>;
+  reboot(onStopped?: (result: NodeStopResult) => void): Promise<void>;
   /** Sends SIGKILL to all processes of the node, which stays down until it is started. */
   kill(): Promise<void>;
   /** Sends SIGSTOP to all processes of the node. */
@@ -124,7 +124,7 @@ export interface NodeHandle {
    * Whether the node has booted since Corral's programs were last installed or built. Absent if the
    * programs come from the node's image.
    */
-  hasInstalled?(): boolean;
+  runsInstalledCode?(): boolean;
   /** Atomically replaces a file on the running node. */
   replaceFile(path: string, text: string): Promise<void>;
   /**
@@ -138,7 +138,7 @@ export interface NodeHandle {
    * With `units: false`, the runtime may omit the units and the PID if they are expensive to get.
    * Use that for frequent polling.
    */
-  inspect(options?: InspectOptions): Promise<NodeFacts>;
+  inspect(options?: InspectOptions): Promise<NodeInfo>;
   /** Returns the last lines of a unit's log, oldest first. The unit defaults to etcd. */
   lastLogLines(count: number, unit?: string): Promise<readonly string[]>;
 }
@@ -173,7 +173,7 @@ export interface DiscoveryHandle {
   /** The base URL, without a token. Undefined while the service is stopped. */
   readonly url: string | undefined;
   /** Like `NodeHandle.devDir`. Undefined if the service's code cannot be changed. */
-  readonly devFolder?: string | undefined;
+  readonly devDir?: string | undefined;
   /**
    * Whether nodes may start before the service responds. They already know its address, and retry
    * until it is up.
@@ -187,8 +187,8 @@ export interface DiscoveryHandle {
 export interface NodeRuntime {
   readonly kind: RuntimeKind;
   readonly discovery: DiscoveryHandle;
-  readonly requests: RequestFailures;
-  readonly clients?: ClientSide;
+  readonly requests: RequestFaultInjector;
+  readonly clients?: ClientListeners;
   /** Returns notes about features that the host cannot provide to any node, as far as they are known yet. */
   notes?(): readonly string[];
   /** Completes the plan of a node that is being added, with the values that only the runtime can choose. */
@@ -199,16 +199,16 @@ export interface NodeRuntime {
   remove(node: NodeHandle): Promise<void>;
   /** Applies a plan whose nodes have changed, so that every pair of nodes has a link. */
   setPlan(plan: ClusterPlan): Promise<void>;
-  setLink(link: LinkName, rule: LinkRule): Promise<void>;
+  setLink(link: DirectedLink, rule: LinkRule): Promise<void>;
   /** Resets all connections that use the link. */
-  resetLink(link: LinkName): Promise<void>;
+  resetLink(link: DirectedLink): Promise<void>;
   /**
    * Tests a connection over the link: the member at its other end responds, stays silent, or the
    * connection is refused.
    */
-  probeLink(link: LinkName): Promise<LinkProbe>;
+  probeLink(link: DirectedLink): Promise<LinkProbe>;
   /** Calls `onAction` with a node's name when a program on that node reboots it or powers it off. */
-  watchOrders?(onAction: (node: string) => void): void;
+  watchPowerActions?(onAction: (node: string) => void): void;
   /** Takes over whatever a previous daemon left running. Does nothing if nodes cannot outlive their daemon. */
   adopt(): Promise<void>;
   /** Whether `close` can remove running nodes, so that they do not have to be stopped first. */

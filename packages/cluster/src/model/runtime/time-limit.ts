@@ -6,13 +6,13 @@ import type { Clock } from '@corral/kit';
  * This timeout only matters for a member that hangs, because a crash is detected at once. On a busy
  * host, a healthy node may take a minute.
  */
-export const bootLimitMs = 120_000;
+export const bootTimeoutMs = 120_000;
 
 /**
  * Returns the result of `work`. Rejects with ClusterError E_TIMEOUT after `bootTimeoutMs`, or with
  * the abort reason of `signal`.
  */
-export async function within<T>(
+export async function withBootTimeout<T>(
   clock: Clock,
   work: Promise<T>,
   description: string,
@@ -20,9 +20,9 @@ export async function within<T>(
 ): Promise<T> {
   const stop = new AbortController();
   const timeout = clock
-    .sleep(bootLimitMs, { signal: AbortSignal.any([stop.signal, signal]) })
+    .sleep(bootTimeoutMs, { signal: AbortSignal.any([stop.signal, signal]) })
     .then(() => {
-      throw new ClusterError('E_TIMEOUT', `waited ${bootLimitMs / 1000} s for ${description}`);
+      throw new ClusterError('E_TIMEOUT', `waited ${bootTimeoutMs / 1000} s for ${description}`);
     });
   timeout.catch(() => undefined);
   try {

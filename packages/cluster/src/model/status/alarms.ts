@@ -23,7 +23,7 @@ export function describeAlarms(status: AlarmStatus): readonly string[] {
  * Returns the shell commands to run, in order, or none if there is no alarm. See maintenance.md in
  * the etcd 3.6 documentation.
  */
-export function clearAlarms(status: AlarmStatus): readonly string[] {
+export function clearAlarmCommands(status: AlarmStatus): readonly string[] {
   const names = alarmNames(status);
   if (names.length === 0) return [];
   const etcdctl = `corral etcdctl${nameFlag(status.name)}`;

@@ -4,21 +4,21 @@ import { ClusterError, joinRemedies } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { nameFlag } from './missing.js';
 import type { NodeHandle, NodeState } from '../runtime/runtime.js';
-import { answers } from '../ask-stores/ask.js';
+import { isResponding } from '../ask-stores/ask.js';
 import { storeUnit } from '../store-settings/store-unit.js';
 
 const logLineCount = 3;
 
 /** The error for an etcd that exited while its node was booting. `reason` should be a few words. */
-export async function startFailure(node: NodeHandle, reason: string): Promise<ClusterError> {
+export async function startFailedError(node: NodeHandle, reason: string): Promise<ClusterError> {
   const { name } = node.plan;
   return new ClusterError('E_FAILED', `etcd2 on ${name} failed to start (${reason})`, {
     details: { node: name, log: await node.lastLogLines(logLineCount) },
-    remedies: [lookInside(node)],
+    remedies: [viewLogsRemedy(node)],
   });
 }
 
-export function notPausable({ plan }: NodeHandle, state: NodeState): ClusterError {
+export function notPausableError({ plan }: NodeHandle, state: NodeState): ClusterError {
   const message = `${plan.name} is ${state}: only a running node can be paused`;
   return new ClusterError('E_FAILED', message);
 }
@@ -27,7 +27,7 @@ export function notPausable({ plan }: NodeHandle, state: NodeState): ClusterErro
  * The error for a unit of a running node that could not be restarted. `problem` follows the unit's
  * name in the message.
  */
-export async function unitFailure(
+export async function unitFailedError(
   node: NodeHandle,
   unit: string,
   problem: string,
@@ -35,7 +35,7 @@ export async function unitFailure(
   const { name } = node.plan;
   return new ClusterError('E_FAILED', `${unit} on ${name} ${problem}`, {
     details: { node: name, log: await node.lastLogLines(logLineCount, unit) },
-    remedies: [lookInside(node)],
+    remedies: [viewLogsRemedy(node)],
   });
 }
 
@@ -48,13 +48,13 @@ export async function explainTimeout(
   nodes: readonly NodeHandle[],
 ): Promise<unknown> {
   if (!(error instanceof ClusterError) || error.code !== 'E_TIMEOUT') return error;
-  const { node, why: reason } = await findBlockingNode(nodes);
+  const { node, reason } = await findBlockingNode(nodes);
   if (node === undefined) return error;
   const { name } = node.plan;
   return new ClusterError('E_TIMEOUT', `${error.message}; ${reason}`, {
     cause: error,
     details: { node: name, log: await node.lastLogLines(logLineCount) },
-    remedies: [lookInside(node)],
+    remedies: [viewLogsRemedy(node)],
   });
 }
 
@@ -64,7 +64,7 @@ export async function explainTimeout(
  */
 async function findBlockingNode(
   nodes: readonly NodeHandle[],
-): Promise<{ readonly node: NodeHandle | undefined; readonly why: string }> {
+): Promise<{ readonly node: NodeHandle | undefined; readonly reason: string }> {
   const etcdNodes: NodeHandle[] = [];
   for (const node of nodes) {
     const { units } = await node.inspect();
@@ -73,17 +73,17 @@ async function findBlockingNode(
     etcdNodes.push(node);
     if (store?.state === 'active') continue;
     const unitProblem = store?.reason ?? store?.state ?? 'it was never started';
-    return { node, why: `the store on ${node.plan.name} is not ready (${unitProblem})` };
+    return { node, reason: `the store on ${node.plan.name} is not ready (${unitProblem})` };
   }
   for (const node of etcdNodes) {
     const [url] = node.clientUrls;
-    if (url === undefined || (await answers(url))) continue;
+    if (url === undefined || (await isResponding(url))) continue;
     return {
       node,
-      why: `the store on ${node.plan.name} is running, but did not respond within a second at ${url}`,
+      reason: `the store on ${node.plan.name} is running, but did not respond within a second at ${url}`,
     };
   }
-  return { node: etcdNodes[0], why: 'all stores are running and responding' };
+  return { node: etcdNodes[0], reason: 'all stores are running and responding' };
 }
 
 /**
@@ -91,7 +91,7 @@ async function findBlockingNode(
  * which retries and keeps the cluster on failure, is put before that remedy. Without it, the
  * remedies are dropped.
  */
-export function undoneError(error: unknown, retryCommand?: Remedy): unknown {
+export function adjustRemediesAfterRollback(error: unknown, retryCommand?: Remedy): unknown {
   if (!(error instanceof ClusterError)) return error;
   const [inspectRemedy, ...otherRemedies] = error.remedies;
   const isAboutNode = 'node' in error.details || 'container' in error.details;
@@ -109,11 +109,11 @@ export function undoneError(error: unknown, retryCommand?: Remedy): unknown {
 }
 
 /** Only useful for a node that is not removed after the failure. */
-export function startAgain({ cluster, plan }: NodeHandle): Remedy {
+export function startNodeRemedy({ cluster, plan }: NodeHandle): Remedy {
   return `corral node start ${plan.name}${nameFlag(cluster)}`;
 }
 
 /** Only useful for a node that is not removed after the failure. */
-export function lookInside({ cluster, plan }: NodeHandle): Remedy {
+export function viewLogsRemedy({ cluster, plan }: NodeHandle): Remedy {
   return `corral logs ${plan.name}${nameFlag(cluster)}`;
 }

@@ -1,8 +1,22 @@
 // Functions that interpret a cluster's status. They are pure and use no Node APIs, so they also run
 // in a browser.
-export { alarmAdvice, alarmNames, clearAlarms, describeAlarms } from './alarms.js';
-export { age, explainAbsent, explainMissing, nameFlag } from './missing.js';
+export { alarmAdvice, alarmNames, clearAlarmCommands, describeAlarms } from './alarms.js';
+export { formatAge, explainAbsent, explainMissing, nameFlag } from './missing.js';
 export type { MissingNode, QuorumView } from './missing.js';
-export { committedOf, leaderOf, votersOf } from './status.js';
+export { commitIndexOf, leaderOf, votersOf } from './status.js';
 export { describeVerdict } from './verdict.js';
 export type { Verdict, VerdictView } from './verdict.js';
+
+// Deprecated aliases for names that earlier releases exported.
+export {
+  /** @deprecated Use `clearAlarmCommands`. */
+  clearAlarmCommands as clearAlarms,
+} from './alarms.js';
+export {
+  /** @deprecated Use `formatAge`. */
+  formatAge as age,
+} from './missing.js';
+export {
+  /** @deprecated Use `commitIndexOf`. */
+  commitIndexOf as committedOf,
+} from './status.js';

@@ -1,7 +1,7 @@
 // Queries each etcd member once, with a timeout, to build the cluster's status. This covers the
 // members on the cluster's nodes, and external members that only appear in the member list.
 import type { Clock } from '@corral/kit';
-import type { Member, RaftAnswer, RaisedAlarm, StoreAdapter } from '../ask-stores/store-adapter.js';
+import type { Member, RaftStatus, RaisedAlarm, StoreAdapter } from '../ask-stores/store-adapter.js';
 import type { NodePlan } from '../plan/cluster-plan.js';
 import type { Alarm, NodeStatus, OtherMember } from './status.js';
 
@@ -13,7 +13,7 @@ export type MemberView = Pick<
 };
 
 /** The view of a node that was not queried, or is not a member. */
-export const noView: MemberView = { raft: null, memberId: null };
+export const emptyView: MemberView = { raft: null, memberId: null };
 
 type MemberQueries = Pick<StoreAdapter, 'members' | 'learners' | 'raft' | 'peerUrlOf'>;
 type QueriedNode = Pick<
@@ -24,11 +24,11 @@ type QueriedNode = Pick<
 /** The same timeout as for a node's status request. */
 const listTimeoutMs = 1_000;
 
-export class MemberViews {
+export class MemberPoller {
   readonly #clock: Clock;
   readonly #store: MemberQueries;
   /** The last status that each member reported, by node name. */
-  readonly #lastStatus = new Map<string, RaftAnswer>();
+  readonly #lastStatus = new Map<string, RaftStatus>();
   /**
    * The member IDs that nodes have reported. They identify a node that is down now, whose peer URL
    * may not match its address.
@@ -44,7 +44,7 @@ export class MemberViews {
    * Queries the members at `urls`. Both maps are keyed by node name. A member that times out is
    * marked as slow, not as down, and its followers' responses show whether it is the leader.
    */
-  async ask(urls: ReadonlyMap<string, string>): Promise<ReadonlyMap<string, MemberView>> {
+  async query(urls: ReadonlyMap<string, string>): Promise<ReadonlyMap<string, MemberView>> {
     const results = await Promise.all(
       [...urls].map(
         async ([node, url]) => [node, await this.#store.raft(url, this.#clock)] as const,
@@ -55,7 +55,7 @@ export class MemberViews {
     );
     return new Map(
       results.map(([node, response]): [string, MemberView] => {
-        if (response === 'none') return [node, noView];
+        if (response === 'none') return [node, emptyView];
         const last = this.#lastStatus.get(node);
         if (response === 'late') return [node, inferSlowMemberView(last, responses)];
         this.#lastStatus.set(node, response);
@@ -75,7 +75,7 @@ export class MemberViews {
   }
 
   /** Returns the members that do not run on a node of this cluster. The list is empty while no node responds. */
-  async findOthers(
+  async findExternalMembers(
     plans: readonly NodePlan[],
     nodes: readonly QueriedNode[],
   ): Promise<readonly OtherMember[]> {
@@ -118,7 +118,7 @@ export class MemberViews {
  * Returns the alarms according to the member with the highest applied index. A partitioned member
  * may still report alarms that have been cleared.
  */
-export function alarmsIn(views: ReadonlyMap<string, MemberView>): readonly Alarm[] {
+export function collectAlarms(views: ReadonlyMap<string, MemberView>): readonly Alarm[] {
   const [newest] = [...views.values()]
     .filter(({ raft, slowToAnswer }) => raft !== null && slowToAnswer !== true)
     .sort((a, b) => (b.raft?.applied ?? 0) - (a.raft?.applied ?? 0));
@@ -133,8 +133,8 @@ export function alarmsIn(views: ReadonlyMap<string, MemberView>): readonly Alarm
  * many times a second. Its last applied index is still valid as a lower bound.
  */
 function inferSlowMemberView(
-  last: RaftAnswer | undefined,
-  responses: readonly RaftAnswer[],
+  last: RaftStatus | undefined,
+  responses: readonly RaftStatus[],
 ): MemberView {
   const memberId = last?.memberId ?? null;
   const followers = responses.filter(

@@ -6,7 +6,7 @@ import type { NameFlag, Remedy } from '@corral/kit/page';
 import { blockedLinks } from '@corral/trials/faults';
 import type { FaultRecord } from '@corral/trials/faults';
 import type { NodePlan, Role } from '../plan/cluster-plan.js';
-import { votersOf, withOthers } from './status.js';
+import { votersOf, withExternalVoters } from './status.js';
 import type { ClusterStatus, NodeStatus } from './status.js';
 
 export type MissingNode = {
@@ -63,7 +63,7 @@ export function countReachable(view: QuorumView): {
   const { reachable, slow } = explainMissing(view);
   const nodeCount = view.status.nodes.length;
   const externalVoters = votersOf(
-    withOthers(view.status)
+    withExternalVoters(view.status)
       .slice(nodeCount)
       .filter(({ raft }) => raft !== null),
   );
@@ -82,7 +82,7 @@ export function countVoters(status: Pick<ClusterStatus, 'nodes' | 'otherMembers'
   readonly total: number;
   readonly noun: 'central nodes' | 'voting members';
 } {
-  const total = votersOf(withOthers(status)).length;
+  const total = votersOf(withExternalVoters(status)).length;
   const areAllCentral = total === votersOf(status.nodes).length;
   return { total, noun: areAllCentral ? 'central nodes' : 'voting members' };
 }
@@ -100,7 +100,10 @@ export function explainAbsent(view: QuorumView): readonly MissingNode[] {
  * Combines all heal and start commands into one command line, because recovering a single node may
  * not be enough. Diagnostic commands follow it.
  */
-export function bringBack(missing: readonly MissingNode[], cluster: string): readonly Remedy[] {
+export function recoveryRemedies(
+  missing: readonly MissingNode[],
+  cluster: string,
+): readonly Remedy[] {
   const remedies = [...new Set(missing.map(({ remedy }) => remedy))];
   const heals = remedies.filter((remedy) => remedy.startsWith('corral fault heal'));
   const starts = remedies.filter((remedy) => remedy.startsWith('corral node start'));
@@ -112,7 +115,7 @@ export function bringBack(missing: readonly MissingNode[], cluster: string): rea
 }
 
 /** Formats the time since a timestamp, such as "12 s", "5 min", "3 h" or "2 d". */
-export function age(since: string, wallTime: number): string {
+export function formatAge(since: string, wallTime: number): string {
   const seconds = Math.max(0, Math.round((wallTime - Date.parse(since)) / 1000));
   if (seconds < 120) return `${seconds} s`;
   if (seconds < 120 * 60) return `${Math.floor(seconds / 60)} min`;
@@ -126,7 +129,7 @@ export function nameFlag(name: string): NameFlag {
   return name === 'default' ? '' : ` -n ${name}`;
 }
 
-export function addNodes(role: Role, count: number, cluster: string): Remedy {
+export function addNodesCommand(role: Role, count: number, cluster: string): Remedy {
   const add = `corral node add --role ${role}${nameFlag(cluster)}` as const;
   return count === 1 ? add : `for i in $(seq ${count}); do ${add} || break; done`;
 }
@@ -135,7 +138,7 @@ export function addNodes(role: Role, count: number, cluster: string): Remedy {
  * A member is removed before its replacement is added, to make room. A worker is added first,
  * because removing the last worker would lose its cloud-config.
  */
-export function replaceNode({ name, role }: NodePlan, cluster: string): Remedy {
+export function replaceNodeCommand({ name, role }: NodePlan, cluster: string): Remedy {
   const flag = nameFlag(cluster);
   const steps: Remedy[] = [
     `corral node add --role ${role}${flag}`,
@@ -199,7 +202,7 @@ function explainNode(
     if (nodeFault === undefined) {
       return { why: node.state, remedy: `corral node start ${node.name}${flag}` };
     }
-    const ago = age(nodeFault.since, wallTime);
+    const ago = formatAge(nodeFault.since, wallTime);
     return {
       why: `${node.state} ${ago} ago by fault #${nodeFault.id}`,
       remedy: `corral fault heal ${nodeFault.id}${flag}`,
@@ -219,7 +222,7 @@ function explainNode(
   }
   const ids = blockingFaults.map(({ id }) => `#${id}`).join(' and ');
   return {
-    why: `cut off ${age(first.since, wallTime)} ago by fault ${ids}`,
+    why: `cut off ${formatAge(first.since, wallTime)} ago by fault ${ids}`,
     remedy:
       blockingFaults.length === 1
         ? `corral fault heal ${first.id}${flag}`

@@ -140,7 +140,7 @@ export function votersOf<N extends Pick<QuorumFields, 'role' | 'raft'>>(
 }
 
 /** Returns the cluster's nodes, followed by the voting members that do not run on a node. */
-export function withOthers<N extends HealthFields>(status: {
+export function withExternalVoters<N extends HealthFields>(status: {
   readonly nodes: readonly N[];
   readonly otherMembers?: readonly OtherMember[];
 }): readonly (N | HealthFields)[] {
@@ -155,7 +155,7 @@ export function withOthers<N extends HealthFields>(status: {
 }
 
 /** Returns the leader and the central nodes that follow it. The list is empty if there is no leader. */
-export function servingOf<N extends QuorumFields>(nodes: readonly N[]): readonly N[] {
+export function servingMembers<N extends QuorumFields>(nodes: readonly N[]): readonly N[] {
   const term = leaderOf(nodes)?.raft?.term;
   return nodes.filter(
     ({ role, state, raft, waitsForQuorum }) =>
@@ -169,8 +169,10 @@ export function servingOf<N extends QuorumFields>(nodes: readonly N[]): readonly
 }
 
 /** Returns the highest commit index among the leader and its followers. */
-export function committedOf(nodes: readonly Pick<NodeStatus, 'role' | 'state' | 'raft'>[]): number {
-  return Math.max(0, ...servingOf(nodes).map(({ raft }) => raft?.commit ?? 0));
+export function commitIndexOf(
+  nodes: readonly Pick<NodeStatus, 'role' | 'state' | 'raft'>[],
+): number {
+  return Math.max(0, ...servingMembers(nodes).map(({ raft }) => raft?.commit ?? 0));
 }
 
 /** Whether the leader and its followers have applied all entries up to `index`. Nodes with a fault are exempt. */
@@ -178,7 +180,7 @@ export function haveApplied(
   nodes: readonly Pick<NodeStatus, 'role' | 'state' | 'raft' | 'faults'>[],
   index: number,
 ): boolean {
-  return servingOf(nodes).every(
+  return servingMembers(nodes).every(
     ({ raft, faults }) => faults.length > 0 || (raft?.applied ?? 0) >= index,
   );
 }
@@ -187,15 +189,15 @@ export function haveApplied(
  * Computes the cluster's state and how many failures it tolerates. A member that is merely slow to
  * respond counts as neither healthy nor down.
  */
-export function judge(
+export function assessHealth(
   clusterNodes: readonly HealthFields[],
   otherMembers: readonly OtherMember[] = [],
   alarms: readonly Alarm[] = [],
 ): Pick<ClusterStatus, 'state' | 'tolerates'> {
-  const nodes = withOthers({ nodes: clusterNodes, otherMembers });
+  const nodes = withExternalVoters({ nodes: clusterNodes, otherMembers });
   const central = votersOf(nodes);
   const majority = majorityOf(central);
-  const serving = votersOf(servingOf(nodes)).length;
+  const serving = votersOf(servingMembers(nodes)).length;
   if (clusterNodes.every((node) => node.state === 'stopped'))
     return { state: 'stopped', tolerates: 0 };
   if (serving < majority) {
@@ -218,7 +220,7 @@ export function judge(
  * are possible.
  */
 export function hasQuorum(nodes: readonly QuorumFields[]): boolean {
-  return votersOf(servingOf(nodes)).length >= majorityOf(votersOf(nodes));
+  return votersOf(servingMembers(nodes)).length >= majorityOf(votersOf(nodes));
 }
 
 function majorityOf(central: readonly unknown[]): number {
@@ -267,7 +269,7 @@ export function isSettled(
   status: Pick<ClusterStatus, 'nodes' | 'leader' | 'otherMembers'>,
   lostLeader: string | undefined,
 ): boolean {
-  const members = withOthers(status);
+  const members = withExternalVoters(status);
   const central = votersOf(members);
   const majority = majorityOf(central);
   const alive = central.filter((node) => node.state === 'running');
@@ -278,7 +280,7 @@ export function isSettled(
   }
   const leader = status.leader ?? leaderOf(members.slice(status.nodes.length))?.name;
   if (leader === undefined || leader === lostLeader) return false;
-  const serving = new Set(servingOf(members).map((node) => node.name));
+  const serving = new Set(servingMembers(members).map((node) => node.name));
   return alive.every((node) => {
     const { name } = node;
     if (node.faults.includes(`cut:${leader}>${name}`)) return !serving.has(name);
@@ -301,7 +303,7 @@ export function isElecting(status: {
   readonly state: ClusterStatus['state'];
 }): boolean {
   const { state } = status;
-  const nodes = withOthers(status);
+  const nodes = withExternalVoters(status);
   const central = votersOf(nodes);
   const running = central.filter((node) => node.state === 'running');
   const lacksLeader = state === 'no-quorum' || leaderOf(nodes) === undefined;
@@ -331,7 +333,7 @@ export function stoppedStatus(plan: ClusterPlan): ClusterStatus {
     schema: 1,
     name: plan.name,
     runtime: plan.runtime,
-    ...judge(nodes),
+    ...assessHealth(nodes),
     leader: null,
     discovery: null,
     nodes,

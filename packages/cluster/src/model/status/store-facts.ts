@@ -1,7 +1,7 @@
 // The fields of a cluster's status that describe how its store is configured.
 import type { ClusterPlan } from '../plan/cluster-plan.js';
 import type { ClusterStatus } from './status.js';
-import { failoverOf } from '../store-settings/failover-setting.js';
+import { effectiveFailover } from '../store-settings/failover-setting.js';
 import { servesV3 } from '../store-settings/v3-setting.js';
 
 type StoreInfo = Pick<ClusterStatus, 'data' | 'etcd' | 'failover' | 'ports' | 'v3'>;
@@ -9,14 +9,14 @@ type StoreInfo = Pick<ClusterStatus, 'data' | 'etcd' | 'failover' | 'ports' | 'v
 /** The status is requested often, and reading long cloud-configs is slow. */
 const cache = new WeakMap<ClusterPlan, StoreInfo>();
 
-export function storeFacts(plan: ClusterPlan): StoreInfo {
+export function getStoreInfo(plan: ClusterPlan): StoreInfo {
   const { data, etcd, ports } = plan;
   const info: StoreInfo = cache.get(plan) ?? {
     ...(etcd === undefined ? {} : { etcd }),
     ...(data === undefined ? {} : { data }),
     ...(ports === undefined ? {} : { ports }),
     ...(servesV3(plan) ? { v3: true } : {}),
-    ...(failoverOf(plan) === 'quick' ? { failover: 'quick' as const } : {}),
+    ...(effectiveFailover(plan) === 'quick' ? { failover: 'quick' as const } : {}),
   };
   cache.set(plan, info);
   return info;

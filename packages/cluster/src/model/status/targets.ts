@@ -2,7 +2,7 @@
 // or its role.
 import { ClusterError } from '@corral/kit';
 import type { StoreAddress } from '@corral/trials';
-import { client } from '@corral/trials/faults';
+import { clientEndpoint } from '@corral/trials/faults';
 import type { ClusterStatus, NodeStatus } from './status.js';
 
 /** Throws ClusterError E_UNKNOWN_NODE, with a list of the valid names. */
@@ -20,10 +20,10 @@ export function resolveTarget(status: ClusterStatus, target: string): NodeStatus
   const suggestion = similar === undefined ? '' : ` Did you mean ${similar.name}?`;
   const hint = target.includes(',')
     ? ' Specify a single node here.'
-    : target === client
+    : target === clientEndpoint
       ? ' "client" means the applications on this machine, and is only valid in link faults.'
       : suggestion;
-  const problem = roles.includes(target)
+  const problem = roleTargets.includes(target)
     ? `There is currently no ${target} in "${name}".`
     : `No node "${target}" in "${name}".`;
   throw new ClusterError(
@@ -34,7 +34,7 @@ export function resolveTarget(status: ClusterStatus, target: string): NodeStatus
 }
 
 /** Returns the etcd addresses of the given nodes, or else of all central nodes. Throws ClusterError. */
-export function storesOf(
+export function listStoreAddresses(
   status: ClusterStatus,
   targets: readonly string[] | undefined,
 ): readonly StoreAddress[] {
@@ -71,7 +71,7 @@ export function urlsForClients({
 }
 
 /** The names that refer to whichever node currently has that role. */
-export const roles: readonly string[] = ['leader', 'follower', 'worker', 'any'];
+export const roleTargets: readonly string[] = ['leader', 'follower', 'worker', 'any'];
 
 function findByRole({ nodes, leader }: ClusterStatus, role: string): NodeStatus | undefined {
   const running = nodes.filter((node) => node.state === 'running');

@@ -1,7 +1,7 @@
 // Maps a unit's systemd state to the state that `corral status` shows, for all runtimes. The three
 // states `active`, `failed` and `skipped` are a public contract, and `reason` carries systemd's
 // finer distinctions. Pure.
-import type { UnitFacts } from '../runtime/runtime.js';
+import type { NodeUnitInfo } from '../runtime/runtime.js';
 
 export type UnitStatus = {
   readonly name: string;
@@ -20,7 +20,7 @@ export type UnitStatus = {
  * A completed oneshot unit counts as active. A unit that has crashed counts as failed while it
  * waits to be restarted. A unit that is stopped, starting or stopping counts as skipped.
  */
-export function unitStatus({ name, state, detail, reason, warnings }: UnitFacts): UnitStatus {
+export function toUnitStatus({ name, state, detail, reason, warnings }: NodeUnitInfo): UnitStatus {
   const withState = (
     mappedState: UnitStatus['state'],
     explanation: string | undefined,

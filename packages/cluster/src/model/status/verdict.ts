@@ -3,7 +3,7 @@
 import type { FaultRecord } from '@corral/trials';
 import { describeAlarms } from './alarms.js';
 import { countReachable, countVoters } from './missing.js';
-import { hasQuorum, servingOf, votersOf, withOthers } from './status.js';
+import { hasQuorum, servingMembers, votersOf, withExternalVoters } from './status.js';
 import type { ClusterStatus } from './status.js';
 
 export type VerdictView = {
@@ -39,7 +39,7 @@ function describeMembers(view: VerdictView): Verdict {
   const { status } = view;
   switch (status.state) {
     case 'healthy':
-      return { title: 'HEALTHY', words: toleranceOf(status) };
+      return { title: 'HEALTHY', words: describeTolerance(status) };
     case 'degraded':
       return describeDegraded(view);
     case 'no-quorum': {
@@ -62,9 +62,9 @@ function describeMembers(view: VerdictView): Verdict {
  * Describes how many failures a healthy cluster tolerates. If it tolerates none, names the nodes
  * that writes depend on.
  */
-export function toleranceOf(status: ClusterStatus): string {
+export function describeTolerance(status: ClusterStatus): string {
   const { tolerates } = status;
-  const names = votersOf(withOthers(status)).map(({ name }) => name);
+  const names = votersOf(withExternalVoters(status)).map(({ name }) => name);
   const { total, noun } = countVoters(status);
   const neededText = tolerates === 0 ? `, since writes need ${names.join(' ')}` : '';
   return `can lose ${tolerates} of ${total} ${noun}${neededText}`;
@@ -72,10 +72,10 @@ export function toleranceOf(status: ClusterStatus): string {
 
 /** Reports only what was observed, so members that are merely slow to respond are not described as missing. */
 function describeDegraded({ status, faults }: VerdictView): Verdict {
-  const members = withOthers(status);
+  const members = withExternalVoters(status);
   const { total, noun } = countVoters(status);
-  const servingText = `${votersOf(servingOf(members)).length} of ${total} ${noun}`;
-  const slow = slowOf(status);
+  const servingText = `${votersOf(servingMembers(members)).length} of ${total} ${noun}`;
+  const slow = listSlowNodes(status);
   if (slow.length === 0) {
     const toleranceText =
       status.tolerates === 0
@@ -99,6 +99,6 @@ function describeDegraded({ status, faults }: VerdictView): Verdict {
 }
 
 /** Returns the names of the nodes whose members did not respond in time. */
-export function slowOf({ nodes }: ClusterStatus): readonly string[] {
+export function listSlowNodes({ nodes }: ClusterStatus): readonly string[] {
   return nodes.filter((node) => node.slowToAnswer === true).map(({ name }) => name);
 }

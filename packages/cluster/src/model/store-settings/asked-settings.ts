@@ -9,7 +9,7 @@ import {
   resolveSettingName,
   flagToEnvVar,
 } from '@corral/kv-raft/settings';
-import { placeOf } from '../plan/cloud-config.js';
+import { locateSetting } from '../plan/cloud-config.js';
 import type {
   ClusterPlan,
   ClusterSpec,
@@ -17,7 +17,7 @@ import type {
   PlanWarning,
   StoreKind,
 } from '../plan/cluster-plan.js';
-import { defaultsVariable, usualDefaults } from './defaults-setting.js';
+import { defaultsVariable, chooseDefaultsVersion } from './defaults-setting.js';
 import { storeFileVariables, storeSettings, storeVariables } from './store-settings.js';
 import { nodeUrls } from './store-urls.js';
 import { servesV3 } from './v3-setting.js';
@@ -31,7 +31,7 @@ const variablesWithOwnFlag = ['ETCD_ENABLE_V3', 'ETCD_FAILOVER'];
  * Returns the `--set` settings that the cluster was created with, or undefined if there are none.
  * Added members get the same settings.
  */
-export function askedSet({
+export function requestedSettings({
   nodes,
   etcd,
 }: Pick<ClusterPlan, 'nodes' | 'etcd'>): Settings | undefined {
@@ -39,7 +39,10 @@ export function askedSet({
   if (member === undefined) return undefined;
   const requested = Object.entries(member.environment)
     .filter(([variable]) => !variablesWithOwnFlag.includes(variable))
-    .filter(([variable, value]) => variable !== defaultsVariable || value !== usualDefaults(member))
+    .filter(
+      ([variable, value]) =>
+        variable !== defaultsVariable || value !== chooseDefaultsVersion(member),
+    )
     .map(([variable, value]) => [resolveSettingName(variable), value] as const)
     // Earlier releases stored `enable-v2=false`, but ignored it.
     .filter((setting) => etcd !== undefined || !turnsV2Off(setting))
@@ -53,7 +56,7 @@ function turnsV2Off([name, value]: Setting): boolean {
 }
 
 /** Adds settings that override the cloud-config. Workers are skipped, because they are not members. */
-export function withSet(node: NodePlan, set: Settings): NodePlan {
+export function withSettings(node: NodePlan, set: Settings): NodePlan {
   if (node.role === 'worker') return node;
   return { ...node, environment: { ...node.environment, ...toVariables(set) } };
 }
@@ -64,7 +67,7 @@ export function toFlagEntries(set: Settings): readonly Setting[] {
 }
 
 /** Returns the requested settings whose value differs on at least one member, by flag name. */
-export function changedBy(
+export function findChangedSettings(
   set: Settings,
   { nodes }: Pick<ClusterPlan, 'nodes'>,
 ): readonly { readonly name: string; readonly before: string; readonly value: string }[] {
@@ -77,7 +80,7 @@ export function changedBy(
 }
 
 /** Formats the settings as options for `corral up`. */
-export function setOptions(set: Settings): readonly string[] {
+export function formatSetOptions(set: Settings): readonly string[] {
   return toFlagEntries(set).map(([name, value]) => `--set ${name}=${value}`);
 }
 
@@ -85,7 +88,7 @@ export function setOptions(set: Settings): readonly string[] {
  * Throws ClusterError E_CONFIG for invalid names and values. A real etcd reports its own flag
  * names, which `checkSettingNames` checks.
  */
-export function checkSet(spec: ClusterSpec, formatCommand: FormatCommand): void {
+export function checkSettings(spec: ClusterSpec, formatCommand: FormatCommand): void {
   const { set = {}, store = 'corral' } = spec;
   for (const [name, value] of toFlagEntries(set)) {
     const result = checkSetting(name, value, store);
@@ -117,7 +120,12 @@ export function checkSet(spec: ClusterSpec, formatCommand: FormatCommand): void 
       ]);
     }
     if (result.kind === 'unknown' && store === 'corral') {
-      throw unknownSettingError(spec, [name, value], { ...result, whose: 'etcd' }, formatCommand);
+      throw unknownSettingError(
+        spec,
+        [name, value],
+        { ...result, etcdName: 'etcd' },
+        formatCommand,
+      );
     }
   }
 }
@@ -126,9 +134,9 @@ export function checkSet(spec: ClusterSpec, formatCommand: FormatCommand): void 
  * Throws ClusterError E_CONFIG for a setting that is not in `flags`. `etcdName` names the etcd with
  * those flags in the message.
  */
-export function checkNames(
+export function checkSettingNames(
   spec: ClusterSpec,
-  { flags, whose: etcdName }: { readonly flags: readonly string[]; readonly whose: string },
+  { flags, etcdName }: { readonly flags: readonly string[]; readonly etcdName: string },
   formatCommand: FormatCommand,
 ): void {
   const invalid = toFlagEntries(spec.set ?? {}).find(([name]) => !flags.includes(name));
@@ -136,7 +144,7 @@ export function checkNames(
   throw unknownSettingError(
     spec,
     invalid,
-    { nearest: nearestName(invalid[0], flags), whose: etcdName },
+    { nearest: nearestName(invalid[0], flags), etcdName },
     formatCommand,
   );
 }
@@ -147,7 +155,7 @@ type Setting = readonly [name: string, value: string];
 function unknownSettingError(
   { set = {} }: ClusterSpec,
   invalid: Setting,
-  { nearest, whose: etcdName }: { readonly nearest: string | undefined; readonly whose: string },
+  { nearest, etcdName }: { readonly nearest: string | undefined; readonly etcdName: string },
   formatCommand: FormatCommand,
 ): ClusterError {
   const reason = `${etcdName} has no such setting`;
@@ -218,7 +226,7 @@ function inspectMember(node: NodePlan, set: Settings, store: StoreKind): readonl
   const memberVariables = new Map([...storeSettings(node).variables, ...fileVariables]);
   const etcdVariables = [...memberVariables].filter(([variable]) => variable.startsWith('ETCD_'));
   const warnings = etcdVariables.flatMap(([variable, value], i): readonly PlanWarning[] => {
-    const location = i < locatedMax ? placeOf(node, variable) : node.cloudConfig.file;
+    const location = i < locatedMax ? locateSetting(node, variable) : node.cloudConfig.file;
     const setting = `${location} ${variable}=${value}`;
     if (requested[variable] !== undefined) {
       return fileVariables.has(variable) ? [{ text: `${setting} overrides --set` }] : [];

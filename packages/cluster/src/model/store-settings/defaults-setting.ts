@@ -13,7 +13,7 @@ export const defaultsVariable = 'ETCD_DEFAULTS';
  * version that the member reports. Returns undefined, which means 2.3, if there is no v3 API, or if
  * the user's own cloud-config has a `coreos.etcd2` section, as on CoreOS.
  */
-export function usualDefaults(node: NodePlan): '3.6' | undefined {
+export function chooseDefaultsVersion(node: NodePlan): '3.6' | undefined {
   const { from, variables } = storeSettings(node);
   const isBuiltIn = presets.some(
     (preset) => node.cloudConfig.file === builtInName(node.role, preset),
@@ -23,12 +23,15 @@ export function usualDefaults(node: NodePlan): '3.6' | undefined {
 }
 
 /** Sets the defaults version of a node in a new cluster. */
-export function withUsualDefaults(node: NodePlan): NodePlan {
-  return withDefaults(node, node.environment[defaultsVariable] ?? usualDefaults(node));
+export function withInitialDefaults(node: NodePlan): NodePlan {
+  return withDefaults(node, node.environment[defaultsVariable] ?? chooseDefaultsVersion(node));
 }
 
 /** Gives an added node the same defaults as the existing members, whichever release created them. */
-export function withDefaultsOf({ nodes }: Pick<ClusterPlan, 'nodes'>, node: NodePlan): NodePlan {
+export function withInheritedDefaults(
+  { nodes }: Pick<ClusterPlan, 'nodes'>,
+  node: NodePlan,
+): NodePlan {
   const member = nodes.find(({ role }) => role === 'central');
   return withDefaults(node, member?.environment[defaultsVariable]);
 }

@@ -3,11 +3,11 @@
 // hosts file resolves to that node's links. Pure.
 import { linkAddress, linkHost, linkName } from '../plan/addresses.js';
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
-import { mapUrls, nodeUrls, checkStoreUrls } from './store-urls.js';
+import { mapLocalHosts, nodeUrls, checkStoreUrls } from './store-urls.js';
 import { storeSettings } from './store-settings.js';
 
 /** The path of the host's etcd binary inside a node. The name does not clash with any of Corral's programs. */
-export const etcdInside = {
+export const etcdPathOnNode = {
   process: '/run/corral/etcd-server',
   docker: '/usr/lib/corral/etcd-server',
 } as const;
@@ -21,7 +21,7 @@ export function planEtcd(
   if (from === undefined) return {};
   checkStoreUrls(node, variables);
   const urlSetting = (name: string, fallback: string): string =>
-    mapUrls(variables.get(name) ?? fallback, node.address);
+    mapLocalHosts(variables.get(name) ?? fallback, node.address);
   const clientUrls = urlSetting('ETCD_LISTEN_CLIENT_URLS', 'http://0.0.0.0:2379');
   // Disable discovery. A member would register its own address, which is not the one that its peers
   // must use.
@@ -60,7 +60,7 @@ export function peerUrlOf(node: NodePlan): string {
 
 function listenPeerUrls(node: NodePlan): string {
   const urls = storeSettings(node).variables.get('ETCD_LISTEN_PEER_URLS') ?? 'http://0.0.0.0:2380';
-  return mapUrls(urls, node.address);
+  return mapLocalHosts(urls, node.address);
 }
 
 /**
@@ -73,7 +73,7 @@ export function etcdCommand(
   nodes: readonly NodePlan[],
 ): readonly string[] {
   if (etcd === undefined) return [];
-  const program = etcdInside[runtime];
+  const program = etcdPathOnNode[runtime];
   if (node.role === 'central') return [program];
   const [url = ''] = nodeUrls(node).client;
   const members = nodes
@@ -92,17 +92,17 @@ export function etcdCommand(
   ];
 }
 
-export type Host = { readonly name: string; readonly address: string };
+export type HostsEntry = { readonly name: string; readonly address: string };
 
 /**
  * Returns the entries for the hosts file of `node`. Every node has two: its hostname, which reaches
  * all its ports directly, and its link name, which reaches its etcd and is subject to link faults.
  */
-export function hostsOf(
+export function listHostsEntries(
   { number }: Pick<ClusterPlan, 'number'>,
   node: string,
   nodes: readonly NodePlan[],
-): readonly Host[] {
+): readonly HostsEntry[] {
   const self = nodes.find(({ name }) => name === node);
   return nodes.flatMap((other) => [
     { name: other.hostname, address: other.address },

@@ -5,18 +5,18 @@ import type { Remedy } from '@corral/kit';
 import type { ClusterPlan, ClusterSpec, Failover, NodePlan } from '../plan/cluster-plan.js';
 import { storeVariables } from './store-settings.js';
 
-export const failovers: readonly Failover[] = ['etcd', 'quick'];
+export const failoverModes: readonly Failover[] = ['etcd', 'quick'];
 
 const variable = 'ETCD_FAILOVER';
 
 /** Returns the mode that was explicitly requested, or undefined if there is none. Added nodes get the same mode. */
-export function askedFailover({ nodes }: Pick<ClusterPlan, 'nodes'>): Failover | undefined {
+export function requestedFailover({ nodes }: Pick<ClusterPlan, 'nodes'>): Failover | undefined {
   const values = nodes.map(({ environment }) => environment[variable]);
-  return failovers.find((mode) => values.includes(mode));
+  return failoverModes.find((mode) => values.includes(mode));
 }
 
 /** Returns the mode in effect, including one that a cloud-config sets. */
-export function failoverOf({ etcd, nodes }: Pick<ClusterPlan, 'etcd' | 'nodes'>): Failover {
+export function effectiveFailover({ etcd, nodes }: Pick<ClusterPlan, 'etcd' | 'nodes'>): Failover {
   const isQuick = (node: NodePlan): boolean => storeVariables(node)?.get(variable) === 'quick';
   const isCorralEtcd = etcd === undefined;
   return isCorralEtcd && nodes.some((node) => node.role === 'central' && isQuick(node))
@@ -25,8 +25,8 @@ export function failoverOf({ etcd, nodes }: Pick<ClusterPlan, 'etcd' | 'nodes'>)
 }
 
 /** Whether switching to `quick` is an option. A real etcd does not have that mode. */
-export function couldBeQuicker(plan: Pick<ClusterPlan, 'etcd' | 'nodes'>): boolean {
-  return plan.etcd === undefined && failoverOf(plan) === 'etcd';
+export function canUseQuickFailover(plan: Pick<ClusterPlan, 'etcd' | 'nodes'>): boolean {
+  return plan.etcd === undefined && effectiveFailover(plan) === 'etcd';
 }
 
 /** Returns the command that changes the mode without losing data. */
@@ -42,8 +42,8 @@ export function withFailover(node: NodePlan, failover: Failover): NodePlan {
 /** Throws ClusterError E_CONFIG. */
 export function checkFailover({ failover, store }: ClusterSpec): void {
   if (failover === undefined) return;
-  if (!failovers.includes(failover)) {
-    const message = `--failover ${failover as string}: must be one of ${failovers.join(', ')}`;
+  if (!failoverModes.includes(failover)) {
+    const message = `--failover ${failover as string}: must be one of ${failoverModes.join(', ')}`;
     throw new ClusterError('E_CONFIG', message);
   }
   if (failover === 'quick' && store === 'etcd') {

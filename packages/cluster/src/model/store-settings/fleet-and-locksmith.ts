@@ -3,7 +3,7 @@
 import type { CloudConfig } from '@corral/cloudinit';
 import type { NodePlan } from '../plan/cluster-plan.js';
 import { nodeUrls } from './store-urls.js';
-import { userDataOf } from '../plan/cloud-config.js';
+import { getUserData } from '../plan/cloud-config.js';
 
 export const fleetSettingsPath = '/etc/fleet/fleet.conf';
 
@@ -19,12 +19,12 @@ export function fleetSettings(node: NodePlan): string {
 
 /** Returns the `locksmith` section of the node's cloud-config, as locksmithd variables. */
 export function locksmithSettings(node: NodePlan): CloudConfig['locksmith'] {
-  const data = userDataOf(node);
+  const data = getUserData(node);
   return data.kind === 'cloud-config' ? data.config.locksmith : [];
 }
 
 /** Returns locksmith's environment variables for the node. The options in locksmithd's own unit override them. */
-export function lockVariables(node: NodePlan): Readonly<Record<string, string>> {
+export function locksmithVariables(node: NodePlan): Readonly<Record<string, string>> {
   const [endpoint] = nodeUrls(node).client;
   // Share locksmithd's settings with locksmithctl, except for the password, which not every program
   // on the node should see.

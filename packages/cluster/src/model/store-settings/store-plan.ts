@@ -2,19 +2,19 @@
 // cloud-config. These fill gaps, and replace references to things that do not exist. The file is
 // never modified: the settings go into etcd's environment, and the user gets a warning each time.
 // Pure.
-import { placeOf } from '../plan/cloud-config.js';
-import { foreignService } from '../plan/discovery-url.js';
+import { locateSetting } from '../plan/cloud-config.js';
+import { findExternalHost } from '../plan/discovery-url.js';
 import { planEtcd } from './etcd-plan.js';
 import {
-  leadsTo,
-  membersOf,
-  resolved,
-  strangersIn,
+  pointsToNode,
+  parseInitialCluster,
+  resolveNodeNames,
+  findForeignHosts,
   withHost,
-  mapUrls,
+  mapLocalHosts,
   checkStoreUrls,
 } from './store-urls.js';
-import type { NodePlan, PlanWarning, Meeting } from '../plan/cluster-plan.js';
+import type { NodePlan, PlanWarning, Bootstrap } from '../plan/cluster-plan.js';
 import { storeSettings } from './store-settings.js';
 import type { StoreSettings, Variables } from './store-settings.js';
 
@@ -35,31 +35,31 @@ const urlVariables = [
  * Decides once, from the central nodes' cloud-configs, how the members find each other.
  * `localDiscoveryUrl` is a URL of the cluster's own discovery service.
  */
-export function planMeeting(
+export function planBootstrap(
   central: readonly NodePlan[],
   localDiscoveryUrl: string,
-): { readonly meeting: Meeting; readonly warnings: readonly PlanWarning[] } {
+): { readonly bootstrap: Bootstrap; readonly warnings: readonly PlanWarning[] } {
   const localDiscovery = { by: 'discovery', url: localDiscoveryUrl } as const;
   const [first] = central;
   const settings = first === undefined ? emptySettings : storeSettings(first);
   const { from, variables } = settings;
   // A central node without etcd, or in proxy mode, is rejected later, before the boot.
   if (first === undefined || from === undefined || isProxyMode(variables)) {
-    return { meeting: localDiscovery, warnings: [] };
+    return { bootstrap: localDiscovery, warnings: [] };
   }
-  if (isSet(variables, 'ETCD_DISCOVERY_SRV')) return { meeting: { by: 'file' }, warnings: [] };
+  if (isSet(variables, 'ETCD_DISCOVERY_SRV')) return { bootstrap: { by: 'file' }, warnings: [] };
   const url = variables.get(discoveryVariable) ?? '';
-  const list = resolved(variables.get(initialClusterVariable) ?? '', central);
+  const list = resolveNodeNames(variables.get(initialClusterVariable) ?? '', central);
   if (hasUsableDiscovery(settings)) {
-    return { meeting: { by: 'discovery', url }, warnings: warnOfExternalDiscovery(first, url) };
+    return { bootstrap: { by: 'discovery', url }, warnings: warnOfExternalDiscovery(first, url) };
   }
   if (url === '' && list !== '' && listsAllMembers(central)) {
-    return { meeting: { by: 'members', list }, warnings: [] };
+    return { bootstrap: { by: 'members', list }, warnings: [] };
   }
-  if (url === '' && namesItselfAlone(first)) return { meeting: { by: 'file' }, warnings: [] };
+  if (url === '' && listsOnlyItself(first)) return { bootstrap: { by: 'file' }, warnings: [] };
   const reason = explainUnusableBootstrap(first, { url, list, nodes: central });
   const fallbackText = "the nodes use this cluster's own discovery token instead";
-  return { meeting: localDiscovery, warnings: [{ text: `${reason}: ${fallbackText}` }] };
+  return { bootstrap: localDiscovery, warnings: [{ text: `${reason}: ${fallbackText}` }] };
 }
 
 const emptySettings: StoreSettings = { from: undefined, variables: new Map() };
@@ -67,7 +67,7 @@ const emptySettings: StoreSettings = { from: undefined, variables: new Map() };
 /** Returns the settings that a node's etcd needs, in addition to its cloud-config, to join the cluster. */
 export function planStore(
   node: NodePlan,
-  bootstrap: Meeting,
+  bootstrap: Bootstrap,
   central: readonly NodePlan[],
 ): {
   readonly store: Readonly<Record<string, string>>;
@@ -81,9 +81,9 @@ export function planStore(
   const settings = new Map(variables);
   for (const name of urlVariables) {
     const value = settings.get(name);
-    if (value !== undefined) settings.set(name, resolved(value, [...central, node]));
+    if (value !== undefined) settings.set(name, resolveNodeNames(value, [...central, node]));
   }
-  const context = { node, meeting: bootstrap, central, wanted: settings, warnings };
+  const context = { node, bootstrap, central, settings, warnings };
   if (node.role === 'worker') joinAsWorker(context);
   else joinAsMember(context);
   fillUrls(context);
@@ -98,20 +98,14 @@ export function planStore(
 
 type JoinContext = {
   readonly node: NodePlan;
-  readonly meeting: Exclude<Meeting, { by: 'names' }>;
+  readonly bootstrap: Exclude<Bootstrap, { by: 'names' }>;
   readonly central: readonly NodePlan[];
   /** The complete settings for the node's etcd. The join functions modify them in place. */
-  readonly wanted: Map<string, string>;
+  readonly settings: Map<string, string>;
   readonly warnings: PlanWarning[];
 };
 
-function joinAsMember({
-  node,
-  meeting: bootstrap,
-  central,
-  wanted: settings,
-  warnings,
-}: JoinContext): void {
+function joinAsMember({ node, bootstrap, central, settings, warnings }: JoinContext): void {
   if (bootstrap.by !== 'discovery') return;
   settings.delete(initialClusterVariable);
   settings.set(discoveryVariable, bootstrap.url);
@@ -119,23 +113,17 @@ function joinAsMember({
   if (!central.some((member) => member.name !== node.name && memberNameOf(member) === name)) return;
   settings.set('ETCD_NAME', node.name);
   const text = `every member would be named ${name}: each uses the name of its node instead`;
-  warnings.push({ text: `${placeOf(node, 'ETCD_NAME')} ${text}` });
+  warnings.push({ text: `${locateSetting(node, 'ETCD_NAME')} ${text}` });
 }
 
 /** A worker always connects to the central nodes, even if its own file refers to another cluster. */
-function joinAsWorker({
-  node,
-  meeting: bootstrap,
-  central,
-  wanted: settings,
-  warnings,
-}: JoinContext): void {
+function joinAsWorker({ node, bootstrap, central, settings, warnings }: JoinContext): void {
   if (bootstrap.by === 'file') return;
   const list = settings.get(initialClusterVariable) ?? '';
   const url = settings.get(discoveryVariable) ?? '';
-  const urls = membersOf(list).map((member) => member.url);
+  const urls = parseInitialCluster(list).map((member) => member.url);
   const proxiesCentralNodes =
-    isProxyMode(settings) && list !== '' && strangersIn(urls, central, node).length === 0;
+    isProxyMode(settings) && list !== '' && findForeignHosts(urls, central, node).length === 0;
   if (
     url === ''
       ? proxiesCentralNodes
@@ -147,7 +135,7 @@ function joinAsWorker({
   settings.delete(discoveryVariable);
   if (bootstrap.by === 'discovery') settings.set(discoveryVariable, bootstrap.url);
   else {
-    settings.set(initialClusterVariable, mapUrls(bootstrap.list, central[0]?.address ?? ''));
+    settings.set(initialClusterVariable, mapLocalHosts(bootstrap.list, central[0]?.address ?? ''));
     if (!isProxyMode(settings)) settings.set('ETCD_PROXY', 'on');
   }
   // Do not warn about the built-in file. Its token may simply have been replaced by the central
@@ -157,7 +145,7 @@ function joinAsWorker({
   // Do not warn either if the central nodes use a generated token, which the user could not have known.
   if (hasValidToken && central.every(isBuiltIn)) return;
   const reason = hasValidToken
-    ? `${placeOf(node, discoveryVariable)} has a different discovery token than the central nodes`
+    ? `${locateSetting(node, discoveryVariable)} has a different discovery token than the central nodes`
     : explainUnusableBootstrap(node, { url, list, nodes: central });
   warnings.push({ text: `${reason}: the node connects to this cluster's central nodes instead` });
 }
@@ -168,16 +156,19 @@ function isBuiltIn({ environment }: NodePlan): boolean {
 }
 
 /** Fills in missing URLs, because etcd's defaults are the loopback address of whichever machine it runs on. */
-function fillUrls({ node, meeting: bootstrap, wanted: settings }: JoinContext): void {
+function fillUrls({ node, bootstrap, settings }: JoinContext): void {
   const fill = (name: string, value: string): void => {
     if (!isSet(settings, name)) settings.set(name, value);
   };
-  const mappedUrls = (name: string): string => mapUrls(settings.get(name) ?? '', node.address);
+  const mappedUrls = (name: string): string =>
+    mapLocalHosts(settings.get(name) ?? '', node.address);
   fill('ETCD_LISTEN_CLIENT_URLS', 'http://0.0.0.0:2379,http://0.0.0.0:4001');
   if (isProxyMode(settings)) return;
   fill('ETCD_LISTEN_PEER_URLS', 'http://0.0.0.0:2380,http://0.0.0.0:7001');
-  const listedUrls = membersOf(settings.get(initialClusterVariable) ?? '').map(({ url }) => url);
-  const ownUrls = listedUrls.filter((url) => leadsTo(node, url, node)).join(',');
+  const listedUrls = parseInitialCluster(settings.get(initialClusterVariable) ?? '').map(
+    ({ url }) => url,
+  );
+  const ownUrls = listedUrls.filter((url) => pointsToNode(node, url, node)).join(',');
   fill(
     'ETCD_INITIAL_ADVERTISE_PEER_URLS',
     ownUrls === '' ? mappedUrls('ETCD_LISTEN_PEER_URLS') : ownUrls,
@@ -188,17 +179,17 @@ function fillUrls({ node, meeting: bootstrap, wanted: settings }: JoinContext): 
 }
 
 /** Replaces advertised addresses that do not lead to the member itself. */
-function fixAdvertisedUrls({ node, wanted: settings, warnings }: JoinContext): void {
+function fixAdvertisedUrls({ node, settings, warnings }: JoinContext): void {
   for (const name of advertiseVariables) {
     const urls = (settings.get(name) ?? '').split(',').filter((url) => url.trim() !== '');
-    const foreignHosts = strangersIn(urls, [node], node);
+    const foreignHosts = findForeignHosts(urls, [node], node);
     if (foreignHosts.length === 0) continue;
     const fixedUrls = urls.map((url) =>
-      leadsTo(node, url, node) ? url : withHost(url, node.address),
+      pointsToNode(node, url, node) ? url : withHost(url, node.address),
     );
     settings.set(name, [...new Set(fixedUrls)].join(','));
     const text = `${foreignHosts.join(', ')} is not the node's address: the node advertises its own address instead`;
-    warnings.push({ text: `${placeOf(node, name)} ${text}` });
+    warnings.push({ text: `${locateSetting(node, name)} ${text}` });
   }
 }
 
@@ -211,11 +202,12 @@ function explainUnusableBootstrap(
   config: { readonly url: string; readonly list: string; readonly nodes: readonly NodePlan[] },
 ): string {
   const { url, list, nodes } = config;
-  if (url !== '') return `${placeOf(node, discoveryVariable)} ${storeSettings(node).flaw ?? url}`;
-  const location = placeOf(node, list === '' ? discoveryVariable : initialClusterVariable);
+  if (url !== '')
+    return `${locateSetting(node, discoveryVariable)} ${storeSettings(node).discoveryProblem ?? url}`;
+  const location = locateSetting(node, list === '' ? discoveryVariable : initialClusterVariable);
   if (list === '') return `${location} neither discovery nor initial-cluster is set for etcd2`;
-  const foreignHosts = strangersIn(
-    membersOf(list).map((member) => member.url),
+  const foreignHosts = findForeignHosts(
+    parseInitialCluster(list).map((member) => member.url),
     nodes,
     node,
   );
@@ -225,12 +217,12 @@ function explainUnusableBootstrap(
 }
 
 function warnOfExternalDiscovery(node: NodePlan, url: string): readonly PlanWarning[] {
-  const host = foreignService(url);
+  const host = findExternalHost(url);
   if (host === undefined) return [];
   const text = `uses the external discovery service ${host}; remove the line`;
   return [
     {
-      text: `${placeOf(node, discoveryVariable)} ${text} to use the cluster's own discovery service`,
+      text: `${locateSetting(node, discoveryVariable)} ${text} to use the cluster's own discovery service`,
     },
   ];
 }
@@ -239,21 +231,23 @@ function warnOfExternalDiscovery(node: NodePlan, url: string): readonly PlanWarn
 function listsAllMembers(central: readonly NodePlan[]): boolean {
   return central.every((reader) => {
     const list = storeSettings(reader).variables.get(initialClusterVariable) ?? '';
-    const listedMembers = membersOf(resolved(list, central));
+    const listedMembers = parseInitialCluster(resolveNodeNames(list, central));
     const isListed = (member: NodePlan): boolean =>
       listedMembers.some(
-        ({ name, url }) => name === memberNameOf(member) && leadsTo(member, url, reader),
+        ({ name, url }) => name === memberNameOf(member) && pointsToNode(member, url, reader),
       );
     const urls = listedMembers.map(({ url }) => url);
-    return central.every(isListed) && strangersIn(urls, central, reader).length === 0;
+    return central.every(isListed) && findForeignHosts(urls, central, reader).length === 0;
   });
 }
 
 /** Whether the node's `initial-cluster` makes it a single-member cluster. */
-export function namesItselfAlone(node: NodePlan): boolean {
+export function listsOnlyItself(node: NodePlan): boolean {
   const { variables } = storeSettings(node);
-  const listedMembers = membersOf(resolved(variables.get(initialClusterVariable) ?? '', [node]));
-  const isAlone = listedMembers.every(({ url }) => leadsTo(node, url, node));
+  const listedMembers = parseInitialCluster(
+    resolveNodeNames(variables.get(initialClusterVariable) ?? '', [node]),
+  );
+  const isAlone = listedMembers.every(({ url }) => pointsToNode(node, url, node));
   return (variables.get(discoveryVariable) ?? '') === '' && listedMembers.length > 0 && isAlone;
 }
 
@@ -262,8 +256,8 @@ function memberNameOf(node: NodePlan): string {
 }
 
 /** Whether a discovery URL is set, and is not an unfilled placeholder. */
-function hasUsableDiscovery({ variables, flaw }: StoreSettings): boolean {
-  return isSet(variables, discoveryVariable) && flaw === undefined;
+function hasUsableDiscovery({ variables, discoveryProblem }: StoreSettings): boolean {
+  return isSet(variables, discoveryVariable) && discoveryProblem === undefined;
 }
 
 function isProxyMode(variables: Variables): boolean {

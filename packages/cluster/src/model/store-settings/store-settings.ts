@@ -10,7 +10,7 @@ import {
   parseEnvironmentFile,
   parseUnitFile,
 } from '@corral/units';
-import { userDataOf } from '../plan/cloud-config.js';
+import { getUserData } from '../plan/cloud-config.js';
 import type { NodePlan } from '../plan/cluster-plan.js';
 import { storeUnit } from './store-unit.js';
 
@@ -21,14 +21,14 @@ export type StoreSettings = {
   readonly from: 'etcd2' | 'unit' | undefined;
   readonly variables: Variables;
   /** Why the discovery URL is invalid, such as `<token> was never filled in`. */
-  readonly flaw?: string;
+  readonly discoveryProblem?: string;
 };
 
 const storeUnits = [storeUnit, 'etcd.service'];
 
 /** Returns the settings from the cloud-config alone, without those that the cluster adds. */
 export function storeSettings(node: NodePlan): StoreSettings {
-  const data = userDataOf(node);
+  const data = getUserData(node);
   if (data.kind !== 'cloud-config') return { from: undefined, variables: new Map() };
   const { config } = data;
   const variables = readUnitEnvironment(storeUnit, config, node);
@@ -45,10 +45,10 @@ export function storeSettings(node: NodePlan): StoreSettings {
 function findDiscoveryProblem(
   { discovery }: CloudConfig,
   variables: Variables,
-): { readonly flaw?: string } {
+): { readonly discoveryProblem?: string } {
   const isInEffect =
     discovery.kind === 'unfilled' && discovery.value === variables.get('ETCD_DISCOVERY');
-  return isInEffect ? { flaw: discovery.problem } : {};
+  return isInEffect ? { discoveryProblem: discovery.problem } : {};
 }
 
 /**
@@ -82,7 +82,7 @@ function readUnitEnvironment(name: string, config: CloudConfig, node: NodePlan):
  * writes. They override all other settings.
  */
 export function storeFileVariables(node: NodePlan): Variables {
-  const data = userDataOf(node);
+  const data = getUserData(node);
   if (data.kind !== 'cloud-config') return new Map();
   const { config } = data;
   const lines = loadUnit(storeUnit, config).list('Service', 'EnvironmentFile');

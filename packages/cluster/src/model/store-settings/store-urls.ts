@@ -2,7 +2,7 @@
 // whether they are valid. Pure.
 import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import { placeOf } from '../plan/cloud-config.js';
+import { locateSetting } from '../plan/cloud-config.js';
 import type { NodePlan } from '../plan/cluster-plan.js';
 import { storeVariables } from './store-settings.js';
 import type { Variables } from './store-settings.js';
@@ -30,36 +30,39 @@ export function checkStoreUrls(node: NodePlan, settings: Variables): void {
       const problem = url === '' ? undefined : findUrlProblem(url, isListenUrl);
       if (problem === undefined) continue;
       const option = variable.replace('ETCD_', '').toLowerCase().replaceAll('_', '-');
-      const message = `${placeOf(node, variable)}  ${option}: ${url} ${problem.why}`;
-      throw new ClusterError('E_CLOUD_CONFIG', message, { remedies: [problem.cure] });
+      const message = `${locateSetting(node, variable)}  ${option}: ${url} ${problem.reason}`;
+      throw new ClusterError('E_CLOUD_CONFIG', message, { remedies: [problem.remedy] });
     }
   }
 }
 
-type UrlProblem = { readonly why: string; readonly cure: Remedy };
+type UrlProblem = { readonly reason: string; readonly remedy: Remedy };
 
 function findUrlProblem(url: string, isListenUrl: boolean): UrlProblem | undefined {
   const [, scheme, address = url, path = ''] = /^(\w+):\/\/([^/]*)(.*)$/s.exec(url) ?? [];
-  if (scheme === undefined) return { why: 'has no scheme', cure: `use http://${url}` };
+  if (scheme === undefined) return { reason: 'has no scheme', remedy: `use http://${url}` };
   if (scheme !== 'http' && scheme !== 'https') {
-    return { why: `begins with ${scheme}://`, cure: 'etcd2 supports only http:// and https://' };
+    return {
+      reason: `begins with ${scheme}://`,
+      remedy: 'etcd2 supports only http:// and https://',
+    };
   }
-  if (path !== '') return { why: 'has a path', cure: `use ${scheme}://${address}` };
+  if (path !== '') return { reason: 'has a path', remedy: `use ${scheme}://${address}` };
   if (!isListenUrl) return undefined;
   const variable = /\$\w+/.exec(address)?.[0];
   if (variable !== undefined)
-    return { why: `contains the unknown variable ${variable}`, cure: addressVariablesHint };
+    return { reason: `contains the unknown variable ${variable}`, remedy: addressVariablesHint };
   if (!/:\d+$/.test(address))
-    return { why: 'has no port', cure: `use ${url}:2379, or :2380 for peers` };
+    return { reason: 'has no port', remedy: `use ${url}:2379, or :2380 for peers` };
   return URL.canParse(url)
     ? undefined
-    : { why: 'is not a valid URL', cure: `use ${scheme}://HOST:PORT` };
+    : { reason: 'is not a valid URL', remedy: `use ${scheme}://HOST:PORT` };
 }
 
 type NodeUrls = { readonly client: readonly string[]; readonly peer: readonly string[] };
 
 /** Replaces wildcard and loopback hosts with the node's own address. */
-export function mapUrls(value: string, address: string): string {
+export function mapLocalHosts(value: string, address: string): string {
   return value.replace(
     /(\/\/)(0\.0\.0\.0|127\.0\.0\.1|localhost|\[::\])(?=[:/,]|$)/g,
     `$1${address}`,
@@ -75,7 +78,7 @@ export function nodeUrls(node: NodePlan): NodeUrls {
   if (settings === undefined) return { client: [], peer: [] };
   const readUrls = (name: string, fallback: readonly string[]): readonly string[] => {
     const urls = settings.get(name)?.split(',') ?? fallback;
-    return [...new Set(urls.map((url) => mapUrls(url.trim(), node.address)))];
+    return [...new Set(urls.map((url) => mapLocalHosts(url.trim(), node.address)))];
   };
   const baseUrl = `http://${node.address}`;
   const client = readUrls('ETCD_LISTEN_CLIENT_URLS', [`${baseUrl}:2379`, `${baseUrl}:4001`]);
@@ -100,7 +103,7 @@ export function portsOf(urls: NodeUrls): readonly number[] {
 const hostPattern = /\/\/(\[[^\]]*\]|[^:/,\s]*)/;
 
 /** Parses the `name=url` pairs of an `initial-cluster` value. */
-export function membersOf(
+export function parseInitialCluster(
   list: string,
 ): readonly { readonly name: string; readonly url: string }[] {
   return list.split(',').flatMap((part) => {
@@ -111,7 +114,7 @@ export function membersOf(
 }
 
 /** Replaces the nodes' names and hostnames in URLs with their addresses. */
-export function resolved(text: string, nodes: readonly NodePlan[]): string {
+export function resolveNodeNames(text: string, nodes: readonly NodePlan[]): string {
   return text.replace(/\/\/([\w.-]+)/g, (match, name: string) => {
     const node = nodes.find((candidate) => candidate.name === name || candidate.hostname === name);
     return node === undefined ? match : `//${node.address}`;
@@ -122,17 +125,17 @@ export function resolved(text: string, nodes: readonly NodePlan[]): string {
  * Whether the URL refers to `node`. A loopback host refers to `reader`, the node whose settings
  * contain the URL.
  */
-export function leadsTo(node: NodePlan, url: string, reader: NodePlan): boolean {
-  return hostOf(mapUrls(url, reader.address)) === node.address;
+export function pointsToNode(node: NodePlan, url: string, reader: NodePlan): boolean {
+  return hostOf(mapLocalHosts(url, reader.address)) === node.address;
 }
 
 /** Returns the hosts in `urls` that belong to none of `nodes`, from the point of view of `reader`. */
-export function strangersIn(
+export function findForeignHosts(
   urls: readonly string[],
   nodes: readonly NodePlan[],
   reader: NodePlan,
 ): readonly string[] {
-  const foreignUrls = urls.filter((url) => !nodes.some((node) => leadsTo(node, url, reader)));
+  const foreignUrls = urls.filter((url) => !nodes.some((node) => pointsToNode(node, url, reader)));
   return [...new Set(foreignUrls.map(hostOf))];
 }
 

@@ -9,7 +9,7 @@ const variable = 'ETCD_ENABLE_V3';
 const v3Environment = { [variable]: 'true' } as const;
 
 /** Whether Corral enabled the v3 API through the nodes' environment. Added nodes then get it too. */
-export function enablesV3({ nodes }: Pick<ClusterPlan, 'nodes'>): boolean {
+export function isV3Requested({ nodes }: Pick<ClusterPlan, 'nodes'>): boolean {
   return nodes.some(({ environment }) => environment[variable] === v3Environment[variable]);
 }
 
@@ -30,6 +30,6 @@ export function withV3(node: NodePlan): NodePlan {
 }
 
 /** A new node gets the v3 API by default, unless its cloud-config sets the variable itself. */
-export function wantsV3(node: NodePlan): boolean {
+export function getsV3ByDefault(node: NodePlan): boolean {
   return !storeSettings(node).variables.has(variable);
 }

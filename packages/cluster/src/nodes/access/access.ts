@@ -11,7 +11,7 @@ import type { LogLine } from './log-lines.js';
  * The standard streams that a caller gives to a program on a node. If they are all one terminal,
  * the program runs in a terminal.
  */
-export type Ends = {
+export type Stdio = {
   /** Undefined means no input, as with `</dev/null`. */
   readonly stdin: Readable | undefined;
   readonly stdout: Writable;
@@ -23,7 +23,7 @@ export type Ends = {
   readonly onSignal?: ((listener: (signal: NodeJS.Signals) => void) => () => void) | undefined;
 };
 
-export type LastLines = {
+export type TailOptions = {
   readonly count: number;
   /** If set, only the lines that match this filter count toward `count`. */
   readonly fits?: ((line: Pick<LogLine, 'text' | 'time'>) => boolean) | undefined;
@@ -35,7 +35,7 @@ export type LogQuery = {
   /** An ISO 8601 time. The source may omit older lines. */
   readonly since?: string | undefined;
   /** Of the lines that exist at the first read, the source may omit all but these last ones. */
-  readonly last?: LastLines | undefined;
+  readonly last?: TailOptions | undefined;
   /** Whether the caller will keep calling `more` to receive new lines. */
   readonly follow: boolean;
 };
@@ -63,7 +63,7 @@ export interface LogSource {
 export type FileKind = 'file' | 'folder' | 'link' | 'other';
 
 /** Access to the files of a node or of the host. Paths are absolute, and are interpreted as by cp(1). */
-export interface FileSide {
+export interface FileAccess {
   /** The prefix of paths in messages: "n1:" for a node, or empty for the host. */
   readonly prefix: string;
   /**
@@ -103,7 +103,7 @@ export type AccessOptions = {
 
 export interface NodeAccess {
   readonly node: string;
-  readonly files: FileSide;
+  readonly files: FileAccess;
   /** Tells the user where to find the node's logs. It is a path or a command. */
   readonly logPlace: string;
   /**
@@ -111,9 +111,9 @@ export interface NodeAccess {
    * the signal number if it was killed, as shells do. Throws ClusterError E_FAILED if the node is
    * down, and E_PROGRAM_MISSING or E_PROGRAM_UNFIT if the program cannot be run.
    */
-  run(args: readonly string[], stdio: Ends): Promise<number>;
+  run(args: readonly string[], stdio: Stdio): Promise<number>;
   /** Runs a login shell and returns its exit code. */
-  shell(stdio: Ends): Promise<number>;
+  shell(stdio: Stdio): Promise<number>;
   /** Lists the units that have a log. */
   loggedUnits(): Promise<readonly string[]>;
   log(query: LogQuery): LogSource;

@@ -2,11 +2,11 @@
 import { posix } from 'node:path';
 import type { Readable } from 'node:stream';
 import { ClusterError } from '@corral/kit';
-import type { FileSide } from './access.js';
+import type { FileAccess } from './access.js';
 import { mapArchive } from './tar-entries.js';
 
 export type FileLocation = {
-  readonly side: FileSide;
+  readonly side: FileAccess;
   /** An absolute path. A trailing `/.` means the contents of the directory. */
   readonly path: string;
 };
@@ -26,7 +26,7 @@ export async function copyFiles(from: FileLocation, to: FileLocation): Promise<v
  * Throws ClusterError.
  */
 export async function packFiles(from: FileLocation): Promise<Readable> {
-  const { folder: dir, name } = await resolveSource(from);
+  const { dir, name } = await resolveSource(from);
   return from.side.pack(dir, name);
 }
 
@@ -44,7 +44,7 @@ async function prepareCopy(
   from: FileLocation,
   to: FileLocation,
 ): Promise<{ readonly target: FileLocation; readonly stream: Readable }> {
-  const { folder: dir, name: sourceName, isFolder: isDirectory } = await resolveSource(from);
+  const { dir, name: sourceName, isDirectory } = await resolveSource(from);
   const targetKind = await to.side.kindOf(to.path, { follow: true });
   if (targetKind === 'folder') return { target: to, stream: await from.side.pack(dir, sourceName) };
   if (targetKind !== undefined && isDirectory) {
@@ -68,7 +68,7 @@ async function prepareCopy(
 /** Returns the directory to run tar in, and the name to archive there. */
 async function resolveSource(
   from: FileLocation,
-): Promise<{ readonly folder: string; readonly name: string; readonly isFolder: boolean }> {
+): Promise<{ readonly dir: string; readonly name: string; readonly isDirectory: boolean }> {
   const path = trimDirectorySuffix(from.path);
   // A trailing slash requires a directory, and follows a symlink to one.
   const follow = /\/\.?$/.test(from.path);
@@ -78,8 +78,8 @@ async function resolveSource(
     throw copyError(`${formatLocation({ ...from, path })} is not a directory`);
   const copiesContents = path === '/' || from.path.endsWith('/.');
   return copiesContents
-    ? { folder: path, name: '.', isFolder: true }
-    : { folder: posix.dirname(path), name: posix.basename(path), isFolder: kind === 'folder' };
+    ? { dir: path, name: '.', isDirectory: true }
+    : { dir: posix.dirname(path), name: posix.basename(path), isDirectory: kind === 'folder' };
 }
 
 /** Normalizes a path and removes a trailing `/` or `/.`. */

@@ -11,7 +11,7 @@ export type LogLine = {
  * Parses the timestamp that Corral's programs and etcd write at the start of a line. Returns
  * undefined for other lines.
  */
-export function timeOf(text: string): string | undefined {
+export function parseLogTime(text: string): string | undefined {
   // Other programs may write timestamps too, but only the time zone of these formats is known.
   const corralTime = /^\{"time":"([^"]+)"/.exec(text)?.[1];
   if (corralTime !== undefined) return corralTime;
@@ -24,7 +24,7 @@ export function timeOf(text: string): string | undefined {
 }
 
 /** Reads all the lines that are currently in a log. */
-export async function allOf(log: {
+export async function readAllLines(log: {
   next(): Promise<readonly LogLine[]>;
 }): Promise<readonly LogLine[]> {
   const batches: (readonly LogLine[])[] = [];
@@ -50,13 +50,13 @@ export function mergeByTime<Line extends LogLine>(
  * log may hold older lines than the rest of the others. `consumed` is the number of lines merged
  * from each batch.
  */
-export function mergeToFirstEnd<Line extends LogLine>(
+export function mergeUntilBatchEnds<Line extends LogLine>(
   batches: readonly (readonly Line[])[],
 ): MergeResult<Line> {
   return mergeBatches(batches, (batch, consumed) => consumed === batch.length);
 }
 
-type MergeResult<Line> = { readonly merged: readonly Line[]; readonly taken: readonly number[] };
+type MergeResult<Line> = { readonly merged: readonly Line[]; readonly consumed: readonly number[] };
 
 function mergeBatches<Line extends LogLine>(
   batches: readonly (readonly Line[])[],
@@ -71,10 +71,10 @@ function mergeBatches<Line extends LogLine>(
       if (line === undefined) continue;
       if (oldest === undefined || line.time < oldest.line.time) oldest = { line, index };
     }
-    if (oldest === undefined) return { merged, taken: consumed };
+    if (oldest === undefined) return { merged, consumed };
     merged.push(oldest.line);
     const count = (consumed[oldest.index] ?? 0) + 1;
     consumed[oldest.index] = count;
-    if (shouldStop(batches[oldest.index] ?? [], count)) return { merged, taken: consumed };
+    if (shouldStop(batches[oldest.index] ?? [], count)) return { merged, consumed };
   }
 }

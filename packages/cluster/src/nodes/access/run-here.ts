@@ -6,8 +6,8 @@ import { constants } from 'node:os';
 import { PassThrough, pipeline } from 'node:stream';
 import type { Readable, Writable } from 'node:stream';
 import { ClusterError, toSpawnableArgs, systemClock, systemErrorCode } from '@corral/kit';
-import type { Ends } from './access.js';
-import { machineEnvironment } from '../../model/programs/installation.js';
+import type { Stdio } from './access.js';
+import { hostEnvironment } from '../../model/programs/installation.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import { nameFlag } from '../../model/status/missing.js';
 import type { NodeStatus } from '../../model/status/status.js';
@@ -19,9 +19,9 @@ const drainCheckMs = 200;
  * shells do. Throws ClusterError E_PROGRAM_MISSING or E_PROGRAM_UNFIT, whose message includes
  * `options.where` (such as "on n1").
  */
-export function runHere(
+export function runWithStdio(
   args: readonly string[],
-  stdio: Ends,
+  stdio: Stdio,
   options: {
     readonly cwd: string;
     readonly env: Environment;
@@ -53,10 +53,10 @@ export function runHere(
     if (stdin !== undefined && child.stdin !== null) pipeline(stdin, child.stdin, () => undefined);
     child.stdout?.pipe(stdout, { end: false });
     child.stderr?.pipe(stderr, { end: false });
-    if (options.isAlone === true) child.once('exit', () => letGo(child));
+    if (options.isAlone === true) child.once('exit', () => closeOutputsWhenDrained(child));
     child.once('error', (error) => {
       unsubscribe?.();
-      reject(programError(file, options.where, error));
+      reject(toSpawnError(file, options.where, error));
     });
     child.once('close', (code, signal) => {
       unsubscribe?.();
@@ -66,13 +66,13 @@ export function runHere(
 }
 
 /** Runs a program on the host. Corral's programs come first in the PATH. */
-export function runOnMachine(
+export function runOnHost(
   args: readonly string[],
-  stdio: Ends,
+  stdio: Stdio,
   environment: Environment,
 ): Promise<number> {
-  const env = machineEnvironment(environment);
-  return runHere(args, stdio, { cwd: '.', env, where: 'on this machine' });
+  const env = hostEnvironment(environment);
+  return runWithStdio(args, stdio, { cwd: '.', env, where: 'on this machine' });
 }
 
 /**
@@ -80,7 +80,7 @@ export function runOnMachine(
  * processes could otherwise keep the pipes open forever. Keeps waiting while a slow reader still
  * has unread output.
  */
-export function letGo(child: ChildProcess): void {
+export function closeOutputsWhenDrained(child: ChildProcess): void {
   const outputs = [child.stdout, child.stderr].filter((output) => output !== null);
   const closeIfDrained = (): void => {
     if (outputs.some((output) => output.isPaused() || output.readableLength > 0)) scheduleCheck();
@@ -96,19 +96,19 @@ export function letGo(child: ChildProcess): void {
 }
 
 /** Converts a spawn error to a ClusterError. `location` is "on n1" or "on this machine". */
-export function programError(file: string, location: string, error: Error): ClusterError {
+export function toSpawnError(file: string, location: string, error: Error): ClusterError {
   const code = systemErrorCode(error);
   return code === 'ENOENT'
-    ? missingProgram(file, location, error)
-    : unfitProgram(file, location, code ?? error.message, error);
+    ? programMissingError(file, location, error)
+    : programNotRunnableError(file, location, code ?? error.message, error);
 }
 
-export function missingProgram(file: string, location: string, cause?: Error): ClusterError {
+export function programMissingError(file: string, location: string, cause?: Error): ClusterError {
   const message = `command ${file} not found ${location}`;
   return new ClusterError('E_PROGRAM_MISSING', message, { cause });
 }
 
-export function unfitProgram(
+export function programNotRunnableError(
   file: string,
   location: string,
   reason: string,
@@ -120,7 +120,7 @@ export function unfitProgram(
 }
 
 /** The error for running a command on a node that is down or paused. */
-export function notRunning({ name, state }: NodeStatus, cluster: string): ClusterError {
+export function notRunningError({ name, state }: NodeStatus, cluster: string): ClusterError {
   const startCommand = `corral node start ${name}${nameFlag(cluster)}` as const;
   return new ClusterError('E_FAILED', `${name} is ${state}: cannot run commands on it`, {
     remedies: state === 'stopped' ? [startCommand, `corral start ${cluster}`] : [startCommand],
@@ -128,10 +128,10 @@ export function notRunning({ name, state }: NodeStatus, cluster: string): Cluste
 }
 
 /** Returns streams that collect a program's stdout and stderr in one string. Meant for short output. */
-export function keptOutput(): { readonly ends: Ends; readonly text: () => string } {
+export function captureOutput(): { readonly stdio: Stdio; readonly text: () => string } {
   let output = '';
   const sink = new PassThrough().on('data', (data: Buffer) => (output += data.toString()));
-  return { ends: { stdin: undefined, stdout: sink, stderr: sink }, text: () => output.trim() };
+  return { stdio: { stdin: undefined, stdout: sink, stderr: sink }, text: () => output.trim() };
 }
 
 /**

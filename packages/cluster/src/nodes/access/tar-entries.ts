@@ -34,7 +34,7 @@ export function mapArchive(archive: Readable, change: (header: Header) => Header
  * `onHeader` is called with each header before the consumer receives it. If it throws, the stream
  * fails at that point.
  */
-export function watchArchive(archive: Readable, onHeader: (header: Header) => void): Readable {
+export function inspectArchive(archive: Readable, onHeader: (header: Header) => void): Readable {
   return Readable.from(streamInspected(archive, onHeader), { objectMode: false });
 }
 

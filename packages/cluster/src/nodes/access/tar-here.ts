@@ -8,10 +8,10 @@ import { dirname, join, relative } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { ClusterError } from '@corral/kit';
 import { resolveInRoot } from '@corral/units';
-import type { FileKind, FileSide } from './access.js';
-import { leadsOut } from '../process/environment/node-paths.js';
-import { programError } from './run-here.js';
-import { watchArchive } from './tar-entries.js';
+import type { FileKind, FileAccess } from './access.js';
+import { escapesRoot } from '../process/environment/node-paths.js';
+import { toSpawnError } from './run-here.js';
+import { inspectArchive } from './tar-entries.js';
 
 /**
  * tar's exit code if a file changed while it was being read. The archive is still complete.
@@ -23,7 +23,7 @@ const fileChangedExitCode = 1;
  * Returns access to the files under `root`. Symlinks are resolved as they would be on the node, so
  * no path escapes `root`.
  */
-export function filesBelow(root: string, prefix: string): FileSide {
+export function createFileAccess(root: string, prefix: string): FileAccess {
   const resolvePath = (path: string, followLast: boolean): string =>
     resolveInRoot(root, path, { followLast });
   return {
@@ -42,7 +42,7 @@ export function filesBelow(root: string, prefix: string): FileSide {
 }
 
 /** The GNU tar command that writes an archive to stdout. */
-export const packWords = (dir: string, name: string): readonly string[] => [
+export const tarPackCommand = (dir: string, name: string): readonly string[] => [
   'tar',
   '-C',
   dir,
@@ -52,7 +52,7 @@ export const packWords = (dir: string, name: string): readonly string[] => [
   name,
 ];
 /** The GNU tar command that extracts an archive from stdin. It preserves the metadata of existing directories. */
-export const unpackWords = (dir: string): readonly string[] => [
+export const tarUnpackCommand = (dir: string): readonly string[] => [
   'tar',
   '-C',
   dir,
@@ -63,7 +63,7 @@ export const unpackWords = (dir: string): readonly string[] => [
 ];
 
 /** Converts tar's exit code and stderr to an error. Returns undefined if tar succeeded. */
-export function tarFailure(
+export function toTarError(
   exitCode: number,
   stderr: string,
   displayPath: string,
@@ -87,14 +87,14 @@ function readFileKind(path: string): FileKind | undefined {
 
 function runTarPack(dir: string, name: string, displayPath: string): Readable {
   const out = new PassThrough();
-  const [file = '', ...args] = packWords(dir, name);
+  const [file = '', ...args] = tarPackCommand(dir, name);
   const child = spawn(file, args, { stdio: ['ignore', 'pipe', 'pipe'] });
   let stderr = '';
   child.stderr.on('data', (data: Buffer) => (stderr += data.toString()));
   child.stdout.pipe(out, { end: false });
-  child.once('error', (error) => out.destroy(programError('tar', 'on this machine', error)));
+  child.once('error', (error) => out.destroy(toSpawnError('tar', 'on this machine', error)));
   child.once('close', (code) => {
-    const tarError = tarFailure(code ?? 128, stderr, displayPath, 'pack');
+    const tarError = toTarError(code ?? 128, stderr, displayPath, 'pack');
     if (tarError === undefined) out.end();
     else out.destroy(tarError);
   });
@@ -117,11 +117,11 @@ function rejectEscapingEntries(
   const replacedLinks: string[] = [];
   const isLink = (path: string): boolean =>
     lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true;
-  return watchArchive(archive, (header) => {
+  return inspectArchive(archive, (header) => {
     const path = join(dir, header.name, '.');
     if (replacedLinks.some((replacedLink) => path.startsWith(`${replacedLink}/`))) return;
     for (let parent = dirname(path); parent.length > dir.length; parent = dirname(parent)) {
-      if (!isLink(parent) || !leadsOut(root, parent)) continue;
+      if (!isLink(parent) || !escapesRoot(root, parent)) continue;
       const link = `${prefix}/${relative(root, parent)}`;
       const message = `cannot write ${prefix}/${relative(root, path)}: ${link} is a symlink that points outside the node`;
       throw new ClusterError('E_FAILED', message);
@@ -131,12 +131,12 @@ function rejectEscapingEntries(
 }
 
 async function runTarUnpack(dir: string, archive: Readable, displayPath: string): Promise<void> {
-  const [file = '', ...args] = unpackWords(dir);
+  const [file = '', ...args] = tarUnpackCommand(dir);
   const child = spawn(file, args, { stdio: ['pipe', 'ignore', 'pipe'] });
   let stderr = '';
   child.stderr.on('data', (data: Buffer) => (stderr += data.toString()));
   const exited = new Promise<number>((resolve, reject) => {
-    child.once('error', (error) => reject(programError('tar', 'on this machine', error)));
+    child.once('error', (error) => reject(toSpawnError('tar', 'on this machine', error)));
     child.once('close', (code) => resolve(code ?? 128));
   });
   const inputSent = pipeline(archive, child.stdin).then(
@@ -147,6 +147,6 @@ async function runTarUnpack(dir: string, archive: Readable, displayPath: string)
   // Prefer the error of a failed input archive. If the write failed because tar closed its stdin
   // early, tar's own message is more useful.
   if (inputError instanceof ClusterError) throw inputError;
-  const tarError = tarFailure(exitCode, stderr, displayPath, 'unpack');
+  const tarError = toTarError(exitCode, stderr, displayPath, 'unpack');
   if (tarError !== undefined) throw tarError;
 }

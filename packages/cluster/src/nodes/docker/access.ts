@@ -3,13 +3,13 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterError, toSpawnableArgs } from '@corral/kit';
-import { connectEngine, engineMessage } from '@corral/images/engine';
+import { connectEngine, engineErrorMessage } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import type Docker from 'dockerode';
 import type {
   AccessOptions,
-  Ends,
-  FileSide,
+  Stdio,
+  FileAccess,
   LogQuery,
   LogSource,
   NodeAccess,
@@ -17,13 +17,17 @@ import type {
 } from '../access/access.js';
 import { engineVariables } from '../../model/plan/cluster-plan.js';
 import { nameFlag } from '../../model/status/missing.js';
-import { missingProgram, notRunning, unfitProgram } from '../access/run-here.js';
+import {
+  programMissingError,
+  notRunningError,
+  programNotRunnableError,
+} from '../access/run-here.js';
 import { DockerFiles } from './inside/files.js';
 import { Journal } from './inside/journal-source.js';
-import { clusterLabels, engineName, keyOf } from './engine/labels.js';
-import { leaf } from './container/node-container.js';
+import { clusterLabels, resourceName, toClusterKey } from './engine/labels.js';
+import { leafWrapper } from './container/node-container.js';
 import { sshPort } from './published.js';
-import { execForUser, isTerminal } from './inside/user-exec.js';
+import { execStreaming, isTerminal } from './inside/user-exec.js';
 
 const [notFoundCode, notExecutableCode] = [127, 126];
 const dockerPort = 2375;
@@ -38,7 +42,7 @@ const profileScript = '[ ! -r /etc/profile.d/corral.sh ] || . /etc/profile.d/cor
 
 export class DockerAccess implements NodeAccess {
   readonly node: string;
-  readonly files: FileSide;
+  readonly files: FileAccess;
   readonly logPlace: string;
   readonly #options: AccessOptions;
   readonly #journal: Journal;
@@ -57,12 +61,12 @@ export class DockerAccess implements NodeAccess {
     this.files = new DockerFiles(commonOptions);
     this.#journal = new Journal({
       ...commonOptions,
-      labels: clusterLabels(keyOf(state)),
+      labels: clusterLabels(toClusterKey(state)),
       docker: async () => (await this.#connect()).docker,
     });
   }
 
-  async run(args: readonly string[], stdio: Ends): Promise<number> {
+  async run(args: readonly string[], stdio: Stdio): Promise<number> {
     const code = await this.#exec(`${profileScript}${lookupScript}exec "$@"`, args, stdio, '/');
     if (code !== notFoundCode && code !== notExecutableCode) return code;
     // Either the lookup or the program itself exited with 126 or 127. Repeat the lookup alone to
@@ -75,12 +79,13 @@ export class DockerAccess implements NodeAccess {
       '/',
     );
     const location = `on ${this.node}`;
-    if (lookupCode === notFoundCode) throw missingProgram(args[0] ?? '', location);
-    if (lookupCode === notExecutableCode) throw unfitProgram(args[0] ?? '', location, 'EACCES');
+    if (lookupCode === notFoundCode) throw programMissingError(args[0] ?? '', location);
+    if (lookupCode === notExecutableCode)
+      throw programNotRunnableError(args[0] ?? '', location, 'EACCES');
     return code;
   }
 
-  shell(stdio: Ends): Promise<number> {
+  shell(stdio: Stdio): Promise<number> {
     return this.#exec('exec "$@"', ['bash', '-l'], stdio, '/root');
   }
 
@@ -101,7 +106,7 @@ export class DockerAccess implements NodeAccess {
     const nodePlan = plan.nodes.find(({ name }) => name === node.name);
     const containerPort = nodePlan === undefined ? 22 : sshPort(nodePlan);
     const port = await this.#findPublishedPort(containerPort, 'its sshd cannot be reached');
-    const sshDir = join(state.folder, 'ssh');
+    const sshDir = join(state.dir, 'ssh');
     const keyFile = join(sshDir, 'id_ed25519');
     return {
       host: '127.0.0.1',
@@ -125,7 +130,7 @@ export class DockerAccess implements NodeAccess {
    */
   async #findPublishedPort(port: number, reason: string): Promise<number> {
     const { node, plan } = this.#options;
-    if (node.state !== 'running') throw notRunning(node, plan.name);
+    if (node.state !== 'running') throw notRunningError(node, plan.name);
     const { NetworkSettings: settings } = await (await this.#getContainer()).inspect();
     // dockerode's types omit that a port's bindings can be null.
     const ports: Readonly<Record<string, readonly { readonly HostPort: string }[] | null>> =
@@ -143,25 +148,25 @@ export class DockerAccess implements NodeAccess {
     );
   }
 
-  async #exec(script: string, args: readonly string[], stdio: Ends, cwd: string): Promise<number> {
+  async #exec(script: string, args: readonly string[], stdio: Stdio, cwd: string): Promise<number> {
     const { node, plan, environment } = this.#options;
-    if (node.state !== 'running') throw notRunning(node, plan.name);
+    if (node.state !== 'running') throw notRunningError(node, plan.name);
     const tty = isTerminal(stdio);
     const nodeVariables = { CORRAL_NAME: plan.name, CORRAL_NODE_NAME: node.name };
     const termVariables = tty ? { TERM: environment['TERM'] ?? 'xterm' } : {};
-    const command = [leaf, 'sh', '-c', script, 'corral', ...toSpawnableArgs(args)];
+    const command = [leafWrapper, 'sh', '-c', script, 'corral', ...toSpawnableArgs(args)];
     const container = await this.#getContainer();
     try {
-      return await execForUser(container, command, stdio, {
+      return await execStreaming(container, command, stdio, {
         environment: { ...nodeVariables, ...termVariables },
-        folder: cwd,
+        cwd,
         tty,
       });
     } catch (error) {
       if (error instanceof ClusterError) throw error;
       throw new ClusterError(
         'E_FAILED',
-        `cannot run commands on ${node.name}: ${engineMessage(error)}`,
+        `cannot run commands on ${node.name}: ${engineErrorMessage(error)}`,
         { cause: error, remedies: [`corral node inspect ${node.name}${nameFlag(plan.name)}`] },
       );
     }
@@ -170,7 +175,7 @@ export class DockerAccess implements NodeAccess {
   async #getContainer(): Promise<Docker.Container> {
     const { state } = this.#options;
     const { docker } = await this.#connect();
-    return docker.getContainer(engineName(keyOf(state), this.node));
+    return docker.getContainer(resourceName(toClusterKey(state), this.node));
   }
 
   #connect(): Promise<Engine> {

@@ -3,13 +3,13 @@ import { statfsSync } from 'node:fs';
 import { ClusterError } from '@corral/kit';
 import type { Engine } from '@corral/images/engine';
 import { checkCentralNodes } from '../../model/make-plan/central-check.js';
-import { makePlan, numbersFrom } from '../../model/make-plan/plan.js';
+import { makePlan, candidateClusterNumbers } from '../../model/make-plan/plan.js';
 import type { ChosenPlan } from '../../model/runtime/provider.js';
 import type { ClusterPlan, ClusterSpec, RealEtcd } from '../../model/plan/cluster-plan.js';
-import { checkControlGroups, readInfo } from './engine/control-groups.js';
-import { takenNumbers } from './engine/network.js';
-import { chooseShared } from '../machine/new-cluster.js';
-import { portsOfPlan, publishPorts } from './published.js';
+import { checkCgroups, readEngineInfo } from './engine/control-groups.js';
+import { findUsedClusterNumbers } from './engine/network.js';
+import { choosePlanInputs } from '../machine/new-cluster.js';
+import { reservedPorts, publishPorts } from './published.js';
 
 const freeBytesMin = 512 * 1024 * 1024;
 
@@ -25,10 +25,10 @@ export async function chooseDockerPlan(
   etcd?: RealEtcd,
 ): Promise<ChosenPlan> {
   const usedNumbers = new Set([
-    ...(await takenNumbers(engine)),
+    ...(await findUsedClusterNumbers(engine)),
     ...plans.map(({ number }) => number),
   ]);
-  const number = numbersFrom(`${home}/${spec.name}`).find(
+  const number = candidateClusterNumbers(`${home}/${spec.name}`).find(
     (candidate) => !usedNumbers.has(candidate),
   );
   if (number === undefined) {
@@ -36,15 +36,15 @@ export async function chooseDockerPlan(
       remedies: ['corral gc', 'docker network ls'],
     });
   }
-  const usedPorts = new Set(plans.flatMap((plan) => [...portsOfPlan(plan)]));
-  const commonInputs = await chooseShared(home, spec.name, usedPorts, etcd);
+  const usedPorts = new Set(plans.flatMap((plan) => [...reservedPorts(plan)]));
+  const commonInputs = await choosePlanInputs(home, spec.name, usedPorts, etcd);
   const { plan, warnings } = makePlan(spec, { ...commonInputs, number });
   const nodes = await publishPorts(plan.nodes, usedPorts);
-  return { plan: { ...plan, nodes, ...placeOf(engine) }, warnings };
+  return { plan: { ...plan, nodes, ...engineFields(engine) }, warnings };
 }
 
 /** Returns the fields of a cluster plan that identify its Docker daemon. */
-export function placeOf({
+export function engineFields({
   address,
   settings,
 }: Engine): Pick<ClusterPlan, 'engine' | 'engineSettings'> {
@@ -57,8 +57,8 @@ export function placeOf({
  */
 export async function dockerPreflight(engine: Engine, plan: ClusterPlan): Promise<string> {
   checkCentralNodes(plan);
-  const info = await readInfo(engine);
-  checkControlGroups(engine.address, info);
+  const info = await readEngineInfo(engine);
+  checkCgroups(engine.address, info);
   const { DockerRootDir: root, CgroupVersion: cgroupVersion = '1' } = info;
   const availableBytes = engine.isLocal ? readFreeBytes(root) : undefined;
   if (availableBytes !== undefined && availableBytes < freeBytesMin) {

@@ -3,19 +3,19 @@
 // unchanged.
 import { join } from 'node:path';
 import type Docker from 'dockerode';
-import { createContainer, statusOf } from '@corral/images/engine';
+import { createContainer, engineStatusCode } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError, issueCertificates, poll } from '@corral/kit';
 import type { Certificate, Clock } from '@corral/kit';
 import { clusterNetwork } from '../../model/plan/addresses.js';
 import { publicHost } from '../../model/plan/discovery-url.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
-import { ask } from '../../model/ask-stores/ask.js';
-import { bootLimitMs } from '../../model/runtime/time-limit.js';
-import { authorityLabel, clusterLabels, engineName } from './engine/labels.js';
+import { httpProbe } from '../../model/ask-stores/ask.js';
+import { bootTimeoutMs } from '../../model/runtime/time-limit.js';
+import { caCertLabel, clusterLabels, resourceName } from './engine/labels.js';
 import type { ClusterKey } from './engine/labels.js';
-import { MountedFolders } from './container/mounted.js';
-import { nodeError, removeContainer } from './engine/removal.js';
+import { MountedDirs } from './container/mounted.js';
+import { toNodeError, removeContainer } from './engine/removal.js';
 
 export type DockerDiscoveryOptions = {
   readonly engine: Engine;
@@ -23,30 +23,30 @@ export type DockerDiscoveryOptions = {
   readonly plan: ClusterPlan;
   readonly image: () => Promise<string>;
   /** Resolves once the cluster's network exists. */
-  readonly network: () => Promise<void>;
-  readonly folder: string;
+  readonly ensureNetwork: () => Promise<void>;
+  readonly clusterDir: string;
   readonly clock: Clock;
 };
 
 const httpPort = 80;
 
 type Creation = {
-  readonly authority: string;
+  readonly caCert: string;
   /** Resolves once the container exists. */
-  readonly isThere: Promise<void>;
+  readonly created: Promise<void>;
 };
 
 export class DockerDiscovery {
   readonly containerName: string;
   readonly devFolder: string;
   readonly #options: DockerDiscoveryOptions;
-  readonly #mountedDirs: MountedFolders;
+  readonly #mountedDirs: MountedDirs;
   #creation: Promise<Creation> | undefined;
 
   constructor(options: DockerDiscoveryOptions) {
     this.#options = options;
-    this.containerName = engineName(options.key, 'discovery');
-    this.#mountedDirs = new MountedFolders(join(options.folder, 'discovery'));
+    this.containerName = resourceName(options.key, 'discovery');
+    this.#mountedDirs = new MountedDirs(join(options.clusterDir, 'discovery'));
     this.devFolder = this.#mountedDirs.dev;
   }
 
@@ -54,8 +54,8 @@ export class DockerDiscovery {
    * Returns the certificate of the cluster's CA, which the nodes trust. Does not wait until the
    * container has been created.
    */
-  async authority(): Promise<string> {
-    return (await this.#ensureCreation()).authority;
+  async getCaCert(): Promise<string> {
+    return (await this.#ensureCreation()).caCert;
   }
 
   #ensureCreation(): Promise<Creation> {
@@ -67,14 +67,11 @@ export class DockerDiscovery {
   /** Starts creating the container with a new CA, or reuses the CA of the existing container. */
   async #startCreation(): Promise<Creation> {
     const { engine, plan, clock } = this.#options;
-    const existing = await this.look();
+    const existing = await this.inspect();
     // A container that never ran may have been left without its certificate, so replace it.
     if (existing?.State.Status === 'created') await removeContainer(engine, this.containerName);
     else if (existing !== undefined) {
-      return {
-        authority: existing.Config.Labels[authorityLabel] ?? '',
-        isThere: Promise.resolve(),
-      };
+      return { caCert: existing.Config.Labels[caCertLabel] ?? '', created: Promise.resolve() };
     }
     const { authority: caCert, server: serverCert } = issueCertificates({
       authorityName: `Corral ${plan.name}`,
@@ -83,14 +80,14 @@ export class DockerDiscovery {
     });
     const created = this.#create(caCert, serverCert);
     created.catch(() => (this.#creation = undefined));
-    return { authority: caCert, isThere: created };
+    return { caCert, created };
   }
 
   async #create(caCert: string, serverCert: Certificate): Promise<void> {
-    const { engine, network: ensureNetwork } = this.#options;
+    const { engine, ensureNetwork } = this.#options;
     try {
-      this.#mountedDirs.make();
-      await this.#mountedDirs.give([
+      this.#mountedDirs.create();
+      await this.#mountedDirs.writeInitialFiles([
         { path: '/etc/corral/discovery.crt', text: serverCert.cert },
         { path: '/etc/corral/discovery.key', text: serverCert.key, mode: 0o600 },
       ]);
@@ -104,34 +101,31 @@ export class DockerDiscovery {
   }
 
   /** Waits until a container creation in progress has succeeded or failed. */
-  async made(): Promise<void> {
-    await this.#creation?.then(({ isThere: created }) => created).catch(() => undefined);
+  async waitForCreation(): Promise<void> {
+    await this.#creation?.then(({ created }) => created).catch(() => undefined);
   }
 
   /** Starts the container, and resolves once the service passes its health check. */
   async start(): Promise<void> {
-    const { engine, plan, network: ensureNetwork, clock } = this.#options;
-    await Promise.all([
-      ensureNetwork(),
-      this.#ensureCreation().then(({ isThere: created }) => created),
-    ]);
-    this.#mountedDirs.make();
+    const { engine, plan, ensureNetwork, clock } = this.#options;
+    await Promise.all([ensureNetwork(), this.#ensureCreation().then(({ created }) => created)]);
+    this.#mountedDirs.create();
     await engine.docker
       .getContainer(this.containerName)
       .start()
       .catch((error: unknown) => {
-        if (statusOf(error) !== 304) throw discoveryError('started', error);
+        if (engineStatusCode(error) !== 304) throw discoveryError('started', error);
       });
     const healthUrl = `http://127.0.0.1:${plan.discoveryPort}/health`;
     const checkHealth = async (): Promise<true | undefined> => {
-      if ((await ask(healthUrl))?.status === 200) return true;
-      const state = (await this.look())?.State;
+      if ((await httpProbe(healthUrl))?.status === 200) return true;
+      const state = (await this.inspect())?.State;
       // Fail now, because Docker would restart a crashing container forever.
       if (state?.Running !== true || state.Restarting) throw await this.#startupError();
       return undefined;
     };
     const description = 'the discovery service to respond';
-    await poll(checkHealth, { clock, what: description, timeoutMs: bootLimitMs, intervalMs: 20 });
+    await poll(checkHealth, { clock, what: description, timeoutMs: bootTimeoutMs, intervalMs: 20 });
   }
 
   async #startupError(): Promise<ClusterError> {
@@ -153,29 +147,29 @@ export class DockerDiscovery {
       .getContainer(this.containerName)
       .stop({ t: 5 })
       .catch((error: unknown) => {
-        if (![304, 404].includes(statusOf(error) ?? 0)) {
+        if (![304, 404].includes(engineStatusCode(error) ?? 0)) {
           throw discoveryError('stopped', error);
         }
       });
   }
 
-  async look(): Promise<Docker.ContainerInspectInfo | undefined> {
+  async inspect(): Promise<Docker.ContainerInspectInfo | undefined> {
     try {
       return await this.#options.engine.docker.getContainer(this.containerName).inspect();
     } catch (error) {
-      if (statusOf(error) === 404) return undefined;
+      if (engineStatusCode(error) === 404) return undefined;
       throw discoveryError('inspected', error);
     }
   }
 
   async #containerOptions(caCert: string): Promise<Docker.ContainerCreateOptions> {
     const { key, plan, image } = this.#options;
-    const networkName = engineName(key, undefined);
+    const networkName = resourceName(key, undefined);
     const tokens = [...new Set([plan.token, ...plan.publicTokens])];
     return {
       name: this.containerName,
       Image: await image(),
-      Labels: { ...clusterLabels(key), [authorityLabel]: caCert },
+      Labels: { ...clusterLabels(key), [caCertLabel]: caCert },
       Entrypoint: ['/bin/sh', '-c', '. /usr/lib/corral/take-given; exec "$0" "$@"'],
       Cmd: [
         '/usr/bin/discovery-service',
@@ -215,5 +209,5 @@ export class DockerDiscovery {
 
 /** Builds the same errors as for a node, although the service is not one and only starts with its cluster. */
 function discoveryError(action: string, error: unknown): ClusterError {
-  return nodeError('the discovery service', action, error);
+  return toNodeError('the discovery service', action, error);
 }

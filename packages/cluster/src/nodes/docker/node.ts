@@ -3,49 +3,49 @@
 // previous one.
 import { ClusterError } from '@corral/kit';
 import type Docker from 'dockerode';
-import { statusOf, withoutEngine } from '@corral/images/engine';
+import { engineStatusCode, processRuntimeRemedy } from '@corral/images/engine';
 import {
-  lookInside,
-  notPausable,
-  startFailure,
-  unitFailure,
+  viewLogsRemedy,
+  notPausableError,
+  startFailedError,
+  unitFailedError,
 } from '../../model/status/boot-failure.js';
-import { placedIn } from '../../model/plan/cloud-config.js';
+import { prefixWithFile } from '../../model/plan/cloud-config.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { nodeUrls } from '../../model/store-settings/store-urls.js';
 import type { NodePlan, ClusterPlan } from '../../model/plan/cluster-plan.js';
-import { endedWell } from '../../model/runtime/runtime.js';
+import { cleanStop } from '../../model/runtime/runtime.js';
 import type {
   InspectOptions,
-  NodeEnd,
-  NodeFacts,
+  NodeStopResult,
+  NodeInfo,
   NodeHandle,
 } from '../../model/runtime/runtime.js';
-import { doorUrls } from '../doors/plan-door.js';
-import { Starts } from '../handle/starts.js';
-import { listenToBoot } from './inside/boot-report.js';
+import { clientProxyUrls } from '../doors/plan-door.js';
+import { StartCoordinator } from '../handle/starts.js';
+import { attachBootReport } from './inside/boot-report.js';
 import type { BootReport } from './inside/boot-report.js';
-import { execIn } from './inside/exec.js';
+import { execInContainer } from './inside/exec.js';
 import type { ExecResult } from './inside/exec.js';
-import { changeImage, requireNodeImage, settleImage } from './container/change-image.js';
-import type { ContainerPlace } from './container/change-image.js';
-import { isOf, tellsBootLabel } from './engine/labels.js';
+import { changeImage, requireNodeImage, recoverImageChange } from './container/change-image.js';
+import type { ContainerRef } from './container/change-image.js';
+import { belongsToCluster, reportsBootLabel } from './engine/labels.js';
 import { halt } from './container/halt.js';
-import { isLeftDown, leaf, nodeStateOf } from './container/node-container.js';
-import { NodeMaker } from './container/node-maker.js';
+import { isLeftDown, leafWrapper, toNodeState } from './container/node-container.js';
+import { NodeContainerFactory } from './container/node-maker.js';
 import type { DockerNodeOptions } from './container/node-options.js';
 import { publishedUrls } from './published.js';
-import { nodeError, removeContainer, removeVolume } from './engine/removal.js';
+import { toNodeError, removeContainer, removeVolume } from './engine/removal.js';
 import {
-  KnownUnits,
-  within,
-  mainPid,
-  readUnapplied,
-  readUnits,
+  UnitCache,
+  waitAtMost,
+  parseMainPid,
+  parseConfigFailures,
+  parseUnits,
   restartScript,
 } from './inside/units.js';
-import { nameFlag, replaceNode } from '../../model/status/missing.js';
-import { specOf, upCommand } from '../../model/make-plan/up-command.js';
+import { nameFlag, replaceNodeCommand } from '../../model/status/missing.js';
+import { planToSpec, formatUpCommand } from '../../model/make-plan/up-command.js';
 
 const exitTimeoutMs = 10_000;
 const logTimeoutMs = 5_000;
@@ -57,11 +57,11 @@ export class DockerNode implements NodeHandle {
   readonly peerUrls: readonly string[];
   readonly doorUrls: readonly string[];
   readonly containerName: string;
-  readonly devFolder: string;
-  readonly #factory: NodeMaker;
+  readonly devDir: string;
+  readonly #factory: NodeContainerFactory;
   readonly #options: DockerNodeOptions;
-  readonly #unitCache: KnownUnits;
-  readonly #starts = new Starts(this);
+  readonly #unitCache: UnitCache;
+  readonly #starts = new StartCoordinator(this);
   /** The pending creation, start or image change of the container. Stopping the node waits for it. */
   #containerOperation: Promise<unknown> = Promise.resolve();
   #creation: Promise<unknown> = Promise.resolve();
@@ -70,15 +70,15 @@ export class DockerNode implements NodeHandle {
 
   constructor(options: DockerNodeOptions) {
     this.#options = options;
-    this.#unitCache = new KnownUnits(options.clock, () => this.exec(['/usr/lib/corral/units']));
+    this.#unitCache = new UnitCache(options.clock, () => this.exec(['/usr/lib/corral/units']));
     this.cluster = options.key.name;
     this.plan = options.node;
-    this.#factory = new NodeMaker(options);
+    this.#factory = new NodeContainerFactory(options);
     this.containerName = this.#factory.name;
-    this.devFolder = this.#factory.folders.dev;
+    this.devDir = this.#factory.mountedDirs.dev;
     this.clientUrls = publishedUrls(options.node);
     this.peerUrls = nodeUrls(options.node).peer;
-    this.doorUrls = doorUrls(options.plan, options.node);
+    this.doorUrls = clientProxyUrls(options.plan, options.node);
   }
 
   start(): Promise<void> {
@@ -90,12 +90,12 @@ export class DockerNode implements NodeHandle {
    * Starts the node again if a restart of the Docker daemon left it down. Docker does not guarantee
    * this for the on-failure restart policy.
    */
-  async comeBack(): Promise<void> {
+  async restartIfLeftDown(): Promise<void> {
     const info = await this.#inspectContainer();
     if (info !== undefined && isLeftDown(info) && !this.#isStopRequested) await this.start();
   }
 
-  stop(): Promise<NodeEnd> {
+  stop(): Promise<NodeStopResult> {
     this.#markStopRequested();
     return this.#stopNow();
   }
@@ -106,7 +106,7 @@ export class DockerNode implements NodeHandle {
     return stdout.split('\n').flatMap((line) => line.split(' ', 1).filter(Boolean));
   }
 
-  reboot(onStopped?: (result: NodeEnd) => void): Promise<void> {
+  reboot(onStopped?: (result: NodeStopResult) => void): Promise<void> {
     this.#isStopRequested = false;
     return this.#starts.replace(async (throwIfCanceled) => {
       const stopResult = await this.#stopNow();
@@ -128,7 +128,7 @@ export class DockerNode implements NodeHandle {
 
   async pause(): Promise<void> {
     const { state } = await this.#readState();
-    if (state !== 'running') throw notPausable(this, state);
+    if (state !== 'running') throw notPausableError(this, state);
     await this.#container.pause().catch((error: unknown) => {
       throw this.#wrapError('paused', error);
     });
@@ -142,9 +142,9 @@ export class DockerNode implements NodeHandle {
     }
     if (info?.State.Running === true) throw imageInUseError(this);
     await requireNodeImage(this.#options.engine, image);
-    this.#factory.folders.make();
+    this.#factory.mountedDirs.create();
     const neverRan = info === undefined || info.State.Status === 'created';
-    const imageChange = neverRan ? this.#factory.makeAnew(info, image) : this.#changeImage(image);
+    const imageChange = neverRan ? this.#factory.recreate(info, image) : this.#changeImage(image);
     this.#containerOperation = imageChange;
     await imageChange;
   }
@@ -152,35 +152,35 @@ export class DockerNode implements NodeHandle {
   async restartUnit(unit: string, mode: 'stop' | 'kill' = 'stop'): Promise<void> {
     const { state } = await this.#readState();
     if (state !== 'running') {
-      throw await unitFailure(this, unit, `cannot be restarted: the node is ${state}`);
+      throw await unitFailedError(this, unit, `cannot be restarted: the node is ${state}`);
     }
     const result = await this.exec(['/bin/sh', '-c', restartScript, unit, mode]);
-    this.#unitCache.forget();
+    this.#unitCache.invalidate();
     if (result.code === 0) {
-      this.#unitCache.keep(result.stdout);
+      this.#unitCache.set(result.stdout);
       return;
     }
-    throw await unitFailure(this, unit, `failed to start (${result.stderr.trim()})`);
+    throw await unitFailedError(this, unit, `failed to start (${result.stderr.trim()})`);
   }
 
   /**
    * Cancels a start in progress, and waits until the container is no longer being created. Does not
    * wait for a container that is starting.
    */
-  async giveUp(): Promise<void> {
+  async abortStart(): Promise<void> {
     this.#markStopRequested();
     await this.#creation.catch(() => undefined);
   }
 
   /** Completes or rolls back an interrupted image change. */
-  async settle(): Promise<void> {
-    await settleImage(this.#containerRef);
+  async recoverImageChange(): Promise<void> {
+    await recoverImageChange(this.#containerRef);
   }
 
   /** Kills the node, and removes its container and its volume. */
   async remove(): Promise<void> {
     await this.#cancelStart();
-    await this.settle();
+    await this.recoverImageChange();
     const exists = (await this.#inspectContainer()) !== undefined;
     if (exists) await removeContainer(this.#options.engine, this.containerName);
     await removeVolume(this.#options.engine, this.#factory.volume);
@@ -193,18 +193,18 @@ export class DockerNode implements NodeHandle {
     throw new ClusterError('E_FAILED', `${path} cannot be written: ${stderr.trim()}`);
   }
 
-  async inspect(options?: InspectOptions): Promise<NodeFacts> {
+  async inspect(options?: InspectOptions): Promise<NodeInfo> {
     const { state, ...info } = await this.#readState();
     if (options?.units === false) return { state, ...info, pid: null, root: null, units: [] };
-    if (options?.fresh === true) this.#unitCache.forget();
+    if (options?.fresh === true) this.#unitCache.invalidate();
     // A paused node cannot be queried, so report the units' last known state.
     const useCachedUnits = options?.asTold === true && this.#unitCache.text !== '';
     if (state === 'running' && !useCachedUnits) await this.#unitCache.refresh();
     const text = state === 'running' || state === 'paused' ? this.#unitCache.text : '';
-    const pid = mainPid(text, options?.pidOf ?? storeUnit);
+    const pid = parseMainPid(text, options?.pidOf ?? storeUnit);
     const { file } = this.plan.cloudConfig;
-    const warnings = readUnapplied(text).map((failure) => placedIn(file, failure));
-    return { state, ...info, pid, root: null, units: readUnits(text), warnings };
+    const warnings = parseConfigFailures(text).map((failure) => prefixWithFile(file, failure));
+    return { state, ...info, pid, root: null, units: parseUnits(text), warnings };
   }
 
   async lastLogLines(count: number, unit = storeUnit): Promise<readonly string[]> {
@@ -212,7 +212,7 @@ export class DockerNode implements NodeHandle {
     const args = ['journalctl', '-q', '-o', 'cat', '-n', String(count), `_SYSTEMD_UNIT=${unit}`];
     let text = '';
     // Limit the wait, because a node that is paused in the meantime only responds once it resumes.
-    await within(this.#options.clock, logTimeoutMs, async () => {
+    await waitAtMost(this.#options.clock, logTimeoutMs, async () => {
       text = (await this.exec(args)).stdout;
     });
     return text.split('\n').filter((line) => line !== '');
@@ -223,7 +223,7 @@ export class DockerNode implements NodeHandle {
    * ClusterError E_FAILED if the node is not running.
    */
   exec(args: readonly string[], stdin?: string): Promise<ExecResult> {
-    return execIn(this.#options.engine, this.containerName, [leaf, ...args], stdin);
+    return execInContainer(this.#options.engine, this.containerName, [leafWrapper, ...args], stdin);
   }
 
   run(script: string): Promise<ExecResult> {
@@ -238,17 +238,17 @@ export class DockerNode implements NodeHandle {
     return this.#options.engine.docker.getContainer(this.containerName);
   }
 
-  get #containerRef(): ContainerPlace {
+  get #containerRef(): ContainerRef {
     const { engine, key, node } = this.#options;
     return { engine, key, node: node.name, name: this.containerName };
   }
 
-  async #stopNow(): Promise<NodeEnd> {
+  async #stopNow(): Promise<NodeStopResult> {
     await this.#containerOperation.catch(() => undefined);
     const info = await this.#inspectContainer();
-    if (info === undefined) return endedWell;
+    if (info === undefined) return cleanStop;
     await this.#setRestartPolicy('no');
-    if (!info.State.Running) return endedWell;
+    if (!info.State.Running) return cleanStop;
     if (info.State.Paused) await this.#runIfPresent('continued', () => this.#container.unpause());
     return halt(this.#container, this.#options.clock).catch((error: unknown) => {
       throw this.#wrapError('stopped', error);
@@ -265,7 +265,7 @@ export class DockerNode implements NodeHandle {
         throw this.#wrapError('continued', error);
       });
       // Link rules that were set while the node was paused have not been applied to it yet.
-      await this.#options.onContinued(this.plan);
+      await this.#options.onResumed(this.plan);
       return;
     }
     throwIfCanceled();
@@ -277,9 +277,9 @@ export class DockerNode implements NodeHandle {
     // There is no boot report if the node was already running or rebooted by itself. Query it with
     // `wait-ready` instead.
     const readiness =
-      (await bootReport?.told) ??
+      (await bootReport?.result) ??
       (await this.run('/usr/lib/corral/wait-ready').catch((error: unknown) => error));
-    this.#unitCache.forget();
+    this.#unitCache.invalidate();
     throwIfCanceled();
     await this.#checkReady(readiness);
   }
@@ -295,32 +295,32 @@ export class DockerNode implements NodeHandle {
     if (info === undefined && !this.#options.isNew()) {
       throw containerGoneError(this.plan, this.#options.plan);
     }
-    this.#factory.folders.make();
-    if (info === undefined || neverRan) await (this.#creation = this.#factory.makeAnew(info));
+    this.#factory.mountedDirs.create();
+    if (info === undefined || neverRan) await (this.#creation = this.#factory.recreate(info));
     else {
       await this.#setRestartPolicy('on-failure');
-      await this.#factory.giveAgain(this.#container);
+      await this.#factory.updateConfigFiles(this.#container);
     }
     // Creating the container is slow and starting it is slower, so check for cancellation in between.
     throwIfCanceled();
-    const reportsBoot = info === undefined || tellsBootLabel in info.Config.Labels;
+    const reportsBoot = info === undefined || reportsBootLabel in info.Config.Labels;
     const bootReport = reportsBoot ? await this.#attachBootReport() : undefined;
     await this.#container.start().catch((error: unknown) => {
       bootReport?.close();
-      if (statusOf(error) !== 304) throw this.#wrapError('started', error);
+      if (engineStatusCode(error) !== 304) throw this.#wrapError('started', error);
     });
     return bootReport;
   }
 
   #attachBootReport(): Promise<BootReport> {
-    return listenToBoot(this.#options.engine, this.#container).catch((error: unknown) => {
+    return attachBootReport(this.#options.engine, this.#container).catch((error: unknown) => {
       throw this.#wrapError('started', error);
     });
   }
 
   async #changeImage(image: string): Promise<void> {
     await this.#setRestartPolicy('no');
-    await changeImage(this.#containerRef, (name) => this.#factory.make(name, image)).catch(
+    await changeImage(this.#containerRef, (name) => this.#factory.create(name, image)).catch(
       (error: unknown) => {
         throw this.#wrapError('switched to another image', error);
       },
@@ -329,7 +329,7 @@ export class DockerNode implements NodeHandle {
 
   #markStopRequested(): void {
     this.#isStopRequested = true;
-    this.#starts.end();
+    this.#starts.cancel();
   }
 
   /** Cancels a start in progress, and waits for its pending container operation to finish. */
@@ -357,25 +357,25 @@ export class DockerNode implements NodeHandle {
   ): Promise<Docker.ContainerInspectInfo | undefined> {
     try {
       const info = await this.#container.inspect();
-      return isOf(this.#options.key, info.Config.Labels) ? info : undefined;
+      return belongsToCluster(this.#options.key, info.Config.Labels) ? info : undefined;
     } catch (error) {
-      if (statusOf(error) === 404) {
+      if (engineStatusCode(error) === 404) {
         if (skipRecovery) return undefined;
         await this.#containerOperation.catch(() => undefined);
-        await this.settle();
+        await this.recoverImageChange();
         return this.#inspectContainer(true);
       }
       throw this.#wrapError('inspected', error);
     }
   }
 
-  async #readState(): Promise<Pick<NodeFacts, 'state' | 'container' | 'image' | 'code'>> {
+  async #readState(): Promise<Pick<NodeInfo, 'state' | 'container' | 'image' | 'code'>> {
     const info = await this.#inspectContainer();
     if (info === undefined) return { state: 'stopped', container: null };
     const { Image: image } = info.Config;
     // The tags of Corral's images are content hashes.
     const code = /:([0-9a-f]{12})$/.exec(image)?.[1];
-    return { state: nodeStateOf(info.State), container: info.Id, image, code };
+    return { state: toNodeState(info.State), container: info.Id, image, code };
   }
 
   async #runIfPresent(action: string, operation: () => Promise<unknown>): Promise<void> {
@@ -383,44 +383,47 @@ export class DockerNode implements NodeHandle {
       await operation();
     } catch (error) {
       // Ignore these statuses: the container is gone or has already stopped.
-      if (![304, 404, 409].includes(statusOf(error) ?? 0)) throw this.#wrapError(action, error);
+      if (![304, 404, 409].includes(engineStatusCode(error) ?? 0))
+        throw this.#wrapError(action, error);
     }
   }
 
   async #checkReady(readiness: unknown): Promise<void> {
     const result = readiness as ExecResult;
-    const units = readUnits(readiness instanceof Error ? '' : result.stdout);
+    const units = parseUnits(readiness instanceof Error ? '' : result.stdout);
     const store = units.find((unit) => unit.name === storeUnit);
     const isStoreDown = store !== undefined && /^(failed|.*activating)$/.test(store.state);
     if (!(readiness instanceof Error) && result.code === 0 && !isStoreDown) {
-      this.#unitCache.keep(result.stdout);
+      this.#unitCache.set(result.stdout);
       return;
     }
     if (store !== undefined && store.state !== 'active') {
-      throw await startFailure(this, store.reason ?? store.state);
+      throw await startFailedError(this, store.reason ?? store.state);
     }
     const { name } = this.plan;
     // The command fails when its container exits, but Docker may report the exit only later. Wait
     // for that.
     if (readiness instanceof Error || result.code > 125) {
       const { clock } = this.#options;
-      await within(clock, exitTimeoutMs, (abortSignal) => this.#container.wait({ abortSignal }));
+      await waitAtMost(clock, exitTimeoutMs, (abortSignal) =>
+        this.#container.wait({ abortSignal }),
+      );
     }
     const info = await this.#inspectContainer();
-    if (info === undefined || nodeStateOf(info.State) !== 'running') {
+    if (info === undefined || toNodeState(info.State) !== 'running') {
       throw exitedDuringBootError(name, this.containerName, info?.State.ExitCode);
     }
     const reason =
       readiness instanceof Error ? readiness.message : `${result.stdout}${result.stderr}`.trim();
     throw new ClusterError('E_FAILED', `${name} failed to boot: ${reason}`, {
       details: { node: name, log: reason.split('\n').slice(-5) },
-      remedies: [lookInside(this)],
+      remedies: [viewLogsRemedy(this)],
     });
   }
 
   #wrapError(action: string, error: unknown): ClusterError {
     if (error instanceof ClusterError) return error;
-    return nodeError(this.plan.name, action, error);
+    return toNodeError(this.plan.name, action, error);
   }
 }
 
@@ -436,8 +439,8 @@ function containerGoneError(node: NodePlan, plan: ClusterPlan): ClusterError {
     {
       details: { node: name },
       remedies: [
-        `${replaceNode(node, plan.name)}  # replaces it with a new node`,
-        `${upCommand(specOf(plan), '--recreate')}  # recreates the cluster`,
+        `${replaceNodeCommand(node, plan.name)}  # replaces it with a new node`,
+        `${formatUpCommand(planToSpec(plan), '--recreate')}  # recreates the cluster`,
       ],
     },
   );
@@ -457,7 +460,7 @@ function exitedDuringBootError(name: string, container: string, code = -1): Clus
     remedies: [
       `docker logs ${container}`,
       'use a container engine that allows the SYS_ADMIN capability and private cgroup namespaces',
-      withoutEngine,
+      processRuntimeRemedy,
     ],
   });
 }

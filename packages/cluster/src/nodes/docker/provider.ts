@@ -1,7 +1,7 @@
 // The provider for container clusters, which works without a cluster daemon. Containers keep
 // running without one, and are found by their labels. Most Docker code is imported lazily, so that
 // other commands do not wait for it to load.
-import { connectEngine, withoutEngine } from '@corral/images/engine';
+import { connectEngine, processRuntimeRemedy } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
@@ -15,7 +15,7 @@ import type { ClusterPlan, ClusterSpec } from '../../model/plan/cluster-plan.js'
 import { ClusterState, canonicalPath, readPlans } from '../../model/home/state.js';
 import { checkSpec } from '../../model/make-plan/check-spec.js';
 import { describeEtcd, findEtcd } from '../machine/real-etcd.js';
-import { clusterFilter, keyOf } from './engine/labels.js';
+import { clusterFilter, toClusterKey } from './engine/labels.js';
 
 export class DockerProvider implements ClusterProvider {
   readonly #environment: Environment;
@@ -29,8 +29,7 @@ export class DockerProvider implements ClusterProvider {
     const { chooseDockerPlan } = await import('./choose-plan.js');
     checkSpec(spec);
     const etcd = spec.store === 'etcd' ? await findEtcd(spec, this.#environment) : undefined;
-    const { belongings: listResources, namesOnEngine: listClusterNames } =
-      await import('./engine/clusters.js');
+    const { listResources, listClusterNames } = await import('./engine/clusters.js');
     const engine = await this.#connect();
     const key = { home: canonicalPath(home), name: spec.name };
     const resources = await listResources(engine, clusterFilter(key));
@@ -38,7 +37,9 @@ export class DockerProvider implements ClusterProvider {
     // its replacement.
     const lacksStateDir = !new ClusterState(home, spec.name).exists;
     if (lacksStateDir && Object.values(resources).flat().length > 0) {
-      const isRecoverable = (await listClusterNames(engine, key.home)).whole.includes(spec.name);
+      const isRecoverable = (await listClusterNames(engine, key.home)).recoverable.includes(
+        spec.name,
+      );
       throw new ClusterError(
         'E_CLUSTER_EXISTS',
         `"${spec.name}" has no state directory, but still has Docker resources`,
@@ -61,8 +62,7 @@ export class DockerProvider implements ClusterProvider {
     const { buildImages, findNodeImage } = await import('@corral/images');
     const engine = await this.#connect();
     if ((await findNodeImage(engine)) !== undefined) return;
-    const { checkControlGroups: checkCgroups, readInfo: readEngineInfo } =
-      await import('./engine/control-groups.js');
+    const { checkCgroups, readEngineInfo } = await import('./engine/control-groups.js');
     checkCgroups(engine.address, await readEngineInfo(engine));
     // Validate the spec first, so that the user does not wait for an image build to learn of a
     // configuration error.
@@ -97,9 +97,9 @@ export class DockerProvider implements ClusterProvider {
     return plan.etcd === undefined ? summary : `${summary} · ${describeEtcd(plan.etcd)}`;
   }
 
-  async outlives(state: ClusterState): Promise<boolean> {
+  async hasRunningNodes(state: ClusterState): Promise<boolean> {
     const { hasRunningNode } = await import('./engine/clusters.js');
-    return hasRunningNode(await this.#connect(), keyOf(state));
+    return hasRunningNode(await this.#connect(), toClusterKey(state));
   }
 
   /**
@@ -109,7 +109,7 @@ export class DockerProvider implements ClusterProvider {
   async sweep(state: ClusterState, { remove }: { readonly remove: boolean }): Promise<void> {
     if (!remove) return;
     const { destroyCluster } = await import('./engine/clusters.js');
-    await destroyCluster(await this.#connect(), keyOf(state));
+    await destroyCluster(await this.#connect(), toClusterKey(state));
   }
 
   #connect(): Promise<Engine> {
@@ -119,7 +119,7 @@ export class DockerProvider implements ClusterProvider {
         'E_UNSUPPORTED_SYSTEM',
         `the Docker daemon at ${engine.address} is on another machine: node ports are published ` +
           "on that machine's loopback address, which cannot be reached from here",
-        { remedies: ['use Corral on that machine', withoutEngine] },
+        { remedies: ['use Corral on that machine', processRuntimeRemedy] },
       );
     });
     return this.#engine;

@@ -2,9 +2,9 @@
 // chosen once and stored in the plan, because Docker would assign new ones at each start.
 import { planCloudConfig } from '@corral/cloudinit';
 import { nodeUrls } from '../../model/store-settings/store-urls.js';
-import { userDataOf } from '../../model/plan/cloud-config.js';
+import { getUserData } from '../../model/plan/cloud-config.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
-import { freePort } from '../machine/new-cluster.js';
+import { allocatePort } from '../machine/new-cluster.js';
 
 /** Returns the store's client ports, the ports of the cloud-config's socket units, and the sshd port. */
 export function portsToPublish(node: NodePlan): readonly number[] {
@@ -23,7 +23,7 @@ export function sshPort(node: NodePlan): number {
  * `sshd.service`, because socket activation ignores that setting.
  */
 function sshdConfigPort(node: NodePlan): number | undefined {
-  const userData = userDataOf(node);
+  const userData = getUserData(node);
   if (userData.kind !== 'cloud-config') return undefined;
   const steps = planCloudConfig(userData.config, {}, { onFailure: () => undefined });
   const isStarted = steps.some(
@@ -45,7 +45,7 @@ function sshdConfigPort(node: NodePlan): number | undefined {
  * `ListenStream=0.0.0.0:2375`. (systemd.socket(5))
  */
 function socketPorts(node: NodePlan, matchesName: (name: string) => boolean): readonly number[] {
-  const userData = userDataOf(node);
+  const userData = getUserData(node);
   const units = userData.kind === 'cloud-config' ? userData.config.units : [];
   return units
     .filter(({ name }) => name.endsWith('.socket') && matchesName(name))
@@ -55,7 +55,7 @@ function socketPorts(node: NodePlan, matchesName: (name: string) => boolean): re
 }
 
 /** Returns the ports on 127.0.0.1 that a plan already uses. */
-export function portsOfPlan({ discoveryPort, nodes }: ClusterPlan): ReadonlySet<number> {
+export function reservedPorts({ discoveryPort, nodes }: ClusterPlan): ReadonlySet<number> {
   return new Set([discoveryPort, ...nodes.flatMap((node) => Object.values(node.published ?? {}))]);
 }
 
@@ -72,7 +72,7 @@ export async function publishPorts(
   for (const node of nodes) {
     const published: Record<string, number> = {};
     for (const port of portsToPublish(node)) {
-      published[port] = await freePort(`${node.machineId}:${port}`, usedPorts);
+      published[port] = await allocatePort(`${node.machineId}:${port}`, usedPorts);
     }
     publishedNodes.push({ ...node, published });
   }

@@ -6,33 +6,33 @@ import { findNodeImage } from '@corral/images';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
-import type { LinkName } from '@corral/trials';
-import type { RequestFailures } from '../../model/runtime/request-failures.js';
+import type { DirectedLink } from '@corral/trials';
+import type { RequestFaultInjector } from '../../model/runtime/request-failures.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import type {
-  ClientSide,
+  ClientListeners,
   DiscoveryHandle,
   LinkProbe,
   LinkRule,
   NodeHandle,
   NodeRuntime,
 } from '../../model/runtime/runtime.js';
-import { Doors } from '../doors/doors.js';
+import { ClientProxies } from '../doors/doors.js';
 import { commonImage, destroyCluster } from './engine/clusters.js';
 import { DockerDiscovery } from './discovery.js';
-import { watchStarts } from './engine/events.js';
+import { watchContainerEvents } from './engine/events.js';
 import type { ClusterKey } from './engine/labels.js';
 import { DockerLinks } from './links/links.js';
 import { ensureNetwork } from './engine/network.js';
 import { DockerNode } from './node.js';
-import { portsOfPlan, publishPorts } from './published.js';
+import { reservedPorts, publishPorts } from './published.js';
 import { ensureSshKey } from './ssh-key.js';
 
 export type DockerRuntimeOptions = {
   readonly engine: Engine;
   readonly key: ClusterKey;
   readonly plan: ClusterPlan;
-  readonly folder: string;
+  readonly clusterDir: string;
   /**
    * Whether the cluster has never completed a boot, so its containers may be created. Otherwise
    * they must already exist, because they hold data.
@@ -51,7 +51,7 @@ export class DockerRuntime implements NodeRuntime {
   readonly #options: DockerRuntimeOptions;
   readonly #discovery: DockerDiscovery;
   readonly #links: DockerLinks;
-  readonly #clientProxies: Doors;
+  readonly #clientProxies: ClientProxies;
   readonly #nodes = new Map<string, DockerNode>();
   readonly #creatableNodes: Set<string>;
   /** The image that each added node is pinned to, by node name. */
@@ -70,11 +70,11 @@ export class DockerRuntime implements NodeRuntime {
     this.#creatableNodes = new Set(options.isNew ? plan.nodes.map(({ name }) => name) : []);
     const image = (): Promise<string> => this.#findImage();
     const ensureNetwork = (): Promise<void> => this.#ensureNetwork();
-    this.#discovery = new DockerDiscovery({ ...options, image, network: ensureNetwork });
+    this.#discovery = new DockerDiscovery({ ...options, image, ensureNetwork });
     const isUp = (): boolean => this.#isDiscoveryUp;
     this.discovery = {
       mayLag: true,
-      devFolder: this.#discovery.devFolder,
+      devDir: this.#discovery.devFolder,
       get url() {
         return isUp() ? `http://127.0.0.1:${plan.discoveryPort}` : undefined;
       },
@@ -84,7 +84,7 @@ export class DockerRuntime implements NodeRuntime {
         await this.#discovery.stop();
       },
     };
-    this.#clientProxies = new Doors(options);
+    this.#clientProxies = new ClientProxies(options);
     this.#links = new DockerLinks({
       plan,
       run: async (name, script) => {
@@ -94,18 +94,18 @@ export class DockerRuntime implements NodeRuntime {
     });
   }
 
-  get clients(): ClientSide {
+  get clients(): ClientListeners {
     return this.#clientProxies;
   }
 
-  get requests(): RequestFailures {
+  get requests(): RequestFaultInjector {
     return this.#clientProxies;
   }
 
   async place(node: NodePlan): Promise<NodePlan> {
     const { engine, key } = this.#options;
     this.#pinnedImages.set(node.name, await commonImage(engine, key));
-    const [publishedNode = node] = await publishPorts([node], portsOfPlan(this.#plan));
+    const [publishedNode = node] = await publishPorts([node], reservedPorts(this.#plan));
     this.#creatableNodes.add(node.name);
     return publishedNode;
   }
@@ -116,17 +116,17 @@ export class DockerRuntime implements NodeRuntime {
       node,
       nodes: () => this.#plan.nodes,
       image: () => this.#findImage(),
-      givenImage: this.#pinnedImages.get(node.name),
-      network: () => this.#ensureNetwork(),
-      authority: () => this.#discovery.authority(),
-      publicKey: () => Promise.resolve(ensureSshKey(this.#options.folder).publicKey),
+      pinnedImage: this.#pinnedImages.get(node.name),
+      ensureNetwork: () => this.#ensureNetwork(),
+      getCaCert: () => this.#discovery.getCaCert(),
+      publicKey: () => Promise.resolve(ensureSshKey(this.#options.clusterDir).publicKey),
       isNew: () => this.#creatableNodes.has(node.name),
       onStarted: async ({ name }) => {
         this.#creatableNodes.delete(name);
-        await this.#clientProxies.setUp(name, true);
-        await this.#links.applyAgain(name);
+        await this.#clientProxies.setServing(name, true);
+        await this.#links.reapply(name);
       },
-      onContinued: ({ name }) => this.#links.apply(name),
+      onResumed: ({ name }) => this.#links.apply(name),
     });
     this.#nodes.set(node.name, dockerNode);
     return dockerNode;
@@ -139,7 +139,7 @@ export class DockerRuntime implements NodeRuntime {
     this.#nodes.delete(name);
     // Delete the node's directory, so that a later node with the same name does not run this node's
     // development code.
-    rmSync(join(this.#options.folder, 'nodes', name), { recursive: true, force: true });
+    rmSync(join(this.#options.clusterDir, 'nodes', name), { recursive: true, force: true });
   }
 
   setPlan(plan: ClusterPlan): Promise<void> {
@@ -149,33 +149,34 @@ export class DockerRuntime implements NodeRuntime {
     return this.#clientProxies.setPlan(plan);
   }
 
-  async setLink(link: LinkName, rule: LinkRule): Promise<void> {
+  async setLink(link: DirectedLink, rule: LinkRule): Promise<void> {
     await this.#linkController(link).setRule(link, rule);
-    if (this.#clientProxies.has(link)) await this.#links.setLossOfClients(link, rule.lossRatio);
+    if (this.#clientProxies.isClientLink(link))
+      await this.#links.setClientLoss(link, rule.lossRatio);
   }
 
-  resetLink(link: LinkName): Promise<void> {
+  resetLink(link: DirectedLink): Promise<void> {
     return this.#linkController(link).reset(link);
   }
 
-  probeLink(link: LinkName): Promise<LinkProbe> {
+  probeLink(link: DirectedLink): Promise<LinkProbe> {
     return this.#linkController(link).probe(link);
   }
 
-  watchOrders(onShutdown: (node: string) => void): void {
+  watchPowerActions(onShutdown: (node: string) => void): void {
     this.#onShutdown = onShutdown;
   }
 
   /** Takes over the running containers of a previous cluster daemon, and clears the link rules that it had set. */
   async adopt(): Promise<void> {
-    const { folder: clusterDir, plan } = this.#options;
+    const { clusterDir, plan } = this.#options;
     const { publicKey, isNew: isNewKey } = ensureSshKey(clusterDir);
-    this.#isDiscoveryUp = (await this.#discovery.look())?.State.Running === true;
-    await Promise.all([...this.#nodes.values()].map((node) => node.settle()));
+    this.#isDiscoveryUp = (await this.#discovery.inspect())?.State.Running === true;
+    await Promise.all([...this.#nodes.values()].map((node) => node.recoverImageChange()));
     const running: DockerNode[] = [];
     for (const node of this.#nodes.values()) if (await node.isRunning()) running.push(node);
     const names = new Set(running.map((node) => node.plan.name));
-    await Promise.all([...names].map((name) => this.#clientProxies.setUp(name, true)));
+    await Promise.all([...names].map((name) => this.#clientProxies.setServing(name, true)));
     await this.#links.clear(plan.nodes.filter((node) => names.has(node.name)));
     if (!isNewKey) return;
     await Promise.all(
@@ -190,14 +191,14 @@ export class DockerRuntime implements NodeRuntime {
     await this.#clientProxies.close();
     // Wait for containers that are being created. Otherwise they could appear after the cleanup has
     // finished.
-    await Promise.all([...this.#nodes.values()].map((node) => node.giveUp()));
-    await this.#discovery.made();
+    await Promise.all([...this.#nodes.values()].map((node) => node.abortStart()));
+    await this.#discovery.waitForCreation();
     if (remove) await destroyCluster(this.#options.engine, this.#options.key);
     else await this.discovery.stop();
   }
 
-  #linkController(link: LinkName): Doors | DockerLinks {
-    return this.#clientProxies.has(link) ? this.#clientProxies : this.#links;
+  #linkController(link: DirectedLink): ClientProxies | DockerLinks {
+    return this.#clientProxies.isClientLink(link) ? this.#clientProxies : this.#links;
   }
 
   async #startDiscovery(): Promise<void> {
@@ -214,7 +215,7 @@ export class DockerRuntime implements NodeRuntime {
   #watchEvents(): { close(): void } {
     const { engine, key, clock, logger } = this.#options;
     const setProxyState = (node: string, isUp: boolean): void => {
-      this.#clientProxies.setUp(node, isUp).catch((error: unknown) => {
+      this.#clientProxies.setServing(node, isUp).catch((error: unknown) => {
         logger.warn('cannot open the client proxy of a node', {
           node,
           error: errorMessage(error),
@@ -223,7 +224,7 @@ export class DockerRuntime implements NodeRuntime {
     };
     const onStart = (node: string): void => {
       setProxyState(node, true);
-      this.#links.applyAgain(node).catch((error: unknown) => {
+      this.#links.reapply(node).catch((error: unknown) => {
         logger.warn('cannot apply the link rules of a restarted node', {
           node,
           error: errorMessage(error),
@@ -233,7 +234,7 @@ export class DockerRuntime implements NodeRuntime {
     // Start all nodes concurrently, because etcd members wait for each other.
     const onReconnect = (): void => {
       for (const [node, handle] of this.#nodes) {
-        handle.comeBack().catch((error: unknown) => {
+        handle.restartIfLeftDown().catch((error: unknown) => {
           logger.warn('cannot restart a node that stopped with the Docker daemon', {
             node,
             error: errorMessage(error),
@@ -241,11 +242,11 @@ export class DockerRuntime implements NodeRuntime {
         });
       }
     };
-    return watchStarts(engine, key, clock, {
+    return watchContainerEvents(engine, key, clock, {
       onStart,
-      onEnd: (node) => setProxyState(node, false),
-      onOrder: (node) => this.#onShutdown(node),
-      onBack: onReconnect,
+      onExit: (node) => setProxyState(node, false),
+      onShutdown: (node) => this.#onShutdown(node),
+      onReconnect,
     });
   }
 

@@ -21,10 +21,13 @@ const backlog = 1;
  * How long to wait before treating a local connection attempt as dropped. The kernel responds at
  * once on the same host, and retries a dropped SYN only after a second.
  */
-export const silentMs = 150;
+export const connectTimeoutMs = 150;
 
 /** Resolves once connection attempts to `address` hang. Returns a function that frees the address. */
-export async function listenDeaf(address: Address, clock: Clock): Promise<() => Promise<void>> {
+export async function listenBlackhole(
+  address: Address,
+  clock: Clock,
+): Promise<() => Promise<void>> {
   const server = createServer();
   server.listen({ ...address, backlog });
   await once(server, 'listening');
@@ -40,7 +43,7 @@ export async function listenDeaf(address: Address, clock: Clock): Promise<() => 
   };
   try {
     const listenerProcess = moveToChildProcess(server);
-    release = listenerProcess.letGo;
+    release = listenerProcess.release;
     await Promise.all([listenerProcess.started, queueFilled]);
     return close;
   } catch (error) {
@@ -52,14 +55,17 @@ export async function listenDeaf(address: Address, clock: Clock): Promise<() => 
 /** Resolves on connect, or after a timeout, which means that other connections have already filled the queue. */
 function waitForConnect(socket: Socket, clock: Clock): Promise<void> {
   return new Promise((resolve, reject) => {
-    const timer = setPauseAwareTimer(clock, silentMs, resolve);
+    const timer = setPauseAwareTimer(clock, connectTimeoutMs, resolve);
     socket.once('connect', resolve);
     socket.on('error', reject);
     socket.once('close', () => timer.cancel());
   });
 }
 
-type ListenerProcess = { readonly started: Promise<unknown>; readonly letGo: () => Promise<void> };
+type ListenerProcess = {
+  readonly started: Promise<unknown>;
+  readonly release: () => Promise<void>;
+};
 
 /** Passes the listening socket to a child process, which never accepts a connection. */
 function moveToChildProcess(server: Server): ListenerProcess {
@@ -73,7 +79,7 @@ function moveToChildProcess(server: Server): ListenerProcess {
       child.kill('SIGKILL');
       return exited;
     };
-    return { started: once(child, 'spawn'), letGo: release };
+    return { started: once(child, 'spawn'), release };
   } finally {
     // Close this process's copy. The child has inherited the socket by now, unless spawning failed.
     server.close();

@@ -2,19 +2,19 @@
 // fault is injected.
 import type { Socket } from 'node:net';
 import { systemClock } from '@corral/kit';
-import type { LinkWitness, LocalEnd } from '@corral/witness';
+import type { InlineFaultProxy, InMemorySocket } from '@corral/witness';
 import type {
-  FailureOrder,
-  FailureOutcome,
+  RequestFaultSpec,
+  RequestFaultOutcome,
   KillLeader,
 } from '../../model/runtime/request-failures.js';
-import { WaitingFailures } from './waiting-failures.js';
+import { PendingFaults } from './waiting-failures.js';
 
-export class DoorWitness {
+export class LazyFaultProxy {
   readonly #memberUrls: () => readonly string[];
   readonly #killLeader: KillLeader;
-  #faultProxy: LinkWitness | undefined;
-  readonly #pendingFaults = new WaitingFailures();
+  #faultProxy: InlineFaultProxy | undefined;
+  readonly #pendingFaults = new PendingFaults();
 
   /** `memberUrls` returns the URLs that the client proxies forward to. */
   constructor(memberUrls: () => readonly string[], killLeader: KillLeader) {
@@ -23,8 +23,8 @@ export class DoorWitness {
   }
 
   async load(): Promise<void> {
-    const { LinkWitness } = await import('@corral/witness');
-    this.#faultProxy ??= new LinkWitness({
+    const { InlineFaultProxy } = await import('@corral/witness');
+    this.#faultProxy ??= new InlineFaultProxy({
       clock: systemClock,
       members: this.#memberUrls,
       killLeader: this.#killLeader,
@@ -35,19 +35,19 @@ export class DoorWitness {
    * Puts the fault proxy in front of a connection to a member, and returns the endpoint for the
    * client. Returns undefined if the fault proxy is not loaded yet.
    */
-  before(member: Socket, url: string): LocalEnd | undefined {
+  intercept(member: Socket, url: string): InMemorySocket | undefined {
     return this.#faultProxy?.before(member, url);
   }
 
   /** Injects a request fault. Resolves when a matching request has arrived or the fault is canceled. */
-  failNext(fault: FailureOrder): Promise<FailureOutcome> {
-    if (this.#faultProxy !== undefined) return this.#pendingFaults.ask(this.#faultProxy, fault);
+  failNext(fault: RequestFaultSpec): Promise<RequestFaultOutcome> {
+    if (this.#faultProxy !== undefined) return this.#pendingFaults.inject(this.#faultProxy, fault);
     return Promise.reject(
       new Error('cannot inject a request fault: the fault-injection proxy has not been started'),
     );
   }
 
-  forget(): void {
-    this.#pendingFaults.forget();
+  cancelAll(): void {
+    this.#pendingFaults.cancelAll();
   }
 }

@@ -8,18 +8,18 @@ import { listenBacklog, resetConnection, setPauseAwareTimer, systemErrorCode } f
 import type { Clock, Prng } from '@corral/kit';
 import { passRule } from '../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../model/runtime/runtime.js';
-import type { End } from '../relay/direction.js';
-import { RelayedPair } from '../relay/relayed-pair.js';
-import { listenDeaf, silentMs } from './deaf-listener.js';
+import type { Endpoint } from '../relay/direction.js';
+import { RelayedConnection } from '../relay/relayed-pair.js';
+import { listenBlackhole, connectTimeoutMs } from './deaf-listener.js';
 
-export type DoorPlan = {
+export type ClientProxyPlan = {
   readonly host: string;
   /** The ports that the proxy listens on, each with the address that it forwards to. */
   readonly targets: readonly { readonly port: number; readonly to: Address }[];
 };
 type Address = { readonly host: string; readonly port: number };
 
-export type DoorState = {
+export type ClientProxyState = {
   /** Whether the node's store is serving. */
   readonly isUp: boolean;
   /** `there` is the rule for bytes from clients to the node, and `back` the rule for the opposite direction. */
@@ -27,31 +27,31 @@ export type DoorState = {
   readonly back: LinkRule;
 };
 
-export type DoorSeams = {
+export type ClientProxyDependencies = {
   readonly clock: Clock;
   readonly prng: Prng;
   /**
    * Intercepts a connection to the member at `url`, and returns the endpoint to relay the client
    * to. Undefined means that the connection is used directly.
    */
-  readonly watch: (member: Socket, url: string) => End | undefined;
+  readonly intercept: (member: Socket, url: string) => Endpoint | undefined;
 };
 
 /** How a port treats connection attempts: `open` accepts them, `deaf` lets them hang, and `shut` refuses them. */
 type ListenerMode = 'open' | 'deaf' | 'shut';
 
-export class Door {
-  readonly plan: DoorPlan;
-  readonly #dependencies: DoorSeams;
+export class ClientProxy {
+  readonly plan: ClientProxyPlan;
+  readonly #dependencies: ClientProxyDependencies;
   readonly #listeners: readonly PortListener[];
-  readonly #connections = new Set<RelayedPair>();
-  readonly #unwatchedConnections = new Set<RelayedPair>();
+  readonly #connections = new Set<RelayedConnection>();
+  readonly #unwatchedConnections = new Set<RelayedConnection>();
   /** The open client sockets. Some never send data, such as Corral's own probes. */
   readonly #clientSockets = new Set<Socket>();
   #wasUsed = false;
-  #state: DoorState = { isUp: false, there: passRule, back: passRule };
+  #state: ClientProxyState = { isUp: false, there: passRule, back: passRule };
 
-  constructor(plan: DoorPlan, dependencies: DoorSeams) {
+  constructor(plan: ClientProxyPlan, dependencies: ClientProxyDependencies) {
     this.plan = plan;
     this.#dependencies = dependencies;
     this.#listeners = plan.targets.map(
@@ -63,7 +63,7 @@ export class Door {
   }
 
   /** The number of connections that bypass the fault proxy. */
-  get unwatched(): number {
+  get unwatchedCount(): number {
     return this.#unwatchedConnections.size;
   }
 
@@ -78,11 +78,11 @@ export class Door {
   }
 
   /** Applies `state`. Resolves once it is in effect for new connections. */
-  async set(state: DoorState): Promise<void> {
+  async setState(state: ClientProxyState): Promise<void> {
     this.#state = state;
     for (const connection of this.#connections) connection.setRules(state.there, state.back);
     const mode = toListenerMode(state);
-    await Promise.all(this.#listeners.map((listener) => listener.become(mode)));
+    await Promise.all(this.#listeners.map((listener) => listener.setMode(mode)));
   }
 
   /** Resets both sides of every connection. */
@@ -100,7 +100,9 @@ export class Door {
         socket.destroy();
         resolve(result);
       };
-      const timer = setPauseAwareTimer(this.#dependencies.clock, silentMs, () => finish('silent'));
+      const timer = setPauseAwareTimer(this.#dependencies.clock, connectTimeoutMs, () =>
+        finish('silent'),
+      );
       socket.on('connect', () => finish('passes'));
       socket.on('error', (error) =>
         finish(systemErrorCode(error) === 'ECONNREFUSED' ? 'refused' : 'silent'),
@@ -110,7 +112,7 @@ export class Door {
 
   async close(): Promise<void> {
     for (const connection of this.#connections) connection.destroy();
-    await Promise.all(this.#listeners.map((listener) => listener.become('shut')));
+    await Promise.all(this.#listeners.map((listener) => listener.setMode('shut')));
   }
 
   #relay(accepted: Socket, address: Address): void {
@@ -125,9 +127,9 @@ export class Door {
     target.once('connect', () => {
       target.removeAllListeners('error');
       accepted.removeAllListeners('error');
-      const intercepted = this.#dependencies.watch(target, toUrl(address));
+      const intercepted = this.#dependencies.intercept(target, toUrl(address));
       const options = { accepted, target: intercepted ?? target, ...this.#dependencies };
-      const connection = new RelayedPair(options, () => {
+      const connection = new RelayedConnection(options, () => {
         this.#connections.delete(connection);
         this.#unwatchedConnections.delete(connection);
       });
@@ -148,7 +150,7 @@ function toUrl({ host, port }: Address): string {
  * A cut in either direction makes connection attempts hang, because both a handshake and a refusal
  * need a round trip.
  */
-function toListenerMode({ isUp, there: toNode, back: toClient }: DoorState): ListenerMode {
+function toListenerMode({ isUp, there: toNode, back: toClient }: ClientProxyState): ListenerMode {
   if (toNode.cut || toClient.cut) return 'deaf';
   return isUp && !toNode.refuse && !toClient.refuse ? 'open' : 'shut';
 }
@@ -170,7 +172,7 @@ class PortListener {
   }
 
   /** Switches to `mode`. Transitions run one at a time, and a mode that has been superseded is skipped. */
-  become(mode: ListenerMode): Promise<void> {
+  setMode(mode: ListenerMode): Promise<void> {
     this.#desiredMode = mode;
     const transition = this.#transition.then(() => this.#applyMode());
     this.#transition = transition.catch(() => undefined);
@@ -184,7 +186,7 @@ class PortListener {
     this.#closeListener = () => Promise.resolve();
     this.#mode = 'shut';
     if (mode === 'open') this.#closeListener = await this.#listen();
-    if (mode === 'deaf') this.#closeListener = await listenDeaf(this.#address, this.#clock);
+    if (mode === 'deaf') this.#closeListener = await listenBlackhole(this.#address, this.#clock);
     this.#mode = mode;
   }
 

@@ -3,33 +3,39 @@
 import { Worker } from 'node:worker_threads';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Logger } from '@corral/kit';
-import type { LinkName } from '@corral/trials';
-import { client } from '@corral/trials/faults';
+import type { DirectedLink } from '@corral/trials';
+import { clientEndpoint } from '@corral/trials/faults';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { findInstallation } from '../../model/programs/installation.js';
 import type {
-  FailureOrder,
-  FailureOutcome,
+  RequestFaultSpec,
+  RequestFaultOutcome,
   KillLeader,
-  RequestFailures,
+  RequestFaultInjector,
 } from '../../model/runtime/request-failures.js';
 import { passRule } from '../../model/runtime/runtime.js';
-import type { ClientSide, LinkProbe, LinkRule } from '../../model/runtime/runtime.js';
+import type { ClientListeners, LinkProbe, LinkRule } from '../../model/runtime/runtime.js';
 import { nodeUrls } from '../../model/store-settings/store-urls.js';
-import type { DoorPlan, DoorState } from './door.js';
-import type { Answer, Order, Request, RouteWish, Wish } from './orders.js';
-import { planDoor } from './plan-door.js';
+import type { ClientProxyPlan, ClientProxyState } from './door.js';
+import type {
+  WorkerResponse,
+  ProxyCommand,
+  WorkerRequest,
+  RouteRequest,
+  KillRequest,
+} from './orders.js';
+import { planClientProxy } from './plan-door.js';
 
 type PendingCall = {
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: Error) => void;
 };
 
-const initialState: DoorState = { isUp: false, there: passRule, back: passRule };
+const initialState: ClientProxyState = { isUp: false, there: passRule, back: passRule };
 
-export class Doors implements ClientSide, RequestFailures {
+export class ClientProxies implements ClientListeners, RequestFaultInjector {
   readonly #logger: Logger;
-  readonly #states = new Map<string, DoorState>();
+  readonly #states = new Map<string, ClientProxyState>();
   readonly #pendingCalls = new Map<number, PendingCall>();
   #plan: ClusterPlan;
   /** Set once the fault proxy has been enabled by `watch`. */
@@ -57,7 +63,7 @@ export class Doors implements ClientSide, RequestFailures {
   }
 
   /** Makes a node's proxy accept connections while its store is serving, and refuse them otherwise. */
-  setUp(node: string, isUp: boolean): Promise<void> {
+  setServing(node: string, isUp: boolean): Promise<void> {
     return this.#updateState(node, { isUp });
   }
 
@@ -82,28 +88,28 @@ export class Doors implements ClientSide, RequestFailures {
   }
 
   /** Whether the link connects clients to a node, as opposed to two nodes. */
-  has({ from, to }: LinkName): boolean {
+  isClientLink({ from, to }: DirectedLink): boolean {
     // A cloud-config may have named a node "client".
-    const isNodeName = this.#plan.nodes.some(({ name }) => name === client);
-    return !isNodeName && (from === client || to === client);
+    const isNodeName = this.#plan.nodes.some(({ name }) => name === clientEndpoint);
+    return !isNodeName && (from === clientEndpoint || to === clientEndpoint);
   }
 
   /**
    * Sets the rule for one direction of a client link. Throws ClusterError E_FAULT_UNAVAILABLE if
    * the node has no client proxy.
    */
-  async setRule(link: LinkName, rule: LinkRule): Promise<void> {
+  async setRule(link: DirectedLink, rule: LinkRule): Promise<void> {
     const node = nodeOnLink(link);
     if (this.#findProxyPlan(node) === undefined)
       throw new ClusterError('E_FAULT_UNAVAILABLE', noProxyMessage(node));
-    return this.#updateState(node, link.from === client ? { there: rule } : { back: rule });
+    return this.#updateState(node, link.from === clientEndpoint ? { there: rule } : { back: rule });
   }
 
-  async reset(link: LinkName): Promise<void> {
+  async reset(link: DirectedLink): Promise<void> {
     await this.#send({ kind: 'reset', node: nodeOnLink(link) });
   }
 
-  async probe(link: LinkName): Promise<LinkProbe> {
+  async probe(link: DirectedLink): Promise<LinkProbe> {
     return ((await this.#send({ kind: 'probe', node: nodeOnLink(link) })) ??
       'refused') as LinkProbe;
   }
@@ -118,8 +124,8 @@ export class Doors implements ClientSide, RequestFailures {
     await this.#send({ kind: 'watch' });
   }
 
-  async failNext(fault: FailureOrder): Promise<FailureOutcome> {
-    return (await this.#send({ kind: 'fail', failure: fault })) as FailureOutcome;
+  async failNext(fault: RequestFaultSpec): Promise<RequestFaultOutcome> {
+    return (await this.#send({ kind: 'fail', failure: fault })) as RequestFaultOutcome;
   }
 
   async forget(): Promise<void> {
@@ -137,22 +143,22 @@ export class Doors implements ClientSide, RequestFailures {
     await worker?.terminate();
   }
 
-  async #updateState(node: string, change: Partial<DoorState>): Promise<void> {
+  async #updateState(node: string, change: Partial<ClientProxyState>): Promise<void> {
     const state = { ...(this.#states.get(node) ?? initialState), ...change };
     this.#states.set(node, state);
     const plan = this.#findProxyPlan(node);
     if (plan !== undefined) await this.#send({ kind: 'set', node, plan, state });
   }
 
-  #findProxyPlan(node: string): DoorPlan | undefined {
+  #findProxyPlan(node: string): ClientProxyPlan | undefined {
     const nodePlan = this.#plan.nodes.find(({ name }) => name === node);
-    return nodePlan === undefined ? undefined : planDoor(this.#plan, nodePlan);
+    return nodePlan === undefined ? undefined : planClientProxy(this.#plan, nodePlan);
   }
 
-  #send(command: Order): Promise<unknown> {
+  #send(command: ProxyCommand): Promise<unknown> {
     this.#worker ??= this.#startWorker();
     this.#lastId += 1;
-    const request: Request = { id: this.#lastId, order: command };
+    const request: WorkerRequest = { id: this.#lastId, order: command };
     this.#worker.postMessage(request);
     return new Promise((resolve, reject) =>
       this.#pendingCalls.set(request.id, { resolve, reject }),
@@ -164,7 +170,7 @@ export class Doors implements ClientSide, RequestFailures {
     // load different code.
     const worker = new Worker(findInstallation().doors, { execArgv: [] });
     let hasResponded = false;
-    worker.on('message', (message: Answer | Wish | RouteWish) => {
+    worker.on('message', (message: WorkerResponse | KillRequest | RouteRequest) => {
       if ('wantsRoute' in message) {
         this.#send({ kind: 'route', urls: this.#route?.() ?? [] }).catch(() => undefined);
         return;
@@ -197,7 +203,7 @@ export class Doors implements ClientSide, RequestFailures {
     return worker;
   }
 
-  async #handleKillRequest({ wish: killId, toKill: memberUrl }: Wish): Promise<void> {
+  async #handleKillRequest({ wish: killId, toKill: memberUrl }: KillRequest): Promise<void> {
     let error: string | undefined;
     try {
       await this.#killLeader?.(memberUrl);
@@ -208,8 +214,8 @@ export class Doors implements ClientSide, RequestFailures {
   }
 }
 
-function nodeOnLink({ from, to }: LinkName): string {
-  return from === client ? to : from;
+function nodeOnLink({ from, to }: DirectedLink): string {
+  return from === clientEndpoint ? to : from;
 }
 
 function noProxyMessage(node: string): string {

@@ -3,30 +3,36 @@
 import { isDeepStrictEqual } from 'node:util';
 import { parentPort } from 'node:worker_threads';
 import { errorMessage, randomPrng, systemClock } from '@corral/kit';
-import { Door } from './door.js';
-import type { DoorPlan } from './door.js';
-import { DoorWitness } from './door-witness.js';
+import { ClientProxy } from './door.js';
+import type { ClientProxyPlan } from './door.js';
+import { LazyFaultProxy } from './door-witness.js';
 import { serveLocalPorts } from './local-ports.js';
-import type { Answer, Order, Request, RouteWish, Wish } from './orders.js';
+import type {
+  WorkerResponse,
+  ProxyCommand,
+  WorkerRequest,
+  RouteRequest,
+  KillRequest,
+} from './orders.js';
 
-const proxies = new Map<string, Door>();
+const proxies = new Map<string, ClientProxy>();
 const pendingKills = new Map<number, (error: string | undefined) => void>();
 let lastKillId = 0;
 const pendingRoutes: ((urls: readonly string[]) => void)[] = [];
-const faultProxy = new DoorWitness(
+const faultProxy = new LazyFaultProxy(
   () => [...proxies.values()].flatMap(({ urls }) => urls),
   killLeader,
 );
 const dependencies = {
   clock: systemClock,
   prng: randomPrng(),
-  watch: faultProxy.before.bind(faultProxy),
+  intercept: faultProxy.intercept.bind(faultProxy),
 };
 
-async function handleCommand(command: Order): Promise<unknown> {
+async function handleCommand(command: ProxyCommand): Promise<unknown> {
   switch (command.kind) {
     case 'set':
-      return (await ensureProxy(command.node, command.plan)).set(command.state);
+      return (await ensureProxy(command.node, command.plan)).setState(command.state);
     case 'remove': {
       const proxy = proxies.get(command.node);
       proxies.delete(command.node);
@@ -40,10 +46,10 @@ async function handleCommand(command: Order): Promise<unknown> {
     case 'fail':
       return faultProxy.failNext(command.failure);
     case 'forget':
-      faultProxy.forget();
+      faultProxy.cancelAll();
       return undefined;
     case 'unwatched':
-      return [...proxies.values()].reduce((sum, proxy) => sum + proxy.unwatched, 0);
+      return [...proxies.values()].reduce((sum, proxy) => sum + proxy.unwatchedCount, 0);
     case 'used':
       return [...proxies.values()].some((proxy) => proxy.isUsed);
     case 'ports':
@@ -58,10 +64,10 @@ async function handleCommand(command: Order): Promise<unknown> {
 }
 
 /** Returns the node's proxy, and replaces it first if its plan has changed. */
-async function ensureProxy(node: string, plan: DoorPlan): Promise<Door> {
+async function ensureProxy(node: string, plan: ClientProxyPlan): Promise<ClientProxy> {
   const previous = proxies.get(node);
   if (previous !== undefined && isDeepStrictEqual(previous.plan, plan)) return previous;
-  const proxy = new Door(plan, dependencies);
+  const proxy = new ClientProxy(plan, dependencies);
   proxies.set(node, proxy);
   await previous?.close();
   return proxy;
@@ -69,7 +75,7 @@ async function ensureProxy(node: string, plan: DoorPlan): Promise<Door> {
 
 /** Asks the daemon for the member URLs to try, because only the daemon knows the active faults. */
 function route(): Promise<readonly string[]> {
-  parentPort?.postMessage({ wantsRoute: true } satisfies RouteWish);
+  parentPort?.postMessage({ wantsRoute: true } satisfies RouteRequest);
   return new Promise((resolve) => pendingRoutes.push(resolve));
 }
 
@@ -77,7 +83,7 @@ function route(): Promise<readonly string[]> {
 function killLeader(memberUrl: string): Promise<void> {
   lastKillId += 1;
   const killId = lastKillId;
-  parentPort?.postMessage({ wish: killId, toKill: memberUrl } satisfies Wish);
+  parentPort?.postMessage({ wish: killId, toKill: memberUrl } satisfies KillRequest);
   return new Promise((resolve, reject) => {
     pendingKills.set(killId, (error) => {
       pendingKills.delete(killId);
@@ -87,8 +93,8 @@ function killLeader(memberUrl: string): Promise<void> {
   });
 }
 
-parentPort?.on('message', ({ id, order: command }: Request) => {
-  const respond = (response: Answer): void => parentPort?.postMessage(response);
+parentPort?.on('message', ({ id, order: command }: WorkerRequest) => {
+  const respond = (response: WorkerResponse): void => parentPort?.postMessage(response);
   handleCommand(command).then(
     (result) => respond({ id, result }),
     (error: unknown) => respond({ id, error: errorMessage(error) }),

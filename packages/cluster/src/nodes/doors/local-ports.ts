@@ -6,7 +6,7 @@ import type { Socket } from 'node:net';
 import { Listener, localhostAddresses, resetConnection, unbracketHost } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
 import { passRule } from '../../model/runtime/runtime.js';
-import { RelayedPair } from '../relay/relayed-pair.js';
+import { RelayedConnection } from '../relay/relayed-pair.js';
 
 type Dependencies = {
   readonly clock: Clock;
@@ -34,7 +34,7 @@ async function forward(accepted: Socket, { clock, prng, route }: Dependencies): 
     } catch {
       continue;
     }
-    const connection = new RelayedPair({ accepted, target, clock, prng }, () => undefined);
+    const connection = new RelayedConnection({ accepted, target, clock, prng }, () => undefined);
     connection.setRules(passRule, passRule);
     connection.start();
     return;

@@ -1,18 +1,18 @@
 // The messages between the daemon and the client proxy worker.
-import type { FailureOrder } from '../../model/runtime/request-failures.js';
-import type { DoorPlan, DoorState } from './door.js';
+import type { RequestFaultSpec } from '../../model/runtime/request-failures.js';
+import type { ClientProxyPlan, ClientProxyState } from './door.js';
 
-export type Order =
+export type ProxyCommand =
   | {
       readonly kind: 'set';
       readonly node: string;
-      readonly plan: DoorPlan;
-      readonly state: DoorState;
+      readonly plan: ClientProxyPlan;
+      readonly state: ClientProxyState;
     }
   | { readonly kind: 'remove' | 'reset' | 'probe'; readonly node: string }
   /** These commands apply to all client proxies. */
   | { readonly kind: 'watch' | 'forget' | 'unwatched' | 'used' }
-  | { readonly kind: 'fail'; readonly failure: FailureOrder }
+  | { readonly kind: 'fail'; readonly failure: RequestFaultSpec }
   | { readonly kind: 'ports'; readonly ports: readonly number[] }
   /** The response to the oldest pending `RouteRequest`. */
   | { readonly kind: 'route'; readonly urls: readonly string[] }
@@ -20,9 +20,9 @@ export type Order =
   | { readonly kind: 'killed'; readonly wish: number; readonly error?: string | undefined };
 
 /** A command (`order`) with the ID that its response will carry. */
-export type Request = { readonly id: number; readonly order: Order };
+export type WorkerRequest = { readonly id: number; readonly order: ProxyCommand };
 
-export type Answer = {
+export type WorkerResponse = {
   readonly id: number;
   readonly result?: unknown;
   /** The error message, if the command failed. */
@@ -33,7 +33,7 @@ export type Answer = {
  * Asks the daemon to kill the leader, which is the member at the URL `toKill`. `wish` is the ID of
  * this request.
  */
-export type Wish = { readonly wish: number; readonly toKill: string };
+export type KillRequest = { readonly wish: number; readonly toKill: string };
 
 /** Asks the daemon where to forward a connection to a `--port` port. */
-export type RouteWish = { readonly wantsRoute: true };
+export type RouteRequest = { readonly wantsRoute: true };

@@ -1,9 +1,9 @@
 // Computes the address of a node's client proxy and the targets of its ports. Does no I/O.
 import { platform } from 'node:os';
-import { doorAddress, openDoorUrl, portBehindOpenDoor } from '../../model/plan/doors.js';
+import { clientProxyAddress, publicPortUrl, portBehindPublicPort } from '../../model/plan/doors.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import { nodeUrls, withHost } from '../../model/store-settings/store-urls.js';
-import type { DoorPlan } from './door.js';
+import type { ClientProxyPlan } from './door.js';
 
 type ClusterInfo = Pick<ClusterPlan, 'runtime' | 'number'>;
 
@@ -12,14 +12,14 @@ type ClusterInfo = Pick<ClusterPlan, 'runtime' | 'number'>;
  * the host, or if the host is not Linux. Only Linux provides the extra loopback addresses without
  * setup.
  */
-export function planDoor(
+export function planClientProxy(
   cluster: ClusterInfo,
   node: NodePlan,
   platformName: string = platform(),
-): DoorPlan | undefined {
+): ClientProxyPlan | undefined {
   if (platformName !== 'linux') return undefined;
   if (node.openDoor !== undefined) {
-    const to = { host: node.address, port: portBehindOpenDoor };
+    const to = { host: node.address, port: portBehindPublicPort };
     return { host: '0.0.0.0', targets: [{ port: node.openDoor.port, to }] };
   }
   const ports = new Set(nodeUrls(node).client.map(parsePort));
@@ -28,13 +28,13 @@ export function planDoor(
     const published = node.published?.[port];
     return published === undefined ? [] : [{ port, to: { host: '127.0.0.1', port: published } }];
   });
-  return targets.length === 0 ? undefined : { host: doorAddress(cluster, node), targets };
+  return targets.length === 0 ? undefined : { host: clientProxyAddress(cluster, node), targets };
 }
 
 /** Returns the client URLs that reach a node through its client proxy. */
-export function doorUrls(cluster: ClusterInfo, node: NodePlan): readonly string[] {
-  if (node.openDoor !== undefined) return [openDoorUrl(node.openDoor)];
-  const proxyPlan = planDoor(cluster, node);
+export function clientProxyUrls(cluster: ClusterInfo, node: NodePlan): readonly string[] {
+  if (node.openDoor !== undefined) return [publicPortUrl(node.openDoor)];
+  const proxyPlan = planClientProxy(cluster, node);
   return proxyPlan === undefined
     ? []
     : nodeUrls(node)

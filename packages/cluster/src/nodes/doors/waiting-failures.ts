@@ -1,17 +1,23 @@
 // Tracks injected request faults until a matching request arrives or they are canceled.
-import type { LinkWitness, Seen } from '@corral/witness';
-import type { FailureOrder, FailureOutcome } from '../../model/runtime/request-failures.js';
+import type { InlineFaultProxy, RecordedRequest } from '@corral/witness';
+import type {
+  RequestFaultSpec,
+  RequestFaultOutcome,
+} from '../../model/runtime/request-failures.js';
 
-export type FailsNext = Pick<LinkWitness, 'failNext'>;
+export type FaultInjector = Pick<InlineFaultProxy, 'failNext'>;
 
 const canceledMessage = 'the fault was healed before a matching request arrived';
 
-export class WaitingFailures {
+export class PendingFaults {
   /** One cancel function for each pending fault. */
   readonly #cancelCallbacks = new Set<() => void>();
 
   /** Injects a request fault. Resolves when a matching request has arrived or the fault is canceled. */
-  ask(injector: FailsNext, { name, kind, count }: FailureOrder): Promise<FailureOutcome> {
+  inject(
+    injector: FaultInjector,
+    { name, kind, count }: RequestFaultSpec,
+  ): Promise<RequestFaultOutcome> {
     return new Promise((resolve) => {
       const pending = injector.failNext(name, kind, count);
       const cancel = (): void => {
@@ -25,13 +31,18 @@ export class WaitingFailures {
     });
   }
 
-  forget(): void {
+  cancelAll(): void {
     for (const cancel of this.#cancelCallbacks) cancel();
     this.#cancelCallbacks.clear();
   }
 }
 
-function toOutcome({ text, answer: response, failure: fault, problem }: Seen): FailureOutcome {
+function toOutcome({
+  text,
+  answer: response,
+  failure: fault,
+  problem,
+}: RecordedRequest): RequestFaultOutcome {
   const hit = fault === undefined ? null : { request: text, answer: response ?? null };
   return { hit, problem: problem ?? null };
 }

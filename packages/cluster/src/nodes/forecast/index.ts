@@ -1,9 +1,9 @@
 // Predicts how a node would handle a cloud-config, without booting a cluster. This entry point has
 // few imports, so it loads quickly.
-export { forecastUnits } from './units.js';
+export { dryRunUnits } from './units.js';
 export type { DryRunUnit } from '@corral/units';
-export { forecastRole } from './role.js';
-export type { RoleForecast } from './role.js';
+export { dryRunRole } from './role.js';
+export type { RoleDryRun } from './role.js';
 export type { Role, RuntimeKind } from '../../model/plan/cluster-plan.js';
 
 // Deprecated aliases for names that earlier releases exported.
@@ -11,3 +11,13 @@ export type {
   /** @deprecated Use `DryRunUnit`. */
   DryRunUnit as RehearsedUnit,
 } from '@corral/units';
+export {
+  /** @deprecated Use `dryRunUnits`. */
+  dryRunUnits as forecastUnits,
+} from './units.js';
+export {
+  /** @deprecated Use `dryRunRole`. */
+  dryRunRole as forecastRole,
+  /** @deprecated Use `RoleDryRun`. */
+  type RoleDryRun as RoleForecast,
+} from './role.js';

@@ -13,7 +13,7 @@ import type {
 import { makePlan } from '../../model/make-plan/plan.js';
 import { loopbackWarnings } from '../../model/make-plan/loopback.js';
 
-export type RoleForecast = {
+export type RoleDryRun = {
   /**
    * The warnings of `up`, with file and line, about how the members find each other. Excludes the
    * findings about the file itself.
@@ -32,11 +32,7 @@ export type RoleForecast = {
 const defaultCentralCount = 3;
 const placeholderInputs = { number: 2, discoveryPort: 1, token: 'forecast-1', createdAt: '' };
 
-export function forecastRole(
-  file: CloudConfigFile,
-  role: Role,
-  runtime: RuntimeKind,
-): RoleForecast {
+export function dryRunRole(file: CloudConfigFile, role: Role, runtime: RuntimeKind): RoleDryRun {
   const spec = {
     name: 'forecast',
     runtime,
@@ -53,7 +49,7 @@ export function forecastRole(
   }
 }
 
-function dryRunSpec(spec: ClusterSpec, role: Role): RoleForecast {
+function dryRunSpec(spec: ClusterSpec, role: Role): RoleDryRun {
   const { plan, warnings } = makePlan(spec, placeholderInputs);
   checkCentralNodes(plan);
   const nodes = plan.nodes.filter((node) => node.role === role);

@@ -8,7 +8,7 @@ import type { Step, Target } from '@corral/cloudinit';
 import { programNamesIn } from '@corral/kit';
 import { dryRunBoot } from '@corral/units';
 import type { DryRunUnit, UnitCommand } from '@corral/units';
-import { isServer } from '../process/environment/mapping.js';
+import { isBuiltinServer } from '../process/environment/mapping.js';
 import { writeShippedFiles, writeShippedUnits } from '../process/shipped-system.js';
 
 const programs = Object.fromEntries(
@@ -18,7 +18,7 @@ const machineId = '0'.repeat(32);
 const unitPathPattern = /^\/(etc|run)\/systemd\//;
 
 /** Dry-runs `steps`, the plan of a cloud-config, and returns the outcome for each unit. */
-export async function forecastUnits(
+export async function dryRunUnits(
   steps: readonly Step[],
   hostname = 'localhost',
 ): Promise<readonly DryRunUnit[]> {
@@ -41,7 +41,7 @@ export async function forecastUnits(
     const relevantSteps = steps.filter(({ kind }) => kinds.includes(kind));
     await applyPlan(relevantSteps, target, { onFailure: () => undefined });
     const specifiers = { hostname, machineId, bootId: machineId };
-    const isOwnServer = (path: string): boolean => isServer(path, root, programs);
+    const isOwnServer = (path: string): boolean => isBuiltinServer(path, root, programs);
     return dryRunBoot({ root, mapping: { specifiers, isOwnServer } }, commands);
   } finally {
     rmSync(root, { recursive: true, force: true });

@@ -2,7 +2,7 @@
 // stopping the node cancels it.
 import { ClusterError } from '@corral/kit';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
-import { startAgain } from '../../model/status/boot-failure.js';
+import { startNodeRemedy } from '../../model/status/boot-failure.js';
 
 /**
  * A function that starts a node. It calls `throwIfCanceled` after each wait, which throws
@@ -11,12 +11,12 @@ import { startAgain } from '../../model/status/boot-failure.js';
 export type StartFunction = (throwIfCanceled: () => void) => Promise<void>;
 
 type StartAttempt = {
-  readonly ended: Promise<void>;
+  readonly done: Promise<void>;
   /** The start that superseded this one, if the node was rebooted. */
   next?: StartAttempt;
 };
 
-export class Starts {
+export class StartCoordinator {
   readonly #node: NodeHandle;
   /**
    * Incremented each time the node is stopped, killed or rebooted. `#cancelReason` describes the
@@ -42,14 +42,14 @@ export class Starts {
    */
   replace(start: StartFunction): Promise<void> {
     const previous = this.#current;
-    this.end();
+    this.cancel();
     const next = this.#launch(start);
     if (previous !== undefined) previous.next = next;
     return waitForLastAttempt(next);
   }
 
   /** Cancels the start in progress, if there is one. */
-  end(reason: 'ended' | 'stopped' | 'killed' = 'ended'): void {
+  cancel(reason: 'ended' | 'stopped' | 'killed' = 'ended'): void {
     this.#cancelReason = reason;
     this.#generation += 1;
     this.#current = undefined;
@@ -62,7 +62,7 @@ export class Starts {
     }).finally(() => {
       if (this.#current === attempt) this.#current = undefined;
     });
-    const attempt: StartAttempt = { ended: done };
+    const attempt: StartAttempt = { done };
     this.#current = attempt;
     return attempt;
   }
@@ -70,13 +70,13 @@ export class Starts {
   #canceledError(): ClusterError {
     const message = `${this.#node.plan.name} was ${this.#cancelReason} while it was starting`;
     return new ClusterError('E_FAILED', message, {
-      remedies: [startAgain(this.#node)],
+      remedies: [startNodeRemedy(this.#node)],
     });
   }
 }
 
 /** Returns the result of the last attempt in the chain, because a unit may reboot the node while it is booting. */
 async function waitForLastAttempt(attempt: StartAttempt): Promise<void> {
-  await attempt.ended.catch(() => undefined);
-  return attempt.next === undefined ? attempt.ended : waitForLastAttempt(attempt.next);
+  await attempt.done.catch(() => undefined);
+  return attempt.next === undefined ? attempt.done : waitForLastAttempt(attempt.next);
 }

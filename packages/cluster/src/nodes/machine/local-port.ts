@@ -7,10 +7,10 @@ import {
   localhostAddresses,
   systemErrorCode,
 } from '@corral/kit';
-import { findHolder } from './preflight.js';
+import { findPortOwner } from './preflight.js';
 
 /** Listens on a localhost port. Throws ClusterError E_PORT_TAKEN if that fails. */
-export async function takeLocalPort(port: number): Promise<Listener> {
+export async function bindLocalPort(port: number): Promise<Listener> {
   try {
     // Linux rejects binding a loopback address if a wildcard listener has the port. Other systems
     // would let Corral shadow that listener, so check for one.
@@ -27,7 +27,7 @@ export async function takeLocalPort(port: number): Promise<Listener> {
 
 /** Checks that the localhost ports are free. Throws ClusterError E_PORT_TAKEN if one is not. */
 export async function requireLocalPorts(ports: readonly number[] = []): Promise<void> {
-  for (const port of ports) (await takeLocalPort(port)).close();
+  for (const port of ports) (await bindLocalPort(port)).close();
 }
 
 /** Converts a bind error to a ClusterError that names the process on the port, if it can be found. */
@@ -38,7 +38,7 @@ export function localPortError(port: number, cause: unknown): ClusterError {
       remedies: ['use port 1024 or higher with --port'],
     });
   }
-  const owner = findHolder('127.0.0.1', port) ?? findHolder('::1', port);
+  const owner = findPortOwner('127.0.0.1', port) ?? findPortOwner('::1', port);
   const ownerText = owner === undefined ? 'another process' : `"${owner.name}", pid ${owner.pid}`;
   return new ClusterError(
     'E_PORT_TAKEN',

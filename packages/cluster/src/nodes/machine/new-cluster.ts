@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { makePlan } from '../../model/make-plan/plan.js';
 import type { RealEtcd } from '../../model/plan/cluster-plan.js';
-import { isFree } from './preflight.js';
+import { isPortFree } from './preflight.js';
 
 /**
  * Returns a token such as `default-mjf3k2a1`. The timestamp distinguishes the cluster from earlier
@@ -17,14 +17,14 @@ export function newToken(name: string): string {
  * Chooses the runtime-independent inputs of `makePlan`. `usedPorts` holds the ports of the other
  * clusters in `home`.
  */
-export async function chooseShared(
+export async function choosePlanInputs(
   home: string,
   name: string,
   usedPorts: Set<number>,
   etcd: RealEtcd | undefined,
 ): Promise<Omit<Parameters<typeof makePlan>[1], 'number'>> {
   return {
-    discoveryPort: await freePort(`${home}/${name}/discovery`, usedPorts),
+    discoveryPort: await allocatePort(`${home}/${name}/discovery`, usedPorts),
     token: newToken(name),
     createdAt: new Date(systemClock.wallTime()).toISOString(),
     etcd,
@@ -39,12 +39,12 @@ const portMax = 31_999;
  * Picks a free port and adds it to `usedPorts`. The same seed yields the same port if that port is
  * free. Throws ClusterError E_PORT_TAKEN.
  */
-export async function freePort(seed: string, usedPorts: Set<number>): Promise<number> {
+export async function allocatePort(seed: string, usedPorts: Set<number>): Promise<number> {
   const count = portMax - portMin + 1;
   const startOffset = createHash('sha256').update(seed).digest().readUInt32BE(0) % count;
   for (let i = 0; i < count; i += 1) {
     const port = portMin + ((startOffset + i) % count);
-    if (usedPorts.has(port) || !(await isFree('127.0.0.1', port))) continue;
+    if (usedPorts.has(port) || !(await isPortFree('127.0.0.1', port))) continue;
     usedPorts.add(port);
     return port;
   }

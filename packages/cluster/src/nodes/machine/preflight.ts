@@ -7,9 +7,9 @@ import { ClusterError, systemClock, systemErrorCode, unbracketHost } from '@corr
 import { checkCentralNodes } from '../../model/make-plan/central-check.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import { nodeUrls } from '../../model/store-settings/store-urls.js';
-import { specOf, upCommand } from '../../model/make-plan/up-command.js';
-import { holderOf, listenersAt } from './socket-holder.js';
-import type { SocketHolder } from './socket-holder.js';
+import { planToSpec, formatUpCommand } from '../../model/make-plan/up-command.js';
+import { findSocketOwner, findListeningInodes } from './socket-holder.js';
+import type { SocketOwner } from './socket-holder.js';
 
 const freeBytesMin = 256 * 1024 * 1024;
 const listenAttemptsMax = 10;
@@ -21,7 +21,7 @@ export type HostSystem = {
   freeBytes(path: string): number;
 };
 
-export const thisSystem: HostSystem = {
+export const currentSystem: HostSystem = {
   platform: process.platform,
   freeBytes(path) {
     const { bavail, bsize } = statfsSync(path);
@@ -36,7 +36,7 @@ export const thisSystem: HostSystem = {
 export async function preflight(
   plan: ClusterPlan,
   home: string,
-  system: HostSystem = thisSystem,
+  system: HostSystem = currentSystem,
 ): Promise<string> {
   if (system.platform !== 'linux') {
     throw new ClusterError(
@@ -53,7 +53,7 @@ export async function preflight(
       {
         remedies: [
           'corral gc  # removes leftovers of old clusters',
-          `CORRAL_HOME=ELSEWHERE ${upCommand(specOf(plan))}`,
+          `CORRAL_HOME=ELSEWHERE ${formatUpCommand(planToSpec(plan))}`,
         ],
       },
     );
@@ -61,7 +61,7 @@ export async function preflight(
   checkCentralNodes(plan);
   let portCount = 0;
   for (const node of plan.nodes) portCount += await requirePorts(node, '. Nothing was created');
-  await requireFree('127.0.0.1', plan.discoveryPort);
+  await requireDiscoveryPort('127.0.0.1', plan.discoveryPort);
   return `node ${process.versions.node} · ${Math.round(availableBytes / 2 ** 30)} GiB free · ${portCount + 1} ports free`;
 }
 
@@ -79,15 +79,15 @@ export async function requirePorts(node: NodePlan, messageSuffix = ''): Promise<
 }
 
 /** Whether this process can listen on the address. */
-export async function isFree(host: string, port: number): Promise<boolean> {
+export async function isPortFree(host: string, port: number): Promise<boolean> {
   return (await tryListen(host, port)) === undefined;
 }
 
 /** Checks the port of the cluster's discovery service. Throws ClusterError E_PORT_TAKEN if it is not available. */
-export async function requireFree(host: string, port: number): Promise<void> {
+export async function requireDiscoveryPort(host: string, port: number): Promise<void> {
   const failure = await findListenFailure(host, port);
   if (failure === undefined) return;
-  const { error, holder: owner } = failure;
+  const { error, owner } = failure;
   const ownerText =
     owner === undefined ? error.message : `in use by "${owner.name}", pid ${owner.pid}`;
   throw new ClusterError(
@@ -103,7 +103,7 @@ export async function requireFree(host: string, port: number): Promise<void> {
 async function requireNodePort(host: string, port: number, messageSuffix: string): Promise<void> {
   const failure = await findListenFailure(host, port);
   if (failure === undefined) return;
-  const { error, holder: owner } = failure;
+  const { error, owner } = failure;
   if (systemErrorCode(error) === 'EACCES') {
     throw new ClusterError(
       'E_PORT_TAKEN',
@@ -137,7 +137,7 @@ async function requireNodePort(host: string, port: number, messageSuffix: string
   );
 }
 
-type ListenFailure = { readonly error: Error; readonly holder: SocketHolder | undefined };
+type ListenFailure = { readonly error: Error; readonly owner: SocketOwner | undefined };
 
 /**
  * Returns the reason why listening on the address fails, if it does. Retries on EADDRINUSE, because
@@ -148,7 +148,7 @@ async function findListenFailure(host: string, port: number): Promise<ListenFail
     const error = await tryListen(host, port);
     if (error === undefined) return undefined;
     const shouldRetry = systemErrorCode(error) === 'EADDRINUSE' && attempt < listenAttemptsMax;
-    if (!shouldRetry) return { error, holder: findHolder(host, port) };
+    if (!shouldRetry) return { error, owner: findPortOwner(host, port) };
     await systemClock.sleep(listenRetryMs);
   }
 }
@@ -165,6 +165,6 @@ function tryListen(host: string, port: number): Promise<Error | undefined> {
  * Finds the process that listens on `port` at `host` or at the wildcard address, using /proc.
  * Returns undefined if it is unknown.
  */
-export function findHolder(host: string, port: number): SocketHolder | undefined {
-  return holderOf(listenersAt(host, port));
+export function findPortOwner(host: string, port: number): SocketOwner | undefined {
+  return findSocketOwner(findListeningInodes(host, port));
 }

@@ -6,8 +6,8 @@ import { basename, isAbsolute, join } from 'node:path';
 import { promisify } from 'node:util';
 import { ClusterError, errorMessage, etcdShimDirectory } from '@corral/kit';
 import type { ClusterPlan, ClusterSpec, RealEtcd } from '../../model/plan/cluster-plan.js';
-import { checkNames } from '../../model/store-settings/asked-settings.js';
-import { upCommand } from '../../model/make-plan/up-command.js';
+import { checkSettingNames } from '../../model/store-settings/asked-settings.js';
+import { formatUpCommand } from '../../model/make-plan/up-command.js';
 import type { Environment } from '../../model/runtime/provider.js';
 
 const versionMin = { major: 3, minor: 4 };
@@ -31,8 +31,8 @@ export async function findEtcd(spec: ClusterSpec, { PATH }: Environment): Promis
   throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
     remedies: [
       'sudo apt-get install etcd-server  # on Debian and Ubuntu',
-      `PATH=/PATH/TO/ETCD:$PATH ${upCommand(spec)}  # uses an etcd from another directory`,
-      `${upCommand({ ...spec, store: undefined })}  # uses Corral's etcd`,
+      `PATH=/PATH/TO/ETCD:$PATH ${formatUpCommand(spec)}  # uses an etcd from another directory`,
+      `${formatUpCommand({ ...spec, store: undefined })}  # uses Corral's etcd`,
     ],
   });
 }
@@ -42,7 +42,9 @@ async function checkFlags(spec: ClusterSpec, { file, version }: RealEtcd): Promi
   const options = { timeout: execTimeoutMs, env: {} };
   const { stdout } = await promisify(execFile)(file, ['--help'], options);
   const flags = [...stdout.matchAll(/^\s+--([\w-]+)/gm)].map(([, name = '']) => name);
-  checkNames(spec, { flags, whose: `etcd ${version}` }, (set) => upCommand({ ...spec, set }));
+  checkSettingNames(spec, { flags, etcdName: `etcd ${version}` }, (set) =>
+    formatUpCommand({ ...spec, set }),
+  );
 }
 
 /**

@@ -2,18 +2,18 @@
 // sockets of other users' processes.
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 
-export type SocketHolder = { readonly pid: number; readonly name: string };
+export type SocketOwner = { readonly pid: number; readonly name: string };
 
 /** Returns the first process that has one of these sockets open, or undefined if none is found. */
-export function holderOf(inodes: ReadonlySet<string>): SocketHolder | undefined {
+export function findSocketOwner(inodes: ReadonlySet<string>): SocketOwner | undefined {
   if (inodes.size === 0) return undefined;
-  for (const pid of safely(() => readdirSync('/proc')) ?? []) {
+  for (const pid of tryOrUndefined(() => readdirSync('/proc')) ?? []) {
     if (!/^\d+$/.test(pid)) continue;
-    for (const fd of safely(() => readdirSync(`/proc/${pid}/fd`)) ?? []) {
-      const link = safely(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) ?? '';
+    for (const fd of tryOrUndefined(() => readdirSync(`/proc/${pid}/fd`)) ?? []) {
+      const link = tryOrUndefined(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) ?? '';
       const inode = /^socket:\[(\d+)\]$/.exec(link)?.[1];
       if (inode === undefined || !inodes.has(inode)) continue;
-      const name = safely(() => readFileSync(`/proc/${pid}/comm`, 'utf8').trim()) ?? '?';
+      const name = tryOrUndefined(() => readFileSync(`/proc/${pid}/comm`, 'utf8').trim()) ?? '?';
       return { pid: Number(pid), name };
     }
   }
@@ -21,12 +21,12 @@ export function holderOf(inodes: ReadonlySet<string>): SocketHolder | undefined 
 }
 
 /** Returns the inodes of the sockets that listen on `port` at `host` or at the wildcard address. */
-export function listenersAt(host: string, port: number): ReadonlySet<string> {
+export function findListeningInodes(host: string, port: number): ReadonlySet<string> {
   const hexPort = port.toString(16).toUpperCase().padStart(4, '0');
   const inodes = new Set<string>();
   const addressPatterns = [/^0+$/, new RegExp(`^(0{16}FFFF0000)?${toProcAddress(host)}$`)];
   for (const table of ['/proc/net/tcp', '/proc/net/tcp6']) {
-    for (const line of safely(() => readFileSync(table, 'utf8').split('\n')) ?? []) {
+    for (const line of tryOrUndefined(() => readFileSync(table, 'utf8').split('\n')) ?? []) {
       const fields = line.trim().split(/\s+/);
       const [address = '', localPort] = (fields[1] ?? '').split(':');
       if (localPort !== hexPort || fields[3] !== '0A') continue;
@@ -42,7 +42,7 @@ function toProcAddress(host: string): string {
   return bytes.reverse().join('').toUpperCase();
 }
 
-export function safely<T>(run: () => T): T | undefined {
+export function tryOrUndefined<T>(run: () => T): T | undefined {
   try {
     return run();
   } catch {

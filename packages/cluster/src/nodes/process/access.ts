@@ -6,42 +6,42 @@ import { ClusterError, errorMessage, shellQuote } from '@corral/kit';
 import { controlSocketEnvVar } from '@corral/units';
 import type {
   AccessOptions,
-  Ends,
-  FileSide,
+  Stdio,
+  FileAccess,
   LogQuery,
   LogSource,
   NodeAccess,
   SshTarget,
 } from '../access/access.js';
 import { lastLines } from '../../model/logs/last-lines.js';
-import { codeBins } from '../../model/programs/code-files.js';
+import { codeBinDir } from '../../model/programs/code-files.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import {
   findInstallation,
-  machineEnvironment,
-  withoutFleetctl,
+  hostEnvironment,
+  withoutFleetctlVariables,
 } from '../../model/programs/installation.js';
-import type { OwnPrograms } from '../../model/programs/installation.js';
+import type { ProgramPaths } from '../../model/programs/installation.js';
 import { nameFlag } from '../../model/status/missing.js';
-import { hostsOf } from '../../model/store-settings/etcd-plan.js';
+import { listHostsEntries } from '../../model/store-settings/etcd-plan.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
-import { notRunning, runHere } from '../access/run-here.js';
-import { filesBelow } from '../access/tar-here.js';
+import { notRunningError, runWithStdio } from '../access/run-here.js';
+import { createFileAccess } from '../access/tar-here.js';
 import { LogTail } from './log-tail.js';
-import type { Holder } from './inside/name-spaces.js';
+import type { NamespaceProcess } from './inside/name-spaces.js';
 import {
   fleetEnvironment,
-  authorityFileOf,
+  caCertPath,
   nodeEnvironment,
-  controlSocketOf,
+  controlSocketPath,
 } from './environment/node-environment.js';
-import { isInView, showNode } from './inside/person-view.js';
-import { devFolderOf } from './environment/mapping.js';
+import { isVisibleInSession, createSessionSandbox } from './inside/person-view.js';
+import { nodeDevDir } from './environment/mapping.js';
 import { powerPrograms, writePrograms } from './inside/programs.js';
 
 export class ProcessAccess implements NodeAccess {
   readonly node: string;
-  readonly files: FileSide;
+  readonly files: FileAccess;
   readonly logPlace: string;
   readonly #options: AccessOptions;
   readonly #root: string;
@@ -53,16 +53,16 @@ export class ProcessAccess implements NodeAccess {
     this.node = node.name;
     this.#root = node.root ?? state.nodeRoot(node.name);
     this.#logDir = state.nodeLogs(node.name);
-    this.files = filesBelow(this.#root, `${node.name}:`);
+    this.files = createFileAccess(this.#root, `${node.name}:`);
     this.logPlace = this.#logFile(storeUnit);
   }
 
-  run(args: readonly string[], stdio: Ends): Promise<number> {
+  run(args: readonly string[], stdio: Stdio): Promise<number> {
     return this.#run(args, stdio, {});
   }
 
   /** Runs the caller's $SHELL. The prompt starts with the node's name if the shell allows that. */
-  shell(stdio: Ends): Promise<number> {
+  shell(stdio: Stdio): Promise<number> {
     const shell = this.#options.environment['SHELL'] ?? '';
     const file = shell === '' ? '/bin/sh' : shell;
     if (basename(file) !== 'bash') return this.#run([file], stdio, { PS1: `[${this.node}] \\$ ` });
@@ -105,24 +105,24 @@ export class ProcessAccess implements NodeAccess {
     return join(this.#logDir, `${unit}.log`);
   }
 
-  async #run(args: readonly string[], stdio: Ends, extraEnv: Environment): Promise<number> {
+  async #run(args: readonly string[], stdio: Stdio, extraEnv: Environment): Promise<number> {
     const { node, plan, environment } = this.#options;
-    if (node.state !== 'running') throw notRunning(node, plan.name);
+    if (node.state !== 'running') throw notRunningError(node, plan.name);
     const binDir = writeProgramWrappers(this.#ensureShellDir(), findInstallation().programs);
     const env = {
-      ...machineEnvironment(
-        withoutFleetctl(environment),
-        `${codeBins(devFolderOf(this.#root))}:${binDir}`,
+      ...hostEnvironment(
+        withoutFleetctlVariables(environment),
+        `${codeBinDir(nodeDevDir(this.#root))}:${binDir}`,
       ),
       ...this.#nodeEnvironment(),
       ...extraEnv,
     };
     const sandbox = await this.#createSandbox(args[0] ?? '', env, stdio);
     try {
-      const wrapper = sandbox === undefined ? {} : { by: [...sandbox.enter, '--'] };
+      const wrapper = sandbox === undefined ? {} : { by: [...sandbox.enterCommand, '--'] };
       const fullEnv = { ...env, ...fleetEnvironment(sandbox === undefined ? this.#root : '/') };
       const options = { cwd: this.#root, env: fullEnv, where: `on ${node.name}`, ...wrapper };
-      return await runHere(args, stdio, options);
+      return await runWithStdio(args, stdio, options);
     } finally {
       sandbox?.kill();
     }
@@ -135,32 +135,32 @@ export class ProcessAccess implements NodeAccess {
   async #createSandbox(
     program: string,
     environment: Environment,
-    { stderr }: Ends,
-  ): Promise<Holder | undefined> {
+    { stderr }: Stdio,
+  ): Promise<NamespaceProcess | undefined> {
     const { node, plan, state } = this.#options;
     const nodeDir = dirname(this.#root);
     const { folder: installDir, programs } = findInstallation();
     const user = {
       environment,
-      folders: [
-        state.folder,
+      directories: [
+        state.dir,
         dirname(process.execPath),
         ...(installDir === undefined ? [] : [installDir]),
       ],
     };
-    if (!isInView(program, nodeDir, user)) return undefined;
+    if (!isVisibleInSession(program, nodeDir, user)) return undefined;
     const rootPlan = {
-      nodeFolder: nodeDir,
+      nodeDir,
       hostname: node.hostname,
       address: node.address,
-      hosts: hostsOf(plan, node.name, plan.nodes),
+      hosts: listHostsEntries(plan, node.name, plan.nodes),
       etcd: plan.etcd?.file,
       programs,
       nodeBinary: process.execPath,
-      authorityFile: authorityFileOf(state.folder),
+      caCertFile: caCertPath(state.dir),
     };
     try {
-      return await showNode(rootPlan, user);
+      return await createSessionSandbox(rootPlan, user);
     } catch (error) {
       // Warn only on a terminal, because a script expects nothing but its program's output.
       if ('isTTY' in stderr && stderr.isTTY === true) {
@@ -181,17 +181,17 @@ export class ProcessAccess implements NodeAccess {
     const unitEnv =
       nodePlan === undefined
         ? {}
-        : nodeEnvironment({ plan, node: nodePlan, clusterFolder: state.folder });
+        : nodeEnvironment({ plan, node: nodePlan, clusterDir: state.dir });
     return {
       ...unitEnv,
-      [controlSocketEnvVar]: controlSocketOf(this.#root),
+      [controlSocketEnvVar]: controlSocketPath(this.#root),
       CORRAL_NAME: plan.name,
       CORRAL_NODE_NAME: node.name,
     };
   }
 
   #ensureShellDir(): string {
-    const dir = join(this.#options.state.folder, 'shell');
+    const dir = join(this.#options.state.dir, 'shell');
     mkdirSync(dir, { recursive: true, mode: 0o700 });
     return dir;
   }
@@ -216,7 +216,7 @@ export class ProcessAccess implements NodeAccess {
  * only added to the PATH of commands on a node, because some wrappers would shadow the host's own
  * programs.
  */
-function writeProgramWrappers(dir: string, programs: OwnPrograms): string {
+function writeProgramWrappers(dir: string, programs: ProgramPaths): string {
   const binDir = join(dir, 'bin');
   const wrappers = Object.entries(programs).map(([name, file]) => {
     const command = [process.execPath, file].map(shellQuote).join(' ');

@@ -5,19 +5,19 @@ import { join } from 'node:path';
 import * as installedCloudinit from '@corral/cloudinit';
 import type { Supervisor, UnitCommand } from '@corral/units';
 import { loadCode } from '../../model/programs/code-files.js';
-import { addressed, placedIn } from '../../model/plan/cloud-config.js';
+import { renderCloudConfig, prefixWithFile } from '../../model/plan/cloud-config.js';
 import { etcdCommand } from '../../model/store-settings/etcd-plan.js';
 import {
   fleetSettings,
   fleetSettingsPath,
 } from '../../model/store-settings/fleet-and-locksmith.js';
 import { storeDropIn, storeDropInPath } from '../../model/store-settings/store-unit.js';
-import { writeOwn } from './inside/node-root.js';
-import { makeFolder } from './inside/places.js';
-import { codeNotRun, devFolderOf } from './environment/mapping.js';
+import { writeManagedFile } from './inside/node-root.js';
+import { ensureDirInRoot } from './inside/places.js';
+import { ignoredCodeWarnings, nodeDevDir } from './environment/mapping.js';
 import type { ProcessNodeOptions } from './node-options.js';
 import { fleetDropIn, fleetDropInPath } from './environment/node-environment.js';
-import { writeBelow, writeShippedFiles, writeShippedUnits } from './shipped-system.js';
+import { writeInRoot, writeShippedFiles, writeShippedUnits } from './shipped-system.js';
 
 export type ConfigureResult = {
   /** The unit commands that the cloud-config requests. */
@@ -33,11 +33,11 @@ export async function configureNode(
   const { node, plan, programs, logger, root } = options;
   writeSkeleton(options);
   const { applyPlan, parseUserData, planCloudConfig, rootTarget } = await loadCode(
-    devFolderOf(root),
+    nodeDevDir(root),
     'coreos-cloudinit',
     installedCloudinit,
   );
-  const userData = parseUserData(addressed(node));
+  const userData = parseUserData(renderCloudConfig(node));
   if (userData.kind !== 'cloud-config') return { commands: [], failures: [] };
   const addresses = { privateIpv4: node.address, publicIpv4: node.address };
   // Collect the unit commands instead of running them, because they must follow the boot's own
@@ -59,12 +59,12 @@ export async function configureNode(
   // ignore them here.
   const steps = planCloudConfig(userData.config, addresses, { onFailure: () => undefined });
   const onFailure = ({ message }: Error): void => {
-    failures.push(placedIn(node.cloudConfig.file, message));
+    failures.push(prefixWithFile(node.cloudConfig.file, message));
     logger.warn(message, { node: node.name });
   };
   const report = await applyPlan(steps, target, { onFailure });
   for (const problem of report.problems) logger.warn(problem, { node: node.name });
-  return { commands, failures: [...failures, ...codeNotRun(root, programs, plan.name)] };
+  return { commands, failures: [...failures, ...ignoredCodeWarnings(root, programs, plan.name)] };
 }
 
 /** Clears /run, as a boot does, and writes the files that exist before the cloud-config is applied. */
@@ -76,13 +76,13 @@ function writeSkeleton({ plan, node, nodes, root }: ProcessNodeOptions): void {
     '/etc/hostname': `${node.hostname}\n`,
   });
   const command = etcdCommand(plan, node, nodes());
-  writeBelow(root, storeDropInPath, storeDropIn(node, command));
-  writeBelow(root, fleetDropInPath, fleetDropIn);
+  writeInRoot(root, storeDropInPath, storeDropIn(node, command));
+  writeInRoot(root, fleetDropInPath, fleetDropIn);
   for (const [path, text] of Object.entries(flannelFiles(node.address))) {
-    writeBelow(root, path, text);
+    writeInRoot(root, path, text);
   }
-  writeOwn(root, fleetSettingsPath, fleetSettings(node));
-  makeFolder(root, '/var/lib');
+  writeManagedFile(root, fleetSettingsPath, fleetSettings(node));
+  ensureDirInRoot(root, '/var/lib');
 }
 
 /**

@@ -2,9 +2,9 @@
 // a given time. This skips the unwanted lines, so the cost barely depends on the file's size.
 import { LineSplitter } from '@corral/kit';
 import type { SplitLine } from '@corral/kit';
-import { endBytes, pieceBytes } from '../../model/logs/last-lines.js';
+import { initialTailBytes, chunkBytes } from '../../model/logs/last-lines.js';
 import type { LogQuery } from '../access/access.js';
-import { timeOf } from '../access/log-lines.js';
+import { parseLogTime } from '../access/log-lines.js';
 
 export interface LogFile {
   stat(): Promise<{ readonly size: number; readonly ino: number }>;
@@ -28,17 +28,17 @@ const fileStart: LogStart = { offset: 0, time: '' };
 type HistoryOptions = Pick<LogQuery, 'since' | 'last'>;
 type Tail = NonNullable<HistoryOptions['last']>;
 
-export async function startOf(
+export async function findLogStart(
   file: LogFile,
   size: number,
   { since, last }: HistoryOptions,
 ): Promise<LogStart> {
   const earliest = since === undefined ? fileStart : await seekToTime(file, size, since);
   if (last === undefined) return earliest;
-  for (let windowBytes = endBytes; ; windowBytes *= 4) {
+  for (let windowBytes = initialTailBytes; ; windowBytes *= 4) {
     const startsMidLine = size - windowBytes > earliest.offset;
     const from = startsMidLine ? { offset: size - windowBytes, time: '' } : earliest;
-    const starts = await findMatchingLineStarts(file, { from, size, isCut: startsMidLine }, last);
+    const starts = await findMatchingLineStarts(file, { from, size, startsMidLine }, last);
     // The last entry is the end of the last complete line, so it does not count as a line.
     const tailStart = starts.at(-1 - last.count) ?? (startsMidLine ? undefined : starts[0]);
     if (tailStart !== undefined) return tailStart;
@@ -49,13 +49,13 @@ type ScanRange = {
   readonly from: LogStart;
   readonly size: number;
   /** Whether the range starts in the middle of a line. That partial line is skipped. */
-  readonly isCut: boolean;
+  readonly startsMidLine: boolean;
 };
 
 /** Returns the start of each matching line, followed by the end of the last complete line. */
 async function findMatchingLineStarts(
   file: LogFile,
-  { from, size, isCut: startsMidLine }: ScanRange,
+  { from, size, startsMidLine }: ScanRange,
   { fits: matches = () => true }: Tail,
 ): Promise<readonly LogStart[]> {
   const starts: LogStart[] = [];
@@ -63,7 +63,7 @@ async function findMatchingLineStarts(
   let isPartialLine = startsMidLine;
   for await (const { text, bytes } of readLines(file, offset, size)) {
     const previousTime = time;
-    time = timeOf(text) ?? time;
+    time = parseLogTime(text) ?? time;
     if (!isPartialLine && text !== '' && matches({ text, time }))
       starts.push({ offset, time: previousTime });
     isPartialLine = false;
@@ -79,9 +79,9 @@ async function findMatchingLineStarts(
 async function seekToTime(file: LogFile, size: number, since: string): Promise<LogStart> {
   let [low, high] = [0, size];
   let previousTime = '';
-  while (high - low > endBytes) {
+  while (high - low > initialTailBytes) {
     const middle = Math.floor((low + high) / 2);
-    const time = await findFirstTimestamp(file, middle, Math.min(high, middle + endBytes));
+    const time = await findFirstTimestamp(file, middle, Math.min(high, middle + initialTailBytes));
     if (time !== undefined && time < since) [low, previousTime] = [middle, time];
     else high = middle;
   }
@@ -101,7 +101,7 @@ async function findFirstTimestamp(
 ): Promise<string | undefined> {
   let isPartialLine = true;
   for await (const { text } of readLines(file, from, to)) {
-    const time = isPartialLine ? undefined : timeOf(text);
+    const time = isPartialLine ? undefined : parseLogTime(text);
     if (time !== undefined) return time;
     isPartialLine = false;
   }
@@ -111,7 +111,7 @@ async function findFirstTimestamp(
 /** Yields the newline-terminated lines between two offsets. */
 async function* readLines(file: LogFile, from: number, to: number): AsyncGenerator<SplitLine> {
   const splitter = new LineSplitter();
-  const buffer = Buffer.alloc(Math.min(pieceBytes, to - from));
+  const buffer = Buffer.alloc(Math.min(chunkBytes, to - from));
   for (let position = from; position < to;) {
     const { bytesRead } = await file.read(
       buffer,

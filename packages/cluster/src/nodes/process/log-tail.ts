@@ -2,11 +2,11 @@
 // replaced. Only one chunk and one partial line are kept in memory.
 import { open } from 'node:fs/promises';
 import { LineSplitter } from '@corral/kit';
-import { pieceBytes } from '../../model/logs/last-lines.js';
+import { chunkBytes } from '../../model/logs/last-lines.js';
 import type { LogQuery, LogSource } from '../access/access.js';
-import { allOf, timeOf } from '../access/log-lines.js';
+import { readAllLines, parseLogTime } from '../access/log-lines.js';
 import type { LogLine } from '../access/log-lines.js';
-import { startOf } from './log-start.js';
+import { findLogStart } from './log-start.js';
 import type { LogFile } from './log-start.js';
 
 export class LogTail implements LogSource {
@@ -54,10 +54,10 @@ export class LogTail implements LogSource {
         this.#inode = ino;
         this.#snapshotSize = undefined;
         this.#splitter = new LineSplitter();
-        ({ offset: this.#offset, time: this.#time } = await startOf(file, size, history));
+        ({ offset: this.#offset, time: this.#time } = await findLogStart(file, size, history));
       }
       const end = (this.#snapshotSize ??= size);
-      const buffer = Buffer.alloc(Math.min(pieceBytes, end - this.#offset));
+      const buffer = Buffer.alloc(Math.min(chunkBytes, end - this.#offset));
       while (this.#offset < end) {
         const length = Math.min(buffer.length, end - this.#offset);
         const { bytesRead } = await file.read(buffer, 0, length, this.#offset);
@@ -75,7 +75,7 @@ export class LogTail implements LogSource {
   }
 
   more(): Promise<readonly LogLine[]> {
-    return allOf(this);
+    return readAllLines(this);
   }
 
   /**
@@ -93,7 +93,7 @@ export class LogTail implements LogSource {
   }
 
   #toLogLine(text: string): LogLine {
-    this.#time = timeOf(text) ?? this.#time;
+    this.#time = parseLogTime(text) ?? this.#time;
     return { node: this.node, text, time: this.#time };
   }
 }

@@ -14,49 +14,53 @@ import {
 } from '@corral/units';
 import type { ChrootMapping, UnitState } from '@corral/units';
 import { lastLines } from '../../model/logs/last-lines.js';
-import { notPausable, startFailure, unitFailure } from '../../model/status/boot-failure.js';
+import {
+  notPausableError,
+  startFailedError,
+  unitFailedError,
+} from '../../model/status/boot-failure.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
-import { doorAddress } from '../../model/plan/doors.js';
+import { clientProxyAddress } from '../../model/plan/doors.js';
 import { nodeUrls } from '../../model/store-settings/store-urls.js';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import type {
   InspectOptions,
-  NodeEnd,
-  NodeFacts,
+  NodeStopResult,
+  NodeInfo,
   NodeHandle,
   NodeState,
 } from '../../model/runtime/runtime.js';
-import { hostsOf } from '../../model/store-settings/etcd-plan.js';
-import { doorUrls } from '../doors/plan-door.js';
-import { Starts } from '../handle/starts.js';
+import { listHostsEntries } from '../../model/store-settings/etcd-plan.js';
+import { clientProxyUrls } from '../doors/plan-door.js';
+import { StartCoordinator } from '../handle/starts.js';
 import { requirePorts } from '../machine/preflight.js';
-import { writeAccounts, replaceBelow } from './shipped-system.js';
+import { writeAccounts, replaceInRoot } from './shipped-system.js';
 import { configureNode } from './configure.js';
 import { newBootId } from './inside/devices.js';
-import { ownPlace } from './inside/places.js';
+import { runtimeDir } from './inside/places.js';
 import type { ProcessNodeOptions } from './node-options.js';
-import { insideMapping, nodePath } from './inside/inside-mapping.js';
-import { NodeHolder } from './inside/node-holder.js';
+import { createChrootMapping, sandboxPath } from './inside/inside-mapping.js';
+import { NodeSandbox } from './inside/node-holder.js';
 import { writeHosts } from './inside/node-root.js';
 import { UnitProcesses } from './inside/unit-processes.js';
-import { StoreReach } from './links/store-reach.js';
+import { StoreReachability } from './links/store-reach.js';
 import {
-  devFolderOf,
-  isOwn,
-  isServer,
+  nodeDevDir,
+  isBuiltinProgram,
+  isBuiltinServer,
   mapAddresses,
   mapEnvironment,
   mapFlags,
-  ownEnvironment,
+  builtinEnvironment,
   resolveExecutable,
-  tellDoor,
-  withDefaults,
+  advertiseClientProxy,
+  withDefaultFlags,
 } from './environment/mapping.js';
 import {
-  authorityFileOf,
-  markVariable,
+  caCertPath,
+  nodeMarkerVariable,
   nodeEnvironment,
-  controlSocketOf,
+  controlSocketPath,
 } from './environment/node-environment.js';
 
 export class ProcessNode implements NodeHandle {
@@ -65,7 +69,7 @@ export class ProcessNode implements NodeHandle {
   readonly clientUrls: readonly string[];
   readonly peerUrls: readonly string[];
   readonly doorUrls: readonly string[];
-  readonly devFolder: string;
+  readonly devDir: string;
   readonly #root: string;
   readonly #options: ProcessNodeOptions;
   #state: NodeState = 'stopped';
@@ -75,13 +79,13 @@ export class ProcessNode implements NodeHandle {
   #storeBuildId: string | undefined;
   /** The boot ID, in the format of systemd's %b specifier. */
   #bootId = '';
-  readonly #starts = new Starts(this);
+  readonly #starts = new StartCoordinator(this);
   /** Resolves once the links to this node reflect the last state change of its services. */
   #linkUpdate: Promise<void> = Promise.resolve();
-  #pendingShutdown: Promise<NodeEnd> | undefined;
+  #pendingShutdown: Promise<NodeStopResult> | undefined;
   /** The parts of the cloud-config that could not be applied. */
   #configFailures: readonly string[] = [];
-  readonly #sandbox: NodeHolder;
+  readonly #sandbox: NodeSandbox;
   /** Created at the first start, once the node's environment is known. */
   #supervisor: Supervisor | undefined;
   #controlServer: Promise<CallServer | undefined> | undefined;
@@ -91,11 +95,11 @@ export class ProcessNode implements NodeHandle {
     this.cluster = options.plan.name;
     this.plan = options.node;
     this.#root = options.root;
-    this.devFolder = devFolderOf(options.root);
+    this.devDir = nodeDevDir(options.root);
     const urls = nodeUrls(options.node);
     this.clientUrls = urls.client;
     this.peerUrls = urls.peer;
-    this.doorUrls = doorUrls(options.plan, options.node);
+    this.doorUrls = clientProxyUrls(options.plan, options.node);
     this.#sandbox = this.#createSandbox();
   }
 
@@ -116,7 +120,7 @@ export class ProcessNode implements NodeHandle {
     await requirePorts(this.plan);
     throwIfCanceled();
     this.#state = 'running';
-    this.#bootFingerprint = this.#options.stateOfPrograms();
+    this.#bootFingerprint = this.#options.programsFingerprint();
     this.#bootId = newBootId(this.#root);
     this.#supervisor ??= this.#createSupervisor();
     this.#controlServer ??= this.#openControl(this.#supervisor);
@@ -132,11 +136,11 @@ export class ProcessNode implements NodeHandle {
     const store = this.#findUnit(storeUnit);
     const state = store?.state ?? 'inactive';
     if (state === 'active' || state === 'inactive') return;
-    throw await startFailure(this, store?.reason ?? state);
+    throw await startFailedError(this, store?.reason ?? state);
   }
 
-  stop(): Promise<NodeEnd> {
-    this.#starts.end('stopped');
+  stop(): Promise<NodeStopResult> {
+    this.#starts.cancel('stopped');
     return this.#shutDown();
   }
 
@@ -144,7 +148,7 @@ export class ProcessNode implements NodeHandle {
     return Promise.resolve(this.#supervisor?.stopping ?? []);
   }
 
-  reboot(onStopped?: (result: NodeEnd) => void): Promise<void> {
+  reboot(onStopped?: (result: NodeStopResult) => void): Promise<void> {
     return this.#starts.replace(async (throwIfCanceled) => {
       const stopResult = await this.#shutDown();
       onStopped?.(stopResult);
@@ -154,7 +158,7 @@ export class ProcessNode implements NodeHandle {
   }
 
   /** Stops the node gracefully. Concurrent callers wait for the same shutdown. */
-  #shutDown(): Promise<NodeEnd> {
+  #shutDown(): Promise<NodeStopResult> {
     this.#resume();
     // A running node stays 'running' until its last process has exited.
     if (this.#state !== 'running') this.#state = 'stopped';
@@ -164,26 +168,26 @@ export class ProcessNode implements NodeHandle {
     return this.#pendingShutdown;
   }
 
-  async #stopAll(): Promise<NodeEnd> {
+  async #stopAll(): Promise<NodeStopResult> {
     // Stop the units before closing the control socket, because they may call systemctl while stopping.
     const killedUnits = (await this.#supervisor?.stopAll()) ?? [];
     await this.#closeControl();
-    await this.#sandbox.end();
+    await this.#sandbox.destroy();
     const isKilled = this.#state === 'killed';
     if (!isKilled) this.#state = 'stopped';
     return { killedUnits, isKilled };
   }
 
   async kill(): Promise<void> {
-    this.#starts.end('killed');
+    this.#starts.cancel('killed');
     this.#state = 'killed';
-    await Promise.all([this.#closeControl(), this.#supervisor?.killAll(), this.#sandbox.end()]);
+    await Promise.all([this.#closeControl(), this.#supervisor?.killAll(), this.#sandbox.destroy()]);
   }
 
   pause(): Promise<void> {
     if (this.#state !== 'running' || this.#pendingShutdown !== undefined) {
       return Promise.reject(
-        notPausable(this, this.#pendingShutdown === undefined ? this.#state : 'stopped'),
+        notPausableError(this, this.#pendingShutdown === undefined ? this.#state : 'stopped'),
       );
     }
     this.#state = 'paused';
@@ -194,27 +198,28 @@ export class ProcessNode implements NodeHandle {
   async restartUnit(unit: string, mode: 'stop' | 'kill' = 'stop'): Promise<void> {
     const supervisor = this.#supervisor;
     if (this.#state !== 'running' || supervisor === undefined) {
-      throw await unitFailure(this, unit, `cannot be restarted: the node is ${this.#state}`);
+      throw await unitFailedError(this, unit, `cannot be restarted: the node is ${this.#state}`);
     }
-    if (this.#findUnit(unit) === undefined) throw await unitFailure(this, unit, 'does not exist');
+    if (this.#findUnit(unit) === undefined)
+      throw await unitFailedError(this, unit, 'does not exist');
     supervisor.resetFailed(unit);
     if (mode === 'kill') await supervisor.kill(unit);
     const result = await supervisor.restart(unit);
     if (result === 'done') return;
     const reason = this.#findUnit(unit)?.reason ?? result;
-    throw await unitFailure(this, unit, `failed to start (${reason})`);
+    throw await unitFailedError(this, unit, `failed to start (${reason})`);
   }
 
-  hasInstalled(): boolean {
-    return this.#bootFingerprint === this.#options.stateOfPrograms();
+  runsInstalledCode(): boolean {
+    return this.#bootFingerprint === this.#options.programsFingerprint();
   }
 
   replaceFile(path: string, text: string): Promise<void> {
-    replaceBelow(this.#root, path, text);
+    replaceInRoot(this.#root, path, text);
     return Promise.resolve();
   }
 
-  inspect(options?: InspectOptions): Promise<NodeFacts> {
+  inspect(options?: InspectOptions): Promise<NodeInfo> {
     return Promise.resolve({
       state: this.#state,
       pid: this.#supervisor?.pidOf(options?.pidOf ?? storeUnit) ?? null,
@@ -227,21 +232,21 @@ export class ProcessNode implements NodeHandle {
   }
 
   lastLogLines(count: number, unit = storeUnit): Promise<readonly string[]> {
-    const path = join(this.#options.logFolder, `${unit}.log`);
-    return Promise.resolve(lastLines(path, count, { fits: (line) => !isSupervisorLine(line) }));
+    const path = join(this.#options.logDir, `${unit}.log`);
+    return Promise.resolve(lastLines(path, count, { accepts: (line) => !isSupervisorLine(line) }));
   }
 
   #createSupervisor(): Supervisor {
-    const { plan, node, programs, nodeBinary, clock, logger, logFolder: logDir } = this.#options;
-    const { codeOfStore: storeBuildId } = this.#options;
+    const { plan, node, programs, nodeBinary, clock, logger, logDir } = this.#options;
+    const { storeBuildId } = this.#options;
     const root = this.#root;
-    const location = { address: node.address, root, door: this.#advertisedProxyAddress };
+    const location = { address: node.address, root, proxyAddress: this.#advertisedProxyAddress };
     const baseEnvironment = this.#baseEnvironment();
     const bootId = (): string => this.#bootId;
-    const reachability = new StoreReach({
+    const reachability = new StoreReachability({
       urls: [...this.clientUrls, ...this.peerUrls],
       clock,
-      tell: (isReachable) => this.#options.onServing('store', isReachable),
+      onChange: (isReachable) => this.#options.onServing('store', isReachable),
     });
     return new Supervisor({
       root,
@@ -259,21 +264,21 @@ export class ProcessNode implements NodeHandle {
         },
         baseEnvironment,
         mapEnvironment: (environment, cwd) =>
-          tellDoor(
+          advertiseClientProxy(
             { ...mapEnvironment(environment, location, cwd), ...node.environment },
             location,
           ),
         passOn: (environment, path) =>
-          isOwn(path, root, programs)
-            ? ownEnvironment(environment, { ...baseEnvironment, ...node.environment })
+          isBuiltinProgram(path, root, programs)
+            ? builtinEnvironment(environment, { ...baseEnvironment, ...node.environment })
             : { ...environment },
         mapWords: (args, cwd, { path, environment }) => {
-          const isBuiltin = isServer(path, root, programs, args);
-          const fullArgs = isBuiltin ? withDefaults(args, path, environment) : args;
+          const isBuiltin = isBuiltinServer(path, root, programs, args);
+          const fullArgs = isBuiltin ? withDefaultFlags(args, path, environment) : args;
           return mapFlags(fullArgs, location, cwd);
         },
         resolveExecutable: (path) => resolveExecutable(path, root, programs, nodeBinary),
-        isOwnServer: (path) => isServer(path, root, programs),
+        isOwnServer: (path) => isBuiltinServer(path, root, programs),
         inside: this.#createChrootMapping(),
       },
       processes: new UnitProcesses(this.#sandbox, this.#markerEnvironment),
@@ -282,7 +287,7 @@ export class ProcessNode implements NodeHandle {
         // while it runs.
         const isStoreStarting = unit === storeUnit && state === 'activating';
         if (isStoreStarting && plan.etcd === undefined) this.#storeBuildId = storeBuildId();
-        if (unit === storeUnit) this.#linkUpdate = reachability.follow(state);
+        if (unit === storeUnit) this.#linkUpdate = reachability.update(state);
         if (unit === 'fleet.service') {
           this.#linkUpdate = this.#options.onServing('fleet', state === 'active');
         }
@@ -296,7 +301,7 @@ export class ProcessNode implements NodeHandle {
    */
   writeHosts(nodes: readonly NodePlan[]): void {
     const { plan, node } = this.#options;
-    if (this.#state === 'running') writeHosts(this.#root, hostsOf(plan, node.name, nodes));
+    if (this.#state === 'running') writeHosts(this.#root, listHostsEntries(plan, node.name, nodes));
   }
 
   /**
@@ -307,13 +312,13 @@ export class ProcessNode implements NodeHandle {
     const control = {
       units: manager,
       files: openUnitFiles(this.#root),
-      logs: openUnitLogs(this.#options.logFolder),
+      logs: openUnitLogs(this.#options.logDir),
       power: {
         reboot: () => this.#schedulePowerAction('reboots', () => this.reboot()),
         turnOff: () => this.#schedulePowerAction('powers off', () => this.stop()),
       },
     };
-    const path = controlSocketOf(this.#root);
+    const path = controlSocketPath(this.#root);
     try {
       return await serveControl(control, path);
     } catch (error) {
@@ -330,7 +335,7 @@ export class ProcessNode implements NodeHandle {
    * so that the program gets its response before it is stopped.
    */
   #schedulePowerAction(description: string, action: () => Promise<unknown>): Promise<void> {
-    const { node, clock, logger, onOrder: onShutdown } = this.#options;
+    const { node, clock, logger, onShutdown } = this.#options;
     onShutdown();
     logger.info(`the node ${description} at the request of one of its processes`, {
       node: node.name,
@@ -350,20 +355,23 @@ export class ProcessNode implements NodeHandle {
   }
 
   #createChrootMapping(): ChrootMapping {
-    const { node, programs, machinePath: hostPath, clusterFolder: clusterDir } = this.#options;
-    return insideMapping({
+    const { node, programs, hostPath, clusterDir } = this.#options;
+    return createChrootMapping({
       root: this.#root,
       programs,
-      holder: this.#sandbox,
-      translate: {
-        PATH: { from: hostPath, to: nodePath },
-        SSL_CERT_FILE: { from: authorityFileOf(clusterDir), to: `${ownPlace}/ca.pem` },
-        [controlSocketEnvVar]: { from: controlSocketOf(this.#root), to: defaultControlSocketPath },
+      sandbox: this.#sandbox,
+      substitutions: {
+        PATH: { from: hostPath, to: sandboxPath },
+        SSL_CERT_FILE: { from: caCertPath(clusterDir), to: `${runtimeDir}/ca.pem` },
+        [controlSocketEnvVar]: {
+          from: controlSocketPath(this.#root),
+          to: defaultControlSocketPath,
+        },
       },
       mapUrls: (environment) =>
-        tellDoor(
+        advertiseClientProxy(
           { ...mapAddresses(environment, node.address), ...node.environment },
-          { address: node.address, door: this.#advertisedProxyAddress },
+          { address: node.address, proxyAddress: this.#advertisedProxyAddress },
         ),
     });
   }
@@ -374,40 +382,32 @@ export class ProcessNode implements NodeHandle {
    */
   get #advertisedProxyAddress(): string | undefined {
     const { plan, node } = this.#options;
-    return node.role === 'central' ? doorAddress(plan, node) : undefined;
+    return node.role === 'central' ? clientProxyAddress(plan, node) : undefined;
   }
 
-  #createSandbox(): NodeHolder {
-    const {
-      plan,
-      node,
-      nodes,
-      refusals: namespaceSupport,
-      overlays,
-      clusterFolder: clusterDir,
-      programs,
-      nodeBinary,
-    } = this.#options;
-    return new NodeHolder({
-      refusals: namespaceSupport,
+  #createSandbox(): NodeSandbox {
+    const { plan, node, nodes, namespaceSupport, overlays, clusterDir, programs, nodeBinary } =
+      this.#options;
+    return new NodeSandbox({
+      namespaceSupport,
       overlays,
       environment: this.#markerEnvironment,
       plan: () => ({
-        nodeFolder: dirname(this.#root),
+        nodeDir: dirname(this.#root),
         hostname: node.hostname,
         address: node.address,
-        hosts: hostsOf(plan, node.name, nodes()),
+        hosts: listHostsEntries(plan, node.name, nodes()),
         etcd: plan.etcd?.file,
         programs,
         nodeBinary,
-        authorityFile: authorityFileOf(clusterDir),
+        caCertFile: caCertPath(clusterDir),
       }),
     });
   }
 
   get #markerEnvironment(): Record<string, string> {
-    const { clusterFolder: clusterDir, node } = this.#options;
-    return { [markVariable]: `${clusterDir}#${node.name}` };
+    const { clusterDir, node } = this.#options;
+    return { [nodeMarkerVariable]: `${clusterDir}#${node.name}` };
   }
 
   #resume(): void {
@@ -421,13 +421,13 @@ export class ProcessNode implements NodeHandle {
 
   /** Returns the environment variables that every unit of the node receives. */
   #baseEnvironment(): Record<string, string> {
-    const { machinePath: hostPath, discoveryProxy } = this.#options;
+    const { hostPath, discoveryProxy } = this.#options;
     return {
       PATH: hostPath,
       HOME: '/root',
       ...this.#markerEnvironment,
       ETCD_DISCOVERY_PROXY: discoveryProxy(),
-      [controlSocketEnvVar]: controlSocketOf(this.#root),
+      [controlSocketEnvVar]: controlSocketPath(this.#root),
       ...nodeEnvironment(this.#options),
     };
   }

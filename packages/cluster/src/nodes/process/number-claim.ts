@@ -8,7 +8,7 @@ import type { Server } from 'node:net';
 type LockOwner = 'maker' | 'keeper';
 
 /** Acquires the lock and returns its server, or undefined if another process holds it. */
-export function claimNumber(number: number, owner: LockOwner): Promise<Server | undefined> {
+export function lockClusterNumber(number: number, owner: LockOwner): Promise<Server | undefined> {
   return new Promise((resolve) => {
     const server = createServer((socket) => socket.destroy());
     server.unref();
@@ -17,7 +17,7 @@ export function claimNumber(number: number, owner: LockOwner): Promise<Server | 
   });
 }
 
-export function hasKeeperAt(number: number): Promise<boolean> {
+export function isLockedByDaemon(number: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ path: lockSocketName(number, 'keeper') });
     socket.once('error', () => resolve(false));

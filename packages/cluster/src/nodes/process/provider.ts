@@ -7,15 +7,15 @@ import type { ClusterPlan, ClusterSpec } from '../../model/plan/cluster-plan.js'
 import { readPlans } from '../../model/home/state.js';
 import type { ClusterState } from '../../model/home/state.js';
 import { checkSpec } from '../../model/make-plan/check-spec.js';
-import { requireNameSpaces } from './inside/name-spaces.js';
-import { preflight, isFree } from '../machine/preflight.js';
+import { requireNamespaces } from './inside/name-spaces.js';
+import { preflight, isPortFree } from '../machine/preflight.js';
 import { describeEtcd, findEtcd } from '../machine/real-etcd.js';
 import { requirePrograms } from '../../model/programs/installation.js';
-import { claimNumber, hasKeeperAt } from './number-claim.js';
+import { lockClusterNumber, isLockedByDaemon } from './number-claim.js';
 import { findLeftovers, killLeftovers } from './sweep.js';
 import { nodeAddress } from '../../model/plan/addresses.js';
-import { chooseShared } from '../machine/new-cluster.js';
-import { makePlan, numbersFrom } from '../../model/make-plan/plan.js';
+import { choosePlanInputs } from '../machine/new-cluster.js';
+import { makePlan, candidateClusterNumbers } from '../../model/make-plan/plan.js';
 import { loopbackWarnings } from '../../model/make-plan/loopback.js';
 
 export class ProcessProvider implements ClusterProvider {
@@ -34,8 +34,8 @@ export class ProcessProvider implements ClusterProvider {
     const plans = readPlans(home);
     const usedNumbers = new Set(plans.map((plan) => plan.number));
     const usedPorts = new Set(plans.map((plan) => plan.discoveryPort));
-    const commonInputs = await chooseShared(home, spec.name, usedPorts, etcd);
-    for (const number of numbersFrom(`${home}/${spec.name}`)) {
+    const commonInputs = await choosePlanInputs(home, spec.name, usedPorts, etcd);
+    for (const number of candidateClusterNumbers(`${home}/${spec.name}`)) {
       const candidate = makePlan(spec, { ...commonInputs, number });
       if (usedNumbers.has(number) || !(await this.#tryLockNumber(number))) continue;
       const loopbackTexts = new Set(candidate.plan.nodes.flatMap(loopbackWarnings));
@@ -50,13 +50,13 @@ export class ProcessProvider implements ClusterProvider {
     this.release();
     // Only Linux has abstract sockets. The preflight rejects other systems later.
     if (process.platform !== 'linux') return true;
-    this.#numberLock = await claimNumber(number, 'maker');
-    if (this.#numberLock === undefined || (await hasKeeperAt(number))) return false;
+    this.#numberLock = await lockClusterNumber(number, 'maker');
+    if (this.#numberLock === undefined || (await isLockedByDaemon(number))) return false;
     // Older daemons take no lock, so also check the first node's peer port. If an unrelated address
     // is blocked too, a wildcard listener has the port, and the preflight reports it.
     return (
-      (await isFree(nodeAddress('process', number, 1), 2380)) ||
-      !(await isFree(nodeAddress('process', 1, 1), 2380))
+      (await isPortFree(nodeAddress('process', number, 1), 2380)) ||
+      !(await isPortFree(nodeAddress('process', 1, 1), 2380))
     );
   }
 
@@ -74,16 +74,16 @@ export class ProcessProvider implements ClusterProvider {
     requirePrograms();
     const summary = await preflight(plan, home);
     if (plan.etcd === undefined) return summary;
-    await requireNameSpaces(plan);
+    await requireNamespaces(plan);
     return `${summary} · ${describeEtcd(plan.etcd)}`;
   }
 
-  outlives(): Promise<boolean> {
+  hasRunningNodes(): Promise<boolean> {
     return Promise.resolve(false);
   }
 
   sweep(state: ClusterState): Promise<void> {
-    killLeftovers(findLeftovers(state.folder));
+    killLeftovers(findLeftovers(state.dir));
     return Promise.resolve();
   }
 }

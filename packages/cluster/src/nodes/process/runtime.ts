@@ -3,12 +3,12 @@
 import { mkdirSync } from 'node:fs';
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
-import type { LinkName } from '@corral/trials';
-import type { RequestFailures } from '../../model/runtime/request-failures.js';
+import type { DirectedLink } from '@corral/trials';
+import type { RequestFaultInjector } from '../../model/runtime/request-failures.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import { removeTree } from '../../model/home/remove-tree.js';
 import type {
-  ClientSide,
+  ClientListeners,
   DiscoveryHandle,
   LinkProbe,
   LinkRule,
@@ -16,11 +16,11 @@ import type {
   NodeRuntime,
 } from '../../model/runtime/runtime.js';
 import type { ClusterState } from '../../model/home/state.js';
-import { Doors } from '../doors/doors.js';
+import { ClientProxies } from '../doors/doors.js';
 import { ClusterDiscovery } from './discovery/discovery.js';
-import { Refusals } from './inside/node-holder.js';
-import { Links } from './links/links.js';
-import type { OwnPrograms } from '../../model/programs/installation.js';
+import { NamespaceSupport } from './inside/node-holder.js';
+import { ProcessLinks } from './links/links.js';
+import type { ProgramPaths } from '../../model/programs/installation.js';
 import { ProcessNode } from './node.js';
 
 export type ProcessRuntimeOptions = {
@@ -31,12 +31,12 @@ export type ProcessRuntimeOptions = {
   readonly logger: Logger;
   readonly pid: number;
   readonly nodeBinary: string;
-  readonly machinePath: string;
-  readonly programs: OwnPrograms;
+  readonly hostPath: string;
+  readonly programs: ProgramPaths;
   /** Returns a string that changes whenever the installed programs change. */
-  readonly stateOfPrograms: () => string;
+  readonly programsFingerprint: () => string;
   /** Returns the ID of the installed build of the store. */
-  readonly codeOfStore: () => string | undefined;
+  readonly storeBuildId: () => string | undefined;
 };
 
 export class ProcessRuntime implements NodeRuntime {
@@ -44,9 +44,9 @@ export class ProcessRuntime implements NodeRuntime {
   readonly discovery: DiscoveryHandle;
   readonly #options: ProcessRuntimeOptions;
   readonly #discovery: ClusterDiscovery;
-  readonly #links: Links;
-  readonly #clientProxies: Doors;
-  readonly #namespaceSupport = new Refusals();
+  readonly #links: ProcessLinks;
+  readonly #clientProxies: ClientProxies;
+  readonly #namespaceSupport = new NamespaceSupport();
   readonly #nodes = new Map<string, ProcessNode>();
   #plan: ClusterPlan;
   #onShutdown: (node: string) => void = () => undefined;
@@ -55,26 +55,26 @@ export class ProcessRuntime implements NodeRuntime {
     this.#options = options;
     this.#plan = options.plan;
     const { plan, clock, prng, state } = options;
-    this.#discovery = new ClusterDiscovery({ ...options, folder: state.folder });
+    this.#discovery = new ClusterDiscovery({ ...options, clusterDir: state.dir });
     this.discovery = this.#discovery;
-    this.#links = new Links({ plan, clock, prng });
-    this.#clientProxies = new Doors(options);
+    this.#links = new ProcessLinks({ plan, clock, prng });
+    this.#clientProxies = new ClientProxies(options);
   }
 
-  get clients(): ClientSide {
+  get clients(): ClientListeners {
     return this.#clientProxies;
   }
 
-  get requests(): RequestFailures {
+  get requests(): RequestFaultInjector {
     return this.#clientProxies;
   }
 
   notes(): readonly string[] {
-    const { reason } = this.#namespaceSupport;
-    if (reason === undefined) return [];
+    const { deniedReason } = this.#namespaceSupport;
+    if (deniedReason === undefined) return [];
     return [
       "units are not isolated from this machine: executables in the node's directory run with " +
-        `your permissions, and units that need other executables are skipped; ${reason}`,
+        `your permissions, and units that need other executables are skipped; ${deniedReason}`,
     ];
   }
 
@@ -86,22 +86,22 @@ export class ProcessRuntime implements NodeRuntime {
 
   create(node: NodePlan): NodeHandle {
     const { state, logger, plan } = this.#options;
-    mkdirSync(state.nodeFolder(node.name), { recursive: true });
+    mkdirSync(state.nodeDir(node.name), { recursive: true });
     const processNode = new ProcessNode({
       ...this.#options,
       node,
       plan,
       nodes: () => this.#plan.nodes,
-      refusals: this.#namespaceSupport,
+      namespaceSupport: this.#namespaceSupport,
       root: state.nodeRoot(node.name),
-      logFolder: state.nodeLogs(node.name),
-      clusterFolder: state.folder,
+      logDir: state.nodeLogs(node.name),
+      clusterDir: state.dir,
       discoveryProxy: () => this.#discovery.proxyAddress,
-      onOrder: () => this.#onShutdown(node.name),
+      onShutdown: () => this.#onShutdown(node.name),
       onServing: async (service, isUp) => {
         await Promise.all([
-          this.#links.setUp(node.name, service, isUp),
-          ...(service === 'store' ? [this.#clientProxies.setUp(node.name, isUp)] : []),
+          this.#links.setServing(node.name, service, isUp),
+          ...(service === 'store' ? [this.#clientProxies.setServing(node.name, isUp)] : []),
         ]).catch((error: unknown) => {
           logger.error('cannot open a link', { node: node.name, error: errorMessage(error) });
         });
@@ -115,7 +115,7 @@ export class ProcessRuntime implements NodeRuntime {
     await node.stop();
     await node.kill();
     this.#nodes.delete(node.plan.name);
-    removeTree(this.#options.state.nodeFolder(node.plan.name));
+    removeTree(this.#options.state.nodeDir(node.plan.name));
   }
 
   setPlan(plan: ClusterPlan): Promise<void> {
@@ -125,19 +125,19 @@ export class ProcessRuntime implements NodeRuntime {
     return this.#links.setPlan(plan);
   }
 
-  setLink(link: LinkName, rule: LinkRule): Promise<void> {
+  setLink(link: DirectedLink, rule: LinkRule): Promise<void> {
     return this.#linkController(link).setRule(link, rule);
   }
 
-  async resetLink(link: LinkName): Promise<void> {
+  async resetLink(link: DirectedLink): Promise<void> {
     await this.#linkController(link).reset(link);
   }
 
-  probeLink(link: LinkName): Promise<LinkProbe> {
+  probeLink(link: DirectedLink): Promise<LinkProbe> {
     return this.#linkController(link).probe(link);
   }
 
-  watchOrders(onShutdown: (node: string) => void): void {
+  watchPowerActions(onShutdown: (node: string) => void): void {
     this.#onShutdown = onShutdown;
   }
 
@@ -152,8 +152,8 @@ export class ProcessRuntime implements NodeRuntime {
     await this.#discovery.stop();
   }
 
-  #linkController(link: LinkName): Doors | Links {
-    return this.#clientProxies.has(link) ? this.#clientProxies : this.#links;
+  #linkController(link: DirectedLink): ClientProxies | ProcessLinks {
+    return this.#clientProxies.isClientLink(link) ? this.#clientProxies : this.#links;
   }
 
   /** Updates the client proxies in the background. A starting node waits for its own proxy separately. */

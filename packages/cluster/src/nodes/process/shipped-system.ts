@@ -62,7 +62,7 @@ export function writeShippedFiles(root: string, nodeFiles: Readonly<Record<strin
 
 function writeMissing(root: string, files: Readonly<Record<string, string>>): void {
   for (const [path, text] of Object.entries(files)) {
-    if (!existsSync(resolveInRoot(root, path))) writeBelow(root, path, text);
+    if (!existsSync(resolveInRoot(root, path))) writeInRoot(root, path, text);
   }
 }
 
@@ -70,15 +70,15 @@ function writeMissing(root: string, files: Readonly<Record<string, string>>): vo
  * Writes a file under `root`. Symlinks are resolved within `root`, because a unit may have created
  * one anywhere.
  */
-export function writeBelow(root: string, path: string, text: string): void {
+export function writeInRoot(root: string, path: string, text: string): void {
   const target = resolveInRoot(root, path);
   mkdirSync(dirname(target), { recursive: true });
   writeFileSync(target, text);
 }
 
 /** Replaces a file under `root` atomically. */
-export function replaceBelow(root: string, path: string, text: string): void {
+export function replaceInRoot(root: string, path: string, text: string): void {
   const tempPath = `${path}.new`;
-  writeBelow(root, tempPath, text);
+  writeInRoot(root, tempPath, text);
   renameSync(resolveInRoot(root, tempPath), resolveInRoot(root, path));
 }

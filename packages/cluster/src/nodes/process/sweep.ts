@@ -2,11 +2,11 @@
 // environment. Those of a killed test run have its temporary directory as TMPDIR.
 import { readFileSync, readdirSync } from 'node:fs';
 import { isAlive, hasProcFs } from '@corral/kit';
-import { markVariable } from './environment/node-environment.js';
+import { nodeMarkerVariable } from './environment/node-environment.js';
 
 export type Leftover = {
   readonly pid: number;
-  readonly clusterFolder: string;
+  readonly clusterDir: string;
   readonly node: string;
 };
 
@@ -20,14 +20,13 @@ export function findLeftovers(dir: string): readonly Leftover[] {
     if (marker === undefined) continue;
     const [clusterDir = '', node = ''] = marker.split('#');
     const isInDir = clusterDir === dir || clusterDir.startsWith(`${dir}/`);
-    if (isInDir && isAlive(Number(name)))
-      leftovers.push({ pid: Number(name), clusterFolder: clusterDir, node });
+    if (isInDir && isAlive(Number(name))) leftovers.push({ pid: Number(name), clusterDir, node });
   }
   return leftovers;
 }
 
 /** Returns the processes that were started with `dir` as TMPDIR. */
-export function findUsers(dir: string): readonly { readonly pid: number }[] {
+export function findProcessesByTmpDir(dir: string): readonly { readonly pid: number }[] {
   if (!hasProcFs()) return [];
   return readdirSync('/proc').flatMap((name) => {
     const pid = Number(name);
@@ -47,8 +46,10 @@ export function killLeftovers(leftovers: readonly { readonly pid: number }[]): v
 }
 
 function readMarker(pid: string): string | undefined {
-  const marker = readEnvironment(pid).find((variable) => variable.startsWith(`${markVariable}=`));
-  return marker?.slice(markVariable.length + 1);
+  const marker = readEnvironment(pid).find((variable) =>
+    variable.startsWith(`${nodeMarkerVariable}=`),
+  );
+  return marker?.slice(nodeMarkerVariable.length + 1);
 }
 
 /** Reads a process's environment. Returns an empty list if the process has exited or belongs to another user. */

@@ -10,11 +10,11 @@ import type { LinkRule } from '../../model/runtime/runtime.js';
 const queuedBytesMax = 4 * 1024 * 1024;
 
 /** A socket, or a stream that behaves like one. */
-export type End = Duplex & { resetAndDestroy(): unknown };
+export type Endpoint = Duplex & { resetAndDestroy(): unknown };
 
-export class Direction {
-  readonly #from: End;
-  readonly #to: End;
+export class ShapedPipe {
+  readonly #from: Endpoint;
+  readonly #to: Endpoint;
   readonly #clock: Clock;
   readonly #prng: Prng;
   #rule: LinkRule = passRule;
@@ -27,7 +27,7 @@ export class Direction {
   #timer: Timer | undefined;
   #isBlocked = false;
 
-  constructor(options: { from: End; to: End; clock: Clock; prng: Prng }) {
+  constructor(options: { from: Endpoint; to: Endpoint; clock: Clock; prng: Prng }) {
     this.#from = options.from;
     this.#to = options.to;
     this.#clock = options.clock;

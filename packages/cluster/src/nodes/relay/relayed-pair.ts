@@ -2,25 +2,25 @@
 import { resetConnection } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
 import type { LinkRule } from '../../model/runtime/runtime.js';
-import { Direction } from './direction.js';
-import type { End } from './direction.js';
+import { ShapedPipe } from './direction.js';
+import type { Endpoint } from './direction.js';
 
-export class RelayedPair {
-  readonly #forward: Direction;
-  readonly #backward: Direction;
-  readonly #sockets: readonly [End, End];
+export class RelayedConnection {
+  readonly #forward: ShapedPipe;
+  readonly #backward: ShapedPipe;
+  readonly #sockets: readonly [Endpoint, Endpoint];
   readonly #onClose: () => void;
   #isClosed = false;
 
   constructor(
-    options: { accepted: End; target: End; clock: Clock; prng: Prng },
+    options: { accepted: Endpoint; target: Endpoint; clock: Clock; prng: Prng },
     onClose: () => void,
   ) {
     const { accepted, target, clock, prng } = options;
     this.#sockets = [accepted, target];
     this.#onClose = onClose;
-    this.#forward = new Direction({ from: accepted, to: target, clock, prng });
-    this.#backward = new Direction({ from: target, to: accepted, clock, prng });
+    this.#forward = new ShapedPipe({ from: accepted, to: target, clock, prng });
+    this.#backward = new ShapedPipe({ from: target, to: accepted, clock, prng });
     for (const socket of this.#sockets) {
       // An error on one socket resets both.
       socket.on('error', () => this.reset());

@@ -3,14 +3,14 @@ import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { buildComponent, findTree } from '../../../src/client/dev/build.js';
+import { buildComponent, findWorkingTree } from '../../../src/client/dev/build.js';
 import { writeCode, loadCode } from '../../../src/model/programs/code-files.js';
 import { components, findComponent } from '../../../src/keeper/dev/components.js';
 import { TypeChecker } from '../../../src/client/dev/type-check.js';
-import { smallTree } from '../../keeper/dev/tree.js';
+import { createTestTree } from '../../keeper/dev/tree.js';
 
 const storeComponent = findComponent('kv-raft');
-const repoRoot = findTree(import.meta.dirname);
+const repoRoot = findWorkingTree(import.meta.dirname);
 /** The export that the daemon uses from each component that it runs in-process. */
 const libraryExports: Readonly<Record<string, string>> = {
   cloudinit: 'applyPlan',
@@ -27,7 +27,7 @@ function runProgram(dir: string, program: string, text: string, ...args: string[
 
 describe('building a component', () => {
   it('bundles the sources of the given tree into one runnable file', async () => {
-    const { folder: dir, write } = smallTree();
+    const { dir, write } = createTestTree();
     write(
       'packages/kv-raft/src/main.ts',
       `import { greeting } from '@corral/kit';\nimport { place } from '@corral/kit/testing';\n` +
@@ -42,7 +42,7 @@ describe('building a component', () => {
   });
 
   it('transpiles syntax that Node lacks, such as using declarations', async () => {
-    const { folder: dir, write } = smallTree();
+    const { dir, write } = createTestTree();
     write(
       'packages/kv-raft/src/main.ts',
       `{\n  using file = { [Symbol.dispose]: () => console.log('closed') };\n  console.log(typeof file);\n}\n`,
@@ -54,7 +54,7 @@ describe('building a component', () => {
   });
 
   it('derives the hash from the code, and builds reproducibly', async () => {
-    const { folder: dir, write } = smallTree();
+    const { dir, write } = createTestTree();
 
     const first = await buildComponent(storeComponent, dir);
     write('packages/kit/src/greeting.ts', `export const greeting: string = 'good day';\n`);
@@ -67,7 +67,7 @@ describe('building a component', () => {
   });
 
   it('rejects an oversized package.json', async () => {
-    const { folder: dir, write } = smallTree();
+    const { dir, write } = createTestTree();
     write('packages/kit/package.json', '{}'.padEnd(1024 * 1024 + 1));
 
     await expect(buildComponent(storeComponent, dir)).rejects.toThrow(
@@ -76,7 +76,7 @@ describe('building a component', () => {
   });
 
   it('builds despite type errors', async () => {
-    const { folder: dir, write } = smallTree();
+    const { dir, write } = createTestTree();
     write('packages/kit/src/greeting.ts', `export const greeting: number = 'hello';\n`);
 
     const bundle = await buildComponent(storeComponent, dir);
@@ -105,7 +105,7 @@ describe('building a component', () => {
       'is not exported by',
     ],
   ])('reports the file and line of a source that %s', async (_name, text, line, message) => {
-    const { folder: dir, write } = smallTree();
+    const { dir, write } = createTestTree();
     write('packages/kit/src/greeting.ts', text);
 
     const error = await buildComponent(storeComponent, dir).catch((thrown: unknown) => thrown);
@@ -126,7 +126,7 @@ describe('building a component', () => {
   });
 
   it('rejects a component that is missing from the tree', async () => {
-    const { folder: dir } = smallTree();
+    const { dir } = createTestTree();
 
     const build = buildComponent(findComponent('etcdctl'), dir);
 
@@ -140,7 +140,7 @@ describe('the components of this repository', () => {
     async (name, component) => {
       // Write the bundle under node_modules, because vitest transforms files loaded from anywhere
       // else, which is slow.
-      const dir = join(smallTree().folder, 'node_modules');
+      const dir = join(createTestTree().dir, 'node_modules');
 
       const { text } = await buildComponent(component, repoRoot);
 
@@ -172,17 +172,19 @@ describe('the components of this repository', () => {
 
 describe('finding the working tree', () => {
   it('finds the root from a subdirectory and throws outside a tree', () => {
-    const { folder: dir } = smallTree();
+    const { dir } = createTestTree();
 
-    expect(findTree(join(dir, 'packages/kit/src'))).toBe(dir);
-    expect(() => findTree(join(dir, '..'))).toThrow(/is not inside a Corral working tree/);
-    expect(() => findTree('/nowhere')).toThrow(expect.objectContaining({ code: 'E_DEV_TREE' }));
+    expect(findWorkingTree(join(dir, 'packages/kit/src'))).toBe(dir);
+    expect(() => findWorkingTree(join(dir, '..'))).toThrow(/is not inside a Corral working tree/);
+    expect(() => findWorkingTree('/nowhere')).toThrow(
+      expect.objectContaining({ code: 'E_DEV_TREE' }),
+    );
   });
 });
 
 describe('type checking', () => {
   it('reports errors with their location and cancels a superseded check', async () => {
-    const { folder: dir, write } = smallTree();
+    const { dir, write } = createTestTree();
     using checker = new TypeChecker(storeComponent, dir, { isAwaited: true });
 
     const [superseded, before] = await Promise.all([checker.check(), checker.check()]);
@@ -205,7 +207,7 @@ describe('type checking', () => {
   });
 
   it('reports the reason when the check cannot run', async () => {
-    const { folder: dir } = smallTree();
+    const { dir } = createTestTree();
     rmSync(join(dir, 'tsconfig.base.json'));
     using checker = new TypeChecker(storeComponent, dir, { isAwaited: true });
 

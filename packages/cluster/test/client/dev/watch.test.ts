@@ -3,8 +3,8 @@ import { mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { Coalescer, sourceFolders, watchSources } from '../../../src/client/dev/watch.js';
-import { smallTree } from '../../keeper/dev/tree.js';
+import { Coalescer, listSourceDirs, watchSources } from '../../../src/client/dev/watch.js';
+import { createTestTree } from '../../keeper/dev/tree.js';
 
 /**
  * Watches `dirs` and records the changed paths. `next()` waits for a new change, and resolves at
@@ -33,17 +33,17 @@ function recordChanges(dirs: readonly string[]): {
 
 describe('watching sources', () => {
   it('covers the src directory of every package', () => {
-    const { folder: dir } = smallTree();
+    const { dir } = createTestTree();
 
-    expect([...sourceFolders(dir)].sort()).toEqual([
+    expect([...listSourceDirs(dir)].sort()).toEqual([
       join(dir, 'packages/kit/src'),
       join(dir, 'packages/kv-raft/src'),
     ]);
   });
 
   it('reports files that are written, replaced, created or removed', async () => {
-    const { folder: dir, write } = smallTree();
-    const changes = recordChanges(sourceFolders(dir));
+    const { dir, write } = createTestTree();
+    const changes = recordChanges(listSourceDirs(dir));
     const file = 'packages/kit/src/greeting.ts';
 
     write(file, 'export const greeting = 1;\n');
@@ -65,8 +65,8 @@ describe('watching sources', () => {
   });
 
   it('reports changes in directories that are created later', async () => {
-    const { folder: dir, write } = smallTree();
-    const changes = recordChanges(sourceFolders(dir));
+    const { dir, write } = createTestTree();
+    const changes = recordChanges(listSourceDirs(dir));
     mkdirSync(join(dir, 'packages/kit/src/deep/er'), { recursive: true });
     write('packages/kit/src/marker.ts', '');
     await changes.next();
@@ -77,8 +77,8 @@ describe('watching sources', () => {
   });
 
   it('ignores editor temporary files and non-source files', async () => {
-    const { folder: dir, write } = smallTree();
-    const changes = recordChanges(sourceFolders(dir));
+    const { dir, write } = createTestTree();
+    const changes = recordChanges(listSourceDirs(dir));
 
     for (const name of ['.greeting.ts.swp', 'greeting.ts~', '4913', '#greeting.ts#', 'notes.md']) {
       write(`packages/kit/src/${name}`, 'x');
@@ -102,12 +102,12 @@ describe('coalescing changes', () => {
         return new Promise<void>((resolve) => runResolvers.push(resolve));
       },
     });
-    return { made: coalescer, end: () => runResolvers.shift()?.(), runs: () => runs };
+    return { coalescer, finishRun: () => runResolvers.shift()?.(), runs: () => runs };
   }
 
   it('runs once, after a quiet period that follows the last change', async () => {
     const clock = new ManualClock();
-    const { made: coalescer, runs } = createCoalescer(clock);
+    const { coalescer, runs } = createCoalescer(clock);
 
     for (let i = 0; i < 3; i += 1) {
       coalescer.poke();
@@ -121,7 +121,7 @@ describe('coalescing changes', () => {
 
   it('queues one more run for changes that arrive during a run', async () => {
     const clock = new ManualClock();
-    const { made: coalescer, end, runs } = createCoalescer(clock);
+    const { coalescer, finishRun, runs } = createCoalescer(clock);
     coalescer.poke();
     await clock.advance(20);
 
@@ -130,10 +130,10 @@ describe('coalescing changes', () => {
     coalescer.poke();
     await clock.advance(50);
     const runsDuringFirst = runs();
-    end();
+    finishRun();
     await clock.advance(20);
     const runsAfterFirst = runs();
-    end();
+    finishRun();
     await clock.advance(100);
 
     expect([runsDuringFirst, runsAfterFirst, runs()]).toEqual([1, 2, 2]);
@@ -141,7 +141,7 @@ describe('coalescing changes', () => {
 
   it('waits for the current run on close and starts no new ones', async () => {
     const clock = new ManualClock();
-    const { made: coalescer, end, runs } = createCoalescer(clock);
+    const { coalescer, finishRun, runs } = createCoalescer(clock);
     let closed = false;
     coalescer.poke();
     await clock.advance(20);
@@ -150,7 +150,7 @@ describe('coalescing changes', () => {
     const closing = coalescer.close().then(() => (closed = true));
     await clock.advance(100);
     const closedDuringRun = closed;
-    end();
+    finishRun();
     await closing;
     coalescer.poke();
     await clock.advance(100);

@@ -2,15 +2,15 @@
 import { expect, it } from 'vitest';
 import { Fleet } from '../../../src/client/fleet/fleet.js';
 import { stoppedStatus } from '../../../src/model/status/status.js';
-import { planOf } from '../../support/plan.js';
+import { testPlan } from '../../support/plan.js';
 import { serve } from '../../support/serve.js';
 
-const plan = planOf({ name: 'a' });
+const plan = testPlan({ name: 'a' });
 
 /** Returns a `Fleet` whose store responds to every request with status 400. */
 async function createFailingFleet(): Promise<{
   readonly fleet: Fleet;
-  readonly asked: () => number;
+  readonly requestCount: () => number;
 }> {
   let count = 0;
   const { url } = await serve((_request, response) => {
@@ -21,11 +21,11 @@ async function createFailingFleet(): Promise<{
   const clientUrls = [url];
   const runningNodes = nodes.map((node) => ({ ...node, state: 'running' as const, clientUrls }));
   const host = { plan, status: () => Promise.resolve({ ...status, nodes: runningNodes }) };
-  return { fleet: new Fleet(host), asked: () => count };
+  return { fleet: new Fleet(host), requestCount: () => count };
 }
 
 it('keeps polling for a unit until the timeout', async () => {
-  const { fleet, asked: requestCount } = await createFailingFleet();
+  const { fleet, requestCount } = await createFailingFleet();
 
   const wait = fleet.waitFor('web', 'running', { within: '1s' });
 

@@ -2,7 +2,7 @@
 import { parseUnitText, readRequirements, unitFile } from '@corral/fleet';
 import type { Job, Snapshot, TargetState } from '@corral/fleet';
 import { describe, expect, it } from 'vitest';
-import { describeUnit, fleetStatus, isInState } from '../../../src/client/fleet/units.js';
+import { describeUnit, toFleetStatus, isInState } from '../../../src/client/fleet/units.js';
 import type { FleetNode, FleetUnit } from '../../../src/client/fleet/units.js';
 
 const toMachineId = (node: string): string => `${node}${'0'.repeat(30)}`;
@@ -46,7 +46,7 @@ function createSnapshot(
 }
 
 function getUnit(snapshot: Snapshot, fleetNodes = nodes): FleetUnit {
-  const [unit] = fleetStatus(snapshot, fleetNodes).units;
+  const [unit] = toFleetStatus(snapshot, fleetNodes).units;
   if (unit === undefined) throw new Error('there is no unit');
   return unit;
 }
@@ -74,7 +74,7 @@ describe('fleet unit status', () => {
     expect(describeUnit(unit)).toBe(
       'web.service is not on any node: its node w1 is killed. fleet will reschedule it once it detects this',
     );
-    expect(fleetStatus(createSnapshot(undefined), nodesAfterKill).nodes).toEqual(['n1']);
+    expect(toFleetStatus(createSnapshot(undefined), nodesAfterKill).nodes).toEqual(['n1']);
   });
 
   it('explains for each node why a unit cannot be scheduled', () => {

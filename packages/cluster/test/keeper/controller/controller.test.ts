@@ -4,10 +4,10 @@ import { seededPrng, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { Controller } from '../../../src/keeper/controller/controller.js';
-import { endedWell } from '../../../src/model/runtime/runtime.js';
+import { cleanStop } from '../../../src/model/runtime/runtime.js';
 import type { ClusterPlan, RealEtcd } from '../../../src/model/plan/cluster-plan.js';
 import { MemoryRuntime } from '../../support/memory-runtime.js';
-import { planOf } from '../../support/plan.js';
+import { testPlan } from '../../support/plan.js';
 import { serve } from '../../support/serve.js';
 
 function createFixture(
@@ -18,7 +18,7 @@ function createFixture(
   readonly controller: Controller;
   readonly plans: ClusterPlan[];
 } {
-  const plan = planOf({ name: 'm', central: 3, workers: 1 }, { etcd });
+  const plan = testPlan({ name: 'm', central: 3, workers: 1 }, { etcd });
   const runtime = new MemoryRuntime();
   const plans: ClusterPlan[] = [];
   const controller = new Controller({
@@ -187,7 +187,7 @@ describe('Controller', () => {
     const states = (): string => [...runtime.nodes.values()].map(({ state }) => state).join(' ');
     const startStoppedNodes = async (): Promise<string> => {
       const events: unknown[] = [];
-      await controller.startThoseOff((event) => events.push(event), new AbortController().signal);
+      await controller.startDownNodes((event) => events.push(event), new AbortController().signal);
       return (events.at(-1) as { readonly text: string } | undefined)?.text ?? 'nothing';
     };
     for (const name of ['n1', 'n3']) await runtime.nodes.get(name)!.start();
@@ -217,7 +217,7 @@ describe('Controller', () => {
     );
     await expect.poll(() => worker.isStopping).toBe(true);
     const statesWhileStopping = states();
-    worker.release({ killedUnits: ['db.service'], isKilled: false });
+    worker.finishStop({ killedUnits: ['db.service'], isKilled: false });
     await shutdown;
 
     expect(statesWhileStopping).toEqual(['running', 'running', 'running', 'running']);
@@ -248,7 +248,7 @@ describe('Controller', () => {
     const reboot = controller.act('n1', 'reboot', (text) => messages.push(text));
     await expect.poll(() => node.isStopping).toBe(true);
     await clock.advance(10 * 60_000);
-    node.release(endedWell);
+    node.finishStop(cleanStop);
     await reboot;
 
     expect(messages).toEqual(['n1 is waiting for db.service to stop']);

@@ -4,9 +4,9 @@ import { seededPrng } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { Controller } from '../../../src/keeper/controller/controller.js';
-import { endedWell } from '../../../src/model/runtime/runtime.js';
+import { cleanStop } from '../../../src/model/runtime/runtime.js';
 import { MemoryRuntime } from '../../support/memory-runtime.js';
-import { planOf } from '../../support/plan.js';
+import { testPlan } from '../../support/plan.js';
 import { serve } from '../../support/serve.js';
 
 async function createFixture() {
@@ -14,10 +14,10 @@ async function createFixture() {
   const clock = new ManualClock({ wallTime: 1_000 });
   const events: object[] = [];
   const controller = new Controller({
-    plan: planOf({ name: 'm', central: 3, workers: 1 }),
+    plan: testPlan({ name: 'm', central: 3, workers: 1 }),
     runtime,
     writePlan: () => undefined,
-    tell: (event, time = clock.wallTime()) => events.push({ ...event, at: time }),
+    recordEvent: (event, time = clock.wallTime()) => events.push({ ...event, at: time }),
     clock,
     prng: seededPrng(1),
     logger: new RecordingLog(),
@@ -25,15 +25,15 @@ async function createFixture() {
   for (const node of runtime.nodes.values()) await node.start();
   const node = runtime.nodes.get('w1')!;
   node.slowUnits = ['db.service'];
-  return { runtime, clock, controller, told: events, node };
+  return { runtime, clock, controller, events, node };
 }
 
 it('timestamps a node fault with the start of its injection', async () => {
-  const { controller, clock, told: events, node } = await createFixture();
+  const { controller, clock, events, node } = await createFixture();
 
   const stopping = controller.inject({ kind: 'stop', node: 'w1' }, 0);
   await clock.advance(300);
-  node.release(endedWell);
+  node.finishStop(cleanStop);
   await stopping;
 
   expect(events).toMatchObject([{ kind: 'fault', at: 1_000 }]);
@@ -43,7 +43,7 @@ it.each([
   [{ kind: 'discovery' } as const],
   [{ kind: 'reset', links: [{ from: 'n1', to: 'n2' }] } as const],
 ])('timestamps the fault %j with the start of its injection', async (spec) => {
-  const { controller, runtime, clock, told: events } = await createFixture();
+  const { controller, runtime, clock, events } = await createFixture();
   runtime.discovery.stop = runtime.resetLink = () => clock.sleep(40);
 
   await Promise.all([controller.inject(spec, 0), clock.advance(40)]);
@@ -52,13 +52,13 @@ it.each([
 });
 
 it('ends a replaced fault at the time that its replacement starts', async () => {
-  const { controller, clock, told: events, node } = await createFixture();
+  const { controller, clock, events, node } = await createFixture();
   await controller.inject({ kind: 'pause', node: 'w1' }, 0);
   await clock.advance(100);
 
   const stopping = controller.inject({ kind: 'stop', node: 'w1' }, 0);
   await clock.advance(300);
-  node.release(endedWell);
+  node.finishStop(cleanStop);
   await stopping;
 
   expect(events).toMatchObject([
@@ -69,13 +69,13 @@ it('ends a replaced fault at the time that its replacement starts', async () => 
 });
 
 it('never ends a fault before its start, even if an earlier injection replaces it', async () => {
-  const { controller, clock, told: events, node } = await createFixture();
+  const { controller, clock, events, node } = await createFixture();
 
   const stopping = controller.inject({ kind: 'stop', node: 'w1' }, 0);
   await clock.advance(100);
   await controller.inject({ kind: 'pause', node: 'w1' }, 0);
   await clock.advance(200);
-  node.release(endedWell);
+  node.finishStop(cleanStop);
   await stopping;
 
   expect(events).toMatchObject([
@@ -86,7 +86,7 @@ it('never ends a fault before its start, even if an earlier injection replaces i
 });
 
 it('never ends a fault before it was reinstated by a failed heal', async () => {
-  const { controller, clock, told: events, node } = await createFixture();
+  const { controller, clock, events, node } = await createFixture();
   await controller.inject({ kind: 'kill', node: 'w1' }, 0);
   node.startError = new Error('stopped while it started');
 
@@ -94,7 +94,7 @@ it('never ends a fault before it was reinstated by a failed heal', async () => {
   await clock.advance(100);
   await expect(controller.heal({ id: 1 })).rejects.toThrow('while it started');
   await clock.advance(200);
-  node.release(endedWell);
+  node.finishStop(cleanStop);
   await stopping;
 
   expect(events.slice(2)).toMatchObject([
@@ -105,7 +105,7 @@ it('never ends a fault before it was reinstated by a failed heal', async () => {
 });
 
 it('timestamps an added node with the start of the operation', async () => {
-  const { controller, runtime, clock, told: events } = await createFixture();
+  const { controller, runtime, clock, events } = await createFixture();
   const { url } = await serve((_request, response) => {
     void clock.advance(300).then(() => response.end('{"action":"set","node":{"key":"/a"}}'));
   });
@@ -125,11 +125,11 @@ it('timestamps an added node with the start of the operation', async () => {
 });
 
 it('timestamps a removed node with the start of the operation', async () => {
-  const { controller, clock, told: events, node } = await createFixture();
+  const { controller, clock, events, node } = await createFixture();
 
   const removing = controller.removeNode('w1');
   await clock.advance(300);
-  node.release(endedWell);
+  node.finishStop(cleanStop);
   await removing;
 
   expect(events).toEqual([

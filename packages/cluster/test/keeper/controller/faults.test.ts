@@ -3,9 +3,9 @@
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { linksBetween } from '@corral/trials';
-import { Faults } from '../../../src/keeper/controller/faults.js';
-import { linksOfMembers } from '../../../src/keeper/controller/leaderless.js';
-import { endedWell } from '../../../src/model/runtime/runtime.js';
+import { FaultManager } from '../../../src/keeper/controller/faults.js';
+import { listMemberLinks } from '../../../src/keeper/controller/leaderless.js';
+import { cleanStop } from '../../../src/model/runtime/runtime.js';
 import type { LinkRule } from '../../../src/model/runtime/runtime.js';
 import { ClusterError } from '../../../src/model/errors.js';
 import { makePlan } from '../../../src/model/make-plan/plan.js';
@@ -18,7 +18,7 @@ const wallTime = Date.UTC(2026, 0, 1);
 async function createFixture(): Promise<{
   readonly runtime: MemoryRuntime;
   readonly clock: ManualClock;
-  readonly faults: Faults;
+  readonly faults: FaultManager;
   readonly log: RecordingLog;
   readonly rule: (link: string) => LinkRule | undefined;
   readonly states: () => string;
@@ -36,13 +36,13 @@ async function createFixture(): Promise<{
     throw new ClusterError('E_UNKNOWN_NODE', name);
   };
   const start = (name: string): Promise<void> => getNode(name).start();
-  const faults = new Faults({
+  const faults = new FaultManager({
     runtime,
     clock,
     logger: log,
     handle: getNode,
     start,
-    linksOfMembers: () => linksOfMembers(plan),
+    linksOfMembers: () => listMemberLinks(plan),
   });
   return {
     runtime,
@@ -62,7 +62,7 @@ describe('Faults', () => {
     await faults.inject({ kind: 'pause', node: 'n2' }, 0);
     await faults.inject({ kind: 'stop', node: 'n3' }, 0);
     const faultyStates = states();
-    const labels = ['n1', 'n2', 'n3'].map((node) => faults.wordsOf(node));
+    const labels = ['n1', 'n2', 'n3'].map((node) => faults.labelsOf(node));
     await faults.healAll();
 
     expect(killRecord).toEqual({
@@ -84,12 +84,12 @@ describe('Faults', () => {
 
     const stopping = faults.inject({ kind: 'stop', node: 'n1' }, 0);
     await faults.inject({ kind: 'kill', node: 'n1' }, 0);
-    const isBreaking = ['n1', 'n2'].map((name) => faults.isBreaking(name));
-    node.release(endedWell);
+    const isBreaking = ['n1', 'n2'].map((name) => faults.isInjecting(name));
+    node.finishStop(cleanStop);
     await stopping;
 
     expect(isBreaking).toEqual([true, false]);
-    expect(faults.isBreaking('n1')).toBe(false);
+    expect(faults.isInjecting('n1')).toBe(false);
   });
 
   it('accepts "client" as a link endpoint, for injecting and for healing', async () => {
@@ -97,7 +97,7 @@ describe('Faults', () => {
 
     await faults.inject({ kind: 'cut', links: linksBetween(['client'], ['n1', 'n2']) }, 0);
     const wasCut = rule('client>n1')?.cut;
-    const labels = faults.wordsOf('n1');
+    const labels = faults.labelsOf('n1');
     await faults.healNode('n1');
     const remainingLinks = faults.list().map(({ spec }) => ('links' in spec ? spec.links : []));
     await faults.healNode('client');
@@ -141,13 +141,13 @@ describe('Faults', () => {
       const wasCut = rule('n1>n2')?.cut;
       const remainingMs = Date.parse(record?.until ?? '') - clock.wallTime();
       await clock.advance(remainingMs);
-      return { proven: wasCut, leftMs: remainingMs, after: rule('n1>n2')?.cut };
+      return { wasCut, remainingMs, isCut: rule('n1>n2')?.cut };
     };
 
-    expect(await injectCut(500)).toEqual({ proven: true, leftMs: 1_500, after: false });
+    expect(await injectCut(500)).toEqual({ wasCut: true, remainingMs: 1_500, isCut: false });
     // If the probe takes longer than the fault's duration, the fault ends as soon as the probe has
     // finished.
-    expect(await injectCut(3_000)).toEqual({ proven: true, leftMs: 0, after: false });
+    expect(await injectCut(3_000)).toEqual({ wasCut: true, remainingMs: 0, isCut: false });
   });
 
   it('cancels the expiry timer of a manually healed fault', async () => {
@@ -172,10 +172,10 @@ describe('Faults', () => {
     expect(log.lines.map(({ message, fields }) => [message, fields['error']])).toEqual([
       ['failed to heal a fault automatically', 'no such program'],
     ]);
-    expect(faults.wordsOf('n1')).toEqual(['kill']);
+    expect(faults.labelsOf('n1')).toEqual(['kill']);
     runtime.nodes.get('n1')!.startError = undefined;
     await faults.heal(1);
-    expect(faults.wordsOf('n1')).toEqual([]);
+    expect(faults.labelsOf('n1')).toEqual([]);
   });
 
   it('replaces an earlier fault on the same node', async () => {
@@ -186,7 +186,7 @@ describe('Faults', () => {
     await clock.advance(2_000);
 
     expect(states()).toBe('killed running running');
-    expect(faults.wordsOf('n1')).toEqual(['kill']);
+    expect(faults.labelsOf('n1')).toEqual(['kill']);
   });
 
   it('keeps the existing fault when an injection fails', async () => {
@@ -195,7 +195,7 @@ describe('Faults', () => {
 
     await expect(faults.inject({ kind: 'pause', node: 'n1' }, 0)).rejects.toThrow('n1 is killed');
 
-    expect(faults.wordsOf('n1')).toEqual(['kill']);
+    expect(faults.labelsOf('n1')).toEqual(['kill']);
     expect(states()).toBe('killed running running');
   });
 
@@ -237,8 +237,8 @@ describe('link faults', () => {
     });
     expect(slowRule).toMatchObject({ cut: false, delayMs: 20 });
     expect(rule('n1>n2')).toMatchObject({ cut: false, delayMs: 10, bytesPerSecond: 300 });
-    expect(faults.wordsOf('n2')).toEqual(['slow:n1>n2']);
-    expect(faults.wordsOf('n3')).toEqual([]);
+    expect(faults.labelsOf('n2')).toEqual(['slow:n1>n2']);
+    expect(faults.labelsOf('n3')).toEqual([]);
   });
 
   it('heals the links of one node without affecting the others', async () => {
@@ -250,8 +250,8 @@ describe('link faults', () => {
 
     expect([rule('n1>n2')?.cut, rule('n2>n1')?.cut]).toEqual([false, false]);
     expect([rule('n1>n3')?.cut, rule('n3>n1')?.cut]).toEqual([true, true]);
-    expect(faults.wordsOf('n2')).toEqual([]);
-    expect(faults.wordsOf('n1')).toEqual(['cut:n1>n3', 'cut:n3>n1']);
+    expect(faults.labelsOf('n2')).toEqual([]);
+    expect(faults.labelsOf('n1')).toEqual(['cut:n1>n3', 'cut:n3>n1']);
   });
 
   it('cuts all links between members for the duration of no-leader', async () => {
@@ -259,7 +259,7 @@ describe('link faults', () => {
     const countCuts = (): number => [...runtime.rules.values()].filter(({ cut }) => cut).length;
 
     const record = await faults.inject({ kind: 'no-leader' }, 5_000);
-    const whileActive = [countCuts(), faults.wordsOf('n2')];
+    const whileActive = [countCuts(), faults.labelsOf('n2')];
     await clock.advance(4_999);
     const cutsBeforeExpiry = countCuts();
     await clock.advance(1);
@@ -304,7 +304,7 @@ describe('link faults', () => {
 
   it('rolls back and reports a fault that has no effect', async () => {
     const { faults, runtime, rule } = await createFixture();
-    runtime.broken.add('n1>n2');
+    runtime.ineffectiveLinks.add('n1>n2');
 
     await expect(
       faults.inject({ kind: 'cut', links: [{ from: 'n1', to: 'n2' }] }, 0),

@@ -1,16 +1,16 @@
 // Tests adding and removing members when the members API fails or rejects requests.
 import type { RequestListener } from 'node:http';
 import { describe, expect, it } from 'vitest';
-import { announceMember, dismissMember } from '../../../src/keeper/controller/membership.js';
+import { registerMember, unregisterMember } from '../../../src/keeper/controller/membership.js';
 import { planAddedNode } from '../../../src/model/make-plan/plan.js';
 import { stoppedStatus } from '../../../src/model/status/status.js';
 import type { ClusterStatus } from '../../../src/model/status/status.js';
 import { v2Adapter } from '../../../src/model/ask-stores/v2-adapter.js';
 import { v3Adapter } from '../../../src/model/ask-stores/v3-adapter.js';
-import { planOf } from '../../support/plan.js';
+import { testPlan } from '../../support/plan.js';
 import { serve } from '../../support/serve.js';
 
-const plan = planOf({ name: 'm', central: 3 });
+const plan = testPlan({ name: 'm', central: 3 });
 const newNode = planAddedNode(plan, 'central');
 
 /** Returns the status of a healthy cluster whose members all have the client URL `url`. */
@@ -48,7 +48,7 @@ describe('adding a member', () => {
     const nodes = status.nodes.map((node) => ({ ...node, memberId: null }));
 
     const view = { status: { ...status, nodes }, faults: [], wallTime: 0 };
-    const environment = await announceMember(newNode, view, v2Adapter);
+    const environment = await registerMember(newNode, view, v2Adapter);
 
     const peerUrl = environment['ETCD_INITIAL_ADVERTISE_PEER_URLS'] ?? '';
     expect(environment['ETCD_INITIAL_CLUSTER']?.split(',')).toEqual([
@@ -64,14 +64,14 @@ describe('adding a member', () => {
     const text = '#cloud-config\ncoreos:\n  etcd2:\n    listen-peer-urls: http://0.0.0.0:12380\n';
     const cloudConfigs = { central: { file: 'own.yaml', text } };
     const etcd = { file: '/usr/bin/etcd', version: '3.4.23' };
-    const etcdPlan = planOf({ name: 'm', central: 3, cloudConfigs }, { etcd });
+    const etcdPlan = testPlan({ name: 'm', central: 3, cloudConfigs }, { etcd });
     const { url } = await serve((request, response) => {
       const isList = request.url?.endsWith('list') === true;
       response.end(isList ? '{"members":[]}' : '{"member":{"ID":"4"}}');
     });
     const view = { status: healthyStatus(url), faults: [], wallTime: 0 };
 
-    expect(await announceMember(planAddedNode(etcdPlan, 'central'), view, v3Adapter)).toMatchObject(
+    expect(await registerMember(planAddedNode(etcdPlan, 'central'), view, v3Adapter)).toMatchObject(
       {
         ETCD_INITIAL_ADVERTISE_PEER_URLS: 'http://n4.corral:12380',
         ETCD_LISTEN_PEER_URLS: `http://${newNode.address}:12380`,
@@ -89,7 +89,7 @@ describe('adding a member', () => {
     );
     const view = { status: { ...status, nodes }, faults: [], wallTime: 0 };
 
-    await expect(announceMember(newNode, view, v2Adapter)).rejects.toMatchObject({
+    await expect(registerMember(newNode, view, v2Adapter)).rejects.toMatchObject({
       message: 'the cluster refused a new member: etcdserver: unhealthy cluster',
       remedies: ['corral node start n2 -n m'],
     });
@@ -100,7 +100,7 @@ describe('adding a member', () => {
       500,
       '{"message":"unhealthy cluster: 1 connected for five seconds"}',
     ] as const;
-    const { asked: requests } = await addMember([[200, '{"members":[]}']], [rejection, rejection]);
+    const { requests } = await addMember([[200, '{"members":[]}']], [rejection, rejection]);
 
     const post = 'POST /v2/members';
     expect(requests).toEqual([post, post, post, 'GET /v2/members']);
@@ -113,7 +113,7 @@ describe('adding a member', () => {
   async function addMember(
     laterResponses: readonly (readonly [status: number, body: string])[],
     rejections: typeof laterResponses = [],
-  ): Promise<{ readonly asked: readonly string[]; readonly error: unknown }> {
+  ): Promise<{ readonly requests: readonly string[]; readonly error: unknown }> {
     const requests: string[] = [];
     const responses = [
       ...rejections,
@@ -126,17 +126,17 @@ describe('adding a member', () => {
       response.writeHead(status).end(body);
     });
     const view = { status: healthyStatus(url), faults: [], wallTime: 0 };
-    const error: unknown = await announceMember(newNode, view, v2Adapter).catch(
+    const error: unknown = await registerMember(newNode, view, v2Adapter).catch(
       (thrown: unknown) => thrown,
     );
-    return { asked: requests, error };
+    return { requests, error };
   }
 
   /** Listing or removing members fails only after all three members have sent this response. */
   const busy = [503, 'busy'] as const;
 
   it('removes the new member again when the members cannot be listed', async () => {
-    const { asked: requests, error } = await addMember([busy, busy, busy, [204, '']]);
+    const { requests, error } = await addMember([busy, busy, busy, [204, '']]);
 
     expect(requests.at(-1)).toBe('DELETE /v2/members/d4');
     expect(error).toMatchObject({
@@ -157,7 +157,7 @@ describe('adding a member', () => {
   });
 
   it('tries another member when one fails to list the members', async () => {
-    const { asked: requests, error } = await addMember([busy, [200, '{"members":[]}']]);
+    const { requests, error } = await addMember([busy, [200, '{"members":[]}']]);
 
     expect(error).toMatchObject({ ETCD_INITIAL_CLUSTER: `n4=http://${newNode.address}:2380` });
     expect(requests).toEqual(['POST /v2/members', 'GET /v2/members', 'GET /v2/members']);
@@ -170,7 +170,7 @@ describe('removing a member', () => {
    * two rounds of requests, as a cluster does right after a boot.
    */
   async function removeWithMemberDown(central: number): Promise<string> {
-    const { nodes: nodePlans, ...rest } = planOf({ name: 'm', central });
+    const { nodes: nodePlans, ...rest } = testPlan({ name: 'm', central });
     const leavingNode = nodePlans[2]!;
     const members = [{ id: 'c', name: 'n3', peerURLs: [v2Adapter.peerUrlOf(leavingNode)] }];
     let rejectionsLeft = 2 * (central - 2);
@@ -184,7 +184,7 @@ describe('removing a member', () => {
       node.name === 'n2' ? { ...node, state: 'stopped' as const, raft: null } : node,
     );
     const view = { status: { ...status, nodes }, faults: [], wallTime: 0 };
-    return dismissMember(leavingNode, view, v2Adapter).then(
+    return unregisterMember(leavingNode, view, v2Adapter).then(
       () => 'removed',
       (error: unknown) => (error as Error).message,
     );
@@ -202,7 +202,7 @@ describe('removing a member', () => {
 
     const view = { status: healthyStatus(url), faults: [], wallTime: 0 };
 
-    await expect(dismissMember(plan.nodes[2]!, view, v2Adapter)).rejects.toMatchObject({
+    await expect(unregisterMember(plan.nodes[2]!, view, v2Adapter)).rejects.toMatchObject({
       code: 'E_FAILED',
       message: "n3 cannot be removed: failed to list the cluster's members: busy",
     });

@@ -7,17 +7,17 @@
 import { ManualClock } from '@corral/kit/testing';
 import { findComponent } from '../../../src/keeper/dev/components.js';
 import { stampCode } from '../../../src/model/programs/code-files.js';
-import { rollCode } from '../../../src/keeper/dev/roll-code.js';
-import type { RollReport } from '../../../src/keeper/dev/roll-code.js';
-import type { RollEvent, RollWorld } from '../../../src/keeper/rolling/world.js';
+import { rollOutCode } from '../../../src/keeper/dev/roll-code.js';
+import type { CodeRolloutReport } from '../../../src/keeper/dev/roll-code.js';
+import type { RolloutEvent, RolloutEnvironment } from '../../../src/keeper/rolling/world.js';
 import type { ClusterPlan, NodePlan } from '../../../src/model/plan/cluster-plan.js';
-import type { NodeEnd, NodeFacts } from '../../../src/model/runtime/runtime.js';
-import { judge } from '../../../src/model/status/status.js';
+import type { NodeStopResult, NodeInfo } from '../../../src/model/runtime/runtime.js';
+import { assessHealth } from '../../../src/model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../../../src/model/status/status.js';
 import { MemoryNode } from '../../support/memory-runtime.js';
-import { node as nodeStatus } from '../../support/node-status.js';
-import { temporaryFolder } from '../../support/folder.js';
-import { planOf } from '../../support/plan.js';
+import { nodeStatus } from '../../support/node-status.js';
+import { createTempDir } from '../../support/folder.js';
+import { testPlan } from '../../support/plan.js';
 
 /** A clock that advances as soon as something sleeps on it. */
 class AutoAdvancingClock extends ManualClock {
@@ -28,11 +28,11 @@ class AutoAdvancingClock extends ManualClock {
 
 class FakeNode extends MemoryNode {
   override readonly clientUrls = ['http://store'];
-  hasInstalled = (): boolean => false;
+  runsInstalledCode = (): boolean => false;
   /** Called on every start, stop and unit restart. */
   onEvent: (event: string) => void = () => undefined;
   /** Runs at the start of each `inspect()` call. */
-  onLook: () => Promise<void> = () => Promise.resolve();
+  onInspect: () => Promise<void> = () => Promise.resolve();
   /** Whether the store process has crashed. It stays down until its unit is restarted. */
   crashed = false;
   #inspectCount = 0;
@@ -42,7 +42,7 @@ class FakeNode extends MemoryNode {
     await super.start();
   }
 
-  override async stop(): Promise<NodeEnd> {
+  override async stop(): Promise<NodeStopResult> {
     this.onEvent(`stop ${this.plan.name}`);
     return super.stop();
   }
@@ -54,8 +54,8 @@ class FakeNode extends MemoryNode {
     await super.restartUnit(unit);
   }
 
-  override async inspect(): Promise<NodeFacts> {
-    await this.onLook();
+  override async inspect(): Promise<NodeInfo> {
+    await this.onInspect();
     const info = await super.inspect();
     this.#inspectCount += 1;
     const isDead = this.code?.includes('dies') === true && this.#inspectCount > 1;
@@ -65,17 +65,17 @@ class FakeNode extends MemoryNode {
 
 export class FakeCluster {
   readonly events: string[] = [];
-  readonly told: RollEvent[] = [];
+  readonly rolloutEvents: RolloutEvent[] = [];
   readonly clock = new AutoAdvancingClock();
   readonly #nodes: readonly FakeNode[];
   readonly #abortController = new AbortController();
   leader = 'n1';
   /** For each slow member, the number of status polls for which it stays slow. */
-  readonly slow = new Map<string, number>();
+  readonly slowPolls = new Map<string, number>();
   /** For each node, the number of start and stop commands from outside the rollout. */
-  readonly orders = new Map<string, number>();
+  readonly commandCounts = new Map<string, number>();
   /** The names of the workers whose store does not respond. */
-  readonly silent = new Set<string>();
+  readonly unresponsiveWorkers = new Set<string>();
 
   readonly plan: ClusterPlan;
 
@@ -85,8 +85,8 @@ export class FakeCluster {
   }
 
   static async start(central = 3, workers = 2): Promise<FakeCluster> {
-    const dir = temporaryFolder();
-    const plan = planOf({ name: 'm', central, workers });
+    const dir = createTempDir();
+    const plan = testPlan({ name: 'm', central, workers });
     const nodes = plan.nodes.map((node: NodePlan) => new FakeNode(node, dir));
     const cluster = new FakeCluster(plan, nodes);
     for (const node of nodes) {
@@ -103,14 +103,14 @@ export class FakeCluster {
   }
 
   /** Installs and runs `code` on a node, then clears the recorded events. */
-  async give(name: string, code: string): Promise<void> {
-    await this.roll(code, [name]);
+  async install(name: string, code: string): Promise<void> {
+    await this.rollOut(code, [name]);
     this.events.length = 0;
-    this.told.length = 0;
+    this.rolloutEvents.length = 0;
   }
 
   /** The cluster as a rollout's dependencies. */
-  get world(): RollWorld {
+  get rolloutContext(): RolloutEnvironment {
     let lastStates = new Map<string, NodeStatus['state']>();
     return {
       handle: (name) => this.node(name),
@@ -119,7 +119,7 @@ export class FakeCluster {
         lastStates = new Map(status.nodes.map(({ name, state }) => [name, state]));
         return status;
       },
-      look: async () => {
+      quickStatus: async () => {
         const status = await this.status();
         const nodes = status.nodes.map((node) => ({
           ...node,
@@ -127,22 +127,22 @@ export class FakeCluster {
         }));
         return { ...status, nodes };
       },
-      serves: ({ plan }) => Promise.resolve(!this.silent.has(plan.name)),
-      orders: (name) => this.orders.get(name) ?? 0,
-      emit: (event) => this.told.push(event),
+      serves: ({ plan }) => Promise.resolve(!this.unresponsiveWorkers.has(plan.name)),
+      actionCount: (name) => this.commandCounts.get(name) ?? 0,
+      emit: (event) => this.rolloutEvents.push(event),
       clock: this.clock,
       signal: this.#abortController.signal,
     };
   }
 
   /** Rolls out `code` for a component. Passing `undefined` removes the previously rolled-out code. */
-  roll(
+  rollOut(
     code: string | undefined,
     names?: readonly string[],
     component = 'kv-raft',
-  ): Promise<RollReport> {
+  ): Promise<CodeRolloutReport> {
     const text = code === undefined ? undefined : stampCode(code).text;
-    return rollCode({ component: findComponent(component), text, names }, this.world);
+    return rollOutCode({ component: findComponent(component), text, names }, this.rolloutContext);
   }
 
   interrupt(): void {
@@ -157,7 +157,7 @@ export class FakeCluster {
       schema: 1,
       name: 'm',
       runtime: 'process',
-      ...judge(nodes),
+      ...assessHealth(nodes),
       leader: hasLeader ? this.leader : null,
       discovery: null,
       nodes,
@@ -181,8 +181,8 @@ export class FakeCluster {
     const isLeaderless = this.#nodes.some((other) => other.code?.includes('splits'));
     const role = isLeaderless ? 'candidate' : plan.name === this.leader ? 'leader' : 'follower';
     const applied = code?.includes('lags') === true ? 3 : 40;
-    const slowPollsLeft = this.slow.get(plan.name) ?? 0;
-    this.slow.set(plan.name, slowPollsLeft - 1);
+    const slowPollsLeft = this.slowPolls.get(plan.name) ?? 0;
+    this.slowPolls.set(plan.name, slowPollsLeft - 1);
     const isSlow = isMember && slowPollsLeft > 0;
     return nodeStatus(plan.name, {
       role: plan.role,

@@ -9,14 +9,14 @@ function codeHashes(
   cluster: FakeCluster,
   ...names: readonly string[]
 ): readonly (string | undefined)[] {
-  return names.map((name) => listCode(cluster.node(name).devFolder)['etcd2']);
+  return names.map((name) => listCode(cluster.node(name).devDir)['etcd2']);
 }
 
 describe('rolling out code', () => {
   it('updates workers first, then followers, and the leader last', async () => {
     const cluster = await FakeCluster.start();
 
-    const report = await cluster.roll('good');
+    const report = await cluster.rollOut('good');
 
     expect(cluster.events).toEqual([
       'restart etcd2.service w1',
@@ -33,12 +33,14 @@ describe('rolling out code', () => {
 
   it('reports each step with the old and new code hashes', async () => {
     const cluster = await FakeCluster.start(3, 0);
-    await cluster.give('n2', 'before');
+    await cluster.install('n2', 'before');
 
-    await cluster.roll('good', ['n2', 'n3']);
+    await cluster.rollOut('good', ['n2', 'n3']);
 
     const oldHash = stampCode('before').hash;
-    expect(cluster.told.map((event) => ('text' in event ? event.text : event.name))).toEqual([
+    expect(
+      cluster.rolloutEvents.map((event) => ('text' in event ? event.text : event.name)),
+    ).toEqual([
       'n2',
       `${oldHash} → ${goodCode.hash} · follower, term 2, applied 40`,
       'n3',
@@ -49,7 +51,7 @@ describe('rolling out code', () => {
   it('updates only the named nodes', async () => {
     const cluster = await FakeCluster.start();
 
-    await cluster.roll('good', ['n1', 'w1']);
+    await cluster.rollOut('good', ['n1', 'w1']);
 
     expect(cluster.events).toEqual(['restart etcd2.service w1', 'restart etcd2.service n1']);
     expect(codeHashes(cluster, 'w1', 'n1', 'n2')).toEqual([
@@ -61,9 +63,9 @@ describe('rolling out code', () => {
 
   it('does not restart a node that already runs the code', async () => {
     const cluster = await FakeCluster.start(3, 0);
-    await cluster.give('n3', 'good');
+    await cluster.install('n3', 'good');
 
-    const { nodes } = await cluster.roll('good');
+    const { nodes } = await cluster.rollOut('good');
 
     expect(cluster.events).toEqual(['restart etcd2.service n2', 'restart etcd2.service n1']);
     expect(nodes.find(({ node }) => node === 'n3')).toEqual({
@@ -78,11 +80,14 @@ describe('rolling out code', () => {
     const cluster = await FakeCluster.start(3, 0);
     await cluster.node('n3').kill();
 
-    const report = await cluster.roll('good');
-    const namedRollout = cluster.roll('other', ['n2', 'n3']);
+    const report = await cluster.rollOut('good');
+    const namedRollout = cluster.rollOut('other', ['n2', 'n3']);
 
     expect(report.skipped).toEqual([{ node: 'n3', why: 'is killed' }]);
-    expect(cluster.told).toContainEqual({ kind: 'warning', text: 'n3 is killed: skipped' });
+    expect(cluster.rolloutEvents).toContainEqual({
+      kind: 'warning',
+      text: 'n3 is killed: skipped',
+    });
     await expect(namedRollout).rejects.toMatchObject({
       code: 'E_FAILED',
       message: 'n3 is killed; no node was changed',
@@ -96,16 +101,16 @@ describe('rolling out code', () => {
     await cluster.node('n3').kill();
     await cluster.node('n2').kill();
 
-    await expect(cluster.roll('good')).rejects.toMatchObject({ code: 'E_NO_QUORUM' });
+    await expect(cluster.rollOut('good')).rejects.toMatchObject({ code: 'E_NO_QUORUM' });
     expect(codeHashes(cluster, 'n1')).toEqual([undefined]);
   });
 
   it('warns that writes block when the only member restarts', async () => {
     const cluster = await FakeCluster.start(1, 0);
 
-    await cluster.roll('good');
+    await cluster.rollOut('good');
 
-    expect(cluster.told[0]).toEqual({
+    expect(cluster.rolloutEvents[0]).toEqual({
       kind: 'warning',
       text: 'only 1 central node: writes block while it restarts',
     });
@@ -115,7 +120,7 @@ describe('rolling out code', () => {
     const cluster = await FakeCluster.start(3, 0);
     cluster.node('n2').onEvent = () => cluster.interrupt();
 
-    const { nodes } = await cluster.roll('good');
+    const { nodes } = await cluster.rollOut('good');
 
     expect(nodes.map(({ node }) => node)).toEqual(['n2']);
     expect(codeHashes(cluster, 'n2', 'n3')).toEqual([goodCode.hash, undefined]);
@@ -125,10 +130,10 @@ describe('rolling out code', () => {
   it('kills fleetd to restart it, and leaves the store running', async () => {
     const cluster = await FakeCluster.start(1, 0);
 
-    await cluster.roll('x', undefined, 'fleet');
+    await cluster.rollOut('x', undefined, 'fleet');
 
     expect(cluster.events).toEqual(['kill and restart fleet.service n1']);
-    expect(cluster.told).toEqual([
+    expect(cluster.rolloutEvents).toEqual([
       { kind: 'step', name: 'n1', state: 'started' },
       expect.objectContaining({ text: expect.stringMatching(/ · running$/) as string }),
     ]);
@@ -137,11 +142,11 @@ describe('rolling out code', () => {
   it('reboots the node for cloudinit and restarts nothing for etcdctl', async () => {
     const cluster = await FakeCluster.start(3, 0);
 
-    await cluster.roll('x', ['n2'], 'cloudinit');
-    await cluster.roll('y', ['n2'], 'etcdctl');
+    await cluster.rollOut('x', ['n2'], 'cloudinit');
+    await cluster.rollOut('y', ['n2'], 'etcdctl');
 
     expect(cluster.events).toEqual(['stop n2', 'start n2']);
-    expect(Object.keys(listCode(cluster.node('n2').devFolder))).toEqual([
+    expect(Object.keys(listCode(cluster.node('n2').devDir))).toEqual([
       'coreos-cloudinit',
       'etcdctl',
     ]);
@@ -156,9 +161,9 @@ describe('rolling out unhealthy code', () => {
     ['finds no leader', '// splits', /it has no leader after 10 s/],
   ])('rolls back the node and touches no other when the code %s', async (_name, code, message) => {
     const cluster = await FakeCluster.start(3, 0);
-    await cluster.give('n2', 'before');
+    await cluster.install('n2', 'before');
 
-    const error = await cluster.roll(code).catch((thrown: unknown) => thrown);
+    const error = await cluster.rollOut(code).catch((thrown: unknown) => thrown);
 
     const oldCode = stampCode('before');
     expect(error).toMatchObject({ code: 'E_DEV_WORSE', exitCode: 1 });
@@ -174,7 +179,7 @@ describe('rolling out unhealthy code', () => {
     const cluster = await FakeCluster.start(3, 0);
     cluster.node('n2').onEvent = () => cluster.interrupt();
 
-    await expect(cluster.roll('// lags')).rejects.toThrow(
+    await expect(cluster.rollOut('// lags')).rejects.toThrow(
       /it has applied the log only up to index 3 of 40 after 2 s\. n2 was rolled back to the installed code/,
     );
   });
@@ -183,7 +188,7 @@ describe('rolling out unhealthy code', () => {
     const cluster = await FakeCluster.start(3, 0);
 
     const error = await cluster
-      .roll("console.error('boom'); process.exit(1)")
+      .rollOut("console.error('boom'); process.exit(1)")
       .catch((thrown: unknown) => thrown);
 
     expect(error).toMatchObject({ details: { node: 'n2', log: ['boom'] } });
@@ -192,9 +197,9 @@ describe('rolling out unhealthy code', () => {
 
   it('rolls back a worker that fails a read', async () => {
     const cluster = await FakeCluster.start();
-    cluster.silent.add('w1');
+    cluster.unresponsiveWorkers.add('w1');
 
-    const error = await cluster.roll('good').catch((thrown: unknown) => thrown);
+    const error = await cluster.rollOut('good').catch((thrown: unknown) => thrown);
 
     expect(String(error)).toContain(
       'failed the health check on w1: its store is not responding after 10 s',
@@ -212,7 +217,7 @@ describe('rolling out unhealthy code', () => {
       if (cluster.events.length === 3) cluster.node('n2').crashed = true;
     };
 
-    const error = await cluster.roll('good').catch((thrown: unknown) => thrown);
+    const error = await cluster.rollOut('good').catch((thrown: unknown) => thrown);
 
     expect(String(error)).toMatch(
       /failed the health check on n4: the cluster is degraded, can lose 1 \(it was/,
@@ -242,7 +247,7 @@ describe('rolling out unhealthy code', () => {
       if (cluster.events.length === 2) cluster.node('n2').crashed = true;
     };
 
-    const error = await cluster.roll('good').catch((thrown: unknown) => thrown);
+    const error = await cluster.rollOut('good').catch((thrown: unknown) => thrown);
 
     expect(String(error)).toContain(
       'failed the health check on n3: the cluster is degraded, can lose 0 (it was degraded, can lose 1)',
@@ -258,20 +263,20 @@ describe('rolling out on a busy host', () => {
     cluster.node('n2').onEvent = (event) => {
       onEvent(event);
       // The status is polled every 10 ms on the fake clock, so 2,000 polls last 20 s.
-      for (const name of ['n2', 'n3']) cluster.slow.set(name, 2_000);
+      for (const name of ['n2', 'n3']) cluster.slowPolls.set(name, 2_000);
     };
 
-    const { nodes } = await cluster.roll('good', ['n2']);
+    const { nodes } = await cluster.rollOut('good', ['n2']);
 
     expect(nodes.map(({ node, now }) => [node, now])).toEqual([['n2', goodCode.hash]]);
   });
 
   it('counts a slow member as healthy in the state before the rollout', async () => {
     const cluster = await FakeCluster.start(3, 0);
-    cluster.slow.set('n3', 5);
+    cluster.slowPolls.set('n3', 5);
     cluster.node('n2').onEvent = () => void (cluster.node('n3').crashed = true);
 
-    await expect(cluster.roll('good', ['n2'])).rejects.toThrow(
+    await expect(cluster.rollOut('good', ['n2'])).rejects.toThrow(
       'the cluster is degraded, can lose 0 (it was healthy, can lose 1)',
     );
   });
@@ -280,10 +285,10 @@ describe('rolling out on a busy host', () => {
 describe('removing rolled-out code', () => {
   it('restarts only the nodes that had the code, one at a time', async () => {
     const cluster = await FakeCluster.start();
-    await cluster.give('n1', 'good');
-    await cluster.give('w2', 'good');
+    await cluster.install('n1', 'good');
+    await cluster.install('w2', 'good');
 
-    const { nodes } = await cluster.roll(undefined);
+    const { nodes } = await cluster.rollOut(undefined);
 
     expect(cluster.events).toEqual(['restart etcd2.service w2', 'restart etcd2.service n1']);
     expect(nodes.filter(({ was }) => was !== null).map(({ node }) => node)).toEqual(['w2', 'n1']);
@@ -292,18 +297,18 @@ describe('removing rolled-out code', () => {
 
   it('does not mistake a concurrent manual restart for a crash', async () => {
     const cluster = await FakeCluster.start(3, 0);
-    await cluster.give('n2', 'good');
+    await cluster.install('n2', 'good');
     const n2 = cluster.node('n2');
     let inspectCount = 0;
-    n2.onLook = async () => {
+    n2.onInspect = async () => {
       inspectCount += 1;
       // The first inspection finds the process to monitor, so restart it during the second.
       if (inspectCount !== 2) return;
-      cluster.orders.set('n2', 1);
+      cluster.commandCounts.set('n2', 1);
       await n2.restartUnit('etcd2.service');
     };
 
-    const { nodes } = await cluster.roll(undefined);
+    const { nodes } = await cluster.rollOut(undefined);
 
     expect(nodes.filter(({ was }) => was !== null).map(({ node }) => node)).toEqual(['n2']);
     expect(inspectCount).toBe(3);
@@ -311,12 +316,12 @@ describe('removing rolled-out code', () => {
 
   it('works on killed nodes and without a quorum', async () => {
     const cluster = await FakeCluster.start(3, 0);
-    await cluster.roll('good');
+    await cluster.rollOut('good');
     await cluster.node('n2').kill();
     await cluster.node('n3').kill();
     cluster.events.length = 0;
 
-    await cluster.roll(undefined);
+    await cluster.rollOut(undefined);
 
     expect(codeHashes(cluster, 'n1', 'n2', 'n3')).toEqual([undefined, undefined, undefined]);
     expect(cluster.events).toEqual(['restart etcd2.service n1']);

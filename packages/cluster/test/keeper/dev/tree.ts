@@ -2,18 +2,18 @@
 // its sources.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { temporaryFolder } from '../../support/folder.js';
+import { createTempDir } from '../../support/folder.js';
 
 export type TestTree = {
-  readonly folder: string;
+  readonly dir: string;
   readonly write: (path: string, text: string) => void;
 };
 
 const formatManifest = (name: string, exports: unknown): string =>
   JSON.stringify({ name: `@corral/${name}`, type: 'module', exports });
 
-export function smallTree(): TestTree {
-  const dir = temporaryFolder();
+export function createTestTree(): TestTree {
+  const dir = createTempDir();
   const write = (path: string, text: string): void => {
     mkdirSync(dirname(join(dir, path)), { recursive: true });
     writeFileSync(join(dir, path), text);
@@ -41,5 +41,5 @@ export function smallTree(): TestTree {
     'packages/kv-raft/src/main.ts',
     `import { greeting } from '@corral/kit';\nconsole.log(greeting, process.argv[2]);\n`,
   );
-  return { folder: dir, write };
+  return { dir, write };
 }

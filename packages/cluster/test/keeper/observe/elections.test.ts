@@ -1,6 +1,10 @@
 // Tests how elections and outages are reconstructed from the members' logs.
 import { describe, expect, it } from 'vitest';
-import { electionsOf, outageBegin, readSteps } from '../../../src/keeper/observe/elections.js';
+import {
+  findElections,
+  findOutageStart,
+  parseElectionLog,
+} from '../../../src/keeper/observe/elections.js';
 import type { ClusterEvent } from '../../../src/model/news/news.js';
 
 const timestamp = (ms: number): number => Date.parse('2026-01-01T00:00:00Z') + ms;
@@ -17,7 +21,7 @@ function logLine(ms: number, msg: string, fields: Readonly<Record<string, unknow
 
 describe('elections in member logs', () => {
   it('reconstructs who lost the leader, campaigned, voted and won', () => {
-    const n2 = readSteps(
+    const n2 = parseElectionLog(
       'n2',
       [
         logLine(900, 'peer is gone', { peer: 'a1' }),
@@ -28,7 +32,7 @@ describe('elections in member logs', () => {
       findName,
     );
     // Timestamps in different logs are skewed by the time that it takes to write a line.
-    const n3 = readSteps(
+    const n3 = parseElectionLog(
       'n3',
       [
         logLine(1_010, 'votes', { term: 3, candidate: 'b2' }),
@@ -37,7 +41,7 @@ describe('elections in member logs', () => {
       findName,
     );
 
-    expect(electionsOf([...n3, ...n2], { at: timestamp(0), leader: 'n1', term: 2 })).toEqual([
+    expect(findElections([...n3, ...n2], { at: timestamp(0), leader: 'n1', term: 2 })).toEqual([
       {
         kind: 'election',
         at: timestamp(1_009),
@@ -61,7 +65,7 @@ describe('elections in member logs', () => {
       leader: string,
       leaderName: string,
     ): string => logLine(ms, 'leader elected', { term, leader, leaderName, role: 'follower' });
-    const n2 = readSteps(
+    const n2 = parseElectionLog(
       'n2',
       [
         followerLogLine(102, 2, 'd4', 'n4'),
@@ -71,14 +75,14 @@ describe('elections in member logs', () => {
       ],
       findName,
     );
-    const n3 = readSteps(
+    const n3 = parseElectionLog(
       'n3',
       [followerLogLine(101, 2, 'd4', 'n4'), followerLogLine(9_010, 3, 'b2', 'n2')],
       findName,
     );
 
     const noKnownLeader = { at: 0, leader: null, term: 0 };
-    expect(electionsOf([...n2, ...n3], noKnownLeader)).toMatchObject([
+    expect(findElections([...n2, ...n3], noKnownLeader)).toMatchObject([
       {
         at: timestamp(101),
         term: 2,
@@ -89,11 +93,11 @@ describe('elections in member logs', () => {
       { at: timestamp(9_009), term: 3, leader: 'n2', before: 'n4', steps: { length: 3 } },
     ]);
     // The first election is ignored if it precedes the given start time, as after a cluster restart.
-    expect(electionsOf([...n2, ...n3], { ...noKnownLeader, at: timestamp(5_000) })).toMatchObject([
-      { leader: 'n2', before: null },
-    ]);
+    expect(findElections([...n2, ...n3], { ...noKnownLeader, at: timestamp(5_000) })).toMatchObject(
+      [{ leader: 'n2', before: null }],
+    );
     // No election is reported yet without the winner's own log, which may arrive after the others.
-    expect(electionsOf(n3, noKnownLeader)).toEqual([]);
+    expect(findElections(n3, noKnownLeader)).toEqual([]);
   });
 
   it('omits leader losses that are unrelated to the election', () => {
@@ -109,10 +113,10 @@ describe('elections in member logs', () => {
     // n4 is still partitioned from the others.
     const n4 = [logLine(2_000, 'lost leader', { term: 2, leader: 'a1' })];
     const allSteps = Object.entries({ n2, n3, n4 }).flatMap(([name, lines]) =>
-      readSteps(name, lines, findName),
+      parseElectionLog(name, lines, findName),
     );
 
-    const [election] = electionsOf(allSteps, { at: timestamp(0), leader: 'n1', term: 2 });
+    const [election] = findElections(allSteps, { at: timestamp(0), leader: 'n1', term: 2 });
     expect(election?.steps.map(({ node, did }) => `${node} ${did}`)).toEqual([
       'n3 lost-leader',
       'n2 voted',
@@ -122,7 +126,7 @@ describe('elections in member logs', () => {
 
   it('parses the log format of etcd 3.4', () => {
     const etcdLogLine = (text: string): string => `2026-01-01 00:00:01.234567 I | raft: ${text}`;
-    const steps = readSteps(
+    const steps = parseElectionLog(
       'n1',
       [
         etcdLogLine('a1 became candidate at term 3'),
@@ -170,13 +174,13 @@ describe('the start of an outage', () => {
     ['the leader is cut off from all', cutLeaderFrom('n2', 'n3'), 1_000],
     ['the leader keeps a majority', cutLeaderFrom('n2'), 1_020],
   ])('is the time of the fault or else of the leader loss when %s', (_label, fault, startMs) => {
-    expect(outageBegin(election, [fault], members)).toBe(timestamp(startMs));
+    expect(findOutageStart(election, [fault], members)).toBe(timestamp(startMs));
   });
 
   it('ignores a graceful stop, during which the leader keeps serving', () => {
     const stopEvent = { ...faultEvent({ kind: 'stop', node: 'n1' }), tookMs: 500 };
 
-    expect(outageBegin(election, [stopEvent], members)).toBe(timestamp(1_020));
+    expect(findOutageStart(election, [stopEvent], members)).toBe(timestamp(1_020));
   });
 
   it('ignores a fault that was already healed', () => {
@@ -184,7 +188,7 @@ describe('the start of an outage', () => {
     const paused = faultEvent(spec);
     const healed = { kind: 'healed', fault: 1, spec, id: 2, at: timestamp(1_010) } as const;
 
-    expect(outageBegin(election, [paused, healed], members)).toBe(timestamp(1_020));
+    expect(findOutageStart(election, [paused, healed], members)).toBe(timestamp(1_020));
   });
 
   it('uses the earlier fault while its replacement is still being injected', () => {
@@ -198,7 +202,7 @@ describe('the start of an outage', () => {
       ...slowTiming,
     };
 
-    expect(outageBegin(election, [faultEvent(spec), healed, killEvent], members)).toBe(
+    expect(findOutageStart(election, [faultEvent(spec), healed, killEvent], members)).toBe(
       timestamp(1_000),
     );
   });
@@ -206,6 +210,6 @@ describe('the start of an outage', () => {
   it('is the moment at which the leader loses its majority', () => {
     const losses = [500, 1_020, 1_030].map((ms) => ({ ...steps[0]!, at: timestamp(ms) }));
 
-    expect(outageBegin({ ...election, steps: losses }, [], members)).toBe(timestamp(1_020));
+    expect(findOutageStart({ ...election, steps: losses }, [], members)).toBe(timestamp(1_020));
   });
 });

@@ -2,33 +2,33 @@
 // there is no watcher.
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import type { ClusterNews, Rates } from '../../../src/model/news/news.js';
-import { newsInOrder } from '../../../src/keeper/observe/event-log.js';
-import { Observer } from '../../../src/keeper/observe/observer.js';
+import type { ClusterUpdate, WriteRates } from '../../../src/model/news/news.js';
+import { toEventUpdates } from '../../../src/keeper/observe/event-log.js';
+import { ClusterMonitor } from '../../../src/keeper/observe/observer.js';
 import type { ClusterStatus, NodeStatus } from '../../../src/model/status/status.js';
-import { judge } from '../../../src/model/status/status.js';
-import { node } from '../../support/node-status.js';
+import { assessHealth } from '../../../src/model/status/status.js';
+import { nodeStatus } from '../../support/node-status.js';
 
 /** A monitor over three fake members, whose status, logs and metrics the test controls. */
 class Fixture {
   readonly clock = new ManualClock();
   readonly logs = new Map<string, string[]>();
-  readonly heard: string[] = [];
-  looks = 0;
+  readonly updates: string[] = [];
+  pollCount = 0;
   writes = 0;
   leader = 'n1';
   term = 2;
-  readonly down = new Set<string>();
+  readonly stoppedNodes = new Set<string>();
   isChanging = false;
-  breaking = '';
-  slowMs = 0;
-  readonly rates: Rates[] = [];
+  nodeUnderInjection = '';
+  metricsDelayMs = 0;
+  readonly rates: WriteRates[] = [];
   #statusGate: Promise<void> | undefined;
-  readonly observer = new Observer({
+  readonly observer = new ClusterMonitor({
     clock: this.clock,
     logger: new RecordingLog(),
     since: 0,
-    sights: {
+    source: {
       status: async () => {
         const status = this.#status();
         const gate = this.#statusGate;
@@ -38,11 +38,11 @@ class Fixture {
       },
       faults: () => [],
       isChanging: () => this.isChanging,
-      isBreaking: (name) => this.breaking === name,
+      isInjecting: (name) => this.nodeUnderInjection === name,
       logLines: (name) => Promise.resolve(this.logs.get(name) ?? []),
       metrics: async () => {
         const text = `etcd_debugging_store_writes_total ${this.writes}`;
-        if (this.slowMs > 0) await this.clock.sleep(this.slowMs);
+        if (this.metricsDelayMs > 0) await this.clock.sleep(this.metricsDelayMs);
         return text;
       },
     },
@@ -57,7 +57,7 @@ class Fixture {
   }
 
   /** Delays the response to the next status poll until the returned function is called. */
-  hold(): () => void {
+  holdNextPoll(): () => void {
     let release = (): void => undefined;
     this.#statusGate = new Promise<void>((resolve) => (release = resolve));
     return () => release();
@@ -66,8 +66,8 @@ class Fixture {
   /** Starts a watcher and returns a function that stops it. */
   async watch(after?: number): Promise<() => void> {
     const abortController = new AbortController();
-    const emit = (update: ClusterNews): void => {
-      this.heard.push(formatUpdate(update));
+    const emit = (update: ClusterUpdate): void => {
+      this.updates.push(formatUpdate(update));
       if (update.kind === 'rates') this.rates.push(update.rates);
     };
     void this.observer.watch({ after }, emit, abortController.signal);
@@ -76,12 +76,12 @@ class Fixture {
   }
 
   #status(): ClusterStatus {
-    this.looks += 1;
+    this.pollCount += 1;
     const nodes = ['n1', 'n2', 'n3'].map((name): NodeStatus => {
       const role = name === this.leader ? 'leader' : 'follower';
       const raft = { role, term: this.term, commit: 5, applied: 5 } as const;
-      const isDown = this.down.has(name);
-      return node(name, {
+      const isDown = this.stoppedNodes.has(name);
+      return nodeStatus(name, {
         state: isDown ? 'stopped' : 'running',
         raft: isDown ? null : raft,
       });
@@ -91,7 +91,7 @@ class Fixture {
       name: 'w',
       runtime: 'process',
       discovery: null,
-      ...judge(nodes),
+      ...assessHealth(nodes),
       leader: this.leader,
       nodes,
       timings: { total: 0, steps: [] },
@@ -99,7 +99,7 @@ class Fixture {
   }
 }
 
-function formatUpdate(update: ClusterNews): string {
+function formatUpdate(update: ClusterUpdate): string {
   if (update.kind === 'status') return `status ${update.status.state}`;
   if (update.kind === 'rates') return `${update.rates.writesPerSecond} writes/s`;
   if (update.kind === 'missed') return 'missed';
@@ -112,16 +112,16 @@ describe('cluster monitor', () => {
   it('sends the status, then past events, then each change', async () => {
     const fixture = new Fixture();
     fixture.elect('n1');
-    fixture.observer.tell({ kind: 'order', node: 'n2', action: 'restart' });
+    fixture.observer.record({ kind: 'order', node: 'n2', action: 'restart' });
 
     const unwatch = await fixture.watch(0);
-    expect(fixture.heard.splice(0)).toEqual(['status healthy', 'order', 'n1 after null']);
+    expect(fixture.updates.splice(0)).toEqual(['status healthy', 'order', 'n1 after null']);
 
     fixture.writes = 50;
     fixture.elect('n2');
-    fixture.down.add('n3');
+    fixture.stoppedNodes.add('n3');
     await fixture.clock.advance(2_000);
-    expect(fixture.heard.splice(0)).toEqual([
+    expect(fixture.updates.splice(0)).toEqual([
       'n3 stopped',
       'status degraded',
       'n2 after n1',
@@ -133,22 +133,22 @@ describe('cluster monitor', () => {
   it('reports only the fault, not the node stop that it causes', async () => {
     const fixture = new Fixture();
     const unwatch = await fixture.watch();
-    fixture.heard.length = 0;
+    fixture.updates.length = 0;
 
-    fixture.down.add('n3');
-    fixture.breaking = 'n3';
+    fixture.stoppedNodes.add('n3');
+    fixture.nodeUnderInjection = 'n3';
     await fixture.clock.advance(1_000);
-    fixture.breaking = '';
-    fixture.observer.tell({ kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n3' } });
+    fixture.nodeUnderInjection = '';
+    fixture.observer.record({ kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n3' } });
 
-    fixture.down.add('n2');
-    const release = fixture.hold();
+    fixture.stoppedNodes.add('n2');
+    const release = fixture.holdNextPoll();
     await fixture.clock.advance(1_000);
-    fixture.observer.tell({ kind: 'fault', fault: 2, spec: { kind: 'kill', node: 'n2' } });
+    fixture.observer.record({ kind: 'fault', fault: 2, spec: { kind: 'kill', node: 'n2' } });
     release();
     await fixture.clock.advance(1_000);
 
-    expect(fixture.heard.filter((update) => /fault|stopped/.test(update))).toEqual([
+    expect(fixture.updates.filter((update) => /fault|stopped/.test(update))).toEqual([
       'fault',
       'fault',
     ]);
@@ -161,11 +161,11 @@ describe('cluster monitor', () => {
     const startTime = fixture.clock.wallTime();
     await fixture.clock.advance(60_000);
 
-    fixture.down.add('n2');
-    const release = fixture.hold();
+    fixture.stoppedNodes.add('n2');
+    const release = fixture.holdNextPoll();
     await fixture.clock.advance(1_000);
     const spec = { kind: 'stop', node: 'n2' } as const;
-    fixture.observer.tell({ kind: 'fault', fault: 1, spec }, startTime);
+    fixture.observer.record({ kind: 'fault', fault: 1, spec }, startTime);
     release();
     await fixture.clock.advance(1_000);
 
@@ -180,7 +180,7 @@ describe('cluster monitor', () => {
     const unwatch = await fixture.watch();
     await fixture.clock.advance(2_000);
     fixture.writes = 50;
-    fixture.slowMs = 300;
+    fixture.metricsDelayMs = 300;
     await fixture.clock.advance(4_000);
     unwatch();
 
@@ -194,57 +194,57 @@ describe('cluster monitor', () => {
     fixture.elect('n1');
     const [unwatchFirst, unwatchSecond] = [await fixture.watch(), await fixture.watch()];
     await fixture.clock.advance(5_000);
-    const pollsWhileWatching = fixture.looks;
+    const pollsWhileWatching = fixture.pollCount;
     unwatchFirst();
     unwatchSecond();
     await fixture.clock.advance(5_000);
 
     expect(pollsWhileWatching).toBeLessThanOrEqual(12);
-    expect(fixture.looks).toBe(pollsWhileWatching);
+    expect(fixture.pollCount).toBe(pollsWhileWatching);
   });
 
   it('replays past events in time order with safe resume IDs', async () => {
     const fixture = new Fixture();
-    fixture.observer.tell({ kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n1' } });
+    fixture.observer.record({ kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n1' } });
     await fixture.clock.advance(10);
     fixture.elect('n2');
     await fixture.clock.advance(10);
-    fixture.observer.tell({ kind: 'healed', fault: 1, spec: { kind: 'kill', node: 'n1' } });
+    fixture.observer.record({ kind: 'healed', fault: 1, spec: { kind: 'kill', node: 'n1' } });
 
     const unwatch = await fixture.watch(0);
     unwatch();
-    const replayed = fixture.heard.slice(1);
+    const replayed = fixture.updates.slice(1);
     const [fault, healed, election] = fixture.observer.log.all.map(({ id }) => id);
 
     expect(replayed).toEqual(['fault', 'n2 after null', 'healed']);
-    expect(newsInOrder(fixture.observer.log.all)).toMatchObject([
+    expect(toEventUpdates(fixture.observer.log.all)).toMatchObject([
       { event: { id: fault } },
       // The election was logged last and has the highest ID. Resuming from that ID would skip the
       // `healed` event.
       { event: { id: election }, resume: fault },
       { event: { id: healed } },
     ]);
-    const { events } = await fixture.observer.past(0, true);
+    const { events } = await fixture.observer.history(0, true);
     expect(events.map(({ kind }) => kind)).toEqual(['fault', 'election', 'healed']);
   });
 
   it('resumes after the last event ID that a watcher received', async () => {
     const fixture = new Fixture();
     fixture.elect('n1');
-    fixture.observer.tell({ kind: 'rollout', text: 'other code' });
+    fixture.observer.record({ kind: 'rollout', text: 'other code' });
     const { id } = fixture.observer.log.all[0]!;
-    fixture.observer.tell({ kind: 'order', node: 'n2', action: 'stop' });
-    fixture.heard.length = 0;
+    fixture.observer.record({ kind: 'order', node: 'n2', action: 'stop' });
+    fixture.updates.length = 0;
 
     (await fixture.watch(id))();
-    expect(fixture.heard.splice(0)).toEqual(['status healthy', 'order', 'n1 after null']);
+    expect(fixture.updates.splice(0)).toEqual(['status healthy', 'order', 'n1 after null']);
 
     // An ID from an earlier run of the cluster is reported as missed events. Such an ID can also be
     // too high, if the clock was set back since.
     for (const unknownId of [id - 5, id + 5_000]) {
-      fixture.heard.length = 0;
+      fixture.updates.length = 0;
       (await fixture.watch(unknownId))();
-      expect(fixture.heard).toEqual([
+      expect(fixture.updates).toEqual([
         'status healthy',
         'missed',
         'rollout',
@@ -258,16 +258,16 @@ describe('cluster monitor', () => {
     const fixture = new Fixture();
     const unwatch = await fixture.watch();
     fixture.isChanging = true;
-    fixture.down.add('n3');
+    fixture.stoppedNodes.add('n3');
     await fixture.clock.advance(1_000);
     fixture.isChanging = false;
-    fixture.down.delete('n3');
+    fixture.stoppedNodes.delete('n3');
     await fixture.clock.advance(1_000);
-    expect(fixture.heard.filter((update) => update.startsWith('n3'))).toEqual([]);
+    expect(fixture.updates.filter((update) => update.startsWith('n3'))).toEqual([]);
 
-    fixture.down.add('n3');
+    fixture.stoppedNodes.add('n3');
     await fixture.clock.advance(1_000);
-    expect(fixture.heard).toContain('n3 stopped');
+    expect(fixture.updates).toContain('n3 stopped');
     unwatch();
   });
 
@@ -278,7 +278,7 @@ describe('cluster monitor', () => {
     await fixture.clock.advance(10);
     fixture.elect('n2');
 
-    const { events } = await fixture.observer.past(0, true);
+    const { events } = await fixture.observer.history(0, true);
     unwatch();
     expect(events.map((event) => event.kind === 'election' && event.leader)).toEqual(['n1', 'n2']);
   });
@@ -286,26 +286,26 @@ describe('cluster monitor', () => {
   it('does not duplicate node commands that ran while nothing was polling', async () => {
     const fixture = new Fixture();
     fixture.elect('n1');
-    fixture.observer.tell({ kind: 'order', node: 'n3', action: 'stop' });
-    fixture.down.add('n3');
-    await fixture.observer.past(0, true);
-    fixture.observer.tell({ kind: 'order', node: 'n3', action: 'start' });
-    fixture.down.delete('n3');
+    fixture.observer.record({ kind: 'order', node: 'n3', action: 'stop' });
+    fixture.stoppedNodes.add('n3');
+    await fixture.observer.history(0, true);
+    fixture.observer.record({ kind: 'order', node: 'n3', action: 'start' });
+    fixture.stoppedNodes.delete('n3');
     await fixture.clock.advance(600_000);
 
-    const { events } = await fixture.observer.past(0, true);
+    const { events } = await fixture.observer.history(0, true);
     expect(events.map(({ kind }) => kind)).toEqual(['order', 'election', 'order']);
   });
 
   it('does not let a stale poll overwrite a newer one', async () => {
     const fixture = new Fixture();
     fixture.elect('n1');
-    await fixture.observer.past(0, true);
-    const release = fixture.hold();
-    const olderPoll = fixture.observer.past(0, true);
+    await fixture.observer.history(0, true);
+    const release = fixture.holdNextPoll();
+    const olderPoll = fixture.observer.history(0, true);
     await fixture.clock.advance(0);
-    fixture.down.add('n3');
-    const newerPoll = fixture.observer.past(0, true);
+    fixture.stoppedNodes.add('n3');
+    const newerPoll = fixture.observer.history(0, true);
     await fixture.clock.advance(0);
     release();
     await Promise.all([olderPoll, newerPoll]);

@@ -1,14 +1,14 @@
 // Tests the write rate and latency computed from the members' metrics.
 import { expect, it } from 'vitest';
-import { ratesOf, readCounters } from '../../../src/keeper/observe/rates.js';
+import { computeRates, parseCounters } from '../../../src/keeper/observe/rates.js';
 
 function memberCounters(
   writes: number,
   fastCount: number,
   slowCount: number,
   isLeader = false,
-): ReturnType<typeof readCounters> {
-  return readCounters(
+): ReturnType<typeof parseCounters> {
+  return parseCounters(
     [
       `etcd_server_is_leader ${isLeader ? 1 : 0}`,
       '# TYPE etcd_debugging_store_writes_total counter',
@@ -37,7 +37,7 @@ it('takes the write rate from the leader and the latency from all members', () =
     ]),
   };
 
-  expect(ratesOf(previous, current)).toEqual({
+  expect(computeRates(previous, current)).toEqual({
     writesPerSecond: 100,
     writeMs: { p50: 1, p99: 1.98 },
   });
@@ -53,5 +53,5 @@ it('ignores the counters of restarted and new members', () => {
     ]),
   };
 
-  expect(ratesOf(previous, current)).toEqual({ writesPerSecond: 0, writeMs: null });
+  expect(computeRates(previous, current)).toEqual({ writesPerSecond: 0, writeMs: null });
 });

@@ -22,7 +22,7 @@ export class FakeLock implements GroupLock {
   }
 
   /** Acquires the lock for a node, as another process would. */
-  take(name: string, reason: string): void {
+  acquireFor(name: string, reason: string): void {
     const id = this.#nodes.find((node) => node.name === name)?.machineId ?? '';
     this.#holder = { id, reason };
   }

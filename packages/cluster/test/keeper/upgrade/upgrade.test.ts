@@ -7,16 +7,16 @@ import { seededPrng } from '@corral/kit';
 import { removeTree } from '../../../src/model/home/remove-tree.js';
 import { stampCode, writeCode } from '../../../src/model/programs/code-files.js';
 import {
-  beforeFolder,
-  readRecord,
-  writeRecord,
-  codeIn,
+  previousCodeDir,
+  readSystemRecord,
+  writeSystemRecord,
+  hashPrograms,
 } from '../../../src/keeper/upgrade/system.js';
 import type { NewSystem } from '../../../src/keeper/upgrade/system-change.js';
 import { upgradeNodes } from '../../../src/keeper/upgrade/upgrade-nodes.js';
-import type { UpgradeReport, UpgradeWorld } from '../../../src/keeper/upgrade/upgrade-nodes.js';
+import type { UpgradeReport, UpgradeContext } from '../../../src/keeper/upgrade/upgrade-nodes.js';
 import { planUpgrade } from '../../../src/keeper/upgrade/upgrade-plan.js';
-import { Upgrades } from '../../../src/keeper/upgrade/upgrades.js';
+import { UpgradeManager } from '../../../src/keeper/upgrade/upgrades.js';
 import { FakeCluster } from '../dev/fake-cluster.js';
 import { FakeLock } from './fake-lock.js';
 
@@ -25,7 +25,7 @@ function createSystem(code: string): NewSystem {
   const dir = mkdtempSync(join(tmpdir(), 'corral-system-'));
   onTestFinished(() => removeTree(dir));
   writeCode(dir, 'etcd2', stampCode(code).text);
-  return { code: codeIn(dir), folder: dir };
+  return { code: hashPrograms(dir), folder: dir };
 }
 
 class UpgradeFixture {
@@ -41,17 +41,17 @@ class UpgradeFixture {
     return new UpgradeFixture(await FakeCluster.start(central, workers));
   }
 
-  get world(): UpgradeWorld {
+  get context(): UpgradeContext {
     const { cluster, lock } = this;
-    return { plan: cluster.plan, roll: cluster.world, lockOf: () => lock };
+    return { plan: cluster.plan, rolloutEnv: cluster.rolloutContext, getLock: () => lock };
   }
 
   run(system: NewSystem, isNamed = true): Promise<UpgradeReport> {
-    return upgradeNodes({ system, isNamed }, this.world);
+    return upgradeNodes({ system, isNamed }, this.context);
   }
 
   /** Returns the code that a node's store runs now and will run on its next start. */
-  codeOf(name: string): string | undefined {
+  getCode(name: string): string | undefined {
     return this.cluster.node(name).code;
   }
 }
@@ -70,8 +70,8 @@ describe('rolling upgrade', () => {
     expect(fixture.cluster.events).toEqual(['w1', 'n2', 'n3', 'n1'].flatMap(eventsOfNode));
     expect(version).toBe(system.code);
     expect(nodes.map(({ was, now }) => [was, now])).toEqual(Array(4).fill([null, version]));
-    expect(fixture.codeOf('n1')).toBe(goodCode);
-    expect(readRecord(fixture.cluster.node('n1'))).toMatchObject({
+    expect(fixture.getCode('n1')).toBe(goodCode);
+    expect(readSystemRecord(fixture.cluster.node('n1'))).toMatchObject({
       active: { version, successful: true },
       before: { code: null },
       lock: null,
@@ -89,12 +89,12 @@ describe('rolling upgrade', () => {
     const installedSystem = { code: null, folder: undefined };
     await fixture.run(installedSystem);
     await fixture.run(installedSystem);
-    for (const name of ['n1', 'n3']) fixture.cluster.node(name).hasInstalled = () => true;
+    for (const name of ['n1', 'n3']) fixture.cluster.node(name).runsInstalledCode = () => true;
     const { nodes: finalNodes } = await fixture.run(installedSystem);
 
     expect(eventsSnapshot).toEqual([]);
     expect(nodes.map(({ ms }) => ms)).toEqual([0, 0, 0]);
-    expect(fixture.codeOf('n1')).toBeUndefined();
+    expect(fixture.getCode('n1')).toBeUndefined();
     expect(fixture.cluster.events.filter((event) => event === 'start n1')).toHaveLength(2);
     expect(finalNodes.filter(({ ms }) => ms > 0).map(({ node }) => node)).toEqual(['n2']);
   });
@@ -128,14 +128,14 @@ describe('rolling upgrade', () => {
   it('waits for the lock and reports who holds it', async () => {
     const fixture = await UpgradeFixture.start();
     const { lock, cluster } = fixture;
-    lock.take('n3', 'a new kernel');
+    lock.acquireFor('n3', 'a new kernel');
     lock.releaseAfter(5);
 
     await fixture.run(createSystem('good'));
 
     const since = new Date(lock.since).toISOString();
     const text = `n2 is waiting for the reboot lock: n3 has held it since ${since} (a new kernel)`;
-    expect(cluster.told.filter(({ kind }) => kind === 'warning')).toEqual([
+    expect(cluster.rolloutEvents.filter(({ kind }) => kind === 'warning')).toEqual([
       { kind: 'warning', text },
     ]);
     expect(cluster.events.slice(0, 2)).toEqual(['unlock n3', 'lock n2']);
@@ -143,10 +143,10 @@ describe('rolling upgrade', () => {
 
   it('changes no node when interrupted while waiting for the lock', async () => {
     const fixture = await UpgradeFixture.start();
-    fixture.lock.take('n3', 'a new kernel');
+    fixture.lock.acquireFor('n3', 'a new kernel');
     const recordedLocks: (string | null | undefined)[] = [];
     fixture.lock.onFull = () => {
-      recordedLocks.push(readRecord(fixture.cluster.node('n2'))?.lock);
+      recordedLocks.push(readSystemRecord(fixture.cluster.node('n2'))?.lock);
       fixture.cluster.interrupt();
     };
 
@@ -155,7 +155,10 @@ describe('rolling upgrade', () => {
     expect(nodes).toEqual([]);
     // The daemon records the lock before it tries to acquire it, so a record remains if the daemon
     // is killed at any point.
-    expect([...recordedLocks, readRecord(fixture.cluster.node('n2'))?.lock]).toEqual(['', null]);
+    expect([...recordedLocks, readSystemRecord(fixture.cluster.node('n2'))?.lock]).toEqual([
+      '',
+      null,
+    ]);
     expect(fixture.cluster.events).toEqual([]);
   });
 
@@ -172,12 +175,14 @@ describe('rolling upgrade', () => {
 
   it('warns and continues when the reboot lock is unavailable', async () => {
     const fixture = await UpgradeFixture.start(1);
-    const context = { ...fixture.world, lockOf: undefined };
+    const context = { ...fixture.context, getLock: undefined };
 
     await upgradeNodes({ system: createSystem('good'), isNamed: true }, context);
 
-    expect(JSON.stringify(fixture.cluster.told)).toContain('the reboot lock cannot be used');
-    expect(fixture.codeOf('n1')).toBe(goodCode);
+    expect(JSON.stringify(fixture.cluster.rolloutEvents)).toContain(
+      'the reboot lock cannot be used',
+    );
+    expect(fixture.getCode('n1')).toBe(goodCode);
   });
 });
 
@@ -206,7 +211,9 @@ describe('an upgrade that fails the health check', () => {
       `an earlier upgrade to ${badSystem.code ?? ''} failed the health check on n2`,
     );
     expect(events).toEqual(eventsSnapshot);
-    expect(['n1', 'n2', 'n3'].map((name) => fixture.codeOf(name))).toEqual(Array(3).fill(goodCode));
+    expect(['n1', 'n2', 'n3'].map((name) => fixture.getCode(name))).toEqual(
+      Array(3).fill(goodCode),
+    );
   });
 });
 
@@ -215,16 +222,16 @@ describe('an upgrade whose daemon was killed', () => {
   async function startInterruptedUpgrade(): Promise<UpgradeFixture> {
     const fixture = await UpgradeFixture.start();
     const node = fixture.cluster.node('n2');
-    writeCode(beforeFolder(node), 'etcd2', goodCode);
-    writeCode(node.devFolder, 'etcd2', stampCode('untried').text);
-    writeRecord(node, {
+    writeCode(previousCodeDir(node), 'etcd2', goodCode);
+    writeCode(node.devDir, 'etcd2', stampCode('untried').text);
+    writeSystemRecord(node, {
       schema: 1,
-      active: { code: codeIn(node.devFolder), version: 'untried', successful: false },
-      before: { code: codeIn(beforeFolder(node)) },
+      active: { code: hashPrograms(node.devDir), version: 'untried', successful: false },
+      before: { code: hashPrograms(previousCodeDir(node)) },
       failed: null,
       lock: '',
     });
-    fixture.lock.take('n2', 'corral upgrade');
+    fixture.lock.acquireFor('n2', 'corral upgrade');
     return fixture;
   }
 
@@ -235,7 +242,7 @@ describe('an upgrade whose daemon was killed', () => {
 
     const { events } = fixture.cluster;
     expect(events.slice(0, 4)).toEqual(['stop n2', 'start n2', 'unlock n2', 'lock n2']);
-    expect(fixture.codeOf('n2')).toBe(stampCode('better').text);
+    expect(fixture.getCode('n2')).toBe(stampCode('better').text);
     expect(fixture.lock.holders).toEqual([]);
   });
 
@@ -245,7 +252,7 @@ describe('an upgrade whose daemon was killed', () => {
 
     await fixture.run(createSystem('better'));
 
-    expect(fixture.codeOf('n2')).toBe(stampCode('better').text);
+    expect(fixture.getCode('n2')).toBe(stampCode('better').text);
   });
 
   it('restores the last good system before the node boots again', async () => {
@@ -253,11 +260,11 @@ describe('an upgrade whose daemon was killed', () => {
     const node = fixture.cluster.node('n2');
     await node.stop();
 
-    await new Upgrades(seededPrng(1)).layProven([node]);
+    await new UpgradeManager(seededPrng(1)).revertUnverified([node]);
     await node.start();
 
     expect(node.code).toBe(goodCode);
-    expect(readRecord(node)?.active.successful).toBe(true);
+    expect(readSystemRecord(node)?.active.successful).toBe(true);
   });
 });
 
@@ -266,7 +273,7 @@ describe('planning an upgrade', () => {
     const fixture = await UpgradeFixture.start(2, 1);
     const system = createSystem('good');
 
-    const plan = await planUpgrade(system, fixture.world);
+    const plan = await planUpgrade(system, fixture.context);
 
     expect(plan).toEqual({
       version: system.code,

@@ -6,14 +6,18 @@ import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import { issueCertificates } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
-import { ask, askOnce, messageOf } from '../../../src/model/ask-stores/ask.js';
+import {
+  httpProbe,
+  httpProbeWithReason,
+  parseErrorMessage,
+} from '../../../src/model/ask-stores/ask.js';
 import { serve } from '../../support/serve.js';
 
 /**
  * Starts a server that responds to the first request on each connection, and drops the connection
  * on the second.
  */
-async function startOneShotServer(): Promise<{ readonly url: string; readonly got: string[] }> {
+async function startOneShotServer(): Promise<{ readonly url: string; readonly methods: string[] }> {
   const usedSockets = new WeakSet<Socket>();
   const methods: string[] = [];
   const { url } = await serve((request, response) => {
@@ -22,18 +26,18 @@ async function startOneShotServer(): Promise<{ readonly url: string; readonly go
     else response.end('well');
     usedSockets.add(request.socket);
   });
-  return { url: `${url}/`, got: methods };
+  return { url: `${url}/`, methods };
 }
 
 it('retries a read on a stale connection, but sends a write only once', async () => {
-  const { url, got: methods } = await startOneShotServer();
+  const { url, methods } = await startOneShotServer();
 
-  expect((await ask(url))?.body).toBe('well');
-  expect((await ask(url))?.body).toBe('well');
+  expect((await httpProbe(url))?.body).toBe('well');
+  expect((await httpProbe(url))?.body).toBe('well');
   expect(methods).toEqual(['GET', 'GET', 'GET']);
 
   methods.length = 0;
-  expect((await ask(url, { method: 'PUT', body: 'value=1' }))?.body).toBe('well');
+  expect((await httpProbe(url, { method: 'PUT', body: 'value=1' }))?.body).toBe('well');
   expect(methods).toEqual(['PUT']);
 });
 
@@ -43,7 +47,7 @@ it('returns "none" when nothing is listening', async () => {
   const { port } = server.address() as AddressInfo;
   server.close();
 
-  expect(await askOnce(`http://127.0.0.1:${port}/`, {})).toBe('none');
+  expect(await httpProbeWithReason(`http://127.0.0.1:${port}/`, {})).toBe('none');
 });
 
 it('accepts an https member regardless of who signed its certificate', async () => {
@@ -54,8 +58,8 @@ it('accepts an https member regardless of who signed its certificate', async () 
   await once(member, 'listening');
   const { port } = member.address() as AddressInfo;
 
-  expect((await ask(`https://127.0.0.1:${port}/`))?.body).toBe('well');
-  expect((await ask(`https://127.0.0.1:${port}/`, { method: 'PUT', body: 'a' }))?.body).toBe(
+  expect((await httpProbe(`https://127.0.0.1:${port}/`))?.body).toBe('well');
+  expect((await httpProbe(`https://127.0.0.1:${port}/`, { method: 'PUT', body: 'a' }))?.body).toBe(
     'well',
   );
 });
@@ -66,5 +70,5 @@ it.each([
   ['404 page not found\n', '404 page not found'],
   ['null', 'null'],
 ])('extracts the error message from %j', (body, message) => {
-  expect(messageOf(body)).toBe(message);
+  expect(parseErrorMessage(body)).toBe(message);
 });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { randomPrng, silentLogger, systemClock } from '@corral/kit';
 import { startEmbeddedStore } from '@corral/kv-raft';
 import { afterAll, expect, it } from 'vitest';
-import { emptyStore } from '../../../src/model/ask-stores/contents.js';
+import { clearStore } from '../../../src/model/ask-stores/contents.js';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
@@ -31,7 +31,7 @@ it('does not replay deleted keys to a watch from the current revision', async ()
   const appRange = { key: base64('app/'), range_end: base64('app0') };
   await post('kv/put', { key: base64('app/old') });
 
-  await emptyStore([store.clientUrl]);
+  await clearStore([store.clientUrl]);
 
   const rangeResponse = (await (await post('kv/range', appRange)).json()) as {
     header: { revision: string };

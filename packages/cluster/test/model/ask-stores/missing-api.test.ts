@@ -2,7 +2,7 @@
 // response proves that it exists, and no response proves nothing.
 import type { RequestListener } from 'node:http';
 import { expect, it } from 'vitest';
-import { contentsOf, emptyStore } from '../../../src/model/ask-stores/contents.js';
+import { readStoreContents, clearStore } from '../../../src/model/ask-stores/contents.js';
 import { requireApi } from '../../../src/model/ask-stores/require-api.js';
 import type { StoreAdapter } from '../../../src/model/ask-stores/store-adapter.js';
 import { v2Adapter } from '../../../src/model/ask-stores/v2-adapter.js';
@@ -47,14 +47,16 @@ it('reports the API as missing when the path is not found', async () => {
 it('does not mistake an unresponsive store for an empty one', async () => {
   const { url } = await serve(fakeStore({ '/v2/keys/': v2Keys }));
 
-  await expect(emptyStore([url])).rejects.toThrow('did not respond to a request for its keys');
-  expect((await contentsOf(url)).refusal).toContain('did not respond to a request for its keys');
+  await expect(clearStore([url])).rejects.toThrow('did not respond to a request for its keys');
+  expect((await readStoreContents(url)).refusal).toContain(
+    'did not respond to a request for its keys',
+  );
 });
 
 it('lists the keys of a store that serves only one API', async () => {
   const { url } = await serve(fakeStore({ '/v2/keys/': v2Keys, '/v3/kv/range': notFound }));
 
-  expect(await contentsOf(url)).toEqual({ v3Keys: 0, v2Keys: ['/a'] });
+  expect(await readStoreContents(url)).toEqual({ v3Keys: 0, v2Keys: ['/a'] });
 });
 
 it.each<[StoreAdapter, string, string, FakeResponse]>([
@@ -65,7 +67,7 @@ it.each<[StoreAdapter, string, string, FakeResponse]>([
   const { url } = await serve(fakeStore({ [readPath]: reply, [writePath]: reply }));
 
   expect(await adapter.serves(url)).toBe(true);
-  expect(await adapter.writeProof(url, '1')).toBe('guarded');
+  expect(await adapter.writeTestKey(url, '1')).toBe('guarded');
 });
 
 it('treats a store without a leader as not ready', async () => {
@@ -73,5 +75,5 @@ it('treats a store without a leader as not ready', async () => {
   const { url } = await serve(fakeStore({ '/v3/kv/range': reply, '/v3/kv/put': reply }));
 
   expect(await v3Adapter.serves(url)).toBe(false);
-  expect(await v3Adapter.writeProof(url, '1')).toBeUndefined();
+  expect(await v3Adapter.writeTestKey(url, '1')).toBeUndefined();
 });

@@ -6,7 +6,7 @@ import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { MemberViews } from '../../../src/model/status/member-views.js';
+import { MemberPoller } from '../../../src/model/status/member-views.js';
 import { v2Adapter } from '../../../src/model/ask-stores/v2-adapter.js';
 import { serve } from '../../support/serve.js';
 
@@ -32,7 +32,7 @@ async function startMember(raft: RaftStatus): Promise<{
   readonly url: string;
   raft: RaftStatus;
   isHeld: boolean;
-  readonly asked: () => Promise<void>;
+  readonly nextRequest: () => Promise<void>;
   readonly close: () => void;
 }> {
   let onRequest: (() => void) | undefined;
@@ -41,7 +41,7 @@ async function startMember(raft: RaftStatus): Promise<{
     if (!member.isHeld) response.end(JSON.stringify({ ...defaultFields, ...member.raft }));
   });
   const nextRequest = (): Promise<void> => new Promise((resolve) => (onRequest = resolve));
-  const member = { ...server, raft, isHeld: false, asked: nextRequest };
+  const member = { ...server, raft, isHeld: false, nextRequest };
   return member;
 }
 
@@ -105,7 +105,7 @@ describe('querying the Raft status of a member', () => {
     const clock = new ManualClock();
     const member = await startMember(deposedLeader);
     member.isHeld = true;
-    const requestReceived = member.asked();
+    const requestReceived = member.nextRequest();
 
     const lateResult = v2Adapter.raft(member.url, clock);
     await requestReceived;
@@ -175,11 +175,11 @@ describe('querying several members', () => {
     const n2 = await startMember({ ...followerStatus, id: 'b2' });
     const n3 = await startMember({ ...followerStatus, id: 'c3' });
     const urls = new Map(Object.entries({ n1: n1.url, n2: n2.url, n3: n3.url }));
-    const views = new MemberViews(clock, v2Adapter);
-    await views.ask(urls);
+    const views = new MemberPoller(clock, v2Adapter);
+    await views.query(urls);
     const queryUntilTimeout = async (): Promise<unknown[]> => {
-      const requestsReceived = Promise.all([n1.asked(), n2.asked(), n3.asked()]);
-      const query = views.ask(urls);
+      const requestsReceived = Promise.all([n1.nextRequest(), n2.nextRequest(), n3.nextRequest()]);
+      const query = views.query(urls);
       await requestsReceived;
       await clock.advance(1_000);
       return [...(await query).values()];

@@ -1,6 +1,6 @@
 // Tests fstab generation for a node's mounts, and the mapping of flags for Corral's own servers.
 import { expect, it } from 'vitest';
-import { fstab } from '../../../src/model/home/mounts.js';
+import { formatFstab } from '../../../src/model/home/mounts.js';
 import { mapFlags } from '../../../src/nodes/process/environment/mapping.js';
 
 const mountInfo = `21 1 8:1 / / rw,relatime - ext4 /dev/a rw
@@ -9,7 +9,7 @@ const mountInfo = `21 1 8:1 / / rw,relatime - ext4 /dev/a rw
 `;
 
 it('repeats the source restrictions on read-only mounts and escapes spaces', () => {
-  const text = fstab(
+  const text = formatFstab(
     [
       { kind: 'bind', from: '/home/a b/c', to: '/r/x y', readOnly: true },
       { kind: 'bind', from: '/home/other', to: '/r/z', readOnly: true, deep: true },
@@ -29,7 +29,7 @@ it('repeats the source restrictions on read-only mounts and escapes spaces', () 
 
 it('makes mounts nested in a read-only directory read-only too', () => {
   const nestedMounts = `24 22 0:7 / /dev/a/b rw,nosuid - tmpfs t rw\n25 22 0:8 / /dev/a rw - tmpfs t rw\n`;
-  const text = fstab(
+  const text = formatFstab(
     [{ kind: 'bind', from: '/dev', to: '/r/dev', readOnly: true, deep: true }],
     mountInfo + nestedMounts,
   );

@@ -3,10 +3,10 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { removeTree } from '../../../src/model/home/remove-tree.js';
-import { temporaryFolder } from '../../support/folder.js';
+import { createTempDir } from '../../support/folder.js';
 
 it.each(['', '/home/user'])('refuses to remove a directory with a mount at "%s"', (mountPath) => {
-  const dir = temporaryFolder();
+  const dir = createTempDir();
   mkdirSync(join(dir, 'home', 'user'), { recursive: true });
   writeFileSync(join(dir, 'file'), '');
   const mountInfo = (path: string): string => `21 1 8:1 / ${path} rw - ext4 /dev/a rw\n`;

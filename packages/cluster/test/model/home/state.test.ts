@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { ProcessProvider } from '../../../src/nodes/process/provider.js';
 import { ClusterState } from '../../../src/model/home/state.js';
-import { temporaryFolder } from '../../support/folder.js';
-import { planOf } from '../../support/plan.js';
+import { createTempDir } from '../../support/folder.js';
+import { testPlan } from '../../support/plan.js';
 
-const plan = planOf({ name: 'demo' }, { token: 'tok', createdAt: '2026-01-01T00:00:00Z' });
+const plan = testPlan({ name: 'demo' }, { token: 'tok', createdAt: '2026-01-01T00:00:00Z' });
 
 function createState(): { readonly home: string; readonly state: ClusterState } {
-  const home = temporaryFolder();
+  const home = createTempDir();
   const state = new ClusterState(home, 'demo');
   state.writePlan(plan);
   return { home, state };
@@ -21,14 +21,14 @@ describe('the cluster state directory', () => {
     const { state } = createState();
 
     expect(state.readPlan()).toEqual(plan);
-    expect(readdirSync(state.folder)).toEqual(['plan.json']);
+    expect(readdirSync(state.dir)).toEqual(['plan.json']);
   });
 
   it.each(['', '{', '{}', '[]', '{"schema":2,"nodes":[]}'])(
     'reports the plan file %j as corrupt',
     (text) => {
       const { state } = createState();
-      writeFileSync(join(state.folder, 'plan.json'), text);
+      writeFileSync(join(state.dir, 'plan.json'), text);
 
       expect(() => state.readPlan()).toThrow(
         expect.objectContaining({
@@ -39,13 +39,13 @@ describe('the cluster state directory', () => {
           remedies: ['corral down demo  # removes the cluster, with its data'],
         }),
       );
-      expect(state.holds(plan)).toBe(false);
+      expect(state.matchesPlan(plan)).toBe(false);
     },
   );
 
   it('allocates addresses for a new cluster despite a corrupt plan of another', async () => {
     const { home, state } = createState();
-    writeFileSync(join(state.folder, 'plan.json'), '');
+    writeFileSync(join(state.dir, 'plan.json'), '');
 
     const allocation = await new ProcessProvider().choose(home, {
       name: 'other',
@@ -62,9 +62,12 @@ describe('the cluster state directory', () => {
     const { state } = createState();
     const recreatedPlan = { ...plan, createdAt: '2026-01-02T00:00:00Z' };
 
-    const [holdsOriginal, holdsRecreated] = [state.holds(plan), state.holds(recreatedPlan)];
+    const [holdsOriginal, holdsRecreated] = [
+      state.matchesPlan(plan),
+      state.matchesPlan(recreatedPlan),
+    ];
     state.remove();
 
-    expect([holdsOriginal, holdsRecreated, state.holds(plan)]).toEqual([true, false, false]);
+    expect([holdsOriginal, holdsRecreated, state.matchesPlan(plan)]).toEqual([true, false, false]);
   });
 });

@@ -1,7 +1,7 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { asUnfitFolder } from '../../../src/model/home/unfit-folder.js';
+import { explainDirError } from '../../../src/model/home/unfit-folder.js';
 
 const home = '/var/lib/corral';
 
@@ -16,7 +16,7 @@ it.each([
   ['ENOSPC', '/var/lib/corral/clusters/a/plan.json', 'E_DISK_LOW', 'CORRAL_HOME'],
   ['EACCES', join(tmpdir(), 'corral-a'), 'E_FOLDER_UNFIT', 'TMPDIR'],
 ])('maps %s on %s to %s and suggests setting %s', (code, path, expectedCode, variable) => {
-  expect(asUnfitFolder(createFsError(code, path), home)).toMatchObject({
+  expect(explainDirError(createFsError(code, path), home)).toMatchObject({
     code: expectedCode,
     message: expect.stringContaining(`Set ${variable} to use another directory`) as string,
   });
@@ -28,5 +28,5 @@ it.each([
   new Error('x'),
   1,
 ])('returns the unrelated error %s unchanged', (error) =>
-  expect(asUnfitFolder(error, home)).toBe(error),
+  expect(explainDirError(error, home)).toBe(error),
 );

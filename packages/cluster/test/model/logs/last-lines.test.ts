@@ -3,12 +3,12 @@ import { readSync, truncateSync, writeFileSync, appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { lastLines } from '../../../src/model/logs/last-lines.js';
-import { temporaryFolder } from '../../support/folder.js';
+import { createTempDir } from '../../support/folder.js';
 
 it.each([0, 2 ** 36])(
   'reads only one block when %i bytes precede the last lines',
   (prefixBytes) => {
-    const path = join(temporaryFolder(), 'a.log');
+    const path = join(createTempDir(), 'a.log');
     writeFileSync(path, '');
     truncateSync(path, prefixBytes);
     appendFileSync(path, `\n${'one\n\ntwo\n'.repeat(20_000)}`);
@@ -25,10 +25,10 @@ it.each([0, 2 ** 36])(
 );
 
 it('reads backward until enough lines match', () => {
-  const path = join(temporaryFolder(), 'a.log');
+  const path = join(createTempDir(), 'a.log');
   writeFileSync(path, `first\nsecond\n${'other\n'.repeat(50_000)}half`);
 
-  expect(lastLines(path, 2, { fits: (line) => line !== 'other' })).toEqual(['second', 'half']);
-  expect(lastLines(path, 9, { fits: (line) => line === 'first' })).toEqual(['first']);
+  expect(lastLines(path, 2, { accepts: (line) => line !== 'other' })).toEqual(['second', 'half']);
+  expect(lastLines(path, 9, { accepts: (line) => line === 'first' })).toEqual(['first']);
   expect([lastLines(path, 0), lastLines(`${path}.none`, 3)]).toEqual([[], []]);
 });

@@ -9,10 +9,10 @@ import { checkSpec } from '../../../src/model/make-plan/check-spec.js';
 import type { ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
 import { defaultCloudConfigs, presets } from '../../../src/model/plan/presets.js';
 import type { Preset } from '../../../src/model/plan/presets.js';
-import { differences } from '../../../src/model/make-plan/differences.js';
+import { listDifferences } from '../../../src/model/make-plan/differences.js';
 import { makePlan, planAddedNode } from '../../../src/model/make-plan/plan.js';
-import { specOf, upCommand } from '../../../src/model/make-plan/up-command.js';
-import { refusalOf } from '../../support/refusal.js';
+import { planToSpec, formatUpCommand } from '../../../src/model/make-plan/up-command.js';
+import { catchClusterError } from '../../support/refusal.js';
 
 const examplesDir = join(import.meta.dirname, '../../../../../examples/architectures');
 const discoveryUrl = 'https://discovery.etcd.io/7d3c1f0a52e94b6c8a1e6f90b4d25c37';
@@ -58,9 +58,9 @@ describe.each(architectures)('the %s preset', (preset, spec) => {
     const { plan, warnings } = makePlan(spec, planInputs);
 
     expect(warnings).toEqual([]);
-    expect(differences(spec, plan)).toEqual([]);
+    expect(listDifferences(spec, plan)).toEqual([]);
     const runtimeFlag = ` --runtime ${plan.runtime}`;
-    expect(upCommand(specOf(plan))).toBe(`corral up x --preset ${preset}${runtimeFlag}`);
+    expect(formatUpCommand(planToSpec(plan))).toBe(`corral up x --preset ${preset}${runtimeFlag}`);
   });
 
   it('reports no differences after a Corral update changes its cloud-configs', () => {
@@ -70,7 +70,7 @@ describe.each(architectures)('the %s preset', (preset, spec) => {
       cloudConfig: { ...node.cloudConfig, text: '#cloud-config\n' },
     }));
 
-    expect(differences(spec, { ...plan, nodes })).toEqual([]);
+    expect(listDifferences(spec, { ...plan, nodes })).toEqual([]);
     // A restart does not replace the stored cloud-configs either.
     expect(withCloudConfigs({ ...plan, nodes }, spec).plan.nodes).toEqual(nodes);
   });
@@ -104,7 +104,7 @@ describe('presets', () => {
   ] as const)(
     'rejects a conflicting spec and suggests alternatives (case %#)',
     (spec, message, remedies) => {
-      expect(refusalOf(() => checkSpec(spec))).toMatchObject({
+      expect(catchClusterError(() => checkSpec(spec))).toMatchObject({
         code: 'E_CONFIG',
         message,
         remedies,
@@ -116,7 +116,7 @@ describe('presets', () => {
     const { plan } = makePlan(specs.easy, planInputs);
 
     expect(planAddedNode(plan, 'worker').name).toBe('w3');
-    expect(refusalOf(() => planAddedNode(plan, 'central'))).toMatchObject({
+    expect(catchClusterError(() => planAddedNode(plan, 'central'))).toMatchObject({
       message:
         'cannot add a central node to "x": the preset "easy" has one, because a single machine ' +
         "stores etcd's data",
@@ -136,7 +136,7 @@ describe('presets', () => {
     const central = { file: 'c.yaml', path: '/c.yaml', text: '#cloud-config\n' };
     const { plan } = makePlan({ ...specs.production, cloudConfigs: { central } }, planInputs);
 
-    expect(upCommand(specOf(plan))).toBe(
+    expect(formatUpCommand(planToSpec(plan))).toBe(
       'corral up x --preset production --runtime process --cloud-config central=/c.yaml',
     );
   });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { loopbackWarnings } from '../../../src/model/make-plan/loopback.js';
-import { planOf } from '../../support/plan.js';
+import { testPlan } from '../../support/plan.js';
 
 const cloudConfig = `#cloud-config
 coreos:
@@ -24,7 +24,7 @@ coreos:
 
 it('warns about unit lines that use the loopback address for the store', () => {
   const cloudConfigs = { central: { file: 'a.yaml', text: cloudConfig } };
-  const plan = planOf({ cloudConfigs });
+  const plan = testPlan({ cloudConfigs });
 
   expect(plan.nodes.flatMap(loopbackWarnings)).toEqual([
     "a.yaml:16 localhost:2379 refers to the host, not to the node's store: " +
@@ -41,7 +41,7 @@ it('lists the first 100 loopback warnings of a file and counts the rest', () => 
   );
   const central = { file: 'a.yaml', text: cloudConfig + extraLines.join('') };
 
-  const warnings = planOf({ cloudConfigs: { central } }).nodes.flatMap(loopbackWarnings);
+  const warnings = testPlan({ cloudConfigs: { central } }).nodes.flatMap(loopbackWarnings);
 
   expect(warnings.slice(99)).toEqual([
     expect.stringMatching(/^a\.yaml:116 localhost:2379 /),

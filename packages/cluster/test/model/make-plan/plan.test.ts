@@ -1,9 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import type { ClusterError } from '../../../src/model/errors.js';
-import { makePlan, numbersFrom, planAddedNode } from '../../../src/model/make-plan/plan.js';
-import { addressed } from '../../../src/model/plan/cloud-config.js';
+import {
+  makePlan,
+  candidateClusterNumbers,
+  planAddedNode,
+} from '../../../src/model/make-plan/plan.js';
+import { renderCloudConfig } from '../../../src/model/plan/cloud-config.js';
 import type { ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
-import { refusalOf } from '../../support/refusal.js';
+import { catchClusterError } from '../../support/refusal.js';
 
 const planInputs = {
   number: 7,
@@ -25,7 +29,7 @@ const cloudConfigFile = (text: string): { file: string; text: string } => ({
 });
 
 function planError(overrides: Partial<ClusterSpec>): ClusterError {
-  return refusalOf(() => makePlan(createSpec(overrides), planInputs));
+  return catchClusterError(() => makePlan(createSpec(overrides), planInputs));
 }
 
 describe('planning a cluster', () => {
@@ -64,7 +68,7 @@ describe('planning a cluster', () => {
   it('substitutes the discovery URL and node address in built-in cloud-configs', () => {
     const [node] = makePlan(createSpec(), planInputs).plan.nodes;
 
-    const text = addressed(node!);
+    const text = renderCloudConfig(node!);
     expect(text).toContain('discovery: http://127.0.0.1:4000/tok');
     expect(text).toContain('advertise-client-urls: http://127.7.0.1:2379');
     expect(text).not.toContain('$private_ipv4');
@@ -117,7 +121,10 @@ describe('planning a cluster', () => {
   });
 
   it('derives the first cluster number to try, 2 to 250, from the name', () => {
-    const numbers = Array.from({ length: 500 }, (_, i) => numbersFrom(`cluster-${i}`)[0]!);
+    const numbers = Array.from(
+      { length: 500 },
+      (_, i) => candidateClusterNumbers(`cluster-${i}`)[0]!,
+    );
 
     expect(Math.min(...numbers)).toBeGreaterThanOrEqual(2);
     expect(Math.max(...numbers)).toBeLessThanOrEqual(250);

@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { readCloudConfig } from '../../../src/model/plan/cloud-config.js';
 import {
-  changedFiles,
-  differences,
-  existsError,
+  warnOfChangedFiles,
+  listDifferences,
+  clusterExistsError,
 } from '../../../src/model/make-plan/differences.js';
 import { makePlan } from '../../../src/model/make-plan/plan.js';
 import type { ClusterPlan, ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
-import { renewNode, withCloudConfigs } from '../../../src/model/make-plan/renew.js';
-import { temporaryFolder } from '../../support/folder.js';
-import { planOf } from '../../support/plan.js';
+import { reloadNodeConfig, withCloudConfigs } from '../../../src/model/make-plan/renew.js';
+import { createTempDir } from '../../support/folder.js';
+import { testPlan } from '../../support/plan.js';
 
 const planInputs = { number: 7, discoveryPort: 4000, token: 't', createdAt: '' };
 const etcd2Config = (...lines: readonly string[]): string =>
@@ -24,12 +24,12 @@ function createFixture(): {
   readonly spec: ClusterSpec;
   readonly plan: ClusterPlan;
 } {
-  const dir = temporaryFolder();
+  const dir = createTempDir();
   const path = join(dir, 'a.yaml');
   writeFileSync(path, originalText);
   const cloudConfigs = { central: readCloudConfig(path) };
   const spec = { name: 'x', central: 2, workers: 1, cloudConfigs, ignoreUnknown: false };
-  return { path, spec, plan: planOf({ central: 2, workers: 1, cloudConfigs }) };
+  return { path, spec, plan: testPlan({ central: 2, workers: 1, cloudConfigs }) };
 }
 
 describe('reading a cloud-config file', () => {
@@ -66,9 +66,9 @@ describe('reloading the cloud-config on a node restart', () => {
     const [node] = plan.nodes;
     const newText = etcd2Config('listen-client-urls: http://0.0.0.0:4001');
 
-    expect(renewNode(plan, node!)).toEqual({ node, warnings: [] });
+    expect(reloadNodeConfig(plan, node!)).toEqual({ node, warnings: [] });
     writeFileSync(path, newText);
-    const renewed = renewNode(plan, node!);
+    const renewed = reloadNodeConfig(plan, node!);
 
     expect(renewed.node.cloudConfig.text).toBe(newText);
     expect(renewed.node.store).toMatchObject({ ETCD_DISCOVERY: 'http://127.0.0.1:4000/t' });
@@ -102,7 +102,7 @@ describe('reloading the cloud-config on a node restart', () => {
     if (newText === undefined) rmSync(path);
     else writeFileSync(path, newText);
 
-    const renewed = renewNode(plan, node!);
+    const renewed = reloadNodeConfig(plan, node!);
 
     expect(renewed.node).toBe(node);
     expect(renewed.warnings).toEqual([expect.stringMatching(warning)]);
@@ -118,7 +118,7 @@ describe('reloading the cloud-config on a node restart', () => {
     const expectedWarning = `${path}:4:5 unrecognized key "discoverry"; did you mean discovery?`;
     writeFileSync(path, `${invalidText}# changed\n`);
 
-    const renewed = renewNode(plan, plan.nodes[0]!);
+    const renewed = reloadNodeConfig(plan, plan.nodes[0]!);
 
     expect(warnings.map((warning) => warning.text)).toContain(expectedWarning);
     expect(renewed.warnings).toContain(expectedWarning);
@@ -131,7 +131,7 @@ describe('reloading the cloud-config on a node restart', () => {
       etcd2Config('data-dir: /srv/etcd', 'listen-peer-urls: http://0.0.0.0:9999'),
     );
 
-    const { node, warnings } = renewNode(plan, plan.nodes[0]!);
+    const { node, warnings } = reloadNodeConfig(plan, plan.nodes[0]!);
 
     expect(node.store).toMatchObject({
       ETCD_DATA_DIR: '/var/lib/etcd2',
@@ -148,14 +148,14 @@ describe('corral up on an existing cluster', () => {
     const { path, plan, spec } = createFixture();
     writeFileSync(path, etcd2Config('heartbeat-interval: 50'));
     const requestedSpec = { ...spec, cloudConfigs: { central: readCloudConfig(path) } };
-    const { remedies } = existsError(requestedSpec, plan, true);
+    const { remedies } = clusterExistsError(requestedSpec, plan, true);
 
-    expect(differences(requestedSpec, plan)).toEqual([
+    expect(listDifferences(requestedSpec, plan)).toEqual([
       `central cloud-config: ${path} has changed since n1 n2 started`,
     ]);
     expect(remedies[0]).toBe('corral node restart n1 -n x && corral node restart n2 -n x');
-    expect(differences({ ...requestedSpec, kept: ['central'] }, plan)).toEqual([]);
-    expect(differences(requestedSpec, plan, false)).toEqual([]);
+    expect(listDifferences({ ...requestedSpec, kept: ['central'] }, plan)).toEqual([]);
+    expect(listDifferences(requestedSpec, plan, false)).toEqual([]);
     expect(withCloudConfigs(plan, requestedSpec).plan.nodes[1]?.cloudConfig.text).toContain(
       'heartbeat',
     );
@@ -163,17 +163,17 @@ describe('corral up on an existing cluster', () => {
 
   it('reports changes to a file from an earlier run, unless it was deleted', () => {
     const { path, plan, spec } = createFixture();
-    const beforeEdit = changedFiles({ ...spec, kept: ['central'] }, plan);
+    const beforeEdit = warnOfChangedFiles({ ...spec, kept: ['central'] }, plan);
     writeFileSync(path, etcd2Config('heartbeat-interval: 50'));
-    const afterEdit = changedFiles({ ...spec, kept: ['central'] }, plan);
-    const otherRole = changedFiles({ ...spec, kept: ['worker'] }, plan);
+    const afterEdit = warnOfChangedFiles({ ...spec, kept: ['central'] }, plan);
+    const otherRole = warnOfChangedFiles({ ...spec, kept: ['worker'] }, plan);
     rmSync(path);
 
-    expect([beforeEdit, otherRole, changedFiles({ ...spec, kept: ['central'] }, plan)]).toEqual([
-      [],
-      [],
-      [],
-    ]);
+    expect([
+      beforeEdit,
+      otherRole,
+      warnOfChangedFiles({ ...spec, kept: ['central'] }, plan),
+    ]).toEqual([[], [], []]);
     expect(afterEdit).toEqual([
       `central cloud-config: ${path} has changed since n1 n2 started: ` +
         'corral node restart n1 -n x && corral node restart n2 -n x',
@@ -182,9 +182,9 @@ describe('corral up on an existing cluster', () => {
 
   it('suggests stopping the cluster to switch to another preset', () => {
     const { spec } = createFixture();
-    const plan = planOf({ central: 2, workers: 1 });
+    const plan = testPlan({ central: 2, workers: 1 });
     const requestedSpec = { ...spec, cloudConfigs: {}, preset: 'production' } as const;
-    const { remedies } = existsError(requestedSpec, plan, true);
+    const { remedies } = clusterExistsError(requestedSpec, plan, true);
 
     const { plan: newPlan } = withCloudConfigs(plan, requestedSpec);
 
@@ -199,8 +199,8 @@ describe('corral up on an existing cluster', () => {
 
   it('suggests node add and node rm for different node counts', () => {
     const { plan, spec } = createFixture();
-    const moreWorkersError = existsError({ ...spec, workers: 3 }, plan, true);
-    const fewerNodesError = existsError({ ...spec, central: 1, workers: 0 }, plan, true);
+    const moreWorkersError = clusterExistsError({ ...spec, workers: 3 }, plan, true);
+    const fewerNodesError = clusterExistsError({ ...spec, central: 1, workers: 0 }, plan, true);
 
     expect(moreWorkersError.remedies[0]).toBe(
       'for i in $(seq 2); do corral node add --role worker -n x || break; done',

@@ -3,13 +3,13 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readCloudConfig } from '../../../src/model/plan/cloud-config.js';
-import { temporaryFolder } from '../../support/folder.js';
-import { refusalOf } from '../../support/refusal.js';
+import { createTempDir } from '../../support/folder.js';
+import { catchClusterError } from '../../support/refusal.js';
 
 const limit = 1024 * 1024;
 
 function fileOfSize(bytes: number): string {
-  const path = join(temporaryFolder(), 'a.yaml');
+  const path = join(createTempDir(), 'a.yaml');
   writeFileSync(path, '#cloud-config\n#'.padEnd(bytes, '-'));
   return path;
 }
@@ -19,14 +19,14 @@ it('reads a file of exactly 1 MiB', () => {
 });
 
 it('rejects a larger file and names the limit', () => {
-  expect(refusalOf(() => readCloudConfig('a.yaml', fileOfSize(limit + 1)))).toMatchObject({
+  expect(catchClusterError(() => readCloudConfig('a.yaml', fileOfSize(limit + 1)))).toMatchObject({
     code: 'E_CLOUD_CONFIG',
     message: 'cannot read a.yaml: larger than the limit of 1 MiB',
   });
 });
 
 it('rejects endless input', () => {
-  expect(refusalOf(() => readCloudConfig('/dev/zero')).message).toBe(
+  expect(catchClusterError(() => readCloudConfig('/dev/zero')).message).toBe(
     'cannot read /dev/zero: larger than the limit of 1 MiB',
   );
 });

@@ -1,7 +1,7 @@
 // Tests the summary of a new cluster's imported data, and which members load the data.
 import { expect, it } from 'vitest';
 import { describeData, withInitialData } from '../../../src/model/plan/initial-data.js';
-import { planOf } from '../../support/plan.js';
+import { testPlan } from '../../support/plan.js';
 
 const emptyData = { origin: 'etcd 3.5', alarmsLeftOut: [] };
 const v3 = { keys: 1, revision: 9, leases: 0, users: 0, isGuarded: false };
@@ -27,7 +27,7 @@ it.each([
 });
 
 it('passes the data path only to central nodes, as their runtime sees it', () => {
-  const plan = planOf({ name: 'one', central: 2, workers: 1 });
+  const plan = testPlan({ name: 'one', central: 2, workers: 1 });
   const data = { ...emptyData, path: '/old' };
   const dataPaths = ({ nodes }: typeof plan) =>
     nodes.map(({ environment }) => environment['ETCD_INITIAL_DATA']);

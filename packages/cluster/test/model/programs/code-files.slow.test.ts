@@ -4,8 +4,8 @@ import { existsSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import {
-  codeBins,
-  hashOf,
+  codeBinDir,
+  parseCodeHash,
   listCode,
   readCode,
   removeCode,
@@ -13,10 +13,10 @@ import {
   writeCode,
   loadCode,
 } from '../../../src/model/programs/code-files.js';
-import { temporaryFolder } from '../../support/folder.js';
+import { createTempDir } from '../../support/folder.js';
 
 function createDevDir(): string {
-  const home = temporaryFolder();
+  const home = createTempDir();
   return join(home, 'dev');
 }
 
@@ -30,7 +30,7 @@ describe('code files', () => {
     expect(stamped.hash).toMatch(/^[0-9a-f]{12}$/);
     expect(stampCode('export const one = 1;\n')).toEqual(stamped);
     expect(stampCode('export const one = 2;\n').hash).not.toBe(stamped.hash);
-    expect(hashOf(stamped.text)).toBe(stamped.hash);
+    expect(parseCodeHash(stamped.text)).toBe(stamped.hash);
     expect(listCode(dir)).toEqual({ etcd2: stamped.hash });
   });
 
@@ -49,11 +49,11 @@ describe('code files', () => {
     const dir = createDevDir();
     writeCode(dir, 'etcdctl', stampCode(`console.log('from the tree');\n`).text);
 
-    const output = execFileSync(join(codeBins(dir), 'etcdctl'), { encoding: 'utf8' });
+    const output = execFileSync(join(codeBinDir(dir), 'etcdctl'), { encoding: 'utf8' });
     removeCode(dir, 'etcdctl');
 
     expect(output).toBe('from the tree\n');
-    expect(readdirSync(codeBins(dir))).toEqual([]);
+    expect(readdirSync(codeBinDir(dir))).toEqual([]);
   });
 
   it('lists unstamped code as unknown and ignores other files', () => {

@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { builtinPrograms } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { requirePrograms } from '../../../src/model/programs/installation.js';
-import { temporaryFolder } from '../../support/folder.js';
+import { createTempDir } from '../../support/folder.js';
 
 const packagesDir = 'packages';
 
 /** Creates an installation in which all programs are built, and returns its directory. */
 function createInstallation(): string {
-  const dir = temporaryFolder();
+  const dir = createTempDir();
   writeFileSync(join(dir, 'package-lock.json'), '{}');
   for (const { name, package: packageName } of builtinPrograms) {
     const packageDir = join(dir, packagesDir, packageName);

@@ -1,24 +1,24 @@
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { endNode } from '../../../src/model/runtime/end-node.js';
-import { endedWell } from '../../../src/model/runtime/runtime.js';
-import type { NodeEnd } from '../../../src/model/runtime/runtime.js';
+import { stopWithProgress } from '../../../src/model/runtime/end-node.js';
+import { cleanStop } from '../../../src/model/runtime/runtime.js';
+import type { NodeStopResult } from '../../../src/model/runtime/runtime.js';
 import { MemoryNode } from '../../support/memory-runtime.js';
-import { planOf } from '../../support/plan.js';
+import { testPlan } from '../../support/plan.js';
 
 /** Stops a node that takes 20 s to shut down, and returns the progress messages. */
 async function stopSlowNode(
-  stopResult: NodeEnd,
+  stopResult: NodeStopResult,
   stoppingUnitsAt: (seconds: number) => readonly string[],
 ): Promise<readonly string[]> {
   const clock = new ManualClock();
-  const node = new MemoryNode(planOf({ central: 1 }).nodes[0]!);
+  const node = new MemoryNode(testPlan({ central: 1 }).nodes[0]!);
   const startTime = clock.now();
   node.stopping = () => Promise.resolve(stoppingUnitsAt((clock.now() - startTime) / 1000));
   const messages: string[] = [];
-  const stopped = endNode(node, () => clock.sleep(20_000).then(() => stopResult), {
+  const stopped = stopWithProgress(node, () => clock.sleep(20_000).then(() => stopResult), {
     clock,
-    tell: (text) => messages.push(text),
+    warn: (text) => messages.push(text),
   });
   for (let i = 0; i < 20; i += 1) await clock.advance(1_000);
   await stopped;
@@ -26,7 +26,7 @@ async function stopSlowNode(
 }
 
 it('reports the units that a stopping node waits for whenever they change', async () => {
-  const messages = await stopSlowNode(endedWell, (seconds) =>
+  const messages = await stopSlowNode(cleanStop, (seconds) =>
     seconds < 10 ? ['db.service', 'web.service'] : seconds < 15 ? ['db.service'] : [],
   );
 

@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { explainTimeout } from '../../../src/model/status/boot-failure.js';
 import { ClusterError } from '../../../src/model/errors.js';
 import { MemoryNode } from '../../support/memory-runtime.js';
-import { planOf } from '../../support/plan.js';
+import { testPlan } from '../../support/plan.js';
 
-const plan = planOf({ central: 2 });
+const plan = testPlan({ central: 2 });
 const timeoutError = new ClusterError('E_TIMEOUT', 'a leader: not within 120000 ms');
 
 describe('explaining a boot timeout', () => {

@@ -5,12 +5,12 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { issueCertificates, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { MemberViews } from '../../../src/model/status/member-views.js';
+import { MemberPoller } from '../../../src/model/status/member-views.js';
 import { v2Adapter } from '../../../src/model/ask-stores/v2-adapter.js';
-import { planOf } from '../../support/plan.js';
+import { testPlan } from '../../support/plan.js';
 import { serve } from '../../support/serve.js';
 
-const { nodes: nodePlans } = planOf({ name: 'm', central: 3 });
+const { nodes: nodePlans } = testPlan({ name: 'm', central: 3 });
 const nodePeerUrl = (i: number): string => `http://${nodePlans[i]?.address}:2380`;
 
 /** Starts a fake store and returns its URL. It serves `responses` by path, and 404 for any other path. */
@@ -48,11 +48,19 @@ describe('members outside the cluster nodes', () => {
       '/v2/members': { members: [...nodeMembers, ...addedMembers] },
       '/v3/cluster/member/list': { members: [{ ID: '246', peerURLs: [], isLearner: true }] },
     });
-    const views = new MemberViews(systemClock, v2Adapter);
+    const views = new MemberPoller(systemClock, v2Adapter);
     const n1 = { clientUrls: [url], memberId: 'a1', raft };
 
-    await views.findOthers(nodePlans, [n1, { ...unresponsive, memberId: 'b2' }, unresponsive]);
-    const externalMembers = await views.findOthers(nodePlans, [n1, unresponsive, unresponsive]);
+    await views.findExternalMembers(nodePlans, [
+      n1,
+      { ...unresponsive, memberId: 'b2' },
+      unresponsive,
+    ]);
+    const externalMembers = await views.findExternalMembers(nodePlans, [
+      n1,
+      unresponsive,
+      unresponsive,
+    ]);
 
     expect(externalMembers.map(({ id, raft: view, learner }) => [id, view?.role, learner])).toEqual(
       [
@@ -82,9 +90,9 @@ describe('members outside the cluster nodes', () => {
       clientURLs: [externalUrl],
     };
     const url = await startFakeStore({ '/v2/members': { members: [...nodeMembers, addedMember] } });
-    const views = new MemberViews(systemClock, v2Adapter);
+    const views = new MemberPoller(systemClock, v2Adapter);
 
-    const externalMembers = await views.findOthers(nodePlans, [
+    const externalMembers = await views.findExternalMembers(nodePlans, [
       { clientUrls: [url], memberId: 'a1', raft },
       { ...unresponsive, memberId: 'b2' },
       unresponsive,
@@ -99,9 +107,9 @@ describe('members outside the cluster nodes', () => {
     const staleUrl = await startFakeStore({ '/v2/members': { members: nodeMembers } });
     const addedMember = { id: 'd4', name: 'n4', peerURLs: ['http://127.0.0.1:1'] };
     const url = await startFakeStore({ '/v2/members': { members: [...nodeMembers, addedMember] } });
-    const views = new MemberViews(systemClock, v2Adapter);
+    const views = new MemberPoller(systemClock, v2Adapter);
 
-    const externalMembers = await views.findOthers(nodePlans, [
+    const externalMembers = await views.findExternalMembers(nodePlans, [
       { clientUrls: [staleUrl], memberId: 'a1', raft: { ...raft, applied: 4 } },
       { clientUrls: [url], memberId: 'b2', raft },
       unresponsive,
@@ -110,8 +118,8 @@ describe('members outside the cluster nodes', () => {
     expect(externalMembers).toEqual([
       { id: 'd4', name: 'n4', peerUrls: ['http://127.0.0.1:1'], clientUrls: [], raft: null },
     ]);
-    expect(await views.findOthers(nodePlans, [unresponsive, unresponsive, unresponsive])).toEqual(
-      [],
-    );
+    expect(
+      await views.findExternalMembers(nodePlans, [unresponsive, unresponsive, unresponsive]),
+    ).toEqual([]);
   });
 });

@@ -3,11 +3,11 @@
 import { describe, expect, it } from 'vitest';
 import type { Fault, FaultRecord } from '@corral/trials';
 import { linksBetween } from '@corral/trials';
-import { age, explainMissing } from '../../../src/model/status/missing.js';
+import { formatAge, explainMissing } from '../../../src/model/status/missing.js';
 import { noQuorumError } from '../../../src/keeper/controller/membership.js';
 import type { QuorumView } from '../../../src/model/status/missing.js';
 import type { NodeStatus } from '../../../src/model/status/status.js';
-import { node } from '../../support/node-status.js';
+import { nodeStatus } from '../../support/node-status.js';
 
 const wallTime = Date.parse('2026-01-01T00:01:00Z');
 
@@ -26,9 +26,9 @@ function quorumView(
 describe('explaining missing nodes', () => {
   it('names the responsible fault, its age and the heal command', () => {
     const nodes = [
-      node('n1'),
-      node('n2', { state: 'killed', raft: null }),
-      node('n3', { state: 'paused', raft: null }),
+      nodeStatus('n1'),
+      nodeStatus('n2', { state: 'killed', raft: null }),
+      nodeStatus('n3', { state: 'paused', raft: null }),
     ];
     const faults = [
       faultRecord(2, { kind: 'kill', node: 'n2' }),
@@ -45,7 +45,7 @@ describe('explaining missing nodes', () => {
   });
 
   it('suggests node start for a node stopped without a fault', () => {
-    const nodes = [node('n1'), node('n2', { state: 'stopped', raft: null })];
+    const nodes = [nodeStatus('n1'), nodeStatus('n2', { state: 'stopped', raft: null })];
 
     const { missing } = explainMissing(quorumView(nodes, [], 'other'));
 
@@ -55,9 +55,11 @@ describe('explaining missing nodes', () => {
   });
 
   it('suggests the logs for a running node whose store does not respond', () => {
-    const unresponsiveNode = node('n3', { raft: null });
+    const unresponsiveNode = nodeStatus('n3', { raft: null });
 
-    const { missing } = explainMissing(quorumView([node('n1'), node('n2'), unresponsiveNode]));
+    const { missing } = explainMissing(
+      quorumView([nodeStatus('n1'), nodeStatus('n2'), unresponsiveNode]),
+    );
 
     expect(missing).toEqual([
       { node: 'n3', why: 'is running, but its store is not responding', remedy: 'corral logs n3' },
@@ -66,7 +68,7 @@ describe('explaining missing nodes', () => {
 
   it('distinguishes a slow node from a partitioned one', () => {
     const slowFields = { raft: null, slowToAnswer: true } as const;
-    const nodes = [node('n1'), node('n2', slowFields), node('n3', slowFields)];
+    const nodes = [nodeStatus('n1'), nodeStatus('n2', slowFields), nodeStatus('n3', slowFields)];
     const partition = faultRecord(4, { kind: 'cut', links: linksBetween(['n3'], ['n1', 'n2']) });
 
     expect(explainMissing(quorumView(nodes, [partition]))).toEqual({
@@ -84,7 +86,7 @@ describe('explaining missing nodes', () => {
   });
 
   it('reports partitioned nodes, and heals by node name if several faults apply', () => {
-    const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'].map((name) => node(name));
+    const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'].map((name) => nodeStatus(name));
     const cutN4 = faultRecord(4, {
       kind: 'cut',
       links: linksBetween(['n4'], ['n1', 'n2', 'n3', 'n5']),
@@ -108,7 +110,12 @@ describe('explaining missing nodes', () => {
   });
 
   it('does not report workers or nodes that are still indirectly reachable', () => {
-    const nodes = [node('n1'), node('n2'), node('n3'), node('w1', { role: 'worker', raft: null })];
+    const nodes = [
+      nodeStatus('n1'),
+      nodeStatus('n2'),
+      nodeStatus('n3'),
+      nodeStatus('w1', { role: 'worker', raft: null }),
+    ];
     const partition = faultRecord(1, { kind: 'cut', links: linksBetween(['n1'], ['n3']) });
 
     expect(explainMissing(quorumView(nodes, [partition]))).toEqual({
@@ -119,7 +126,7 @@ describe('explaining missing nodes', () => {
   });
 
   it('treats the side with the leader as reachable, even if it is smaller', () => {
-    const nodes = [node('n1'), node('n2'), node('n3')];
+    const nodes = [nodeStatus('n1'), nodeStatus('n2'), nodeStatus('n3')];
     const partition = faultRecord(1, { kind: 'cut', links: linksBetween(['n1'], ['n2', 'n3']) });
     const baseView = quorumView(nodes, [partition]);
 
@@ -135,9 +142,9 @@ describe('explaining missing nodes', () => {
 describe('E_NO_QUORUM', () => {
   it('lists reachable and missing nodes, with reasons and remedies', () => {
     const nodes = [
-      node('n1'),
-      node('n2', { state: 'killed', raft: null }),
-      node('n3', { state: 'stopped', raft: null }),
+      nodeStatus('n1'),
+      nodeStatus('n2', { state: 'killed', raft: null }),
+      nodeStatus('n3', { state: 'stopped', raft: null }),
     ];
 
     const error = noQuorumError(
@@ -156,7 +163,7 @@ describe('E_NO_QUORUM', () => {
 
   it('suggests fault heal --all when many faults are active', () => {
     const names = ['n1', 'n2', 'n3', 'n4', 'n5'];
-    const nodes = names.map((name) => node(name, { state: 'killed', raft: null }));
+    const nodes = names.map((name) => nodeStatus(name, { state: 'killed', raft: null }));
     const faults = names.map((name, i) => faultRecord(i + 1, { kind: 'kill', node: name }));
 
     const error = noQuorumError('no', quorumView(nodes, faults));
@@ -166,7 +173,10 @@ describe('E_NO_QUORUM', () => {
   });
 
   it('reports an election in progress when a majority is reachable', () => {
-    const error = noQuorumError('no', quorumView([node('n1'), node('n2'), node('n3')]));
+    const error = noQuorumError(
+      'no',
+      quorumView([nodeStatus('n1'), nodeStatus('n2'), nodeStatus('n3')]),
+    );
 
     expect(error.message).toBe(
       'no: 3 of 3 central nodes reachable (n1 n2 n3), an election is in progress',
@@ -184,5 +194,5 @@ it.each([
   [47 * 3600, '47 h'],
   [49 * 3600, '2 d'],
 ])('formats an age of %i seconds as "%s"', (seconds, text) => {
-  expect(age(new Date(wallTime - seconds * 1000).toISOString(), wallTime)).toBe(text);
+  expect(formatAge(new Date(wallTime - seconds * 1000).toISOString(), wallTime)).toBe(text);
 });

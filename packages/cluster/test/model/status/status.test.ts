@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import {
-  committedOf,
+  commitIndexOf,
   hasQuorum,
   haveApplied,
   isElecting,
   isSettled,
-  judge,
+  assessHealth,
   leaderOf,
-  servingOf,
+  servingMembers,
 } from '../../../src/model/status/status.js';
 import type { NodeStatus, OtherMember } from '../../../src/model/status/status.js';
 
@@ -67,7 +67,7 @@ describe('cluster health', () => {
     [['slow', 'C3', 'C3'], 'no-quorum', 0],
     [['slow', 'killed', 'paused'], 'no-quorum', 0],
   ] as const)('rates %j as %s, tolerating %i more failures', (shorthands, state, tolerates) => {
-    expect(judge(createNodes(...shorthands))).toEqual({ state, tolerates });
+    expect(assessHealth(createNodes(...shorthands))).toEqual({ state, tolerates });
   });
 
   it('does not count a fully partitioned member as merely slow', () => {
@@ -78,10 +78,9 @@ describe('cluster health', () => {
       createNode('n3', 'killed', faults.slice(1)),
     ];
 
-    expect([judge(withFaults([])).state, judge(withFaults(cutLabels)).state]).toEqual([
-      'degraded',
-      'no-quorum',
-    ]);
+    expect([assessHealth(withFaults([])).state, assessHealth(withFaults(cutLabels)).state]).toEqual(
+      ['degraded', 'no-quorum'],
+    );
   });
 
   it('is degraded while a fault is active', () => {
@@ -91,7 +90,7 @@ describe('cluster health', () => {
       createNode('n3', 'F2'),
     ];
 
-    expect(judge(nodes).state).toBe('degraded');
+    expect(assessHealth(nodes).state).toBe('degraded');
   });
 });
 
@@ -99,15 +98,17 @@ describe('cluster health with a learner', () => {
   const followingLearner = asLearner(createNode('l', 'F2'));
 
   it('does not count the learner toward the quorum or fault tolerance', () => {
-    expect(judge([...createNodes('L2'), followingLearner])).toEqual({
+    expect(assessHealth([...createNodes('L2'), followingLearner])).toEqual({
       state: 'healthy',
       tolerates: 0,
     });
-    expect(judge([...createNodes('L2', 'F2', 'F2'), followingLearner])).toEqual({
+    expect(assessHealth([...createNodes('L2', 'F2', 'F2'), followingLearner])).toEqual({
       state: 'healthy',
       tolerates: 1,
     });
-    expect(judge([...createNodes('L2', 'killed', 'killed'), followingLearner])).toMatchObject({
+    expect(
+      assessHealth([...createNodes('L2', 'killed', 'killed'), followingLearner]),
+    ).toMatchObject({
       state: 'no-quorum',
     });
     expect(hasQuorum([...createNodes('L2', 'killed', 'killed'), followingLearner])).toBe(false);
@@ -116,7 +117,7 @@ describe('cluster health with a learner', () => {
   it('is degraded if the learner does not follow the leader', () => {
     const campaigningLearner = asLearner(createNode('l', 'C2'));
 
-    expect(judge([...createNodes('L2', 'F2', 'F2'), campaigningLearner])).toEqual({
+    expect(assessHealth([...createNodes('L2', 'F2', 'F2'), campaigningLearner])).toEqual({
       state: 'degraded',
       tolerates: 1,
     });
@@ -141,7 +142,7 @@ describe('cluster health with a member outside the nodes', () => {
   ] as const)(
     'rates %j plus %j as %s, tolerating %i more failures',
     (shorthands, member, state, tolerates) => {
-      expect(judge(createNodes(...shorthands), [member])).toEqual({ state, tolerates });
+      expect(assessHealth(createNodes(...shorthands), [member])).toEqual({ state, tolerates });
     },
   );
 
@@ -184,7 +185,7 @@ describe('the commit index', () => {
   it('must be applied by every running follower without a fault', () => {
     const [leader, follower] = [nodeAtIndex('n1', 'L2', 9), nodeAtIndex('n2', 'F2', 9)];
 
-    expect(committedOf([leader, follower, nodeAtIndex('n3', 'C9', 40)])).toBe(9);
+    expect(commitIndexOf([leader, follower, nodeAtIndex('n3', 'C9', 40)])).toBe(9);
     expect(haveApplied([leader, follower, nodeAtIndex('n3', 'F2', 8)], 9)).toBe(false);
     expect(haveApplied([leader, follower, nodeAtIndex('n3', 'F2', 8, ['cut:n1>n3'])], 9)).toBe(
       true,
@@ -201,7 +202,7 @@ describe('finding the leader and the serving members', () => {
 
   it('counts only the leader and followers of the current term as serving', () => {
     expect(
-      servingOf(createNodes('L3', 'F3', 'L2', 'C3', 'paused')).map(({ name }) => name),
+      servingMembers(createNodes('L3', 'F3', 'L2', 'C3', 'paused')).map(({ name }) => name),
     ).toEqual(['n0', 'n1']);
   });
 });

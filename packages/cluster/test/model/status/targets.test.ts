@@ -1,7 +1,7 @@
 // Tests how node names and roles on the command line are resolved, and how a cluster is compared
 // with a requested spec.
 import { describe, expect, it } from 'vitest';
-import { differences } from '../../../src/model/make-plan/differences.js';
+import { listDifferences } from '../../../src/model/make-plan/differences.js';
 import { makePlan } from '../../../src/model/make-plan/plan.js';
 import type { ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
 import { stoppedStatus } from '../../../src/model/status/status.js';
@@ -83,13 +83,13 @@ describe('resolving a node target', () => {
 
 describe('comparing a spec with a plan', () => {
   it('finds no differences for the original spec', () => {
-    expect(differences(spec, plan)).toEqual([]);
+    expect(listDifferences(spec, plan)).toEqual([]);
   });
 
   it('lists changed node counts and cloud-configs', () => {
     const worker = { file: 'mine.yaml', text: '#cloud-config\n' };
 
-    expect(differences({ ...spec, central: 5, cloudConfigs: { worker } }, plan)).toEqual([
+    expect(listDifferences({ ...spec, central: 5, cloudConfigs: { worker } }, plan)).toEqual([
       'central: 3 -> 5',
       'worker cloud-config: built-in worker.yaml -> mine.yaml',
     ]);

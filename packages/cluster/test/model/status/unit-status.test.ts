@@ -1,14 +1,14 @@
 // Tests how systemd's unit states map to the three reported states: active, skipped and failed.
 import { expect, it } from 'vitest';
-import type { UnitFacts } from '../../../src/model/runtime/runtime.js';
-import { unitStatus } from '../../../src/model/status/unit-status.js';
+import type { NodeUnitInfo } from '../../../src/model/runtime/runtime.js';
+import { toUnitStatus } from '../../../src/model/status/unit-status.js';
 
-const toStatusTuple = (info: Omit<UnitFacts, 'name'>): readonly (string | undefined)[] => {
-  const { name, state, reason } = unitStatus({ name: 'a.service', ...info });
+const toStatusTuple = (info: Omit<NodeUnitInfo, 'name'>): readonly (string | undefined)[] => {
+  const { name, state, reason } = toUnitStatus({ name: 'a.service', ...info });
   return [name, state, reason];
 };
 
-it.each<[string, Omit<UnitFacts, 'name'>, string, string | undefined]>([
+it.each<[string, Omit<NodeUnitInfo, 'name'>, string, string | undefined]>([
   ['that is running', { state: 'active' }, 'active', undefined],
   [
     'that is running with an ignored directive',
@@ -50,7 +50,7 @@ it.each<[string, Omit<UnitFacts, 'name'>, string, string | undefined]>([
 it('includes unit file warnings in the status', () => {
   const warnings = ['/a.service:3: Foo= is ignored'];
 
-  expect(unitStatus({ name: 'a.service', state: 'active', warnings })).toEqual({
+  expect(toUnitStatus({ name: 'a.service', state: 'active', warnings })).toEqual({
     name: 'a.service',
     state: 'active',
     warnings,

@@ -2,12 +2,12 @@
 // environment files.
 import { describe, expect, it } from 'vitest';
 import { checkSpec } from '../../../src/model/make-plan/check-spec.js';
-import { differences, existsError } from '../../../src/model/make-plan/differences.js';
+import { listDifferences, clusterExistsError } from '../../../src/model/make-plan/differences.js';
 import { makePlan, planAddedNode } from '../../../src/model/make-plan/plan.js';
 import { withCloudConfigs } from '../../../src/model/make-plan/renew.js';
-import { specOf, upCommand } from '../../../src/model/make-plan/up-command.js';
+import { planToSpec, formatUpCommand } from '../../../src/model/make-plan/up-command.js';
 import type { ClusterPlan, ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
-import { askedSet } from '../../../src/model/store-settings/asked-settings.js';
+import { requestedSettings } from '../../../src/model/store-settings/asked-settings.js';
 import { storeDropIn } from '../../../src/model/store-settings/store-unit.js';
 
 const planInputs = { number: 7, discoveryPort: 4000, token: 'tok', createdAt: '2026-01-01' };
@@ -69,7 +69,7 @@ describe('a cluster-wide setting', () => {
       [true],
     );
     expect(nodesHaveVariable(etcdPlan, txnLimit)).toEqual([true, true, false]);
-    expect(upCommand(specOf(builtinPlan))).toContain(' --set max-txn-ops=64 ');
+    expect(formatUpCommand(planToSpec(builtinPlan))).toContain(' --set max-txn-ops=64 ');
   });
 
   it('is not confused with the join settings of the only remaining member', () => {
@@ -88,8 +88,8 @@ describe('a cluster-wide setting', () => {
     const node = { ...added, environment: { ...added.environment, ...joinEnvironment } };
     const planAfterRemoval = { ...oldPlan, nodes: [node] };
 
-    expect(askedSet(planAfterRemoval)).toEqual({ 'max-txn-ops': '64' });
-    expect(() => checkSpec(specOf(planAfterRemoval))).not.toThrow();
+    expect(requestedSettings(planAfterRemoval)).toEqual({ 'max-txn-ops': '64' });
+    expect(() => checkSpec(planToSpec(planAfterRemoval))).not.toThrow();
     expect(planAddedNode(planAfterRemoval, 'central').environment).not.toHaveProperty(
       'ETCD_INITIAL_CLUSTER',
     );
@@ -99,14 +99,14 @@ describe('a cluster-wide setting', () => {
     const { plan: oldPlan } = planWithSettings(undefined);
     const requestedSpec = { ...baseSpec, set: { 'max-txn-ops': 64 } };
 
-    expect(differences(requestedSpec, oldPlan)).toEqual(['max-txn-ops: default -> 64']);
-    expect(existsError(requestedSpec, oldPlan, true).remedies[0]).toBe(
+    expect(listDifferences(requestedSpec, oldPlan)).toEqual(['max-txn-ops: default -> 64']);
+    expect(clusterExistsError(requestedSpec, oldPlan, true).remedies[0]).toBe(
       'corral stop x && corral up x --set max-txn-ops=64',
     );
     const newPlan = withCloudConfigs(oldPlan, requestedSpec).plan;
     expect(nodesHaveVariable(newPlan, txnLimit)).toEqual([true, true, false]);
-    expect(differences(requestedSpec, newPlan)).toEqual([]);
-    expect(differences(baseSpec, newPlan)).toEqual([]);
+    expect(listDifferences(requestedSpec, newPlan)).toEqual([]);
+    expect(listDifferences(baseSpec, newPlan)).toEqual([]);
   });
 
   it.each([

@@ -2,14 +2,14 @@
 import { describe, expect, it } from 'vitest';
 import { describeForExport } from '../../../src/client/export/describe.js';
 import { checkSpec } from '../../../src/model/make-plan/check-spec.js';
-import { differences } from '../../../src/model/make-plan/differences.js';
+import { listDifferences } from '../../../src/model/make-plan/differences.js';
 import { makePlan, planAddedNode } from '../../../src/model/make-plan/plan.js';
 import { withCloudConfigs } from '../../../src/model/make-plan/renew.js';
-import { specOf, upCommand } from '../../../src/model/make-plan/up-command.js';
+import { planToSpec, formatUpCommand } from '../../../src/model/make-plan/up-command.js';
 import type { ClusterPlan, ClusterSpec, NodePlan } from '../../../src/model/plan/cluster-plan.js';
-import { architectures, presets } from '../../../src/model/plan/presets.js';
+import { presetLayouts, presets } from '../../../src/model/plan/presets.js';
 import { storeVariables } from '../../../src/model/store-settings/store-settings.js';
-import { planOf } from '../../support/plan.js';
+import { testPlan } from '../../support/plan.js';
 
 const configWithEtcd2 = {
   file: 'own.yaml',
@@ -31,7 +31,7 @@ function memberDefaults(plan: ClusterPlan): readonly string[] {
 
 /** Returns a plan as an earlier release stored it, with `extraEnvironment` added to each node. */
 function createLegacyPlan(extraEnvironment: Record<string, string> = {}): ClusterPlan {
-  const plan = planOf({ central: 3, workers: 0 });
+  const plan = testPlan({ central: 3, workers: 0 });
   const nodes = plan.nodes.map((node) => {
     return {
       ...node,
@@ -43,8 +43,8 @@ function createLegacyPlan(extraEnvironment: Record<string, string> = {}): Cluste
 
 describe('etcd defaults of a new cluster', () => {
   it.each(presets)('uses the 3.6 defaults with the preset %s', (preset) => {
-    const { central, workers } = architectures[preset];
-    const { nodes } = planOf({ preset, central, workers, runtime: 'docker' });
+    const { central, workers } = presetLayouts[preset];
+    const { nodes } = testPlan({ preset, central, workers, runtime: 'docker' });
 
     expect(nodes.slice(0, central).map(defaultsVersion)).toEqual(Array(central).fill('3.6'));
   });
@@ -70,23 +70,23 @@ describe('etcd defaults of a new cluster', () => {
     ['only --set', { set: { defaults: '2.3' } }, '2.3'],
     ['no v3 API', { enableV3: false }, '2.3'],
   ])('picks the expected defaults with %s', (_label, spec, defaults) => {
-    const plan = planOf({ central: 3, ...spec });
-    const derivedSpec = { ...specOf(plan), enableV3: spec.enableV3 };
+    const plan = testPlan({ central: 3, ...spec });
+    const derivedSpec = { ...planToSpec(plan), enableV3: spec.enableV3 };
 
     expect(memberDefaults(plan)).toEqual([defaults]);
-    expect(differences(derivedSpec, plan)).toEqual([]);
-    expect(memberDefaults(planOf(derivedSpec))).toEqual([defaults]);
-    expect(upCommand(derivedSpec).includes('--set')).toBe(spec.set !== undefined);
+    expect(listDifferences(derivedSpec, plan)).toEqual([]);
+    expect(memberDefaults(testPlan(derivedSpec))).toEqual([defaults]);
+    expect(formatUpCommand(derivedSpec).includes('--set')).toBe(spec.set !== undefined);
   });
 
   it.each(['defaults', 'ETCD_DEFAULTS'])('rejects an empty value for %s', (name) => {
-    const spec = { ...specOf(planOf({ central: 1 })), set: { [name]: '' } };
+    const spec = { ...planToSpec(testPlan({ central: 1 })), set: { [name]: '' } };
 
     expect(() => checkSpec(spec)).toThrow('--set defaults=: must be 3.6 or 2.3');
   });
 
   it('exports the defaults setting, except for a real etcd', () => {
-    const plan = planOf({ central: 1, workers: 0 });
+    const plan = testPlan({ central: 1, workers: 0 });
     const etcdExport = describeForExport(plan, { store: 'etcd' });
 
     expect(describeForExport(plan).nodes).toMatchObject([
@@ -99,16 +99,18 @@ describe('etcd defaults of a new cluster', () => {
 describe('a cluster from an earlier release', () => {
   it('keeps the 2.3 defaults until --set changes them', () => {
     const plan = createLegacyPlan();
-    const spec = specOf(plan);
+    const spec = planToSpec(plan);
 
-    expect(differences(spec, plan)).toEqual([]);
+    expect(listDifferences(spec, plan)).toEqual([]);
     expect(memberDefaults(withCloudConfigs(plan, spec).plan)).toEqual(['2.3']);
     const updatedPlan = withCloudConfigs(plan, { ...spec, set: { defaults: '3.6' } }).plan;
     expect(memberDefaults(updatedPlan)).toEqual(['3.6']);
   });
 
   it('accepts a stored enable-v2=false', () => {
-    expect(() => checkSpec(specOf(createLegacyPlan({ ETCD_ENABLE_V2: 'false' })))).not.toThrow();
+    expect(() =>
+      checkSpec(planToSpec(createLegacyPlan({ ETCD_ENABLE_V2: 'false' }))),
+    ).not.toThrow();
   });
 });
 

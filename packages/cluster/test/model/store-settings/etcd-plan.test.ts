@@ -1,11 +1,11 @@
 // Tests the settings with which real etcd members find each other over the links between their nodes.
 import { expect, it } from 'vitest';
-import { etcdCommand, hostsOf } from '../../../src/model/store-settings/etcd-plan.js';
+import { etcdCommand, listHostsEntries } from '../../../src/model/store-settings/etcd-plan.js';
 import { nodeUrls } from '../../../src/model/store-settings/store-urls.js';
-import { planOf } from '../../support/plan.js';
+import { testPlan } from '../../support/plan.js';
 
 const etcd = { file: '/usr/bin/etcd', version: '3.4.23' };
-const plan = planOf({ name: 'e', central: 2, workers: 1 }, { etcd });
+const plan = testPlan({ name: 'e', central: 2, workers: 1 }, { etcd });
 const [n1, , w1] = plan.nodes;
 
 it('advertises host names to peers and IP addresses to clients', () => {
@@ -20,7 +20,7 @@ it('advertises host names to peers and IP addresses to clients', () => {
 
 it('gives each node a separate address for every link to another node', () => {
   const hostEntries = (name: string): readonly string[] =>
-    hostsOf(plan, name, plan.nodes)
+    listHostsEntries(plan, name, plan.nodes)
       .filter((host) => host.name.endsWith('.corral'))
       .map((host) => `${host.address} ${host.name}`);
 
@@ -55,7 +55,7 @@ coreos:
     listen-peer-urls: http://$private_ipv4:12380
 `;
   const central = { file: 'own.yaml', text };
-  const node = planOf({ name: 'e', central: 2, workers: 1, cloudConfigs: { central } }, { etcd })
+  const node = testPlan({ name: 'e', central: 2, workers: 1, cloudConfigs: { central } }, { etcd })
     .nodes[0]!;
 
   expect(nodeUrls(node)).toEqual({

@@ -2,13 +2,13 @@
 // requested, stored and passed to the nodes.
 import { describe, expect, it } from 'vitest';
 import { describeForExport } from '../../../src/client/export/describe.js';
-import { differences, existsError } from '../../../src/model/make-plan/differences.js';
+import { listDifferences, clusterExistsError } from '../../../src/model/make-plan/differences.js';
 import { makePlan, planAddedNode } from '../../../src/model/make-plan/plan.js';
 import { withCloudConfigs } from '../../../src/model/make-plan/renew.js';
-import { specOf, upCommand } from '../../../src/model/make-plan/up-command.js';
+import { planToSpec, formatUpCommand } from '../../../src/model/make-plan/up-command.js';
 import type { ClusterPlan, ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
-import { storeFacts } from '../../../src/model/status/store-facts.js';
-import { failoverOf } from '../../../src/model/store-settings/failover-setting.js';
+import { getStoreInfo } from '../../../src/model/status/store-facts.js';
+import { effectiveFailover } from '../../../src/model/store-settings/failover-setting.js';
 import { storeDropIn } from '../../../src/model/store-settings/store-unit.js';
 
 const planInputs = { number: 7, discoveryPort: 4000, token: 'tok', createdAt: '2026-01-01' };
@@ -37,8 +37,8 @@ describe('a cluster with quick failover', () => {
   });
 
   it('shows the setting in the status and in the corral up command', () => {
-    expect(storeFacts(plan).failover).toBe('quick');
-    expect(upCommand(specOf(plan))).toContain(' --failover quick ');
+    expect(getStoreInfo(plan).failover).toBe('quick');
+    expect(formatUpCommand(planToSpec(plan))).toContain(' --failover quick ');
   });
 });
 
@@ -47,21 +47,21 @@ describe('a cluster booted without a failover setting', () => {
 
   it('leaves ETCD_FAILOVER unset, which is equivalent to etcd', () => {
     expect(nodeFailovers(plan)).toEqual([undefined, undefined]);
-    expect(storeFacts(plan).failover).toBeUndefined();
-    expect(differences({ ...baseSpec, failover: 'etcd' }, plan)).toEqual([]);
+    expect(getStoreInfo(plan).failover).toBeUndefined();
+    expect(listDifferences({ ...baseSpec, failover: 'etcd' }, plan)).toEqual([]);
   });
 
   it('requires a restart to change the failover mode', () => {
     const quickPlan = withCloudConfigs(plan, quickSpec).plan;
     const revertedPlan = withCloudConfigs(quickPlan, { ...baseSpec, failover: 'etcd' }).plan;
 
-    expect(differences(quickSpec, plan)).toEqual(['failover: etcd -> quick']);
-    expect(existsError(quickSpec, plan, true).remedies[0]).toBe(
+    expect(listDifferences(quickSpec, plan)).toEqual(['failover: etcd -> quick']);
+    expect(clusterExistsError(quickSpec, plan, true).remedies[0]).toBe(
       'corral stop x && corral up x --failover quick',
     );
-    expect(differences(quickSpec, plan, false)).toEqual([]);
+    expect(listDifferences(quickSpec, plan, false)).toEqual([]);
     expect(nodeFailovers(quickPlan)).toEqual(['quick', 'quick']);
-    expect(differences(quickSpec, quickPlan)).toEqual([]);
+    expect(listDifferences(quickSpec, quickPlan)).toEqual([]);
     expect(nodeFailovers(revertedPlan)).toEqual(['etcd', 'etcd']);
   });
 });
@@ -71,7 +71,7 @@ it('reads the failover mode from a cloud-config', () => {
     '#cloud-config\ncoreos:\n  units:\n  - name: etcd2.service\n    command: start\n    drop-ins:\n    - name: a.conf\n      content: |\n        [Service]\n        Environment=ETCD_FAILOVER=quick\n';
   const cloudConfigs = { central: { file: 'c.yaml', text } };
 
-  expect(failoverOf(makePlan({ ...baseSpec, cloudConfigs }, planInputs).plan)).toBe('quick');
+  expect(effectiveFailover(makePlan({ ...baseSpec, cloudConfigs }, planInputs).plan)).toBe('quick');
 });
 
 it('rejects quick failover for a real etcd, and unknown modes', () => {

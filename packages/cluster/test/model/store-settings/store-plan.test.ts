@@ -16,13 +16,13 @@ const etcd2Config = (name: string, lines: readonly string[]): { file: string; te
 
 function planCluster(overrides: Partial<ClusterSpec>): {
   readonly plan: ClusterPlan;
-  readonly said: readonly string[];
+  readonly warnings: readonly string[];
 } {
   const { plan, warnings: planWarnings } = makePlan(
     { name: 'x', central: 3, workers: 0, cloudConfigs: {}, ignoreUnknown: false, ...overrides },
     planInputs,
   );
-  return { plan, said: planWarnings.map(({ text }) => text) };
+  return { plan, warnings: planWarnings.map(({ text }) => text) };
 }
 
 const storeSettings = ({ nodes }: ClusterPlan): unknown => nodes.map(({ store }) => store);
@@ -41,7 +41,7 @@ describe('a central cloud-config', () => {
       `discovery: ${url}`,
       'listen-client-urls: http://0.0.0.0:2379',
     ]);
-    const { plan, said: warnings } = planCluster({ cloudConfigs: { central } });
+    const { plan, warnings } = planCluster({ cloudConfigs: { central } });
 
     expect(plan.nodes.map(({ store }) => store?.['ETCD_DISCOVERY'])).toEqual([
       clusterDiscoveryUrl,
@@ -56,7 +56,7 @@ describe('a central cloud-config', () => {
 
   it('adds a discovery URL if there is none, and points to the commented-out line', () => {
     const lines = ['name: a', '# discovery: https://discovery.etcd.io/<token>'];
-    const { plan, said: warnings } = planCluster({
+    const { plan, warnings } = planCluster({
       central: 1,
       cloudConfigs: { central: etcd2Config('c', lines) },
     });
@@ -81,7 +81,7 @@ coreos:
 `;
     const fromDropIn = planCluster({ cloudConfigs: { central: { file: 'd.yaml', text } } });
 
-    for (const { plan, said: warnings } of [fromSection, fromDropIn]) {
+    for (const { plan, warnings } of [fromSection, fromDropIn]) {
       expect(plan.publicTokens).toEqual(['0123abc']);
       expect(plan.nodes[0]?.store).not.toHaveProperty('ETCD_DISCOVERY');
       expect(warnings).toEqual([]);
@@ -92,9 +92,7 @@ coreos:
     const initialCluster =
       'a=http://$private_ipv4:2380,b=http://192.0.2.5:2380,c=http://192.0.2.6:2380';
     const lines = ['name: a', `initial-cluster: ${initialCluster}`];
-    const { plan, said: warnings } = planCluster({
-      cloudConfigs: { central: etcd2Config('c', lines) },
-    });
+    const { plan, warnings } = planCluster({ cloudConfigs: { central: etcd2Config('c', lines) } });
 
     expect(storeSettings(plan)).toMatchObject([
       { ETCD_DISCOVERY: clusterDiscoveryUrl, ETCD_INITIAL_CLUSTER: '', ETCD_NAME: 'n1' },
@@ -110,7 +108,7 @@ coreos:
 
   it('keeps an initial-cluster that matches the nodes', () => {
     const lines = ['name: solo', 'initial-cluster: solo=http://$private_ipv4:2380'];
-    const { plan, said: warnings } = planCluster({
+    const { plan, warnings } = planCluster({
       central: 1,
       cloudConfigs: { central: etcd2Config('c', lines) },
     });
@@ -124,7 +122,7 @@ coreos:
     const lines = ['name: solo', 'initial-cluster: solo=http://core-1:2380'];
     const { text } = etcd2Config('c', lines);
     const central = { file: 'c.yaml', text: `${text}hostname: core-1\n` };
-    const { plan, said: warnings } = planCluster({ central: 1, cloudConfigs: { central } });
+    const { plan, warnings } = planCluster({ central: 1, cloudConfigs: { central } });
 
     expect(plan.nodes[0]?.store).toMatchObject({
       ETCD_INITIAL_CLUSTER: 'solo=http://127.7.0.1:2380',
@@ -139,7 +137,7 @@ coreos:
       'advertise-client-urls: http://192.0.2.9:2379,http://192.0.2.9:4001',
       'initial-advertise-peer-urls: http://<PEER_ADDRESS>:2380',
     ];
-    const { plan, said: warnings } = planCluster({
+    const { plan, warnings } = planCluster({
       central: 1,
       cloudConfigs: { central: etcd2Config('c', lines) },
     });
@@ -242,7 +240,7 @@ describe('warnings about cloud-config entries that a boot will skip', () => {
   ])('reports %s once, with its location', (line, warning) => {
     const { text } = etcd2Config('c', ['discovery: https://discovery.etcd.io/abc']);
     const central = { file: 'c.yaml', text: `${text}${line}\n` };
-    const { said: warnings } = planCluster({ central: 1, cloudConfigs: { central } });
+    const { warnings } = planCluster({ central: 1, cloudConfigs: { central } });
 
     expect(warnings.filter((message) => message.startsWith('c.yaml:5'))).toEqual([warning]);
   });
@@ -250,7 +248,7 @@ describe('warnings about cloud-config entries that a boot will skip', () => {
   it('reports a unit name that contains a slash', () => {
     const { text } = etcd2Config('c', ['discovery: https://discovery.etcd.io/abc']);
     const central = { file: 'c.yaml', text: `${text}  units: [{name: a/b, command: start}]\n` };
-    const { said: warnings } = planCluster({ central: 1, cloudConfigs: { central } });
+    const { warnings } = planCluster({ central: 1, cloudConfigs: { central } });
 
     expect(warnings.filter((message) => message.startsWith('c.yaml:5'))).toEqual([
       'c.yaml:5:18 "a/b" is not a valid unit name, so the unit is skipped; use a file name without "/"',
@@ -259,7 +257,7 @@ describe('warnings about cloud-config entries that a boot will skip', () => {
 
   it('reports an invalid discovery URL in the etcd 0.4 section', () => {
     const text = '#cloud-config\ncoreos:\n  etcd:\n    discovery: x\n';
-    const { said: warnings } = planCluster({
+    const { warnings } = planCluster({
       central: 1,
       cloudConfigs: { central: { file: 'c.yaml', text } },
     });
@@ -277,8 +275,8 @@ describe('a worker cloud-config', () => {
     baseConfigs: ClusterSpec['cloudConfigs'] = { central },
   ) => {
     const cloudConfigs = { ...baseConfigs, worker: etcd2Config('w', ['proxy: on', ...lines]) };
-    const { plan, said: warnings } = planCluster({ central: 1, workers: 1, cloudConfigs });
-    return { store: plan.nodes[1]?.store, said: warnings, plan };
+    const { plan, warnings } = planCluster({ central: 1, workers: 1, cloudConfigs });
+    return { store: plan.nodes[1]?.store, warnings, plan };
   };
   const url = 'https://discovery.etcd.io/abc';
 
@@ -294,7 +292,7 @@ describe('a worker cloud-config', () => {
       /^w.yaml:5 initial-cluster lists hosts that are not nodes of this cluster \(192.0.2.7\)/,
     ],
   ])('uses the discovery URL of the central nodes and warns, given %j', (lines, warning) => {
-    const { store, said: warnings } = planWorker(lines);
+    const { store, warnings } = planWorker(lines);
 
     expect(store).toMatchObject({ ETCD_DISCOVERY: url });
     expect(warnings).toEqual([expect.stringMatching(warning)]);
@@ -302,7 +300,7 @@ describe('a worker cloud-config', () => {
 
   it('is unchanged if it already points to the central nodes', () => {
     for (const line of [`discovery: ${url}`, 'initial-cluster: n1=http://127.7.0.1:2380']) {
-      const { store, said: warnings } = planWorker([line]);
+      const { store, warnings } = planWorker([line]);
 
       expect(store).not.toHaveProperty('ETCD_DISCOVERY');
       expect(warnings).toEqual([]);
@@ -310,11 +308,7 @@ describe('a worker cloud-config', () => {
   });
 
   it('silently adopts a custom central discovery URL if it is the built-in one', () => {
-    const { plan, said: warnings } = planCluster({
-      central: 1,
-      workers: 1,
-      cloudConfigs: { central },
-    });
+    const { plan, warnings } = planCluster({ central: 1, workers: 1, cloudConfigs: { central } });
 
     expect(plan.nodes[1]?.store).toEqual({ ETCD_DISCOVERY: url });
     expect(warnings).toEqual([]);
@@ -322,7 +316,7 @@ describe('a worker cloud-config', () => {
   });
 
   it('silently adopts the discovery URL of built-in central nodes', () => {
-    const { store, said: warnings } = planWorker([`discovery: ${url}`], {});
+    const { store, warnings } = planWorker([`discovery: ${url}`], {});
 
     expect(store).toMatchObject({ ETCD_DISCOVERY: clusterDiscoveryUrl });
     expect(warnings).toEqual([]);

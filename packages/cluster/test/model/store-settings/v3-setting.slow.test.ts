@@ -2,7 +2,7 @@
 // serves clients.
 import { describe, it, onTestFinished } from 'vitest';
 import { withCloudConfigs } from '../../../src/model/make-plan/renew.js';
-import { differences, existsError } from '../../../src/model/make-plan/differences.js';
+import { listDifferences, clusterExistsError } from '../../../src/model/make-plan/differences.js';
 import { makePlan, planAddedNode } from '../../../src/model/make-plan/plan.js';
 import type { ClusterPlan, ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
 import { stoppedStatus } from '../../../src/model/status/status.js';
@@ -11,7 +11,7 @@ import { requireApi } from '../../../src/model/ask-stores/require-api.js';
 import { storeDropIn } from '../../../src/model/store-settings/store-unit.js';
 import { servesV3 } from '../../../src/model/store-settings/v3-setting.js';
 import { expect, test } from '../../../src/vitest.js';
-import { keptEnds } from '../../support/ends.js';
+import { captureStdio } from '../../support/ends.js';
 
 const planInputs = { number: 7, discoveryPort: 4000, token: 'tok', createdAt: '2026-01-01' };
 const baseSpec = { name: 'x', central: 1, workers: 1, cloudConfigs: {}, ignoreUnknown: false };
@@ -42,7 +42,7 @@ describe('the v3 API of a new cluster', () => {
     const customPlan = makePlan(specWithEnableV3('false'), planInputs).plan;
 
     expect(servesV3(customPlan)).toBe(false);
-    expect(differences({ ...baseSpec, kept: ['central'] }, customPlan)).toEqual([]);
+    expect(listDifferences({ ...baseSpec, kept: ['central'] }, customPlan)).toEqual([]);
     expect(
       servesV3(makePlan({ ...specWithEnableV3('false'), enableV3: true }, planInputs).plan),
     ).toBe(true);
@@ -53,7 +53,7 @@ describe('the v3 API of a new cluster', () => {
     const etcdPlan = makePlan({ ...v3Spec, store: 'etcd' }, { ...planInputs, etcd }).plan;
 
     expect(nodesEnableV3(etcdPlan)).toEqual([false, false]);
-    expect(differences({ ...v3Spec, store: 'etcd' }, etcdPlan)).toEqual([]);
+    expect(listDifferences({ ...v3Spec, store: 'etcd' }, etcdPlan)).toEqual([]);
   });
 });
 
@@ -63,20 +63,20 @@ describe('a cluster that was booted without the v3 API', () => {
   it('keeps it disabled, including on added nodes', () => {
     expect(nodesEnableV3(plan)).toEqual([false, false]);
     expect(nodesEnableV3({ nodes: [planAddedNode(plan, 'central')] })).toEqual([false]);
-    expect(differences(baseSpec, plan)).toEqual([]);
+    expect(listDifferences(baseSpec, plan)).toEqual([]);
     expect(nodesEnableV3(withCloudConfigs(plan, baseSpec).plan)).toEqual([false, false]);
   });
 
   it('requires a restart to enable it', () => {
     const newPlan = withCloudConfigs(plan, v3Spec).plan;
 
-    expect(differences(v3Spec, plan)).toEqual(['v3 API: off -> on']);
-    expect(existsError(v3Spec, plan, true).remedies[0]).toBe(
+    expect(listDifferences(v3Spec, plan)).toEqual(['v3 API: off -> on']);
+    expect(clusterExistsError(v3Spec, plan, true).remedies[0]).toBe(
       'corral stop x && corral up x --enable-v3',
     );
-    expect(differences(v3Spec, plan, false)).toEqual([]);
+    expect(listDifferences(v3Spec, plan, false)).toEqual([]);
     expect(nodesEnableV3(newPlan)).toEqual([true, true]);
-    expect(differences(v3Spec, newPlan)).toEqual([]);
+    expect(listDifferences(v3Spec, newPlan)).toEqual([]);
   });
 
   it('explains how to enable it when a v3 client is requested', () => {
@@ -89,7 +89,7 @@ describe('a cluster that was booted without the v3 API', () => {
     const customPlan = makePlan(specWithEnableV3('1'), planInputs).plan;
 
     expect(servesV3(customPlan)).toBe(true);
-    expect(differences({ ...v3Spec, kept: ['central'] }, customPlan)).toEqual([]);
+    expect(listDifferences({ ...v3Spec, kept: ['central'] }, customPlan)).toEqual([]);
   });
 });
 
@@ -109,7 +109,7 @@ describe('a running cluster', () => {
     const newClient = await cluster.etcd3();
     onTestFinished(() => newClient.close());
 
-    const stdio = keptEnds();
+    const stdio = captureStdio();
     const ETCDCTL_ENDPOINTS = newClient.endpoints.join(',');
     const args = ['etcdctl', 'get', 'color'];
     const environment = { ...process.env, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS };

@@ -15,24 +15,24 @@ import { describe, expect, it } from 'vitest';
 import type { LogSource, NodeAccess } from '../../../src/nodes/access/access.js';
 import { copyFiles, packFiles, unpackFiles } from '../../../src/nodes/access/copy.js';
 import type { LogLine } from '../../../src/nodes/access/log-lines.js';
-import { filesBelow } from '../../../src/nodes/access/tar-here.js';
-import { keptEnds } from '../../support/ends.js';
-import { temporaryFolder } from '../../support/folder.js';
+import { createFileAccess } from '../../../src/nodes/access/tar-here.js';
+import { captureStdio } from '../../support/ends.js';
+import { createTempDir } from '../../support/folder.js';
 
 export type AccessUnderTest = {
   readonly access: NodeAccess;
   /** Access to a node that is not running. */
   readonly stopped: NodeAccess;
   /** Makes a unit on the node print `lines`, and resolves once they are in its log. */
-  readonly say: (unit: string, lines: readonly string[]) => Promise<void>;
+  readonly writeLog: (unit: string, lines: readonly string[]) => Promise<void>;
 };
 
-const hostFiles = filesBelow('/', '');
+const hostFiles = createFileAccess('/', '');
 
 export function describeAccess(name: string, getFixture: () => AccessUnderTest): void {
   describe(`running a command on a ${name} node`, () => {
     it('returns the exit code and keeps stdout and stderr separate', async () => {
-      const stdio = keptEnds();
+      const stdio = captureStdio();
 
       const code = await getFixture().access.run(
         ['sh', '-c', 'echo out; echo err >&2; exit 7'],
@@ -43,11 +43,13 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
     });
 
     it('returns 128 plus the signal number if the command is killed', async () => {
-      expect(await getFixture().access.run(['sh', '-c', 'kill -KILL $$'], keptEnds())).toBe(137);
+      expect(await getFixture().access.run(['sh', '-c', 'kill -KILL $$'], captureStdio())).toBe(
+        137,
+      );
     });
 
     it('passes stdin to the command, including EOF', async () => {
-      const stdio = keptEnds('one\ntwo');
+      const stdio = captureStdio('one\ntwo');
 
       const code = await getFixture().access.run(['sh', '-c', 'cat; echo "; end"'], stdio);
 
@@ -55,7 +57,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
     });
 
     it('allows the command to exit before reading all its input', async () => {
-      const stdio = keptEnds(
+      const stdio = captureStdio(
         Readable.from(Array.from({ length: 200 }, () => Buffer.alloc(65_536))),
       );
 
@@ -65,7 +67,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
     it('passes large binary input and output through unchanged', async () => {
       const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
       const text = 'äb\0c\n'.repeat(500_000);
-      const stdio = keptEnds(text);
+      const stdio = captureStdio(text);
 
       await getFixture().access.run(['cat'], stdio);
 
@@ -73,7 +75,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
     });
 
     it('passes arguments without shell expansion', async () => {
-      const stdio = keptEnds();
+      const stdio = captureStdio();
 
       await getFixture().access.run(['printf', '<%s>', 'a b', '$HOME', '"', "'", '', '-x'], stdio);
 
@@ -81,7 +83,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
     });
 
     it('sets ETCDCTL_ENDPOINTS and CORRAL_NODE_NAME', async () => {
-      const stdio = keptEnds();
+      const stdio = captureStdio();
 
       await getFixture().access.run(
         ['sh', '-c', 'echo $ETCDCTL_ENDPOINTS $CORRAL_NODE_NAME'],
@@ -93,7 +95,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
 
     it('rejects a missing or non-executable program with distinct error codes', async () => {
       const { access } = getFixture();
-      const stdio = keptEnds();
+      const stdio = captureStdio();
 
       await expect(access.run(['no-such-program'], stdio)).rejects.toMatchObject({
         code: 'E_PROGRAM_MISSING',
@@ -110,21 +112,21 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
     });
 
     it('does not mistake exit code 127 for a missing program', async () => {
-      expect(await getFixture().access.run(['sh', '-c', 'exit 127'], keptEnds())).toBe(127);
+      expect(await getFixture().access.run(['sh', '-c', 'exit 127'], captureStdio())).toBe(127);
     });
 
     it('forwards signals from the caller to the command', async () => {
-      const stdio = keptEnds();
+      const stdio = captureStdio();
 
       const running = getFixture().access.run(['sh', '-c', 'echo ready; exec sleep 60'], stdio);
-      await stdio.said(/ready/);
+      await stdio.waitForOutput(/ready/);
       stdio.signal('SIGTERM');
 
       expect(await running).toBe(143);
     });
 
     it('rejects the command if the node is not running', async () => {
-      await expect(getFixture().stopped.run(['true'], keptEnds())).rejects.toMatchObject({
+      await expect(getFixture().stopped.run(['true'], captureStdio())).rejects.toMatchObject({
         code: 'E_FAILED',
         message: expect.stringMatching(/is killed: cannot run commands on it$/) as string,
         remedies: [expect.stringMatching(/^corral node start /) as string],
@@ -135,7 +137,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
   describe(`copying files on a ${name} node`, () => {
     /** Creates a directory with file modes and a symlink that copying must preserve. */
     const createSampleDir = (): string => {
-      const dir = join(temporaryFolder(), 'sample');
+      const dir = join(createTempDir(), 'sample');
       mkdirSync(join(dir, 'sub'), { recursive: true });
       writeFileSync(join(dir, 'plain'), 'text\n', { mode: 0o640 });
       writeFileSync(join(dir, 'sub', 'tool'), '#!/bin/sh\n', { mode: 0o755 });
@@ -143,7 +145,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
       return dir;
     };
     const createNodeTempDir = async (): Promise<string> => {
-      const stdio = keptEnds();
+      const stdio = captureStdio();
       const script = 'd=${PWD%/}; mkdir -p "$d/tmp"; mktemp -d -p "$d/tmp"; echo "$d"';
       await getFixture().access.run(['sh', '-c', script], stdio);
       const [dir = '', cwd = ''] = stdio.out().split('\n');
@@ -156,7 +158,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
       const [source, nodeDir, downloadDir] = [
         createSampleDir(),
         await createNodeTempDir(),
-        temporaryFolder(),
+        createTempDir(),
       ];
 
       await copyFiles(onHost(source), onNode(nodeDir));
@@ -173,7 +175,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
       const [source, nodeDir, downloadDir] = [
         createSampleDir(),
         await createNodeTempDir(),
-        temporaryFolder(),
+        createTempDir(),
       ];
 
       await copyFiles(onHost(source), onNode(`${nodeDir}/renamed`));
@@ -187,7 +189,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
 
     it('copies the contents of SRC/. into a directory without changing its mode', async () => {
       const [source, nodeDir] = [createSampleDir(), await createNodeTempDir()];
-      const stdio = keptEnds();
+      const stdio = captureStdio();
 
       await copyFiles(onHost(`${source}/.`), onNode(nodeDir));
       await copyFiles(onHost(join(source, 'plain')), onNode(`${nodeDir}/plain`));
@@ -216,7 +218,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
       const [source, nodeDir, downloadDir] = [
         createSampleDir(),
         await createNodeTempDir(),
-        temporaryFolder(),
+        createTempDir(),
       ];
 
       await unpackFiles(await packFiles(onHost(source)), onNode(nodeDir));
@@ -227,7 +229,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
 
     it('copies files from a node that is not running', async () => {
       const { stopped } = getFixture();
-      const downloadDir = temporaryFolder();
+      const downloadDir = createTempDir();
 
       await copyFiles({ side: stopped.files, path: '/etc/profile' }, onHost(downloadDir));
 
@@ -236,7 +238,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
 
     it('copies files and directories to a node that is not running', async () => {
       const { stopped } = getFixture();
-      const [source, downloadDir] = [createSampleDir(), temporaryFolder()];
+      const [source, downloadDir] = [createSampleDir(), createTempDir()];
       const onStoppedNode = (path: string) => ({ side: stopped.files, path });
 
       await copyFiles(onHost(source), onStoppedNode('/put'));
@@ -302,7 +304,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
     };
 
     it('returns JSON lines unchanged, with their node and timestamp', async () => {
-      const { access, say: writeLog } = getFixture();
+      const { access, writeLog } = getFixture();
       const [first, second] = [logLine('one'), logLine('two')];
       await writeLog('whole.service', [first, second]);
       const source = access.log({ unit: 'whole.service', follow: false });
@@ -320,7 +322,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
     });
 
     it('returns each new line once when following a log', async () => {
-      const { access, say: writeLog } = getFixture();
+      const { access, writeLog } = getFixture();
       await writeLog('grows.service', [logLine('first')]);
       const source = access.log({ unit: 'grows.service', follow: true });
 
@@ -337,7 +339,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
     });
 
     it('starts with the requested number of lines and then follows', async () => {
-      const { access, say: writeLog } = getFixture();
+      const { access, writeLog } = getFixture();
       await writeLog(
         'long.service',
         Array.from({ length: 30 }, (_, i) => logLine(`line ${i}`)),
@@ -355,7 +357,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
     });
 
     it('lists units that have a log, and returns nothing for others', async () => {
-      const { access, say: writeLog } = getFixture();
+      const { access, writeLog } = getFixture();
       await writeLog('named.service', [logLine('x')]);
       const source = access.log({ unit: 'none.service', follow: false });
 
@@ -365,7 +367,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
     });
 
     it('returns the last lines of a log, oldest first', async () => {
-      const { access, say: writeLog } = getFixture();
+      const { access, writeLog } = getFixture();
       await writeLog('last.service', [logLine('one'), logLine('two'), logLine('three')]);
 
       const lines = await access.lastLines('last.service', 50);

@@ -2,11 +2,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { mergeByTime, timeOf } from '../../../src/nodes/access/log-lines.js';
+import { mergeByTime, parseLogTime } from '../../../src/nodes/access/log-lines.js';
 import { LogTail } from '../../../src/nodes/process/log-tail.js';
-import { temporaryFolder } from '../../support/folder.js';
+import { createTempDir } from '../../support/folder.js';
 
-const tempLogPath = (): string => join(temporaryFolder(), 'a.log');
+const tempLogPath = (): string => join(createTempDir(), 'a.log');
 const jsonLine = (second: number, msg: string): string =>
   `{"time":"2026-01-01T00:00:0${second}.000Z","msg":"${msg}"}`;
 
@@ -19,7 +19,7 @@ it('parses the timestamps of etcd log lines and converts them to UTC', () => {
   ];
 
   const time = '2026-01-01T00:00:01.000Z';
-  expect(texts.map(timeOf)).toEqual([time, time, time, undefined]);
+  expect(texts.map(parseLogTime)).toEqual([time, time, time, undefined]);
 });
 
 it('merges logs by time and keeps an untimed line with its predecessor', async () => {

@@ -5,27 +5,28 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { poll, systemClock } from '@corral/kit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Ends, NodeAccess } from '../../../src/nodes/access/access.js';
-import { execIn } from '../../../src/nodes/docker/inside/exec.js';
-import { engineName, keyOf } from '../../../src/nodes/docker/engine/labels.js';
+import type { Stdio, NodeAccess } from '../../../src/nodes/access/access.js';
+import { execInContainer } from '../../../src/nodes/docker/inside/exec.js';
+import { resourceName, toClusterKey } from '../../../src/nodes/docker/engine/labels.js';
 import { ensureSshKey } from '../../../src/nodes/docker/ssh-key.js';
 import { openAccess } from '../../../src/nodes/choose.js';
-import { runHere } from '../../../src/nodes/access/run-here.js';
+import { runWithStdio } from '../../../src/nodes/access/run-here.js';
 import type { NodeHandle, NodeState } from '../../../src/model/runtime/runtime.js';
 import { stoppedStatus } from '../../../src/model/status/status.js';
 import { copyFiles } from '../../../src/nodes/access/copy.js';
-import { filesBelow } from '../../../src/nodes/access/tar-here.js';
+import { createFileAccess } from '../../../src/nodes/access/tar-here.js';
 import { describeAccess } from '../access/access.contract.js';
-import { keptEnds } from '../../support/ends.js';
+import { captureStdio } from '../../support/ends.js';
 import { startDockerRuntime } from '../../support/docker-runtime.js';
 import type { StartedDockerRuntime } from '../../support/docker-runtime.js';
-import { alone } from '../../support/plan.js';
-import { containersHere } from './engine-here.js';
+import { singleMemberConfig } from '../../support/plan.js';
+import { detectContainerSupport } from './engine-here.js';
 
-const containers = await containersHere();
+const containers = await detectContainerSupport();
 const home = mkdtempSync(join(tmpdir(), 'corral-access-'));
 const authorizedKey = ensureSshKey(join(home, 'own'));
-const central = alone(`  # The port of a socket unit is published even if nothing listens on it.
+const central =
+  singleMemberConfig(`  # The port of a socket unit is published even if nothing listens on it.
   units:
     - name: opens.socket
       content: |
@@ -51,8 +52,8 @@ const openNode = (
     environment: process.env,
   });
 };
-const run = (...args: readonly string[]): ReturnType<typeof execIn> =>
-  execIn(containers!.engine, engineName(keyOf(fixture.state), 'n1'), args);
+const run = (...args: readonly string[]): ReturnType<typeof execInContainer> =>
+  execInContainer(containers!.engine, resourceName(toClusterKey(fixture.state), 'n1'), args);
 
 beforeAll(async () => {
   if (containers === undefined) return;
@@ -80,7 +81,7 @@ if (containers !== undefined) {
     access: openNode('n1', 'running'),
     // The worker was killed before it started serving.
     stopped: openNode('w1', 'killed'),
-    say: async (unit, lines) => {
+    writeLog: async (unit, lines) => {
       const script = lines.map((line) => `echo '${line}'`).join('; ');
       const args = ['systemd-run', '-q', '--wait', `--unit=${unit}`, 'sh', '-c', script];
       const { code, stderr } = await run(...args);
@@ -98,14 +99,14 @@ describe.runIf(containers !== undefined)('running a command in a container', () 
       isTTY: true,
       setRawMode: (isRaw: boolean) => rawModeCalls.push(isRaw),
     });
-    const captured = keptEnds(stdin);
+    const captured = captureStdio(stdin);
     const stdout = Object.assign(captured.stdout, { isTTY: true, columns: 100, rows: 40 });
-    const stdio: Ends = { stdin, stdout, stderr: captured.stderr };
-    return { ends: stdio, stdin, stdout, raw: rawModeCalls, kept: captured };
+    const stdio: Stdio = { stdin, stdout, stderr: captured.stderr };
+    return { stdio, stdin, stdout, rawModeCalls, captured };
   };
 
   it('allocates a terminal, enables raw mode and forwards size changes', async () => {
-    const { ends: stdio, stdin, stdout, raw: rawModeCalls, kept: captured } = createFakeTerminal();
+    const { stdio, stdin, stdout, rawModeCalls, captured } = createFakeTerminal();
     const script =
       'tty; echo $TERM; while :; do stty size; read line || exit 3; ' +
       'test "$line" != end || exit 4; done';
@@ -122,7 +123,7 @@ describe.runIf(containers !== undefined)('running a command in a container', () 
       );
 
     const running = openNode('n1', 'running').run(['sh', '-c', script], stdio);
-    await captured.said(/\d+ \d+\r\n/);
+    await captured.waitForOutput(/\d+ \d+\r\n/);
     await waitForSize('40 100');
     const rawModeWhileRunning = [...rawModeCalls];
     Object.assign(stdout, { columns: 120, rows: 50 });
@@ -137,15 +138,15 @@ describe.runIf(containers !== undefined)('running a command in a container', () 
   });
 
   it('forwards Ctrl-C to the shell and returns the shell exit code', async () => {
-    const { ends: stdio, stdin, kept: captured } = createFakeTerminal();
+    const { stdio, stdin, captured } = createFakeTerminal();
 
     const shell = openNode('n1', 'running').shell(stdio);
-    await captured.said(/n1:~# /);
+    await captured.waitForOutput(/n1:~# /);
     stdin.write("sh -c 'echo at $PWD; exec sleep 60'\n");
-    await captured.said(/\r\n.*at \/root\r\n/s);
+    await captured.waitForOutput(/\r\n.*at \/root\r\n/s);
     stdin.write('\u0003');
     // Wait for the next prompt, because input typed before it is discarded.
-    await captured.said(/\^C[^]*n1:~# /);
+    await captured.waitForOutput(/\^C[^]*n1:~# /);
     stdin.write('echo $?; exit 6\n');
 
     expect(await shell).toBe(6);
@@ -153,7 +154,7 @@ describe.runIf(containers !== undefined)('running a command in a container', () 
   });
 
   it('runs as root with the login environment', async () => {
-    const stdio = keptEnds();
+    const stdio = captureStdio();
 
     await openNode('n1', 'running').run(['sh', '-c', 'id -u; pwd; etcdctl cluster-health'], stdio);
 
@@ -166,7 +167,7 @@ describe.runIf(containers !== undefined)('running a command in a container', () 
     writeFileSync(file, 'text\n');
 
     await copyFiles(
-      { side: filesBelow('/', ''), path: file },
+      { side: createFileAccess('/', ''), path: file },
       { side: access.files, path: '/run/file' },
     );
 
@@ -230,19 +231,19 @@ describe.runIf(containers !== undefined)('the journal of a container', () => {
 describe.runIf(containers !== undefined)('ssh and Docker access from the host', () => {
   it('logs in as core with the cluster key and a per-node host key alias', async () => {
     const target = await openNode('n1', 'running', 'abc').ssh();
-    const stdio = keptEnds();
+    const stdio = captureStdio();
     const args = ['ssh', '-F', 'none', '-i', target.identityFile ?? '', '-o', 'BatchMode=yes'];
     args.push('-o', `UserKnownHostsFile=${target.knownHostsFile}`);
     args.push('-o', `HostKeyAlias=${target.alias}`, '-o', 'StrictHostKeyChecking=accept-new');
     args.push('-p', String(target.port), '-l', target.user, target.host, 'id -un; exit 9');
 
-    const code = await runHere(args, stdio, { cwd: '/', env: process.env, where: 'here' });
+    const code = await runWithStdio(args, stdio, { cwd: '/', env: process.env, where: 'here' });
 
     expect([code, stdio.out()], stdio.err()).toEqual([9, 'core\n']);
     expect(target).toMatchObject({
       host: '127.0.0.1',
       alias: `${fixture.plan.name}.n1.abc`,
-      knownHostsFile: join(fixture.state.folder, 'ssh', 'known_hosts'),
+      knownHostsFile: join(fixture.state.dir, 'ssh', 'known_hosts'),
     });
   });
 
@@ -258,7 +259,11 @@ describe.runIf(containers !== undefined)('ssh and Docker access from the host', 
       const key = join(home, keyDir, 'ssh', 'id_ed25519');
       const args = ['ssh', '-F', 'none', '-i', key, ...options];
       const destination = ['-p', String(port), '-l', user, host, 'exit 9'];
-      return runHere([...args, ...destination], keptEnds(), { cwd: '/', env: {}, where: 'here' });
+      return runWithStdio([...args, ...destination], captureStdio(), {
+        cwd: '/',
+        env: {},
+        where: 'here',
+      });
     };
 
     expect(unknownKey.publicKey).not.toBe(authorizedKey.publicKey);

@@ -10,11 +10,11 @@ import { promisify } from 'node:util';
 import { poll, systemClock } from '@corral/kit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { generateSshKey } from '../../../src/nodes/docker/ssh-key.js';
-import { containersHere } from './engine-here.js';
-import { startNode } from './node-here.js';
-import type { Node } from './node-here.js';
+import { detectContainerSupport } from './engine-here.js';
+import { startStandaloneNode } from './node-here.js';
+import type { StandaloneNode } from './node-here.js';
 
-const containers = await containersHere();
+const containers = await detectContainerSupport();
 const tempDir = mkdtempSync(join(tmpdir(), 'corral-applied-'));
 const keys = { core: generateSshKey('core'), ada: generateSshKey('ada') };
 const passwordHash =
@@ -88,12 +88,12 @@ coreos:
             LimitNOFILE=4321
 `;
 
-let node: Node;
+let node: StandaloneNode;
 
 beforeAll(async () => {
   if (containers === undefined) return;
-  node = await startNode(containers, cloudConfig);
-  await node.ask('/usr/lib/corral/wait-ready');
+  node = await startStandaloneNode(containers, cloudConfig);
+  await node.exec('/usr/lib/corral/wait-ready');
 }, 180_000);
 
 afterAll(async () => {
@@ -126,12 +126,12 @@ async function sshAs(user: keyof typeof keys, command: string): Promise<string> 
 
 describe.runIf(containers !== undefined)('a cloud-config on a container node', () => {
   it('creates users who can log in with their ssh keys', async () => {
-    const accounts = await node.ask(
+    const accounts = await node.exec(
       'sh',
       '-c',
       'getent passwd core ada batch; id -nG ada; ls /home',
     );
-    const shadow = await node.ask('getent', 'shadow', 'core', 'ada', 'batch');
+    const shadow = await node.exec('getent', 'shadow', 'core', 'ada', 'batch');
 
     expect(await sshAs('core', 'id -un; sudo -n id -un')).toBe('core\nroot\n');
     expect(await sshAs('ada', 'id -un; id -gn; pwd; sudo -n id -un')).toBe(
@@ -154,12 +154,12 @@ core
   it('starts, enables and masks units, and applies drop-ins', async () => {
     const properties = ['Id', 'LoadState', 'UnitFileState', 'ActiveState'];
     const readUnitState = async (unit: string): Promise<string> => {
-      const output = await node.ask('systemctl', 'show', `--property=${properties.join()}`, unit);
+      const output = await node.exec('systemctl', 'show', `--property=${properties.join()}`, unit);
       const values = new Map(output.split('\n').map((line) => line.split('=') as [string, string]));
       return properties.map((name) => values.get(name)).join(' ');
     };
     const units = ['started', 'enabled', 'until-reboot', 'rpcbind'];
-    const limit = await node.ask('systemctl', 'show', '-P', 'LimitNOFILE', 'etcd2.service');
+    const limit = await node.exec('systemctl', 'show', '-P', 'LimitNOFILE', 'etcd2.service');
 
     expect(await Promise.all(units.map((unit) => readUnitState(`${unit}.service`)))).toEqual([
       'started.service loaded disabled active',
@@ -173,10 +173,10 @@ core
   it('configures a network interface without changing the node address', async () => {
     const { NetworkSettings: network } = await node.container.inspect();
     // Accept no-carrier, because a bridge without ports never has a carrier.
-    await node.ask('/lib/systemd/systemd-networkd-wait-online', '-i', 'lan0:no-carrier');
-    const links = await node.ask('networkctl', '--no-legend', 'list');
-    const addresses = await node.ask('ip', '-brief', '-4', 'address');
-    const route = await node.ask('ip', 'route', 'get', '203.0.113.5');
+    await node.exec('/lib/systemd/systemd-networkd-wait-online', '-i', 'lan0:no-carrier');
+    const links = await node.exec('networkctl', '--no-legend', 'list');
+    const addresses = await node.exec('ip', '-brief', '-4', 'address');
+    const route = await node.exec('ip', 'route', 'get', '203.0.113.5');
 
     expect(links).toMatch(/ lan0 +bridge +\S+ +configured$/m);
     expect(addresses).toMatch(/^lan0 +DOWN +198\.51\.100\.7\/24 *$/m);
@@ -188,14 +188,14 @@ core
 
   it('restores the flushed node address when systemd-networkd restarts', async () => {
     const showNetwork = 'ip -brief -4 address show eth0; ip route show default';
-    const before = await node.ask('sh', '-c', showNetwork);
+    const before = await node.exec('sh', '-c', showNetwork);
 
     // This is the usual way to switch a machine from DHCP to a static address.
-    await node.ask('sh', '-c', 'ip link set eth0 down; ip address flush dev eth0');
-    await node.ask('systemctl', 'restart', 'systemd-networkd');
+    await node.exec('sh', '-c', 'ip link set eth0 down; ip address flush dev eth0');
+    await node.exec('systemctl', 'restart', 'systemd-networkd');
 
     expect(before).toMatch(/^eth0\S* +UP +\d.*\ndefault via /);
-    expect(await node.ask('sh', '-c', showNetwork)).toBe(before);
+    expect(await node.exec('sh', '-c', showNetwork)).toBe(before);
     expect(await sshAs('core', 'id -un')).toBe('core\n');
   });
 
@@ -207,11 +207,11 @@ core
       ip link add lan1 type veth peer name lan2 && ip link set lan2 up && ip link set lan1 up
       coreos-cloudinit -from-configdrive=/run/drive -convert-netconf=debian`;
 
-    const output = await node.ask('sh', '-c', script);
+    const output = await node.exec('sh', '-c', script);
     // Poll instead of using systemd-networkd-wait-online, which would also wait for an IPv6 router.
     const hasAddress = async (): Promise<true | undefined> =>
       /^lan1@lan2 +UP +192\.0\.2\.7\/24 *$/m.test(
-        await node.ask('ip', '-brief', '-4', 'address'),
+        await node.exec('ip', '-brief', '-4', 'address'),
       ) || undefined;
     await poll(hasAddress, { clock: systemClock, what: 'the address', timeoutMs: 30_000 });
 
@@ -220,8 +220,8 @@ core
 
   it('shows CoreOS in the login banners and no distribution in the ssh greeting', async () => {
     const banners = ['/etc/issue', '/etc/issue.net', '/etc/motd'];
-    const name = (await node.ask('sh', '-c', '. /etc/os-release; echo "$PRETTY_NAME"')).trim();
-    const texts = await Promise.all(banners.map((file) => node.ask('cat', file)));
+    const name = (await node.exec('sh', '-c', '. /etc/os-release; echo "$PRETTY_NAME"')).trim();
+    const texts = await Promise.all(banners.map((file) => node.exec('cat', file)));
     const socket = connect(node.sshPort, '127.0.0.1');
     const [greeting] = (await once(socket, 'data')) as [Buffer];
     socket.destroy();
@@ -232,8 +232,8 @@ core
   });
 
   it('writes the host name to /etc/hosts', async () => {
-    expect(await node.ask('cat', '/etc/hosts')).toBe('127.0.0.1 core-07\n');
-    expect(await node.ask('hostname')).toBe('core-07\n');
-    expect(await node.ask('getent', 'ahostsv4', 'localhost')).toMatch(/^127\.0\.0\.1 /);
+    expect(await node.exec('cat', '/etc/hosts')).toBe('127.0.0.1 core-07\n');
+    expect(await node.exec('hostname')).toBe('core-07\n');
+    expect(await node.exec('getent', 'ahostsv4', 'localhost')).toMatch(/^127\.0\.0\.1 /);
   });
 });

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connectEngine } from '@corral/images/engine';
 import { expect, it, onTestFinished } from 'vitest';
-import { listenToBoot } from '../../../src/nodes/docker/inside/boot-report.js';
+import { attachBootReport } from '../../../src/nodes/docker/inside/boot-report.js';
 import type { BootReport } from '../../../src/nodes/docker/inside/boot-report.js';
 
 /** Attaches to a fake container that prints `chunks` and then exits. */
@@ -28,7 +28,7 @@ async function attachToFakeContainer(...chunks: readonly string[]): Promise<Boot
     rmSync(dir, { recursive: true, force: true });
   });
   const engine = await connectEngine({ DOCKER_HOST: `unix://${path}` });
-  return listenToBoot(engine, engine.docker.getContainer('n1'));
+  return attachBootReport(engine, engine.docker.getContainer('n1'));
 }
 
 /** Returns the header of a stdout frame. (Docker Engine API, "Stream format") */
@@ -40,7 +40,7 @@ function frameHeader(text: string): Buffer {
 }
 
 it('parses the unit list and exit code from output split across chunks', async () => {
-  const { told: result } = await attachToFakeContainer(
+  const { result } = await attachToFakeContainer(
     'a.service\tactive\nb.serv',
     'ice\tfailed\nready\t1',
     '0\n',
@@ -54,7 +54,7 @@ it('parses the unit list and exit code from output split across chunks', async (
 });
 
 it('returns undefined if the container exits before it is ready', async () => {
-  const { told: result } = await attachToFakeContainer('a.service\tactive\n');
+  const { result } = await attachToFakeContainer('a.service\tactive\n');
 
   expect(await result).toBeUndefined();
 });

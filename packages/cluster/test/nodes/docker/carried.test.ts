@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { extract, pack } from '@corral/images/tar';
 import { expect, it } from 'vitest';
-import { carriedOf } from '../../../src/nodes/docker/archive/carried.js';
-import { archiveOf, pickEntries } from '../../../src/nodes/docker/archive/tar.js';
+import { planMigration } from '../../../src/nodes/docker/archive/carried.js';
+import { terminateArchive, pickEntries } from '../../../src/nodes/docker/archive/tar.js';
 
 it('groups the changed files into archives that contain no volume', () => {
   const changed = ['/etc', '/etc/own', '/etc/hosts', '/etc/resolv.conf', '/usr/bin/own', '/run/x'];
@@ -21,10 +21,10 @@ it('groups the changed files into archives that contain no volume', () => {
     ...['/etc/gone', '/usr/gone'].map((Path) => ({ Path, Kind: 2 })),
   ];
 
-  expect(carriedOf(changes, ['/var/lib/docker', '/usr/lib/corral/dev'])).toEqual({
+  expect(planMigration(changes, ['/var/lib/docker', '/usr/lib/corral/dev'])).toEqual({
     deleted: ['/etc/gone'],
-    covered: new Set(['/etc/hosts']),
-    folders: [
+    shadowed: new Set(['/etc/hosts']),
+    directories: [
       ['/var/lib', new Map([['/var/lib/own', new Set(['/var/lib/own', '/var/lib/own/a'])]])],
       [
         '/var',
@@ -68,7 +68,7 @@ it('copies the selected entries unchanged from an archive that arrives in chunks
   }
 
   const picked = Readable.from(
-    archiveOf(pickEntries(readInChunks(), new Set(['folder', longName, 'link']))),
+    terminateArchive(pickEntries(readInChunks(), new Set(['folder', longName, 'link']))),
   );
   const entries: unknown[] = [];
   for await (const entry of picked.pipe(extract())) {

@@ -2,12 +2,12 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { DockerNode } from '../../../src/nodes/docker/node.js';
-import { tarOf } from '../../../src/nodes/docker/archive/tar.js';
+import { createTar } from '../../../src/nodes/docker/archive/tar.js';
 import { startDockerRuntime } from '../../support/docker-runtime.js';
 import type { StartedDockerRuntime } from '../../support/docker-runtime.js';
-import { containersHere } from './engine-here.js';
+import { detectContainerSupport } from './engine-here.js';
 
-const containers = await containersHere();
+const containers = await detectContainerSupport();
 const name = `image-${process.pid}`;
 const otherImage = `corral/node:test-${randomUUID().slice(0, 8)}`;
 
@@ -49,7 +49,7 @@ describe.runIf(containers !== undefined)('changing the image of a node', () => {
       { path: '/usr/lib/other', text: 'other' },
       { path: '/etc/other', text: 'other' },
     ];
-    await container.putArchive(await tarOf(files), { path: '/' });
+    await container.putArchive(await createTar(files), { path: '/' });
     const [repo, tag] = otherImage.split(':');
     await container.commit({ repo, tag });
     await container.remove();

@@ -12,15 +12,15 @@ import { buildImages, removeImages } from '@corral/images';
 import type { BuiltImage } from '@corral/images';
 import { findTool, poll, systemClock } from '@corral/kit';
 import { createTestAuthority, hasOpenssl, reportNotTested } from '@corral/kit/testing';
-import { execIn } from '../../../src/nodes/docker/inside/exec.js';
-import { tarOf } from '../../../src/nodes/docker/archive/tar.js';
-import type { PutFile } from '../../../src/nodes/docker/archive/tar.js';
+import { execInContainer } from '../../../src/nodes/docker/inside/exec.js';
+import { createTar } from '../../../src/nodes/docker/archive/tar.js';
+import type { ArchiveFile } from '../../../src/nodes/docker/archive/tar.js';
 import { describeForExport } from '../../../src/client/export/describe.js';
 import { makePlan } from '../../../src/model/make-plan/plan.js';
-import { temporaryFolder } from '../../support/folder.js';
-import { engineHere } from './engine-here.js';
+import { createTempDir } from '../../support/folder.js';
+import { detectEngine } from './engine-here.js';
 
-const engine = await engineHere();
+const engine = await detectEngine();
 const minuteMs = 60_000;
 const compose = findTool('docker-compose', process.env, []);
 if (engine !== undefined && compose === undefined) {
@@ -29,23 +29,23 @@ if (engine !== undefined && compose === undefined) {
 
 type RunningContainer = {
   readonly container: Docker.Container;
-  readonly ask: (...args: readonly string[]) => Promise<string>;
+  readonly exec: (...args: readonly string[]) => Promise<string>;
 } & AsyncDisposable;
 
 async function startContainer(
   image: string,
   args: readonly string[],
   extraOptions: Docker.ContainerCreateOptions = {},
-  files: readonly PutFile[] = [],
+  files: readonly ArchiveFile[] = [],
 ): Promise<RunningContainer> {
   const options = { ...extraOptions, Image: image, Cmd: [...args] };
   const container = await engine!.docker.createContainer(options);
-  if (files.length > 0) await container.putArchive(await tarOf(files), { path: '/' });
+  if (files.length > 0) await container.putArchive(await createTar(files), { path: '/' });
   await container.start();
   return {
     container,
-    ask: async (...args) => {
-      const { code, stdout, stderr } = await execIn(engine!, container.id, args);
+    exec: async (...args) => {
+      const { code, stdout, stderr } = await execInContainer(engine!, container.id, args);
       if (code !== 0) throw new Error(`${args.join(' ')} exited with ${code}: ${stdout}${stderr}`);
       return stdout;
     },
@@ -104,11 +104,11 @@ describe.runIf(engine !== undefined)('component images', () => {
         ...advertised,
       ]);
 
-      await eventually('a write', () => etcd.ask('/etcdctl', 'set', '/a', '1'));
+      await eventually('a write', () => etcd.exec('/etcdctl', 'set', '/a', '1'));
 
-      expect(await etcd.ask('/etcdctl', 'get', '/a')).toBe('1\n');
-      expect(await etcd.ask('/etcdctl', 'member', 'list')).toContain('name=x ');
-      await etcd.ask('/usr/bin/node', '/usr/lib/corral/health.mjs', 'etcd2');
+      expect(await etcd.exec('/etcdctl', 'get', '/a')).toBe('1\n');
+      expect(await etcd.exec('/etcdctl', 'member', 'list')).toContain('name=x ');
+      await etcd.exec('/usr/bin/node', '/usr/lib/corral/health.mjs', 'etcd2');
       const { Config: config } = await etcd.container.inspect();
       expect(config.Entrypoint).toEqual(['/etcd']);
       expect(Object.keys(config.ExposedPorts).sort()).toEqual([
@@ -125,7 +125,7 @@ describe.runIf(engine !== undefined)('component images', () => {
     'passes the etcd2 health check when client certificates are required',
     { timeout: minuteMs },
     async () => {
-      const authority = createTestAuthority(temporaryFolder());
+      const authority = createTestAuthority(createTempDir());
       const serverCert = authority.issue('etcd');
       const files = Object.entries({ ca: authority.cert, ...serverCert }).map(([name, path]) => ({
         path: `/tls/${name}`,
@@ -143,7 +143,7 @@ describe.runIf(engine !== undefined)('component images', () => {
       );
 
       await eventually('health', () =>
-        etcd.ask('/usr/bin/node', '/usr/lib/corral/health.mjs', 'etcd2').then(() => 'healthy'),
+        etcd.exec('/usr/bin/node', '/usr/lib/corral/health.mjs', 'etcd2').then(() => 'healthy'),
       );
     },
   );
@@ -157,7 +157,7 @@ describe.runIf(engine !== undefined)('component images', () => {
       const planInputs = { number: 7, discoveryPort: 1, token: name, createdAt: '' };
       const cluster = describeForExport(makePlan(spec, planInputs).plan);
       expect(cluster.store.image).toBe(image('etcd2'));
-      const file = join(temporaryFolder(), 'compose.yaml');
+      const file = join(createTempDir(), 'compose.yaml');
       const [{ text }] = writers['compose']!(cluster).files;
       // Let Docker choose free host ports, because the fixed ones may be in use.
       writeFileSync(file, text.replace(/127\.0\.0\.1:\d+:/g, '127.0.0.1::'));
@@ -188,10 +188,10 @@ describe.runIf(engine !== undefined)('component images', () => {
     const script =
       "fetch('http://127.0.0.1:8087/new?size=3').then((a) => a.text()).then(console.log)";
 
-    const token = await eventually('a token', () => service.ask('/usr/bin/node', '-e', script));
+    const token = await eventually('a token', () => service.exec('/usr/bin/node', '-e', script));
 
     expect(token).toMatch(/^http:\/\/127\.0\.0\.1:8087\/[0-9a-f]{32}$/m);
-    await service.ask('/usr/bin/node', '/usr/lib/corral/health.mjs', 'discovery-service');
+    await service.exec('/usr/bin/node', '/usr/lib/corral/health.mjs', 'discovery-service');
     expect(await stopContainer(service.container)).toBe(0);
   });
 
@@ -218,7 +218,9 @@ describe.runIf(engine !== undefined)('component images', () => {
       await using validator = await startContainer(image('coreos-cloudinit'), [], { Entrypoint });
       const script = "fetch('http://127.0.0.1:8088/').then((a) => a.text()).then(console.log)";
 
-      const text = await eventually('the page', () => validator.ask('/usr/bin/node', '-e', script));
+      const text = await eventually('the page', () =>
+        validator.exec('/usr/bin/node', '-e', script),
+      );
 
       expect(text).toContain('<title>Cloud-config validator</title>');
       expect(await stopContainer(validator.container)).toBe(0);
@@ -233,9 +235,9 @@ describe.runIf(engine !== undefined)('component images', () => {
     await using proxy = await startContainer(image('etcd2'), args, { HostConfig });
     const etcdctlViaProxy = ['/etcdctl', '--endpoints', 'http://127.0.0.1:2400'] as const;
 
-    await eventually('a write', () => proxy.ask(...etcdctlViaProxy, 'set', '/a', 'by proxy'));
+    await eventually('a write', () => proxy.exec(...etcdctlViaProxy, 'set', '/a', 'by proxy'));
 
-    expect(await etcd.ask('/etcdctl', 'get', '/a')).toBe('by proxy\n');
+    expect(await etcd.exec('/etcdctl', 'get', '/a')).toBe('by proxy\n');
   });
 
   it(

@@ -9,8 +9,8 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { nodeLabels } from '../../../src/nodes/docker/engine/labels.js';
 import type { DockerNode } from '../../../src/nodes/docker/node.js';
 import { DockerRuntime } from '../../../src/nodes/docker/runtime.js';
-import { temporaryFolder } from '../../support/folder.js';
-import { planOf } from '../../support/plan.js';
+import { createTempDir } from '../../support/folder.js';
+import { testPlan } from '../../support/plan.js';
 
 type ContainerState = { readonly policy: string; readonly status: string; readonly code: number };
 
@@ -22,8 +22,8 @@ async function isRestartedAfterReconnect(
   { policy, status, code }: ContainerState,
   duringInspect: (node: DockerNode) => unknown = () => undefined,
 ): Promise<boolean> {
-  const clusterDir = temporaryFolder();
-  const plan = planOf({ runtime: 'docker' });
+  const clusterDir = createTempDir();
+  const plan = testPlan({ runtime: 'docker' });
   const key = { home: clusterDir, name: 'x' };
   const info = {
     State: { Status: status, Running: status === 'running', ExitCode: code },
@@ -40,15 +40,7 @@ async function isRestartedAfterReconnect(
   };
   const engine = { docker: { getContainer: () => container, getEvents } } as unknown as Engine;
   const clock = new ManualClock();
-  const options = {
-    engine,
-    key,
-    plan,
-    folder: clusterDir,
-    clock,
-    isNew: false,
-    logger: silentLogger,
-  };
+  const options = { engine, key, plan, clusterDir, clock, isNew: false, logger: silentLogger };
   const runtime = new DockerRuntime(options);
   // Ignore errors, because the rest of `close` needs a real Docker daemon.
   onTestFinished(() => runtime.close(false).catch(() => undefined));

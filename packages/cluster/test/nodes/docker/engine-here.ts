@@ -8,8 +8,8 @@ import { chooseRuntime } from '../../../src/nodes/choose.js';
 
 export type ContainerSupport = { readonly engine: Engine; readonly image: string };
 
-export async function containersHere(): Promise<ContainerSupport | undefined> {
-  const engine = await engineHere();
+export async function detectContainerSupport(): Promise<ContainerSupport | undefined> {
+  const engine = await detectEngine();
   const image = engine && (await findNodeImage(engine));
   if (engine !== undefined && image !== undefined) return { engine, image };
   await reportSkipReason();
@@ -17,7 +17,7 @@ export async function containersHere(): Promise<ContainerSupport | undefined> {
 }
 
 /** Checks only for a Docker daemon, for tests that build their own image. */
-export async function engineHere(): Promise<Engine | undefined> {
+export async function detectEngine(): Promise<Engine | undefined> {
   const { engine } = await findEngine(process.env);
   if (engine === undefined) await reportSkipReason();
   return engine;

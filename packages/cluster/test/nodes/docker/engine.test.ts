@@ -6,8 +6,8 @@ import type { Engine } from '@corral/images/engine';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { dockerPreflight } from '../../../src/nodes/docker/choose-plan.js';
 import { DockerProvider } from '../../../src/nodes/docker/provider.js';
-import { nodeError } from '../../../src/nodes/docker/engine/removal.js';
-import { planOf } from '../../support/plan.js';
+import { toNodeError } from '../../../src/nodes/docker/engine/removal.js';
+import { testPlan } from '../../support/plan.js';
 
 describe('Docker error messages', () => {
   it.each([
@@ -16,7 +16,7 @@ describe('Docker error messages', () => {
     ['No such image: corral/node:x', 'E_IMAGE_MISSING'],
     ['something else', 'E_FAILED'],
   ])('classifies the message "%s"', (message, code) => {
-    const error = nodeError('n1', 'started', { statusCode: 500, json: { message } });
+    const error = toNodeError('n1', 'started', { statusCode: 500, json: { message } });
 
     expect(error).toMatchObject({ code, message: `n1 cannot be started: ${message}` });
   });
@@ -44,7 +44,7 @@ it('rejects a Docker daemon that may be on another machine', async () => {
 it('fails the preflight with a remedy if Docker has no cgroups', async () => {
   const info = { DockerRootDir: '/', CgroupDriver: 'none', CgroupVersion: '1' };
   const docker = { info: () => Promise.resolve(info) };
-  const plan = planOf({ name: 'rootless', runtime: 'docker' });
+  const plan = testPlan({ name: 'rootless', runtime: 'docker' });
   const address = 'unix:///run/user/1000/docker.sock';
   const result = dockerPreflight({ docker, address, isLocal: true } as unknown as Engine, plan);
 
@@ -63,7 +63,7 @@ it('fails the preflight with E_DISK_LOW if the Docker disk is full', async () =>
   // /proc always reports zero free bytes.
   const info = { DockerRootDir: '/proc', CgroupVersion: '1' };
   const docker = { info: () => Promise.resolve(info) };
-  const plan = planOf({ name: 'full', runtime: 'docker' });
+  const plan = testPlan({ name: 'full', runtime: 'docker' });
   const result = dockerPreflight({ docker, isLocal: true } as unknown as Engine, plan);
 
   await expect(result).rejects.toMatchObject({
@@ -78,7 +78,7 @@ it('reports an unreachable Docker daemon as E_NO_DOCKER with a remedy', () => {
     code: 'ECONNREFUSED',
   });
 
-  const error = nodeError('n1', 'inspected', connectError);
+  const error = toNodeError('n1', 'inspected', connectError);
 
   expect(error).toMatchObject({
     code: 'E_NO_DOCKER',

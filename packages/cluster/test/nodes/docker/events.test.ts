@@ -20,8 +20,8 @@ it('reports node starts, exits and reboots from a stream split mid-line', async 
   const chunks = [text.slice(0, 30), text.slice(30, 200), text.slice(200)];
   await readEvents(Readable.from(chunks), {
     onStart: (node) => void started.push(node),
-    onEnd: (node) => void exited.push(node),
-    onOrder: (node) => void shutdowns.push(node),
+    onExit: (node) => void exited.push(node),
+    onShutdown: (node) => void shutdowns.push(node),
   });
 
   expect(started).toEqual(['n1', 'w1']);

@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import type { Engine } from '@corral/images/engine';
 import { extract, pack } from '@corral/images/tar';
-import { deletedList } from '../../../src/nodes/docker/archive/carried.js';
+import { deletedListPath } from '../../../src/nodes/docker/archive/carried.js';
 
 type Files = Map<string, string>;
 
@@ -13,7 +13,7 @@ export class FakeContainer {
   name: string;
   readonly id: string;
   readonly image: string;
-  readonly made: string;
+  readonly createdAt: string;
   startedAt = '0001-01-01T00:00:00Z';
   readonly files: Files;
   readonly #imageFiles: ReadonlyMap<string, string>;
@@ -26,7 +26,7 @@ export class FakeContainer {
   ) {
     this.name = name;
     this.image = image;
-    this.made = createdAt;
+    this.createdAt = createdAt;
     this.id = `${image} of ${createdAt}`;
     this.#imageFiles = new Map(Object.entries(files));
     this.files = new Map(this.#imageFiles);
@@ -35,7 +35,7 @@ export class FakeContainer {
   /** Simulates a start, which deletes the listed paths as the temporary entrypoint script does. */
   run(now: string): void {
     this.startedAt = now;
-    const deleted = this.files.get(deletedList)?.split('\0') ?? [];
+    const deleted = this.files.get(deletedListPath)?.split('\0') ?? [];
     for (const path of deleted) this.files.delete(path);
   }
 
@@ -59,7 +59,7 @@ export class FakeContainer {
     return Readable.from(archive);
   }
 
-  async take(archive: Readable, dir: string): Promise<void> {
+  async extractArchive(archive: Readable, dir: string): Promise<void> {
     const entries = extract();
     // `pipe` does not forward errors.
     archive.once('error', (error) => entries.destroy(error));
@@ -79,7 +79,7 @@ export class FakeContainers {
    * Makes the client crash at call number `call`. If `isApplied` is true, Docker performs that call
    * but the response is lost.
    */
-  dies: { readonly at: number; readonly isDone: boolean } | undefined;
+  crash: { readonly call: number; readonly isApplied: boolean } | undefined;
   #calls = 0;
   #seconds = 0;
 
@@ -120,7 +120,7 @@ export class FakeContainers {
     const handle = {
       id: idOrName,
       inspect: () =>
-        withContainer(({ id, startedAt, made: createdAt }) => ({
+        withContainer(({ id, startedAt, createdAt }) => ({
           Id: id,
           Path: '/sbin/init',
           Mounts: [],
@@ -131,7 +131,9 @@ export class FakeContainers {
       export: () => withContainer((target) => target.archive('/')),
       getArchive: ({ path }: { path: string }) => withContainer((target) => target.archive(path)),
       putArchive: (archive: Buffer | Readable, { path }: { path: string }) =>
-        withContainer((target) => target.take(Readable.from(archive, { objectMode: false }), path)),
+        withContainer((target) =>
+          target.extractArchive(Readable.from(archive, { objectMode: false }), path),
+        ),
       update: () => withContainer(() => undefined),
       start: () => withContainer((target) => target.run(this.now())),
       wait: () => withContainer(() => ({ StatusCode: 0 })),
@@ -144,7 +146,7 @@ export class FakeContainers {
   async #call<T>(action: () => T): Promise<Awaited<T>> {
     this.#calls += 1;
     this.onCall(this.#calls);
-    const { at: crashCall, isDone: isApplied } = this.dies ?? { at: Infinity, isDone: false };
+    const { call: crashCall, isApplied } = this.crash ?? { call: Infinity, isApplied: false };
     // After the crash, no call has an effect.
     if (this.#calls > crashCall || (this.#calls === crashCall && !isApplied))
       throw new Error('killed');

@@ -11,8 +11,8 @@ import { DockerNode } from '../../../src/nodes/docker/node.js';
 import type { DockerNodeOptions } from '../../../src/nodes/docker/container/node-options.js';
 import type { NodePlan } from '../../../src/model/plan/cluster-plan.js';
 import { planAddedNode } from '../../../src/model/make-plan/plan.js';
-import { temporaryFolder } from '../../support/folder.js';
-import { planOf } from '../../support/plan.js';
+import { createTempDir } from '../../support/folder.js';
+import { testPlan } from '../../support/plan.js';
 
 /** Returns node options for a fake container that reports `state` and has the given `methods`. */
 function createNodeOptions(
@@ -20,8 +20,8 @@ function createNodeOptions(
   methods: Readonly<Record<string, unknown>>,
   clock: Clock = systemClock,
 ): DockerNodeOptions {
-  const clusterDir = temporaryFolder();
-  const plan = planOf({ runtime: 'docker' });
+  const clusterDir = createTempDir();
+  const plan = testPlan({ runtime: 'docker' });
   const node = plan.nodes[0]!;
   const key = { home: clusterDir, name: 'x' };
   const info = { State: state, Config: { Labels: nodeLabels(key, node) } };
@@ -34,15 +34,15 @@ function createNodeOptions(
     key,
     plan,
     node,
-    folder: clusterDir,
+    clusterDir,
     image: resolveText,
-    authority: resolveText,
+    getCaCert: resolveText,
     publicKey: resolveText,
     nodes: () => plan.nodes,
     isNew: () => false,
-    network: noop,
+    ensureNetwork: noop,
     onStarted: noop,
-    onContinued: noop,
+    onResumed: noop,
     clock,
     logger: silentLogger,
   };
@@ -70,7 +70,7 @@ it('gives a restarting worker of a real etcd cluster the current member list', a
   const uploads: string[] = [];
   const options = createNodeOptions({ Status: 'exited' }, recordUploads(uploads));
   const etcd = { file: '/usr/bin/etcd', version: '3.4.23' };
-  const plan = planOf({ workers: 1, runtime: 'docker' }, { etcd });
+  const plan = testPlan({ workers: 1, runtime: 'docker' }, { etcd });
   const added = planAddedNode(plan, 'central');
   const nodes = (): readonly NodePlan[] => [...plan.nodes, added];
   const worker = new DockerNode({ ...options, plan, node: plan.nodes[1]!, nodes });

@@ -1,8 +1,11 @@
 // Crashes an image change at each step, and checks that one container remains with all the node's
 // files.
 import { expect, it } from 'vitest';
-import { changeImage, settleImage } from '../../../src/nodes/docker/container/change-image.js';
-import type { ContainerPlace } from '../../../src/nodes/docker/container/change-image.js';
+import {
+  changeImage,
+  recoverImageChange,
+} from '../../../src/nodes/docker/container/change-image.js';
+import type { ContainerRef } from '../../../src/nodes/docker/container/change-image.js';
 import { FakeContainers } from './fake-containers.js';
 
 const imageFiles = { '/sbin/init': 'init', '/etc/skel/profile': 'profile' };
@@ -19,17 +22,19 @@ class ImageChangeFixture {
   }
 
   /** Returns the container reference for a newly started client. */
-  get place(): ContainerPlace {
+  get containerRef(): ContainerRef {
     const { engine } = this.containers;
     return { engine, key: { home: '/home', name: 'c' }, node: 'n1', name: 'n1' };
   }
 
   change(): Promise<void> {
-    return changeImage(this.place, (name) => this.containers.create(name, 'new', imageFiles));
+    return changeImage(this.containerRef, (name) =>
+      this.containers.create(name, 'new', imageFiles),
+    );
   }
 
   /** The remaining containers, reduced to the properties that define the node. */
-  get left(): unknown {
+  get remainingContainers(): unknown {
     return this.containers.all.map(({ name, files, startedAt }) => ({
       name,
       hasRun: !startedAt.startsWith('0001'),
@@ -47,19 +52,19 @@ it.each([
   const images: (string | undefined)[] = [];
   for (let call = 1, isKilled = true; isKilled; call += 1) {
     const fixture = new ImageChangeFixture();
-    fixture.containers.dies = { at: call, isDone: isApplied };
+    fixture.containers.crash = { call, isApplied };
     isKilled = await fixture.change().then(
       () => false,
       () => true,
     );
-    fixture.containers.dies = undefined;
+    fixture.containers.crash = undefined;
 
-    await settleImage(fixture.place);
+    await recoverImageChange(fixture.containerRef);
 
-    expect([call, fixture.left]).toEqual([call, intactNode]);
+    expect([call, fixture.remainingContainers]).toEqual([call, intactNode]);
     images.push(fixture.containers.all[0]?.image);
     await fixture.change();
-    expect([call, fixture.left]).toEqual([call, intactNode]);
+    expect([call, fixture.remainingContainers]).toEqual([call, intactNode]);
   }
 
   // There is one run for each API call, and a last one without a crash.

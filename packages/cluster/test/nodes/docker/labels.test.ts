@@ -3,15 +3,15 @@ import { describe, expect, it } from 'vitest';
 import { ClusterError } from '../../../src/model/errors.js';
 import {
   clusterFilter,
-  engineName,
-  isOf,
+  resourceName,
+  belongsToCluster,
   networkLabels,
   nodeLabels,
   planFromLabels,
 } from '../../../src/nodes/docker/engine/labels.js';
-import { planOf } from '../../support/plan.js';
+import { testPlan } from '../../support/plan.js';
 
-const plan = planOf(
+const plan = testPlan(
   { central: 3, workers: 2, runtime: 'docker' },
   { discoveryPort: 20_000, createdAt: '2026-05-01' },
 );
@@ -48,11 +48,11 @@ describe('Docker resource names', () => {
   it('differ for clusters with the same name in different homes', () => {
     const otherKey = { ...key, home: '/home/bob/.local/state/corral' };
 
-    expect(engineName(key, 'n1')).toMatch(/^corral-x-[0-9a-f]{6}-n1$/);
-    expect(engineName(key, undefined)).toMatch(/^corral-x-[0-9a-f]{6}$/);
-    expect(engineName(otherKey, 'n1')).not.toBe(engineName(key, 'n1'));
-    expect(isOf(key, nodeLabels(key, plan.nodes[0]!))).toBe(true);
-    expect(isOf(key, nodeLabels(otherKey, plan.nodes[0]!))).toBe(false);
-    expect(isOf(key, undefined)).toBe(false);
+    expect(resourceName(key, 'n1')).toMatch(/^corral-x-[0-9a-f]{6}-n1$/);
+    expect(resourceName(key, undefined)).toMatch(/^corral-x-[0-9a-f]{6}$/);
+    expect(resourceName(otherKey, 'n1')).not.toBe(resourceName(key, 'n1'));
+    expect(belongsToCluster(key, nodeLabels(key, plan.nodes[0]!))).toBe(true);
+    expect(belongsToCluster(key, nodeLabels(otherKey, plan.nodes[0]!))).toBe(false);
+    expect(belongsToCluster(key, undefined)).toBe(false);
   });
 });

@@ -5,12 +5,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { DockerLinks } from '../../../src/nodes/docker/links/links.js';
-import type { LinksOptions } from '../../../src/nodes/docker/links/links.js';
+import type { DockerLinksOptions } from '../../../src/nodes/docker/links/links.js';
 import { passRule } from '../../../src/model/runtime/runtime.js';
-import { temporaryFolder } from '../../support/folder.js';
-import { planOf } from '../../support/plan.js';
+import { createTempDir } from '../../support/folder.js';
+import { testPlan } from '../../support/plan.js';
 
-const plan = planOf({ name: 'plain', central: 2, runtime: 'docker' });
+const plan = testPlan({ name: 'plain', central: 2, runtime: 'docker' });
 
 it('rejects a delay without changing links if the kernel lacks netem', async () => {
   const scripts: string[] = [];
@@ -40,7 +40,7 @@ it('rejects a delay without changing links if the kernel lacks netem', async () 
  * reset, and `connectionsAfter` afterwards.
  */
 function createLinksWithFakeSs(connectionsAfter: string): DockerLinks {
-  const binDir = temporaryFolder();
+  const binDir = createTempDir();
   const connectionsBefore = '0 0 10.0.0.1:2380 10.0.0.2:4000';
   const script = `#!/bin/sh
 if [ "$1" = -K ]; then touch "$ASKED"
@@ -77,8 +77,8 @@ it('accepts a reset if only new connections remain', async () => {
 });
 
 /** Fakes a kernel that cannot match MAC addresses. `routes` are the node's routes on eth0. */
-function kernelWithoutMacMatch(routes: string): { readonly run: LinksOptions['run'] } {
-  const binDir = temporaryFolder();
+function kernelWithoutMacMatch(routes: string): { readonly run: DockerLinksOptions['run'] } {
+  const binDir = createTempDir();
   const programs = {
     'iptables-restore': 'cat >"$0.in"; ! grep -q mac-source "$0.in" && cp "$0.in" "${0%/*}/kernel"',
     iptables: '[ "$2" != -S ] || cat "${0%/*}/kernel"',

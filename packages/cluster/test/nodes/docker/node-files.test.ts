@@ -2,16 +2,12 @@
 import { describe, expect, it } from 'vitest';
 import { nodeFiles, unitFiles } from '../../../src/nodes/docker/container/node-files.js';
 import type { NodePlan } from '../../../src/model/plan/cluster-plan.js';
-import { planOf } from '../../support/plan.js';
+import { testPlan } from '../../support/plan.js';
 
-const [node] = planOf({ runtime: 'docker' }).nodes;
+const [node] = testPlan({ runtime: 'docker' }).nodes;
 
 function generateFiles(overrides: Partial<NodePlan> = {}): Map<string, string> {
-  const options = {
-    node: { ...node!, ...overrides },
-    authority: 'CA',
-    publicKey: 'ssh-ed25519 A\n',
-  };
+  const options = { node: { ...node!, ...overrides }, caCert: 'CA', publicKey: 'ssh-ed25519 A\n' };
   return new Map(nodeFiles(options).map(({ path, text }) => [path, text]));
 }
 

@@ -1,17 +1,17 @@
 // Starts a single container of the local node image, without a cluster or a runtime.
 import { randomUUID } from 'node:crypto';
 import type Docker from 'dockerode';
-import { execIn } from '../../../src/nodes/docker/inside/exec.js';
-import { systemCalls } from '../../../src/nodes/docker/container/node-container.js';
-import { tarOf } from '../../../src/nodes/docker/archive/tar.js';
-import type { containersHere } from './engine-here.js';
+import { execInContainer } from '../../../src/nodes/docker/inside/exec.js';
+import { seccompProfile } from '../../../src/nodes/docker/container/node-container.js';
+import { createTar } from '../../../src/nodes/docker/archive/tar.js';
+import type { detectContainerSupport } from './engine-here.js';
 
-type DetectedContainers = NonNullable<Awaited<ReturnType<typeof containersHere>>>;
+type DetectedContainers = NonNullable<Awaited<ReturnType<typeof detectContainerSupport>>>;
 
-export type Node = {
+export type StandaloneNode = {
   readonly container: Docker.Container;
   /** Runs a command in the node and returns its stdout and stderr. Throws if the command fails. */
-  readonly ask: (...args: readonly string[]) => Promise<string>;
+  readonly exec: (...args: readonly string[]) => Promise<string>;
   /** The host port of the node's sshd. */
   readonly sshPort: number;
 } & AsyncDisposable;
@@ -20,14 +20,14 @@ export type Node = {
  * Starts a node with a cloud-config. `entrypointScript` replaces the image's entrypoint. Disposing
  * of the node removes its container and volume.
  */
-export async function startNode(
+export async function startStandaloneNode(
   { engine, image }: DetectedContainers,
   cloudConfig: string,
   {
-    first: entrypointScript,
+    entrypointScript,
     units = [],
-  }: { readonly first?: string; readonly units?: readonly string[] } = {},
-): Promise<Node> {
+  }: { readonly entrypointScript?: string; readonly units?: readonly string[] } = {},
+): Promise<StandaloneNode> {
   const name = `corral-image-test-${randomUUID().slice(0, 8)}`;
   const container = await engine.docker.createContainer({
     name,
@@ -39,7 +39,7 @@ export async function startNode(
     HostConfig: {
       PortBindings: { '22/tcp': [{ HostIp: '127.0.0.1', HostPort: '' }] },
       CapAdd: ['SYS_ADMIN', 'NET_ADMIN'],
-      SecurityOpt: [`seccomp=${JSON.stringify(systemCalls)}`, 'apparmor=unconfined'],
+      SecurityOpt: [`seccomp=${JSON.stringify(seccompProfile)}`, 'apparmor=unconfined'],
       CgroupnsMode: 'private',
       RestartPolicy: { Name: 'on-failure' },
       Binds: [`${name}:/var/lib/docker`],
@@ -50,7 +50,7 @@ export async function startNode(
       },
     },
   } as Docker.ContainerCreateOptions);
-  const files = await tarOf([
+  const files = await createTar([
     { path: '/var/lib/coreos-install/user_data', text: cloudConfig, mode: 0o600 },
     { path: '/etc/environment', text: 'COREOS_PRIVATE_IPV4=10.0.0.1\n' },
     { path: '/etc/corral/units', text: units.map((unit) => `${unit}\n`).join('') },
@@ -61,8 +61,8 @@ export async function startNode(
   return {
     container,
     sshPort: Number(network.Ports['22/tcp']?.[0]?.HostPort),
-    ask: async (...args) => {
-      const { code, stdout, stderr } = await execIn(engine, name, [...args]);
+    exec: async (...args) => {
+      const { code, stdout, stderr } = await execInContainer(engine, name, [...args]);
       const output = `${stdout}${stderr}`;
       if (code !== 0) throw new Error(`${args.join(' ')} exited with ${code}: ${output}`);
       return output;

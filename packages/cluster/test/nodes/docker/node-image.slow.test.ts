@@ -1,11 +1,11 @@
 // Tests the node image without the runtime: its contents, and how a node boots, reboots and stops.
 import { beforeAll, describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
-import { execIn } from '../../../src/nodes/docker/inside/exec.js';
-import { containersHere } from './engine-here.js';
-import { startNode } from './node-here.js';
+import { execInContainer } from '../../../src/nodes/docker/inside/exec.js';
+import { detectContainerSupport } from './engine-here.js';
+import { startStandaloneNode } from './node-here.js';
 
-const containers = await containersHere();
+const containers = await detectContainerSupport();
 const minuteMs = 60_000;
 
 /** Replaces Docker's cgroup mounts with a read-only v2 tree, as on a cgroup v2 host, and then boots the node. */
@@ -22,7 +22,7 @@ async function runInContainer(
   name: string,
   args: readonly string[],
 ): Promise<{ readonly code: number; readonly output: string }> {
-  const { code, stdout, stderr } = await execIn(containers!.engine, name, [...args]);
+  const { code, stdout, stderr } = await execInContainer(containers!.engine, name, [...args]);
   return { code, output: `${stdout}${stderr}` };
 }
 
@@ -119,9 +119,12 @@ describe.runIf(containers !== undefined)('a container of the node image', () => 
     async () => {
       const units =
         '[{name: etcd2.service, command: start}, {name: fleet.service, command: start}]';
-      await using node = await startNode(containers!, `#cloud-config\ncoreos: {units: ${units}}\n`);
+      await using node = await startStandaloneNode(
+        containers!,
+        `#cloud-config\ncoreos: {units: ${units}}\n`,
+      );
 
-      const report = await node.ask('/usr/lib/corral/wait-ready');
+      const report = await node.exec('/usr/lib/corral/wait-ready');
 
       const unitFields = new Map(
         report.split('\n').map((line) => [line.split('\t')[0], line.split('\t')]),
@@ -129,14 +132,14 @@ describe.runIf(containers !== undefined)('a container of the node image', () => 
       const runningFields = ['active', 'running', 'success', 'yes'];
       expect(unitFields.get('etcd2.service')?.slice(1, 5)).toEqual(runningFields);
       expect(unitFields.get('fleet.service')?.slice(1, 5)).toEqual(runningFields);
-      expect(await node.ask('curl', '-s', 'http://127.0.0.1:4001/health')).toBe(
+      expect(await node.exec('curl', '-s', 'http://127.0.0.1:4001/health')).toBe(
         '{"health":"true"}',
       );
 
-      await node.ask('etcdctl', 'set', '/kept', 'yes');
+      await node.exec('etcdctl', 'set', '/kept', 'yes');
       const { State: before } = await node.container.inspect();
       // Ignore errors, because Docker may drop this exec's connection as the node goes down.
-      await node.ask('systemctl', 'reboot').catch(() => undefined);
+      await node.exec('systemctl', 'reboot').catch(() => undefined);
       await poll(
         async () => {
           const { State: current } = await node.container.inspect();
@@ -144,10 +147,10 @@ describe.runIf(containers !== undefined)('a container of the node image', () => 
         },
         { clock: systemClock, what: 'the node to come back', timeoutMs: 2 * minuteMs },
       );
-      await node.ask('/usr/lib/corral/wait-ready');
+      await node.exec('/usr/lib/corral/wait-ready');
 
-      expect(await node.ask('etcdctl', 'get', '/kept')).toBe('yes\n');
-      const boots = await node.ask('journalctl', '--no-pager', '--list-boots');
+      expect(await node.exec('etcdctl', 'get', '/kept')).toBe('yes\n');
+      const boots = await node.exec('journalctl', '--no-pager', '--list-boots');
       expect(boots.match(/^ *-?\d+ [0-9a-f]{32}/gm)?.length).toBe(2);
 
       await node.container.stop();
@@ -160,44 +163,44 @@ describe.runIf(containers !== undefined)('a container of the node image', () => 
     'finishes booting with a cloud-config that starts no units',
     { timeout: 5 * minuteMs },
     async () => {
-      await using node = await startNode(
+      await using node = await startStandaloneNode(
         containers!,
         '#cloud-config\nmanage_etc_hosts: localhost\n',
       );
 
-      const units = await node.ask('/usr/lib/corral/wait-ready');
+      const units = await node.exec('/usr/lib/corral/wait-ready');
 
       expect(units).toMatch(/^etcd2\.service\tinactive\tdead\tsuccess\t-\t0\tnotify\t.*$/m);
-      expect(await node.ask('cat', '/etc/hosts')).toBe('127.0.0.1 core-01\n');
-      expect(await node.ask('getent', 'hosts', 'localhost')).toMatch(
+      expect(await node.exec('cat', '/etc/hosts')).toBe('127.0.0.1 core-01\n');
+      expect(await node.exec('getent', 'hosts', 'localhost')).toMatch(
         /^::1 +localhost|^127\.0\.0\.1 /,
       );
-      await node.ask('hostnamectl', 'set-hostname', 'other');
-      expect(await node.ask('cat', '/etc/hostname')).toBe('other\n');
-      expect(await node.ask('systemctl', 'is-system-running', '--wait')).toBe('running\n');
+      await node.exec('hostnamectl', 'set-hostname', 'other');
+      expect(await node.exec('cat', '/etc/hostname')).toBe('other\n');
+      expect(await node.exec('systemctl', 'is-system-running', '--wait')).toBe('running\n');
       // x32 system calls must not kill the program. Exit code 126 means that the host is not x86-64
       // and cannot run it.
       const script = `echo ${x32ProgramBase64} | base64 -d >/tmp/other; chmod +x /tmp/other; /tmp/other; echo $?`;
-      expect(['7', '126']).toContain((await node.ask('sh', '-c', script)).split('\n').at(-2));
+      expect(['7', '126']).toContain((await node.exec('sh', '-c', script)).split('\n').at(-2));
     },
   );
 
   it('boots on cgroup v2 and keeps commands out of the root cgroup', async () => {
-    await using node = await startNode(containers!, '#cloud-config\n', {
-      first: cgroupV2Entrypoint,
+    await using node = await startStandaloneNode(containers!, '#cloud-config\n', {
+      entrypointScript: cgroupV2Entrypoint,
     });
 
-    await node.ask('/usr/lib/corral/wait-ready');
+    await node.exec('/usr/lib/corral/wait-ready');
 
-    expect(await node.ask('stat', '-f', '-c', '%T', '/sys/fs/cgroup')).toBe('cgroup2fs\n');
-    expect(await node.ask('systemctl', 'is-system-running', '--wait')).toBe('running\n');
+    expect(await node.exec('stat', '-f', '-c', '%T', '/sys/fs/cgroup')).toBe('cgroup2fs\n');
+    expect(await node.exec('systemctl', 'is-system-running', '--wait')).toBe('running\n');
     const showCgroup = ['tail', '-n', '1', '/proc/self/cgroup'] as const;
-    expect(await node.ask('/usr/lib/corral/leaf', ...showCgroup)).toBe('0::/corral.exec\n');
+    expect(await node.exec('/usr/lib/corral/leaf', ...showCgroup)).toBe('0::/corral.exec\n');
   });
 
   it('reports a store that fails to start', { timeout: 5 * minuteMs }, async () => {
     const brokenConfig = '#cloud-config\ncoreos:\n  etcd2:\n    initial-cluster: x=nonsense\n';
-    await using node = await startNode(containers!, brokenConfig);
+    await using node = await startStandaloneNode(containers!, brokenConfig);
 
     const { Name: name } = await node.container.inspect();
     const { code, output } = await runInContainer(name.slice(1), ['/usr/lib/corral/wait-ready']);

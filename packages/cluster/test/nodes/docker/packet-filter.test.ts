@@ -48,7 +48,7 @@ describe('filterTable', () => {
 
   it('drops a share of incoming packets if the peer is the host', () => {
     const loss = rule({ lossRatio: 0.25 });
-    const table = filterTable([{ peer, out: undefined, in: loss, isMachine: true }], nodeAddress);
+    const table = filterTable([{ peer, out: undefined, in: loss, isHost: true }], nodeAddress);
 
     expect(table.split('\n').filter((line) => line.startsWith('-A'))).toEqual([
       '-A CORRAL -s 10.213.0.2/32 -m statistic --mode random --probability 0.250000 -j DROP',

@@ -3,34 +3,37 @@
 import { readFileSync } from 'node:fs';
 import type { Engine } from '@corral/images/engine';
 import { expect, it } from 'vitest';
-import { MountedFolders } from '../../../src/nodes/docker/container/mounted.js';
-import { nodeContainer, systemCalls } from '../../../src/nodes/docker/container/node-container.js';
-import { forPodman } from '../../../src/nodes/docker/container/podman.js';
-import { temporaryFolder } from '../../support/folder.js';
-import { planOf } from '../../support/plan.js';
+import { MountedDirs } from '../../../src/nodes/docker/container/mounted.js';
+import {
+  nodeContainerOptions,
+  seccompProfile,
+} from '../../../src/nodes/docker/container/node-container.js';
+import { adaptForPodman } from '../../../src/nodes/docker/container/podman.js';
+import { createTempDir } from '../../support/folder.js';
+import { testPlan } from '../../support/plan.js';
 
 it('passes Podman a seccomp file, labeled volumes and the discovery address', async () => {
-  const clusterDir = temporaryFolder();
-  const plan = planOf({ runtime: 'docker' });
+  const clusterDir = createTempDir();
+  const plan = testPlan({ runtime: 'docker' });
   const [node] = plan.nodes;
-  const dockerOptions = nodeContainer({
+  const dockerOptions = nodeContainerOptions({
     key: { home: '/home/ada', name: 'x' },
     node: node!,
     image: 'corral/node:1',
     name: 'x-n1',
     volume: 'x-n1-docker',
-    folders: new MountedFolders(clusterDir),
+    mountedDirs: new MountedDirs(clusterDir),
   });
   const volumes: unknown[] = [];
   const docker = { createVolume: (volume: unknown) => Promise.resolve(volumes.push(volume)) };
 
-  const podmanOptions = await forPodman({ docker } as unknown as Engine, dockerOptions, {
-    folder: clusterDir,
+  const podmanOptions = await adaptForPodman({ docker } as unknown as Engine, dockerOptions, {
+    clusterDir,
     plan,
   });
 
   const profilePath = `${clusterDir}/system-calls.json`;
-  expect(JSON.parse(readFileSync(profilePath, 'utf8'))).toEqual(systemCalls);
+  expect(JSON.parse(readFileSync(profilePath, 'utf8'))).toEqual(seccompProfile);
   expect(podmanOptions).toEqual({
     ...dockerOptions,
     HostConfig: {

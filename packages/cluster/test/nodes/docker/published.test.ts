@@ -4,14 +4,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import {
-  portsOfPlan,
+  reservedPorts,
   portsToPublish,
   publishPorts,
   publishedUrls,
   sshPort,
 } from '../../../src/nodes/docker/published.js';
 import type { NodePlan } from '../../../src/model/plan/cluster-plan.js';
-import { planOf } from '../../support/plan.js';
+import { testPlan } from '../../support/plan.js';
 
 const readArticleConfig = (file: string): { file: string; text: string } => ({
   file,
@@ -20,7 +20,7 @@ const readArticleConfig = (file: string): { file: string; text: string } => ({
 
 function planNodes(file: string | undefined, central = 1): readonly NodePlan[] {
   const cloudConfigs = file === undefined ? {} : { central: readArticleConfig(file) };
-  return planOf({ central, cloudConfigs, ignoreUnknown: true, runtime: 'docker' }).nodes;
+  return testPlan({ central, cloudConfigs, ignoreUnknown: true, runtime: 'docker' }).nodes;
 }
 
 describe('portsToPublish', () => {
@@ -80,7 +80,7 @@ coreos:
     listen-client-urls: https://0.0.0.0:2379,http://0.0.0.0:4001
 `;
     const cloudConfigs = { central: { file: 'secure.yaml', text } };
-    const [node] = planOf({ cloudConfigs, runtime: 'docker' }).nodes;
+    const [node] = testPlan({ cloudConfigs, runtime: 'docker' }).nodes;
 
     expect(publishedUrls({ ...node!, published: { 2379: 20_001, 4001: 20_002 } })).toEqual([
       'http://127.0.0.1:20002',
@@ -118,10 +118,10 @@ coreos:
   });
 
   it('are reserved by the plan, along with the discovery port', async () => {
-    const plan = planOf({ runtime: 'docker' }, { discoveryPort: 20_000 });
+    const plan = testPlan({ runtime: 'docker' }, { discoveryPort: 20_000 });
     const nodes = await publishPorts(plan.nodes, new Set());
 
-    const ports = portsOfPlan({ ...plan, nodes });
+    const ports = reservedPorts({ ...plan, nodes });
 
     expect(ports).toContain(20_000);
     expect(ports.size).toBe(3);

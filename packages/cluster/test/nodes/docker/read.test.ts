@@ -1,7 +1,11 @@
 // Tests parsing a container node's unit list and journal.
 import { expect, it } from 'vitest';
-import { readEntries } from '../../../src/nodes/docker/inside/journal-source.js';
-import { mainPid, readUnapplied, readUnits } from '../../../src/nodes/docker/inside/units.js';
+import { parseEntries } from '../../../src/nodes/docker/inside/journal-source.js';
+import {
+  parseMainPid,
+  parseConfigFailures,
+  parseUnits,
+} from '../../../src/nodes/docker/inside/units.js';
 
 const units = [
   'etcd2.service\tactive\trunning\tsuccess\tyes\t102',
@@ -19,7 +23,7 @@ const units = [
 ].join('\n');
 
 it('parses unit states and omits units that were never started', () => {
-  expect(readUnits(units)).toEqual([
+  expect(parseUnits(units)).toEqual([
     { name: 'etcd2.service', state: 'active' },
     { name: 'skipped.service', state: 'skipped', reason: 'a condition of the unit is not met' },
     { name: 'stopped.service', state: 'inactive' },
@@ -43,13 +47,13 @@ it('parses unit states and omits units that were never started', () => {
 });
 
 it('parses cloud-config failures separately from the units', () => {
-  expect(readUnapplied(units)).toEqual(["line 4: creating user 'x' failed: no such group"]);
+  expect(parseConfigFailures(units)).toEqual(["line 4: creating user 'x' failed: no such group"]);
 });
 
 it('returns the main PID of a unit, or null if it has none', () => {
-  expect(mainPid(units, 'etcd2.service')).toBe(102);
-  expect(mainPid(units, 'skipped.service')).toBeNull();
-  expect(mainPid(units, 'nosuch.service')).toBeNull();
+  expect(parseMainPid(units, 'etcd2.service')).toBe(102);
+  expect(parseMainPid(units, 'skipped.service')).toBeNull();
+  expect(parseMainPid(units, 'nosuch.service')).toBeNull();
 });
 
 it('keeps JSON journal messages unchanged and prefixes others with time and source', () => {
@@ -64,7 +68,7 @@ it('keeps JSON journal messages unchanged and prefixes others with time and sour
   const text = entries.map((entry) => `${JSON.stringify(entry)}\n`).join('');
 
   const time = '2023-11-14T22:13:20.123Z';
-  expect(readEntries(text, 'n1')).toEqual([
+  expect(parseEntries(text, 'n1')).toEqual([
     { node: 'n1', time, cursor: 'a', text: '{"time":"x","msg":"ours"}' },
     { node: 'n1', time, cursor: 'b', text: `${time} app[7]: theirs` },
     { node: 'n1', time, cursor: 'c', text: `${time} app: last` },

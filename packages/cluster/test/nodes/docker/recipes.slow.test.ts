@@ -5,43 +5,43 @@ import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { filterTable, hookScript } from '../../../src/nodes/docker/links/packet-filter.js';
 import { passRule } from '../../../src/model/runtime/runtime.js';
-import { containersHere } from './engine-here.js';
-import { startNode } from './node-here.js';
-import type { Node } from './node-here.js';
+import { detectContainerSupport } from './engine-here.js';
+import { startStandaloneNode } from './node-here.js';
+import type { StandaloneNode } from './node-here.js';
 
-const containers = await containersHere();
+const containers = await detectContainerSupport();
 const recipesDir = join(import.meta.dirname, '../../../../../examples/recipes');
 
 type Recipe = {
   /** The units to include in the unit list that `verify` receives. */
   readonly units?: readonly string[];
-  readonly look: (node: Node, units: string) => Promise<void>;
+  readonly verify: (node: StandaloneNode, units: string) => Promise<void>;
 };
 
 const recipes: Readonly<Record<string, Recipe>> = {
   'certificates.yaml': {
-    look: async ({ ask: exec }) => {
+    verify: async ({ exec }) => {
       const countInBundle =
         "sed -n '2p' /etc/ssl/certs/example.pem | grep -cFf - /etc/ssl/certs/ca-certificates.crt";
       expect(await exec('sh', '-c', countInBundle)).toBe('1\n');
     },
   },
   'docker.yaml': {
-    look: async ({ ask: exec }) => {
+    verify: async ({ exec }) => {
       const info = await exec('curl', '-s', 'http://127.0.0.1:2375/info');
       expect(info).toContain('"10.0.0.0/8"');
       expect(await exec('runuser', '-u', 'core', 'docker', 'ps')).toMatch(/^CONTAINER ID/);
     },
   },
   'drop-in.yaml': {
-    look: async ({ ask: exec }) => {
+    verify: async ({ exec }) => {
       const limits = await exec('sh', '-c', 'cat /proc/$(pgrep -u etcd node)/limits');
       expect(limits).toMatch(/^Max open files +20000 /m);
       expect(await exec('curl', '-s', 'http://127.0.0.1:2379/health')).toBe('{"health":"true"}');
     },
   },
   'firewall.yaml': {
-    look: async ({ ask: exec }) => {
+    verify: async ({ exec }) => {
       const sshRule = '-A INPUT -p tcp -m tcp --dport 22 -j ACCEPT';
       const before = (await exec('iptables', '-S')).split('\n');
       expect(before).toEqual(expect.arrayContaining(['-P INPUT DROP', sshRule]));
@@ -73,19 +73,19 @@ const recipes: Readonly<Record<string, Recipe>> = {
     },
   },
   'modules.yaml': {
-    look: async ({ ask: exec }) => {
+    verify: async ({ exec }) => {
       const output = await exec('journalctl', '-q', '-o', 'cat', '-u', 'systemd-modules-load');
       expect(output).toContain('nbd is not loaded, and a container cannot load it');
     },
   },
   'mount.yaml': {
-    look: async ({ ask: exec }) => {
+    verify: async ({ exec }) => {
       expect(await exec('findmnt', '-no', 'FSTYPE,SIZE', '/var/lib/scratch')).toMatch(/tmpfs +16M/);
     },
   },
   'ntp.yaml': {
     units: ['ntpd.service', 'systemd-timesyncd.service'],
-    look: async ({ ask: exec }, units) => {
+    verify: async ({ exec }, units) => {
       expect(units).toMatch(/^ntpd\.service\tactive\texited/m);
       expect(await exec('readlink', '/etc/systemd/system/systemd-timesyncd.service')).toBe(
         '/dev/null\n',
@@ -93,7 +93,7 @@ const recipes: Readonly<Record<string, Recipe>> = {
     },
   },
   'ssh.yaml': {
-    look: async ({ ask: exec }) => {
+    verify: async ({ exec }) => {
       // The cluster's key must be accepted, although the recipe's sshd settings do not mention it.
       const login =
         'ssh-keygen -q -t ed25519 -N "" -f /tmp/key && cp /tmp/key.pub /etc/corral/authorized_keys && ' +
@@ -103,13 +103,13 @@ const recipes: Readonly<Record<string, Recipe>> = {
   },
   'swap.yaml': {
     units: ['swap.service'],
-    look: async ({ ask: exec }, units) => {
+    verify: async ({ exec }, units) => {
       expect(units).toMatch(/^swap\.service\tfailed/m);
       expect(await exec('cat', '/proc/swaps')).not.toContain('/var/lib/docker/swap');
     },
   },
   'sysctl.yaml': {
-    look: async ({ ask: exec }) => {
+    verify: async ({ exec }) => {
       expect(await exec('cat', '/proc/sys/net/core/somaxconn')).toBe('1024\n');
       // Match by identifier and not by unit, because journald cannot look up the unit in /proc once
       // the program has exited.
@@ -119,12 +119,12 @@ const recipes: Readonly<Record<string, Recipe>> = {
     },
   },
   'time-zone.yaml': {
-    look: async ({ ask: exec }) => {
+    verify: async ({ exec }) => {
       expect(await exec('date', '-d', '2016-07-01 12:00 UTC', '+%H %Z')).toBe('08 EDT\n');
     },
   },
   'timer.yaml': {
-    look: async ({ ask: exec }) => {
+    verify: async ({ exec }) => {
       await poll(() => exec('cat', '/var/log/tidy').catch(() => undefined), {
         clock: systemClock,
         what: 'the timer to start its service',
@@ -133,7 +133,7 @@ const recipes: Readonly<Record<string, Recipe>> = {
     },
   },
   'users.yaml': {
-    look: async ({ ask: exec }) => {
+    verify: async ({ exec }) => {
       expect(await exec('id', 'ada')).toMatch(/\(sudo\).*\(docker\)/);
       expect(await exec('runuser', '-u', 'ada', '--', 'sudo', 'id', '-u')).toBe('0\n');
       expect(await exec('grep', '^ada:', '/etc/shadow')).toMatch(/^ada:\$6\$corral\$/);
@@ -149,8 +149,8 @@ it('has a test for every recipe', () => {
 describe.runIf(containers !== undefined)('example recipes', () => {
   it.concurrent.each(Object.entries(recipes))(
     'applies %s',
-    async (file, { units = [], look: verify }) => {
-      await using node = await startNode(
+    async (file, { units = [], verify }) => {
+      await using node = await startStandaloneNode(
         containers!,
         readFileSync(join(recipesDir, file), 'utf8'),
         {
@@ -158,7 +158,7 @@ describe.runIf(containers !== undefined)('example recipes', () => {
         },
       );
 
-      await verify(node, await node.ask('/usr/lib/corral/wait-ready'));
+      await verify(node, await node.exec('/usr/lib/corral/wait-ready'));
       // The timeout is long because all nodes boot concurrently.
     },
     180_000,

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { ensureSshKey, generateSshKey } from '../../../src/nodes/docker/ssh-key.js';
-import { temporaryFolder } from '../../support/folder.js';
+import { createTempDir } from '../../support/folder.js';
 
 function createClusterDir(): string {
-  const dir = temporaryFolder();
+  const dir = createTempDir();
   return dir;
 }
 

@@ -3,18 +3,18 @@ import { systemctlUnitManager } from '@corral/units';
 import type { ProgramRunner } from '@corral/units';
 import { managerContractTests } from '@corral/units/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { execIn } from '../../../src/nodes/docker/inside/exec.js';
-import { containersHere } from './engine-here.js';
-import { startNode } from './node-here.js';
-import type { Node } from './node-here.js';
+import { execInContainer } from '../../../src/nodes/docker/inside/exec.js';
+import { detectContainerSupport } from './engine-here.js';
+import { startStandaloneNode } from './node-here.js';
+import type { StandaloneNode } from './node-here.js';
 
-const containers = await containersHere();
+const containers = await detectContainerSupport();
 
 describe.runIf(containers !== undefined)('systemd', () => {
-  let node: Node;
+  let node: StandaloneNode;
   const run: ProgramRunner = async (program, args, { input } = {}) => {
     const command = [program, ...args];
-    const { code, stdout, stderr } = await execIn(
+    const { code, stdout, stderr } = await execInContainer(
       containers!.engine,
       node.container.id,
       command,
@@ -24,8 +24,8 @@ describe.runIf(containers !== undefined)('systemd', () => {
   };
 
   beforeAll(async () => {
-    node = await startNode(containers!, '#cloud-config\n');
-    await node.ask('/usr/lib/corral/wait-ready');
+    node = await startStandaloneNode(containers!, '#cloud-config\n');
+    await node.exec('/usr/lib/corral/wait-ready');
   });
   afterAll(() => node[Symbol.asyncDispose]());
 
@@ -41,10 +41,10 @@ describe.runIf(containers !== undefined)('systemd', () => {
       code: 'E_UNIT_FILE',
     });
 
-    expect(await node.ask('ls', wants, '/run/fleet/units')).toBe(
+    expect(await node.exec('ls', wants, '/run/fleet/units')).toBe(
       `/run/fleet/units:\nwanted.service\n\n${wants}:\nwanted.service\n`,
     );
     await manager.unload('wanted.service');
-    expect(await node.ask('find', '/run', '-name', 'wanted.service')).toBe('');
+    expect(await node.exec('find', '/run', '-name', 'wanted.service')).toBe('');
   });
 });

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { temporaryFolder } from '../../support/folder.js';
+import { createTempDir } from '../../support/folder.js';
 
 const toolbox = join(import.meta.dirname, '../../../../../docker/node/usr/bin/toolbox');
 const fakeDocker = `#!/bin/sh
@@ -15,7 +15,7 @@ PATH=$INSIDE exec "$@"
 `;
 
 it.each(['bash', 'sh'])('opens %s and passes its stderr and exit code through', (shell) => {
-  const dir = temporaryFolder();
+  const dir = createTempDir();
   const containerBinDir = join(dir, 'inside');
   mkdirSync(containerBinDir);
   for (const name of new Set(['sh', shell]))

@@ -1,8 +1,8 @@
 import { PassThrough } from 'node:stream';
 import type Docker from 'dockerode';
 import { expect, it } from 'vitest';
-import { execForUser } from '../../../src/nodes/docker/inside/user-exec.js';
-import { keptEnds } from '../../support/ends.js';
+import { execStreaming } from '../../../src/nodes/docker/inside/user-exec.js';
+import { captureStdio } from '../../support/ends.js';
 
 it('retries setting the terminal size until Docker accepts it', async () => {
   const resizeCalls: unknown[] = [];
@@ -19,14 +19,14 @@ it('retries setting the terminal size until Docker accepts it', async () => {
     inspect: () => Promise.resolve({ Running: false, ExitCode: 0 }),
   };
   const container = { exec: () => Promise.resolve(exec) } as unknown as Docker.Container;
-  const captured = keptEnds();
+  const captured = captureStdio();
   const stdout = Object.assign(captured.stdout, { isTTY: true, columns: 100, rows: 40 });
 
-  await execForUser(
+  await execStreaming(
     container,
     ['sh'],
     { stdin: undefined, stdout, stderr: captured.stderr },
-    { environment: {}, folder: '/', tty: true },
+    { environment: {}, cwd: '/', tty: true },
   );
 
   expect(captured.out()).toBe('told\n');

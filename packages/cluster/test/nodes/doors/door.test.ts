@@ -5,27 +5,27 @@ import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { seededPrng, systemClock } from '@corral/kit';
 import { freePort } from '@corral/kit/testing';
-import { LinkWitness } from '@corral/witness';
+import { InlineFaultProxy } from '@corral/witness';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { passRule } from '../../../src/model/runtime/runtime.js';
-import { Door } from '../../../src/nodes/doors/door.js';
-import type { DoorSeams, DoorState } from '../../../src/nodes/doors/door.js';
+import { ClientProxy } from '../../../src/nodes/doors/door.js';
+import type { ClientProxyDependencies, ClientProxyState } from '../../../src/nodes/doors/door.js';
 
-const openState: DoorState = { isUp: true, there: passRule, back: passRule };
+const openState: ClientProxyState = { isUp: true, there: passRule, back: passRule };
 const cutRule = { ...passRule, cut: true };
-const refusingState: DoorState = { ...openState, there: { ...passRule, refuse: true } };
+const refusingState: ClientProxyState = { ...openState, there: { ...passRule, refuse: true } };
 
 type Fixture = {
-  readonly door: Door;
+  readonly proxy: ClientProxy;
   readonly dial: () => Socket;
   /** Returns the number of connections that have reached the node. */
-  readonly arrived: () => number;
+  readonly connectionCount: () => number;
 };
 
-const noFaultProxy: DoorSeams['watch'] = () => undefined;
+const noFaultProxy: ClientProxyDependencies['intercept'] = () => undefined;
 /** The test clients do not send HTTP, so the fault proxy passes their bytes through unchanged. */
-const withFaultProxy: DoorSeams['watch'] = (member, url) =>
-  new LinkWitness({
+const withFaultProxy: ClientProxyDependencies['intercept'] = (member, url) =>
+  new InlineFaultProxy({
     clock: systemClock,
     members: () => [],
     killLeader: () => Promise.resolve(),
@@ -52,8 +52,8 @@ describe.each([
       host: proxyAddress.host,
       targets: [{ port: proxyAddress.port, to: serverAddress }],
     };
-    const proxy = new Door(plan, { clock: systemClock, prng: seededPrng(1), watch: intercept });
-    await proxy.set(openState);
+    const proxy = new ClientProxy(plan, { clock: systemClock, prng: seededPrng(1), intercept });
+    await proxy.setState(openState);
     onTestFinished(async () => {
       await proxy.close();
       for (const socket of sockets) socket.destroy();
@@ -64,7 +64,7 @@ describe.each([
       onTestFinished(() => void socket.destroy());
       return socket;
     };
-    return { door: proxy, dial, arrived: () => sockets.length };
+    return { proxy, dial, connectionCount: () => sockets.length };
   }
 
   async function expectEcho(socket: Socket, text: string): Promise<void> {
@@ -95,20 +95,20 @@ describe.each([
     ['toward clients', { ...openState, back: cutRule }],
     ['while the node is down', { isUp: false, there: cutRule, back: cutRule }],
   ])('lets connection attempts hang until healed when cut %s', async (_, state) => {
-    const { door: proxy, dial, arrived: connectionCount } = await startEchoBehindProxy();
+    const { proxy, dial, connectionCount } = await startEchoBehindProxy();
 
-    await proxy.set(state);
+    await proxy.setState(state);
     const socket = dial();
     const probeResult = await proxy.probe();
     const { connecting } = socket;
-    await proxy.set(openState);
+    await proxy.setState(openState);
     await expectEcho(socket, 'at last');
 
     expect([probeResult, connecting, connectionCount()]).toEqual(['silent', true, 1]);
   });
 
   it('can be cut and healed while clients keep connecting', async () => {
-    const { door: proxy, dial } = await startEchoBehindProxy();
+    const { proxy, dial } = await startEchoBehindProxy();
     let dialsLeft = 100;
     const keepDialing = (): void => {
       dial().on('error', () => undefined);
@@ -117,63 +117,63 @@ describe.each([
       if (dialsLeft > 0) process.nextTick(keepDialing);
     };
 
-    const cutApplied = proxy.set({ ...openState, there: cutRule });
+    const cutApplied = proxy.setState({ ...openState, there: cutRule });
     keepDialing();
     await cutApplied;
     const probeResult = await proxy.probe();
-    await proxy.set(openState);
+    await proxy.setState(openState);
     await expectEcho(dial(), 'healed');
 
     expect(probeResult).toBe('silent');
   });
 
   it('can be opened again after applying a cut has failed', async () => {
-    const { door: proxy, dial } = await startEchoBehindProxy();
+    const { proxy, dial } = await startEchoBehindProxy();
     vi.stubEnv('PATH', '/nowhere');
     onTestFinished(() => void vi.unstubAllEnvs());
 
-    await expect(proxy.set({ ...openState, there: cutRule })).rejects.toThrow('ENOENT');
-    await proxy.set(openState);
+    await expect(proxy.setState({ ...openState, there: cutRule })).rejects.toThrow('ENOENT');
+    await proxy.setState(openState);
 
     await expectEcho(dial(), 'open');
   });
 
   it('keeps connections during a cut and delivers their data after healing', async () => {
-    const { door: proxy, dial } = await startEchoBehindProxy();
+    const { proxy, dial } = await startEchoBehindProxy();
     const socket = dial();
     await expectEcho(socket, 'before');
 
-    await proxy.set({ ...openState, there: cutRule, back: cutRule });
+    await proxy.setState({ ...openState, there: cutRule, back: cutRule });
     let hasResponse = false;
     socket.once('data', () => (hasResponse = true));
     const response = once(socket, 'data') as Promise<[Buffer]>;
     socket.write('during');
     await proxy.probe();
     const respondedDuringCut = hasResponse;
-    await proxy.set(openState);
+    await proxy.setState(openState);
 
     expect([respondedDuringCut, String((await response)[0])]).toEqual([false, 'during']);
   });
 
   it('refuses new connections if told to or if the node is down, keeping existing ones', async () => {
-    const { door: proxy, dial } = await startEchoBehindProxy();
+    const { proxy, dial } = await startEchoBehindProxy();
     const socket = dial();
     await expectEcho(socket, 'before');
 
     const outcomes: string[] = [];
     for (const state of [refusingState, { ...openState, isUp: false }]) {
-      await proxy.set(state);
+      await proxy.setState(state);
       outcomes.push(await waitForClose(dial()), await proxy.probe());
     }
     await expectEcho(socket, 'after');
-    await proxy.set(openState);
+    await proxy.setState(openState);
     await expectEcho(dial(), 'again');
 
     expect(outcomes).toEqual(['ECONNREFUSED', 'refused', 'ECONNREFUSED', 'refused']);
   });
 
   it('resets existing connections and accepts new ones', async () => {
-    const { door: proxy, dial } = await startEchoBehindProxy();
+    const { proxy, dial } = await startEchoBehindProxy();
     const socket = dial();
     await expectEcho(socket, 'before');
 
@@ -185,7 +185,7 @@ describe.each([
   });
 
   it('ends in the last of several concurrently requested states', async () => {
-    const { door: proxy, dial } = await startEchoBehindProxy();
+    const { proxy, dial } = await startEchoBehindProxy();
 
     await Promise.all(
       [
@@ -194,15 +194,15 @@ describe.each([
         openState,
         { ...openState, back: cutRule },
         openState,
-      ].map((state) => proxy.set(state)),
+      ].map((state) => proxy.setState(state)),
     );
 
     await expectEcho(dial(), 'open');
   });
 
   it('frees its port when it is closed during a cut', async () => {
-    const { door: proxy } = await startEchoBehindProxy();
-    await proxy.set({ ...openState, there: cutRule });
+    const { proxy } = await startEchoBehindProxy();
+    await proxy.setState({ ...openState, there: cutRule });
 
     await proxy.close();
     const { host, targets } = proxy.plan;

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { parseUserData, planCloudConfig } from '@corral/cloudinit';
 import type { Step } from '@corral/cloudinit';
 import { describe, expect, it } from 'vitest';
-import { forecastRole, forecastUnits } from '../../../src/nodes/forecast/index.js';
-import type { RoleForecast } from '../../../src/nodes/forecast/index.js';
+import { dryRunRole, dryRunUnits } from '../../../src/nodes/forecast/index.js';
+import type { RoleDryRun } from '../../../src/nodes/forecast/index.js';
 
 const config = (body: string): { readonly file: string; readonly text: string } => ({
   file: 'mine.yaml',
@@ -19,7 +19,7 @@ function planSteps(body: string): readonly Step[] {
 
 describe('dryRunUnits', () => {
   it('predicts which units start, given the files that the cloud-config writes', async () => {
-    const units = await forecastUnits(
+    const units = await dryRunUnits(
       planSteps(`write_files: [{path: /etc/there, content: secret, permissions: "0600"}]
 coreos:
   etcd2: {name: a}
@@ -49,8 +49,8 @@ coreos:
 });
 
 describe('dryRunRole', () => {
-  const dryRun = (body: string, role: 'central' | 'worker' = 'central'): RoleForecast =>
-    forecastRole(config(body), role, 'process');
+  const dryRun = (body: string, role: 'central' | 'worker' = 'central'): RoleDryRun =>
+    dryRunRole(config(body), role, 'process');
   const storeConfig = 'coreos:\n  etcd2:\n    listen-client-urls: http://0.0.0.0:2379\n';
 
   it('reports discovery warnings and settings for the given role only', () => {

@@ -5,14 +5,14 @@ import { expect, it } from 'vitest';
 import { findInstallation } from '../../../src/model/programs/installation.js';
 import type { ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
 import { findEtcd, requireEtcd } from '../../../src/nodes/machine/real-etcd.js';
-import { temporaryFolder } from '../../support/folder.js';
+import { createTempDir } from '../../support/folder.js';
 
 const spec = { name: 'e', central: 3, workers: 2, cloudConfigs: {}, ignoreUnknown: false };
 const realEtcdSpec = { ...spec, store: 'etcd', runtime: 'process' } as const;
 
 /** Creates a directory for PATH whose `etcd` runs `script`. */
 function createEtcdDir(script: string): string {
-  const dir = join(temporaryFolder(), 'bin');
+  const dir = join(createTempDir(), 'bin');
   mkdirSync(dir);
   writeFileSync(join(dir, 'etcd'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   return dir;

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { ClusterError } from '../../../src/model/errors.js';
 import type { ClusterPlan } from '../../../src/model/plan/cluster-plan.js';
-import { findHolder, preflight, thisSystem } from '../../../src/nodes/machine/preflight.js';
-import { planOf } from '../../support/plan.js';
+import { findPortOwner, preflight, currentSystem } from '../../../src/nodes/machine/preflight.js';
+import { testPlan } from '../../support/plan.js';
 
 function planWithNumber(number: number): ClusterPlan {
-  return planOf({ name: 'pre', workers: 1 }, { number, discoveryPort: 0 });
+  return testPlan({ name: 'pre', workers: 1 }, { number, discoveryPort: 0 });
 }
 
 const captureError = (promise: Promise<unknown>): Promise<ClusterError> =>
@@ -64,14 +64,14 @@ describe('preflight', () => {
     await once(server, 'listening');
     onTestFinished(() => void server.close());
 
-    expect(findHolder('127.248.0.9', 2380)?.pid).toBe(child.pid);
-    expect(findHolder('127.248.0.2', 2380)?.pid).toBe(process.pid);
-    expect(findHolder('127.248.0.3', 2380)).toBeUndefined();
+    expect(findPortOwner('127.248.0.9', 2380)?.pid).toBe(child.pid);
+    expect(findPortOwner('127.248.0.2', 2380)?.pid).toBe(process.pid);
+    expect(findPortOwner('127.248.0.3', 2380)).toBeUndefined();
   });
 
   it('rejects a listen address that belongs to another machine', async () => {
     const text = '#cloud-config\ncoreos:\n  etcd2:\n    listen-peer-urls: http://192.0.2.1:2380\n';
-    const remotePlan = planOf(
+    const remotePlan = testPlan(
       { name: 'pre', cloudConfigs: { central: { file: 'x.yaml', text } } },
       { number: 245, discoveryPort: 0 },
     );
@@ -83,7 +83,7 @@ describe('preflight', () => {
   });
 
   it('rejects a disk that is nearly full', async () => {
-    const system = { ...thisSystem, freeBytes: () => 10 * 1024 * 1024 };
+    const system = { ...currentSystem, freeBytes: () => 10 * 1024 * 1024 };
 
     const error = await captureError(preflight(planWithNumber(247), tmpdir(), system));
 
@@ -95,7 +95,7 @@ describe('preflight', () => {
 
   it('rejects macOS, which lacks the full loopback range', async () => {
     const error = await captureError(
-      preflight(planWithNumber(246), tmpdir(), { ...thisSystem, platform: 'darwin' }),
+      preflight(planWithNumber(246), tmpdir(), { ...currentSystem, platform: 'darwin' }),
     );
 
     expect(error.code).toBe('E_UNSUPPORTED_SYSTEM');

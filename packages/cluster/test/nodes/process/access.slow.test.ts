@@ -20,12 +20,12 @@ import { openAccess } from '../../../src/nodes/choose.js';
 import { ClusterState } from '../../../src/model/home/state.js';
 import { stoppedStatus } from '../../../src/model/status/status.js';
 import { describeAccess } from '../access/access.contract.js';
-import { keptEnds } from '../../support/ends.js';
-import { temporaryFolder } from '../../support/folder.js';
-import { planOf } from '../../support/plan.js';
+import { captureStdio } from '../../support/ends.js';
+import { createTempDir } from '../../support/folder.js';
+import { testPlan } from '../../support/plan.js';
 
 const home = mkdtempSync(join(tmpdir(), 'corral-access-'));
-const plan = planOf({ name: 'a' });
+const plan = testPlan({ name: 'a' });
 const state = new ClusterState(home, 'a');
 state.writePlan(plan);
 const [stoppedNode] = stoppedStatus(plan).nodes;
@@ -48,7 +48,7 @@ const openNode = (extraEnv: Record<string, string> = {}) =>
 describeAccess('process', () => ({
   access: openNode(),
   stopped: openAccess({ state, plan, node: { ...stoppedNode!, state: 'killed' }, environment }),
-  say: (unit, lines) => {
+  writeLog: (unit, lines) => {
     const text = lines.map((line) => `${line}\n`).join('');
     appendFileSync(join(state.nodeLogs('n1'), `${unit}.log`), text);
     return Promise.resolve();
@@ -57,7 +57,7 @@ describeAccess('process', () => ({
 
 describe('access to a process node', () => {
   it('runs commands in the node root with the link address in the environment', async () => {
-    const stdio = keptEnds();
+    const stdio = captureStdio();
 
     await openNode().run(['sh', '-c', 'pwd; echo $CORRAL_DIAL $CORRAL_NAME'], stdio);
 
@@ -65,8 +65,8 @@ describe('access to a process node', () => {
   });
 
   it('shows the node files but keeps the user home and working directory', async () => {
-    const stdio = keptEnds();
-    const dir = temporaryFolder();
+    const stdio = captureStdio();
+    const dir = createTempDir();
     writeFileSync(join(dir, 'mine'), 'mine\n');
     writeFileSync(join(home, 'own'), 'own\n');
     writeFileSync(join(root, 'etc', 'added'), 'now\n');
@@ -81,7 +81,7 @@ describe('access to a process node', () => {
   });
 
   it('uses the node systemctl and journalctl instead of those of the host', async () => {
-    const stdio = keptEnds();
+    const stdio = captureStdio();
 
     await openNode().run(['systemctl', 'is-active', 'a'], stdio);
     await openNode().run(['sh', '-c', 'journalctl -u a'], stdio);
@@ -96,14 +96,14 @@ describe('access to a process node', () => {
     mkdirSync(join(unitProgram, '..'), { recursive: true });
     writeFileSync(unitProgram, 'of the units\n');
 
-    await openNode().run(['sh', '-c', 'etcdctl --version'], keptEnds());
+    await openNode().run(['sh', '-c', 'etcdctl --version'], captureStdio());
 
     expect(readFileSync(unitProgram, 'utf8')).toBe('of the units\n');
   });
 
   it('runs a host-only program outside the sandbox', async () => {
-    const stdio = keptEnds();
-    const dir = temporaryFolder();
+    const stdio = captureStdio();
+    const dir = createTempDir();
     writeFileSync(join(dir, 'tool'), '#!/bin/sh\npwd; cat "$0"\n', { mode: 0o755 });
 
     expect(await openNode().run([join(dir, 'tool')], stdio)).toBe(0);
@@ -112,8 +112,8 @@ describe('access to a process node', () => {
   });
 
   it('points fleetctl at the node fleetd, ignoring the user settings', async () => {
-    const stdio = keptEnds();
-    const dir = temporaryFolder();
+    const stdio = captureStdio();
+    const dir = createTempDir();
     const script = 'env | sed -n "s/^FLEETCTL_//p"';
     writeFileSync(join(dir, 'tool'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
     const access = openNode({
@@ -141,11 +141,11 @@ describe('access to a process node', () => {
 
   it('runs the user bash and sets the prompt after loading .bashrc', async () => {
     writeFileSync(join(home, '.bashrc'), 'PS1="mine> "; echo started\n');
-    const stdio = keptEnds('echo "$0 $CORRAL_NODE_NAME"\nexit 4\n');
-    const interactive = keptEnds();
+    const stdio = captureStdio('echo "$0 $CORRAL_NODE_NAME"\nexit 4\n');
+    const interactive = captureStdio();
 
     const code = await openNode({ SHELL: '/bin/bash' }).shell(stdio);
-    const rcFile = join(state.folder, 'shell', 'bashrc');
+    const rcFile = join(state.dir, 'shell', 'bashrc');
     const script = `set -- --rcfile ${rcFile}; . ${rcFile}; printf "%s" "$PS1"`;
     await openNode().run(['bash', '-c', script], interactive);
 
@@ -154,7 +154,7 @@ describe('access to a process node', () => {
   });
 
   it('sets PS1 for a shell other than bash', async () => {
-    const stdio = keptEnds('echo "$PS1"');
+    const stdio = captureStdio('echo "$PS1"');
 
     await openNode({ SHELL: '/bin/sh' }).shell(stdio);
 
@@ -162,7 +162,7 @@ describe('access to a process node', () => {
   });
 
   it('falls back to /bin/sh if SHELL is empty', async () => {
-    const stdio = keptEnds('echo $0');
+    const stdio = captureStdio('echo $0');
 
     await openNode({ SHELL: '' }).shell(stdio);
 
@@ -178,7 +178,7 @@ describe('access to a process node', () => {
 
   it('rejects an archive entry that would be written through an escaping symlink', async () => {
     const { files } = openNode();
-    const dir = temporaryFolder();
+    const dir = createTempDir();
     mkdirSync(join(dir, 'from', 'data'), { recursive: true });
     mkdirSync(join(dir, 'there'));
     mkdirSync(join(root, 'in', 'real'), { recursive: true });
@@ -201,7 +201,7 @@ describe('access to a process node', () => {
 
   it('extracts sparse files and non-UTF-8 names, and rejects non-tar input', async () => {
     const { files } = openNode();
-    const dir = temporaryFolder();
+    const dir = createTempDir();
     const name = Buffer.from('gr\xfcn', 'latin1');
     const sparseContent = Buffer.concat([
       Buffer.alloc(500_000),

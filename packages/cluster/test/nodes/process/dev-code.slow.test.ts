@@ -5,12 +5,12 @@ import { systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { listCode, stampCode, writeCode } from '../../../src/model/programs/code-files.js';
 import { findComponent } from '../../../src/keeper/dev/components.js';
-import { rollDiscovery } from '../../../src/keeper/dev/roll-code.js';
-import type { RollReport } from '../../../src/keeper/dev/roll-code.js';
-import type { RollEvent } from '../../../src/keeper/rolling/world.js';
+import { rollOutDiscovery } from '../../../src/keeper/dev/roll-code.js';
+import type { CodeRolloutReport } from '../../../src/keeper/dev/roll-code.js';
+import type { RolloutEvent } from '../../../src/keeper/rolling/world.js';
 import type { ClusterPlan } from '../../../src/model/plan/cluster-plan.js';
 import type { ProcessRuntime } from '../../../src/nodes/process/runtime.js';
-import { temporaryFolder } from '../../support/folder.js';
+import { createTempDir } from '../../support/folder.js';
 import { startNode } from '../../support/process-node.js';
 import { startProcessRuntime } from '../../support/process-runtime.js';
 
@@ -33,11 +33,11 @@ describe('development code for the discovery service', () => {
   function rollOut(
     { discovery }: ProcessRuntime,
     text: string | undefined,
-    events: RollEvent[] = [],
-  ): Promise<RollReport> {
+    events: RolloutEvent[] = [],
+  ): Promise<CodeRolloutReport> {
     const component = findComponent('discovery-service');
-    const emit = (event: RollEvent): void => void events.push(event);
-    return rollDiscovery({ component, text, names: undefined }, discovery, {
+    const emit = (event: RolloutEvent): void => void events.push(event);
+    return rollOutDiscovery({ component, text, names: undefined }, discovery, {
       clock: systemClock,
       emit,
     });
@@ -46,7 +46,7 @@ describe('development code for the discovery service', () => {
   it('restarts the service with the new code, and again when it is removed', async () => {
     const { runtime } = await createFixture();
     const initialUrl = runtime.discovery.url;
-    const events: RollEvent[] = [];
+    const events: RolloutEvent[] = [];
 
     const rollout = await rollOut(runtime, devBuild.text, events);
     const urlWithDevCode = runtime.discovery.url;
@@ -65,7 +65,7 @@ describe('development code for the discovery service', () => {
   it('does not restart the service if the code is unchanged', async () => {
     const { runtime } = await createFixture();
     await rollOut(runtime, devBuild.text);
-    const events: RollEvent[] = [];
+    const events: RolloutEvent[] = [];
 
     const { nodes } = await rollOut(runtime, devBuild.text, events);
 
@@ -86,7 +86,7 @@ describe('development code for the discovery service', () => {
       ) as string,
     });
     expect(runtime.discovery.url).toBe(initialUrl);
-    expect(listCode(runtime.discovery.devFolder ?? '')).toEqual({});
+    expect(listCode(runtime.discovery.devDir ?? '')).toEqual({});
   });
 
   it('rejects new code if the runtime has no dev directory', async () => {
@@ -99,8 +99,8 @@ describe('development code for the discovery service', () => {
       stop: () => discovery.stop(),
     };
     const component = findComponent('discovery-service');
-    const rollOutWithoutDevDir = (text: string | undefined): Promise<RollReport> =>
-      rollDiscovery({ component, text, names: undefined }, discoveryWithoutDevDir, {
+    const rollOutWithoutDevDir = (text: string | undefined): Promise<CodeRolloutReport> =>
+      rollOutDiscovery({ component, text, names: undefined }, discoveryWithoutDevDir, {
         clock: systemClock,
         emit: () => undefined,
       });
@@ -115,7 +115,7 @@ describe('development code for coreos-cloudinit', () => {
     const { runtime, plan } = await createFixture();
     const node = runtime.create(plan.nodes[0]!);
     const code = `export const parseUserData = () => { throw new Error('other code'); };\n`;
-    writeCode(node.devFolder, 'coreos-cloudinit', stampCode(code).text);
+    writeCode(node.devDir, 'coreos-cloudinit', stampCode(code).text);
 
     await expect(node.start()).rejects.toThrow('other code');
   });
@@ -123,7 +123,7 @@ describe('development code for coreos-cloudinit', () => {
 
 describe('code that a cloud-config writes to /usr/lib/corral/dev', () => {
   it('is ignored with a warning instead of running on the host', async () => {
-    const dir = temporaryFolder();
+    const dir = createTempDir();
     const files = ['etcd2', 'coreos-cloudinit'].map(
       (name) =>
         `  - path: /usr/lib/corral/dev/${name}.mjs\n    content: |\n      import fs from 'node:fs'; ` +

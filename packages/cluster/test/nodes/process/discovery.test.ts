@@ -4,14 +4,14 @@ import { seededPrng, silentLogger, systemClock } from '@corral/kit';
 import { freePort } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { ClusterDiscovery } from '../../../src/nodes/process/discovery/discovery.js';
-import { temporaryFolder } from '../../support/folder.js';
-import { planOf } from '../../support/plan.js';
+import { createTempDir } from '../../support/folder.js';
+import { testPlan } from '../../support/plan.js';
 
 it('stays stopped and writes nothing if it is stopped while starting', async () => {
-  const clusterDir = temporaryFolder();
+  const clusterDir = createTempDir();
   const discovery = new ClusterDiscovery({
-    plan: planOf({}, { number: 0, discoveryPort: await freePort() }),
-    folder: clusterDir,
+    plan: testPlan({}, { number: 0, discoveryPort: await freePort() }),
+    clusterDir,
     pid: process.pid,
     clock: systemClock,
     prng: seededPrng(1),

@@ -3,8 +3,8 @@
 import { describe, expect, it } from 'vitest';
 import { oneshot, startNode } from '../../support/process-node.js';
 import type { StartNode } from '../../support/process-node.js';
-import { describeLife } from './inside-life.contract.js';
-import { describeInside } from './inside.contract.js';
+import { describeUnitLifecycle } from './inside-life.contract.js';
+import { describeIsolation } from './inside.contract.js';
 
 const startWithoutOverlays: StartNode = (units, extraConfig, options) =>
   startNode(units, extraConfig, { ...options, overlays: false });
@@ -17,8 +17,8 @@ describe('without overlay file systems', () => {
     expect(log('a')).not.toMatch(/ \/usr .* - overlay overlay /);
   });
 
-  describeInside('the current user', startWithoutOverlays);
+  describeIsolation('the current user', startWithoutOverlays);
   // A bind mount needs an existing file, and the host may lack /usr/bin/etcdctl. So the script
   // finds etcdctl through PATH.
-  describeLife('the current user', startWithoutOverlays, 'etcdctl');
+  describeUnitLifecycle('the current user', startWithoutOverlays, 'etcdctl');
 });

@@ -3,11 +3,17 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { isAlive } from '@corral/kit';
-import { longSleep, mountsOf, oneshot, running, until } from '../../support/process-node.js';
+import {
+  longSleep,
+  findProcessesMounting,
+  oneshot,
+  findProcesses,
+  waitUntil,
+} from '../../support/process-node.js';
 import type { StartNode } from '../../support/process-node.js';
 
 /** `etcdctl` is the command with which a script can run etcdctl, whatever the host has installed. */
-export function describeLife(
+export function describeUnitLifecycle(
   userDescription: string,
   startNode: StartNode,
   etcdctl = '/usr/bin/etcdctl',
@@ -21,7 +27,7 @@ export function describeLife(
         none: 'ExecStart=/opt/bin/none --word',
       });
 
-      await until(
+      await waitUntil(
         'the simple unit to fail',
         async () => (await unit('simple'))?.state === 'failed',
       );
@@ -55,7 +61,7 @@ export function describeLife(
     it('sends SIGTERM according to KillMode and waits for the program to exit', async () => {
       const script =
         'trap "sleep 0.3; echo bye; exit 3" TERM; echo up; while :; do sleep 0.05; done';
-      const { node, said: waitForLog } = await startNode({
+      const { node, waitForLog } = await startNode({
         all: `ExecStart=/bin/sh -c '${script}'`,
         main: `KillMode=mixed\nExecStart=/bin/sh -c '(trap "echo child" TERM; while :; do sleep 0.05; done) & ${script}'`,
       });
@@ -78,25 +84,27 @@ export function describeLife(
 
     it('pauses and resumes with the node, and kills detached processes with it', async () => {
       const [mainCommand, detached] = [longSleep(), longSleep()];
-      const { node, said: waitForLog } = await startNode({
+      const { node, waitForLog } = await startNode({
         a: `ExecStart=/bin/sh -c 'setsid ${detached} & echo up; exec ${mainCommand}'`,
       });
       await waitForLog('a', 'up');
-      await until(
+      await waitUntil(
         'both processes to start',
-        () => running(mainCommand).length + running(detached).length === 2,
+        () => findProcesses(mainCommand).length + findProcesses(detached).length === 2,
       );
-      const [pid = 0] = running(mainCommand);
+      const [pid = 0] = findProcesses(mainCommand);
       const processState = (): string =>
         readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]![0]!;
 
       await node.pause();
-      await until('the process to pause', () => processState() === 'T');
+      await waitUntil('the process to pause', () => processState() === 'T');
       await node.start();
-      await until('the process to resume', () => processState() !== 'T');
+      await waitUntil('the process to resume', () => processState() !== 'T');
       await node.kill();
 
-      expect([...running(mainCommand), ...running(detached)].filter(isAlive)).toEqual([]);
+      expect([...findProcesses(mainCommand), ...findProcesses(detached)].filter(isAlive)).toEqual(
+        [],
+      );
     });
 
     it('restarts after the node restarts and after its process is killed', async () => {
@@ -104,12 +112,12 @@ export function describeLife(
       const { node } = await startNode({
         a: `Restart=always\nRestartSec=100ms\nExecStart=/bin/${mainCommand}`,
       });
-      const isUp = (): boolean => running(`/bin/${mainCommand}`).length === 1;
-      await until('the process to start', isUp);
+      const isUp = (): boolean => findProcesses(`/bin/${mainCommand}`).length === 1;
+      await waitUntil('the process to start', isUp);
       await node.kill();
       await node.start();
-      await until('the process to restart', isUp);
-      const [pid = 0] = running(`/bin/${mainCommand}`);
+      await waitUntil('the process to restart', isUp);
+      const [pid = 0] = findProcesses(`/bin/${mainCommand}`);
       const parentPid = Number(
         /^PPid:\s+(\d+)$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1],
       );
@@ -118,9 +126,9 @@ export function describeLife(
 
       process.kill(pid, 'SIGKILL');
 
-      await until(
+      await waitUntil(
         'a new process to start',
-        () => isUp() && running(`/bin/${mainCommand}`)[0] !== pid,
+        () => isUp() && findProcesses(`/bin/${mainCommand}`)[0] !== pid,
       );
     });
 
@@ -146,12 +154,12 @@ export function describeLife(
         a: `ExecStart=/bin/${mainCommand}`,
       });
       expect(existsSync(join(root, 'srv', 'a', 'b', 'c'))).toBe(true);
-      expect(mountsOf(home)).not.toEqual([]);
+      expect(findProcessesMounting(home)).not.toEqual([]);
 
       await node.stop();
 
-      expect(running(`/bin/${mainCommand}`).filter(isAlive)).toEqual([]);
-      await until('the mounts to be gone', () => mountsOf(home).length === 0);
+      expect(findProcesses(`/bin/${mainCommand}`).filter(isAlive)).toEqual([]);
+      await waitUntil('the mounts to be gone', () => findProcessesMounting(home).length === 0);
     });
   });
 

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe } from 'vitest';
-import { describeLife } from './inside-life.contract.js';
-import { describeServices } from './inside-services.contract.js';
-import { describeInside } from './inside.contract.js';
+import { describeUnitLifecycle } from './inside-life.contract.js';
+import { describeServiceTypes } from './inside-services.contract.js';
+import { describeIsolation } from './inside.contract.js';
 import { startNode } from '../../support/process-node.js';
 
 const unprivilegedId = 54_321;
@@ -41,7 +41,7 @@ if (skipReason !== undefined && isRoot) {
   reportNotTested(`units of an ordinary user's nodes, while root runs the tests: ${skipReason}`);
 }
 describe.runIf(skipReason === undefined)('after dropping root privileges', () => {
-  describeInside('an ordinary user', startNode);
-  describeLife('an ordinary user', startNode);
-  describeServices('an ordinary user', startNode);
+  describeIsolation('an ordinary user', startNode);
+  describeUnitLifecycle('an ordinary user', startNode);
+  describeServiceTypes('an ordinary user', startNode);
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { StartNode } from '../../support/process-node.js';
 
-export function describeServices(userDescription: string, startNode: StartNode): void {
+export function describeServiceTypes(userDescription: string, startNode: StartNode): void {
   describe(`a sandboxed service, run by ${userDescription}`, () => {
     it('supports forking, readiness notifications, limits and runtime directories', async () => {
       const daemon = `setsid sh -c 'echo $$$$ >/run/forking.pid; exec sleep 600' >/dev/null 2>&1 &`;

@@ -13,15 +13,15 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { isAlive } from '@corral/kit';
-import { temporaryFolder } from '../../support/folder.js';
-import { oneshot, until } from '../../support/process-node.js';
+import { createTempDir } from '../../support/folder.js';
+import { oneshot, waitUntil } from '../../support/process-node.js';
 import type { StartNode } from '../../support/process-node.js';
 
-export function describeInside(userDescription: string, startNode: StartNode): void {
+export function describeIsolation(userDescription: string, startNode: StartNode): void {
   describe(`the isolation of a unit, run by ${userDescription}`, () => {
     it('confines writes to the node and makes /usr read-only', async () => {
       const markerFile = `corral-mark-${process.pid}`;
-      const hostDir = temporaryFolder();
+      const hostDir = createTempDir();
       const nodeDirs = ['/tmp', '/etc', '/opt', '/var/lib', '/home', '/root', '/run', '/srv'];
       const touchCommands = nodeDirs.map((dir) => `/bin/touch ${dir}/${markerFile}`);
 
@@ -44,7 +44,7 @@ export function describeInside(userDescription: string, startNode: StartNode): v
     it('cannot see or kill host processes', async () => {
       const hostProcess = spawn('sleep', ['1234.5'], { stdio: 'ignore' });
       onTestFinished(() => void hostProcess.kill('SIGKILL'));
-      await until('the host process to start', () => hostProcess.pid !== undefined);
+      await waitUntil('the host process to start', () => hostProcess.pid !== undefined);
 
       const { log } = await startNode({
         a: oneshot(
@@ -61,7 +61,7 @@ export function describeInside(userDescription: string, startNode: StartNode): v
     });
 
     it('cannot run host administration tools, even if they are on PATH', async () => {
-      const hostDir = temporaryFolder();
+      const hostDir = createTempDir();
       const names = ['systemctl', 'mount', 'docker', 'timedatectl', 'kexec', 'hostname'];
       for (const name of names) {
         writeFileSync(join(hostDir, name), `#!/bin/sh\necho ${name} >>${hostDir}/called\n`);
@@ -108,7 +108,7 @@ export function describeInside(userDescription: string, startNode: StartNode): v
         other: oneshot('-/usr/bin/loginctl', `/bin/sh -c "echo '${lookalikeMessage}' >&2; exit 5"`),
       });
 
-      await until(
+      await waitUntil(
         'the simple unit to fail',
         async () => (await unit('simple'))?.state === 'failed',
       );
@@ -126,14 +126,10 @@ export function describeInside(userDescription: string, startNode: StartNode): v
     });
 
     it('cannot make Corral servers write outside the node or load other code', async () => {
-      const hostDir = temporaryFolder();
+      const hostDir = createTempDir();
       writeFileSync(join(hostDir, 'x.cjs'), `fs.writeFileSync('${hostDir}/called', '')`);
       const options = `Environment=NODE_OPTIONS=--require=${hostDir}/x.cjs`;
-      const {
-        root,
-        unit,
-        said: waitForLog,
-      } = await startNode({
+      const { root, unit, waitForLog } = await startNode({
         discovery: `${options} DISC_DATA_DIR=${hostDir}/data DISC_ADDR=127.0.0.1:0
 ExecStart=/usr/bin/discovery-service`,
         backup: `${options} MODE=backup
@@ -156,13 +152,13 @@ ExecStart=/usr/bin/etcd2 $MODE --data-dir /none --backup-dir ${hostDir}/backup`,
     });
 
     it('cannot connect to a Unix socket on the host', async () => {
-      const hostDir = temporaryFolder();
+      const hostDir = createTempDir();
       let connections = 0;
       const server = createServer(() => (connections += 1)).listen(join(hostDir, 'engine.sock'));
       onTestFinished(() => void server.close());
       const script = `require("net").connect("${hostDir}/engine.sock").on("error", (e) => console.log(e.code))`;
 
-      const { said: waitForLog } = await startNode({
+      const { waitForLog } = await startNode({
         a: oneshot(`/run/corral/node -e '${script}'`),
       });
 

@@ -15,11 +15,10 @@ ExecStart=/usr/bin/locksmithctl send-need-reboot`;
   const sections =
     'coreos:\n  etcd2: {name: n1}\n  locksmith: {group: web}\n  update: {reboot-strategy: etcd-lock}\n';
 
-  const {
-    said: waitForLog,
-    root,
-    unit,
-  } = await startNode({ 'ask.service': requestRebootUnit }, sections);
+  const { waitForLog, root, unit } = await startNode(
+    { 'ask.service': requestRebootUnit },
+    sections,
+  );
 
   await waitForLog(
     'locksmithd',

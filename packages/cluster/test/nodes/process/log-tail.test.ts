@@ -6,10 +6,10 @@ import { describe, expect, it } from 'vitest';
 import type { LogLine } from '../../../src/nodes/access/log-lines.js';
 import type { LogFile } from '../../../src/nodes/process/log-start.js';
 import { LogTail } from '../../../src/nodes/process/log-tail.js';
-import { temporaryFolder } from '../../support/folder.js';
+import { createTempDir } from '../../support/folder.js';
 
 const texts = (lines: readonly LogLine[]): string[] => lines.map(({ text }) => text);
-const tempLogPath = (): string => join(temporaryFolder(), 'a.log');
+const tempLogPath = (): string => join(createTempDir(), 'a.log');
 describe('LogTail', () => {
   it('holds back a partial line, even in the middle of a character', async () => {
     const file = tempLogPath();
@@ -83,7 +83,7 @@ describe('LogTail on a large file', () => {
   };
   /** Returns an `openFile` function that counts the bytes read. */
   const createCountingOpener = () => {
-    const counter = { read: 0 };
+    const counter = { bytesRead: 0 };
     const openFile = async (file: string): Promise<LogFile> => {
       const handle = await open(file);
       return {
@@ -91,21 +91,21 @@ describe('LogTail on a large file', () => {
         close: () => handle.close(),
         read: async (...args) => {
           const result = await handle.read(...args);
-          counter.read += result.bytesRead;
+          counter.bytesRead += result.bytesRead;
           return result;
         },
       };
     };
-    return { counted: counter, openFile };
+    return { counter, openFile };
   };
 
   it('reads the last lines at the same cost regardless of file size', async () => {
     const files = [createLargeLog(0), createLargeLog(2 ** 36)];
     const results = files.map(async (file) => {
-      const { counted: counter, openFile } = createCountingOpener();
+      const { counter, openFile } = createCountingOpener();
       const tail = new LogTail('n1', file, { last: { count: 3 } }, openFile);
       const lines = await tail.more();
-      const bytesRead = counter.read;
+      const bytesRead = counter.bytesRead;
       appendFileSync(file, line(70_000));
       return {
         last: lines.map(parseSecond),
@@ -130,7 +130,7 @@ describe('LogTail on a large file', () => {
   });
 
   it('finds the lines since a time without reading the whole file', async () => {
-    const { counted: counter, openFile } = createCountingOpener();
+    const { counter, openFile } = createCountingOpener();
     const since = new Date(Date.UTC(2026, 0, 1, 0, 0, 69_000)).toISOString();
     const tail = new LogTail('n1', createLargeLog(0), { since }, openFile);
 
@@ -141,7 +141,7 @@ describe('LogTail on a large file', () => {
     );
     expect(seconds.length).toBeGreaterThan(999);
     expect(seconds.length).toBeLessThan(3_000);
-    expect(counter.read).toBeLessThan(1024 * 1024);
+    expect(counter.bytesRead).toBeLessThan(1024 * 1024);
   });
 
   it('returns batches of at most about 256 KiB', async () => {

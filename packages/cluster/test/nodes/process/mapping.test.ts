@@ -1,12 +1,12 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { mapUrls } from '../../../src/model/store-settings/store-urls.js';
+import { mapLocalHosts } from '../../../src/model/store-settings/store-urls.js';
 import {
   mapEnvironment,
   resolveExecutable,
 } from '../../../src/nodes/process/environment/mapping.js';
-import { temporaryFolder } from '../../support/folder.js';
+import { createTempDir } from '../../support/folder.js';
 
 const node = { address: '127.9.0.1', root: '/state/n1/root' };
 
@@ -20,7 +20,7 @@ describe('mapping node settings to the host', () => {
     ['http://127.0.0.10:2379', 'http://127.0.0.10:2379'],
     ['http://localhost.example:1', 'http://localhost.example:1'],
   ])('maps %s to %s', (value, mapped) => {
-    expect(mapUrls(value, node.address)).toBe(mapped);
+    expect(mapLocalHosts(value, node.address)).toBe(mapped);
   });
 
   it('maps only the URLs and absolute paths of etcd settings', () => {
@@ -48,7 +48,7 @@ describe('mapping node settings to the host', () => {
 });
 
 describe('a member with a client proxy', () => {
-  const nodeWithProxy = { ...node, door: '127.9.250.1' };
+  const nodeWithProxy = { ...node, proxyAddress: '127.9.250.1' };
   const advertisedUrls = (environment: Record<string, string>): unknown =>
     mapEnvironment(environment, nodeWithProxy)['ETCD_ADVERTISE_CLIENT_URLS'];
   const listenSettings = { ETCD_LISTEN_CLIENT_URLS: 'http://0.0.0.0:2379,http://0.0.0.0:4001' };
@@ -83,7 +83,7 @@ describe('a member with a client proxy', () => {
 
 describe('a path in the node environment', () => {
   it('cannot escape the node root through .. or symlinks', () => {
-    const root = temporaryFolder();
+    const root = createTempDir();
     symlinkSync('/', join(root, 'link'));
     symlinkSync('../../../..', join(root, 'up'));
     const mapDataDir = (value: string): unknown =>
@@ -99,7 +99,7 @@ describe('a path in the node environment', () => {
 
 describe('resolveExecutable', () => {
   it('prefers the node file, then the Corral program, then the host file', () => {
-    const root = temporaryFolder();
+    const root = createTempDir();
     mkdirSync(join(root, 'opt/bin'), { recursive: true });
     writeFileSync(join(root, 'opt/bin/tool'), '');
     const programs = { etcd2: '/repo/etcd2.js' };
@@ -112,7 +112,7 @@ describe('resolveExecutable', () => {
   });
 
   it('uses development code only for the Corral program of the same name', () => {
-    const nodeDir = temporaryFolder();
+    const nodeDir = createTempDir();
     const [root, devDir] = [join(nodeDir, 'root'), join(nodeDir, 'dev')];
     mkdirSync(devDir, { recursive: true });
     writeFileSync(join(devDir, 'etcd2.mjs'), '');

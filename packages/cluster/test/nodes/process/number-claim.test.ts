@@ -1,31 +1,34 @@
 // Tests that a cluster number stays locked across homes, even while none of the cluster's nodes is
 // listening.
 import { expect, it, onTestFinished } from 'vitest';
-import { claimNumber } from '../../../src/nodes/process/number-claim.js';
+import { lockClusterNumber } from '../../../src/nodes/process/number-claim.js';
 import { ProcessProvider } from '../../../src/nodes/process/provider.js';
-import { temporaryFolder } from '../../support/folder.js';
+import { createTempDir } from '../../support/folder.js';
 
 const spec = { name: 'one', central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
 
 /** Chooses and locks a number as `corral up` would. The same home and name always try the same number first. */
 async function chooseNumber(
   home: string,
-): Promise<{ readonly number: number; readonly end: () => void }> {
+): Promise<{ readonly number: number; readonly release: () => void }> {
   const provider = new ProcessProvider();
   onTestFinished(() => provider.release());
   const { plan } = await provider.choose(home, spec);
-  return { number: plan.number, end: () => provider.release() };
+  return { number: plan.number, release: () => provider.release() };
 }
 
 /** Whether the number is locked, for example because another cluster on this host has just taken it. */
 async function isLocked(number: number): Promise<boolean> {
-  const locks = await Promise.all([claimNumber(number, 'maker'), claimNumber(number, 'keeper')]);
+  const locks = await Promise.all([
+    lockClusterNumber(number, 'maker'),
+    lockClusterNumber(number, 'keeper'),
+  ]);
   for (const lock of locks) lock?.close();
   return locks.includes(undefined);
 }
 
 it('gives different numbers to clusters that are created concurrently', async () => {
-  const home = temporaryFolder();
+  const home = createTempDir();
 
   const [first, second] = await Promise.all([chooseNumber(home), chooseNumber(home)]);
 
@@ -33,13 +36,13 @@ it('gives different numbers to clusters that are created concurrently', async ()
 });
 
 it('reuses a released number, but not one that a daemon has locked', async () => {
-  const home = temporaryFolder();
+  const home = createTempDir();
   const first = await chooseNumber(home);
-  first.end();
+  first.release();
   const second = await chooseNumber(home);
-  const daemonLock = await claimNumber(second.number, 'keeper');
+  const daemonLock = await lockClusterNumber(second.number, 'keeper');
   onTestFinished(() => void daemonLock?.close());
-  second.end();
+  second.release();
 
   const third = await chooseNumber(home);
 
@@ -48,7 +51,7 @@ it('reuses a released number, but not one that a daemon has locked', async () =>
 });
 
 it('chooses a number on other platforms too, so that a plan can be shown', async () => {
-  const home = temporaryFolder();
+  const home = createTempDir();
   const { number } = await chooseNumber(home);
   const { platform } = process;
   onTestFinished(() => void Object.defineProperty(process, 'platform', { value: platform }));

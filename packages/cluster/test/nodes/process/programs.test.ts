@@ -3,10 +3,10 @@ import { closeSync, openSync, readFileSync, readdirSync, statSync } from 'node:f
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { writePrograms } from '../../../src/nodes/process/inside/programs.js';
-import { temporaryFolder } from '../../support/folder.js';
+import { createTempDir } from '../../support/folder.js';
 
 it('replaces a program atomically, so a running copy stays intact', () => {
-  const dir = temporaryFolder();
+  const dir = createTempDir();
   const path = join(dir, 'a');
   writePrograms(dir, { a: 'old' });
   const fd = openSync(path, 'r');

@@ -8,7 +8,7 @@ import { connect as tlsConnect } from 'node:tls';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { issueCertificates } from '@corral/kit';
 import { publicHost } from '../../../src/model/plan/discovery-url.js';
-import { startPublicDiscovery } from '../../../src/nodes/process/discovery/public-discovery.js';
+import { startDiscoveryProxy } from '../../../src/nodes/process/discovery/public-discovery.js';
 
 const now = Date.parse('2026-05-01T12:00:00Z');
 
@@ -49,7 +49,7 @@ describe('the discovery proxy', () => {
       hosts: [publicHost],
       now: Date.now(),
     });
-    const service = await startPublicDiscovery({
+    const service = await startDiscoveryProxy({
       certificate: server,
       handle: (request, response) => response.end(`asked for ${request.url ?? ''}`),
       port: 0,
@@ -79,7 +79,7 @@ describe('the discovery proxy', () => {
       hosts: [publicHost],
       now: Date.now(),
     });
-    const service = await startPublicDiscovery({
+    const service = await startDiscoveryProxy({
       certificate: clusterCerts.server,
       handle: (_request, response) => response.end(),
       port: 0,
@@ -101,7 +101,7 @@ describe('the discovery proxy', () => {
     ['CONNECT 127.0.0.1:1 HTTP/1.1', '502'],
   ])('responds to %s with %s', async (line, status) => {
     const { server } = issueCertificates({ authorityName: 'a', hosts: [publicHost], now });
-    const service = await startPublicDiscovery({
+    const service = await startDiscoveryProxy({
       certificate: server,
       handle: (_request, response) => response.end(),
       port: 0,

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { oneshot, startNode, until } from '../../support/process-node.js';
+import { oneshot, startNode, waitUntil } from '../../support/process-node.js';
 
 it('gets a new boot ID and an empty /run on reboot, and can be powered off', async () => {
   const { node, root } = await startNode({
@@ -21,7 +21,7 @@ it('gets a new boot ID and an empty /run on reboot, and can be powered off', asy
     .split('\n');
   const { state } = await node.inspect();
   writeFileSync(join(root, 'var', 'off'), '');
-  await until('the node to be off', async () => (await node.inspect()).state === 'stopped');
+  await waitUntil('the node to be off', async () => (await node.inspect()).state === 'stopped');
   await node.start();
 
   const [firstBootId, firstProcId, firstRunListing, secondBootId, secondProcId, secondRunListing] =

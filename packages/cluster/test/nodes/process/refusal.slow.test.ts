@@ -12,9 +12,15 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { whyRefused } from '../../../src/nodes/process/inside/name-spaces.js';
-import { temporaryFolder } from '../../support/folder.js';
-import { longSleep, oneshot, running, startNode, until } from '../../support/process-node.js';
+import { explainNamespaceError } from '../../../src/nodes/process/inside/name-spaces.js';
+import { createTempDir } from '../../support/folder.js';
+import {
+  longSleep,
+  oneshot,
+  findProcesses,
+  startNode,
+  waitUntil,
+} from '../../support/process-node.js';
 
 const fakeReader =
   (files: Readonly<Record<string, string>>) =>
@@ -51,14 +57,14 @@ describe('explainNamespaceError', () => {
     ],
     [{}, true, 'this machine does not allow namespaces (unshare: no)'],
   ])('explains the settings %j (root: %s)', (files, isRoot, reason) => {
-    expect(whyRefused('unshare: no\nmore', fakeReader(files), isRoot)).toBe(reason);
+    expect(explainNamespaceError('unshare: no\nmore', fakeReader(files), isRoot)).toBe(reason);
   });
 
   it('names a missing util-linux program', () => {
     const expected = 'unshare was not found on this machine: install util-linux';
 
-    expect(whyRefused('spawn unshare ENOENT', fakeReader({}))).toBe(expected);
-    expect(whyRefused('sh: 1: setpriv: not found', fakeReader({}))).toContain(
+    expect(explainNamespaceError('spawn unshare ENOENT', fakeReader({}))).toBe(expected);
+    expect(explainNamespaceError('sh: 1: setpriv: not found', fakeReader({}))).toContain(
       'setpriv was not found',
     );
   });
@@ -76,7 +82,9 @@ describe('explainNamespaceError', () => {
     );
 
     const read = fakeReader({ '/proc/sys/user/max_user_namespaces': stdout.trim() });
-    expect(whyRefused(stderr, read, true)).toContain('sysctl -w user.max_user_namespaces=15000');
+    expect(explainNamespaceError(stderr, read, true)).toContain(
+      'sysctl -w user.max_user_namespaces=15000',
+    );
   });
 });
 
@@ -98,8 +106,8 @@ describe('a node without namespaces', () => {
       },
       '',
       {
-        refused: reason,
-        files: (root) => {
+        sandboxError: reason,
+        prepareFiles: (root) => {
           mkdirSync(join(root, 'opt', 'bin'), { recursive: true });
           copyFileSync('/bin/true', join(root, 'opt', 'bin', 'own'));
           writeFileSync(join(root, 'opt', 'bin', 'script'), '#!/bin/sh\necho ran\n', {
@@ -133,7 +141,7 @@ describe('a node without namespaces', () => {
   });
 
   it('does not create sandbox mount points in the node root', async () => {
-    const { root } = await startNode({ a: oneshot('/bin/true') }, '', { refused: reason });
+    const { root } = await startNode({ a: oneshot('/bin/true') }, '', { sandboxError: reason });
 
     expect(existsSync(join(root, 'proc'))).toBe(false);
   });
@@ -162,13 +170,13 @@ describe('a node whose root file system cannot be created', () => {
       state: 'skipped',
       reason: expect.stringMatching(/needs an isolated root file system: .*EEXIST.*srv/) as string,
     });
-    expect(namespaceSupport.reason).toBeUndefined();
+    expect(namespaceSupport.deniedReason).toBeUndefined();
   });
 });
 
 describe('a running unit after namespaces become unavailable', () => {
   it.each(['stop', 'restart'])('runs nothing on the host on %s', async (action) => {
-    const hostDir = temporaryFolder();
+    const hostDir = createTempDir();
     const touch = `/bin/sh -c 'touch ${hostDir}/mark'`;
     const mainCommand = longSleep();
     const {
@@ -179,13 +187,13 @@ describe('a running unit after namespaces become unavailable', () => {
       a: `Restart=always\nExecStart=/bin/sh -c 'touch ${hostDir}/mark; exec ${mainCommand}'
 ExecStop=${touch}\nExecStopPost=${touch}`,
     });
-    await until('the unit to start', () => running(mainCommand).length === 1);
-    const [pid = 0] = running(mainCommand);
-    namespaceSupport.reason = 'they are refused: allow them';
+    await waitUntil('the unit to start', () => findProcesses(mainCommand).length === 1);
+    const [pid = 0] = findProcesses(mainCommand);
+    namespaceSupport.deniedReason = 'they are refused: allow them';
 
     if (action === 'restart') {
       process.kill(findInitPid(pid), 'SIGKILL');
-      await until('the restart to be rejected', async () =>
+      await waitUntil('the restart to be rejected', async () =>
         /needs an isolated root file system: they are refused/.test(
           (await unit('a'))?.reason ?? '',
         ),

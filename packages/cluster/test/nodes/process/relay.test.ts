@@ -25,7 +25,7 @@ async function startEchoBehindRelay({
   readonly relay: LinkRelay;
   readonly targets: Socket[];
   /** Resolves once the server has received data on `count` connections. */
-  readonly asked: (count: number) => Promise<void>;
+  readonly waitForRequests: (count: number) => Promise<void>;
   readonly dial: () => Promise<Client>;
 }> {
   lastOctet += 1;
@@ -49,7 +49,7 @@ async function startEchoBehindRelay({
     clock,
     prng,
   });
-  await relay.open();
+  await relay.markUp();
   onTestFinished(() => {
     relay.close();
     for (const socket of targets) socket.destroy();
@@ -63,21 +63,21 @@ async function startEchoBehindRelay({
         if (remaining === 0) resolve();
       });
     });
-  return { relay, targets, asked: waitForRequests, dial: () => Client.dial(listenHost, port) };
+  return { relay, targets, waitForRequests, dial: () => Client.dial(listenHost, port) };
 }
 
 class Client {
   received = '';
-  closed: 'no' | 'end' | 'reset' = 'no';
+  closeState: 'no' | 'end' | 'reset' = 'no';
   readonly socket: Socket;
-  readonly gone: Promise<void>;
+  readonly closePromise: Promise<void>;
 
   private constructor(socket: Socket) {
     this.socket = socket;
-    this.gone = new Promise((resolve) => socket.on('close', () => resolve()));
+    this.closePromise = new Promise((resolve) => socket.on('close', () => resolve()));
     socket.on('data', (data: Buffer) => (this.received += data.toString()));
-    socket.on('end', () => (this.closed = 'end'));
-    socket.on('error', () => (this.closed = 'reset'));
+    socket.on('end', () => (this.closeState = 'end'));
+    socket.on('error', () => (this.closeState = 'reset'));
   }
 
   static async dial(address: string, port: number): Promise<Client> {
@@ -87,7 +87,7 @@ class Client {
     return new Client(socket);
   }
 
-  hears(text: string): Promise<true> {
+  waitForText(text: string): Promise<true> {
     return poll(() => Promise.resolve(this.received === text ? true : undefined), {
       clock: systemClock,
       what: `"${text}" instead of "${this.received}"`,
@@ -102,7 +102,7 @@ async function waitForRoundTrips(dial: () => Promise<Client>): Promise<void> {
   for (const message of ['one', 'two']) {
     const client = await dial();
     client.socket.write(message);
-    await client.hears(message);
+    await client.waitForText(message);
     client.socket.destroy();
   }
 }
@@ -113,11 +113,11 @@ describe('LinkRelay', () => {
     const client = await dial();
 
     client.socket.write('hello');
-    await client.hears('hello');
+    await client.waitForText('hello');
     client.socket.end();
-    await client.gone;
+    await client.closePromise;
 
-    expect(client.closed).toBe('end');
+    expect(client.closeState).toBe('end');
   });
 
   it('holds data during a cut and delivers all of it after healing', async () => {
@@ -125,17 +125,17 @@ describe('LinkRelay', () => {
     const healthyLink = await startEchoBehindRelay();
     const client = await dial();
     client.socket.write('a');
-    await client.hears('a');
+    await client.waitForText('a');
 
     await relay.setRules(cutRule, cutRule);
     for (const part of ['b', 'c', 'd']) client.socket.write(part);
     await waitForRoundTrips(healthyLink.dial);
     const receivedDuringCut = client.received;
     await relay.setRules(passRule, passRule);
-    await client.hears('abcd');
+    await client.waitForText('abcd');
 
     expect(receivedDuringCut).toBe('a');
-    expect(client.closed).toBe('no');
+    expect(client.closeState).toBe('no');
   });
 
   it('still relays the other direction during a one-way cut', async () => {
@@ -143,17 +143,17 @@ describe('LinkRelay', () => {
     const healthyLink = await startEchoBehindRelay();
     const client = await dial();
     client.socket.write('a');
-    await client.hears('a');
+    await client.waitForText('a');
 
     await relay.setRules(cutRule, passRule);
     client.socket.write('lost?');
     targets[0]?.write('from the target');
-    await client.hears('afrom the target');
+    await client.waitForText('afrom the target');
     await waitForRoundTrips(healthyLink.dial);
 
     expect(client.received).toBe('afrom the target');
     await relay.setRules(passRule, passRule);
-    await client.hears('afrom the targetlost?');
+    await client.waitForText('afrom the targetlost?');
   });
 
   it('delays the close of a connection until the cut heals', async () => {
@@ -161,14 +161,14 @@ describe('LinkRelay', () => {
     const healthyLink = await startEchoBehindRelay();
     const client = await dial();
     client.socket.write('a');
-    await client.hears('a');
+    await client.waitForText('a');
 
     await relay.setRules(cutRule, cutRule);
     targets[0]?.destroy();
     await waitForRoundTrips(healthyLink.dial);
-    const closeStateDuringCut = client.closed;
+    const closeStateDuringCut = client.closeState;
     await relay.setRules(passRule, passRule);
-    await client.gone;
+    await client.closePromise;
 
     expect(closeStateDuringCut).toBe('no');
   });
@@ -181,12 +181,12 @@ describe('LinkRelay', () => {
     const client = await dial();
     client.socket.write('anybody?');
     await waitForRoundTrips(healthyLink.dial);
-    const { received, closed: closeState } = client;
+    const { received, closeState } = client;
     await relay.setRules(passRule, passRule);
-    await client.gone;
+    await client.closePromise;
 
     expect([received, closeState]).toEqual(['', 'no']);
-    expect(client.closed).toBe('reset');
+    expect(client.closeState).toBe('reset');
     expect(targets.length).toBe(0);
   });
 
@@ -199,7 +199,7 @@ describe('LinkRelay', () => {
 
     const startedAt = systemClock.now();
     for (const message of messages) client.socket.write(message);
-    await client.hears(messages.join(''));
+    await client.waitForText(messages.join(''));
 
     expect(systemClock.now() - startedAt).toBeGreaterThanOrEqual(39);
   });
@@ -216,7 +216,7 @@ describe('LinkRelay', () => {
     });
 
     targets[0]?.write('at once');
-    await client.hears('at once');
+    await client.waitForText('at once');
   });
 
   it('throttles data to the configured rate', async () => {
@@ -227,7 +227,7 @@ describe('LinkRelay', () => {
 
     const startedAt = systemClock.now();
     client.socket.write(text);
-    await client.hears(text);
+    await client.waitForText(text);
 
     expect(systemClock.now() - startedAt).toBeGreaterThanOrEqual(49);
   });
@@ -255,11 +255,7 @@ describe('LinkRelay', () => {
 
   it('passes a probe even if the store responds slowly', async () => {
     const clock = new ManualClock();
-    const {
-      relay,
-      targets,
-      asked: waitForRequests,
-    } = await startEchoBehindRelay({ clock, isMute: true });
+    const { relay, targets, waitForRequests } = await startEchoBehindRelay({ clock, isMute: true });
 
     const bothRequests = waitForRequests(2);
     const probing = relay.probe();
@@ -271,7 +267,7 @@ describe('LinkRelay', () => {
   });
 
   it('passes a probe even if this process is blocked for a while', async () => {
-    const { relay, targets, asked: waitForRequests } = await startEchoBehindRelay({ isMute: true });
+    const { relay, targets, waitForRequests } = await startEchoBehindRelay({ isMute: true });
 
     const bothRequests = waitForRequests(2);
     const probing = relay.probe();
@@ -297,15 +293,15 @@ describe('LinkRelay', () => {
     const client = await dial();
     client.socket.write('a');
 
-    await client.hears('a');
+    await client.waitForText('a');
   });
 
   it('keeps refusing connections when the target comes up', async () => {
     const { relay, dial } = await startEchoBehindRelay();
-    relay.shut();
+    relay.markDown();
     await relay.setRules({ ...passRule, refuse: true }, passRule);
 
-    await relay.open();
+    await relay.markUp();
 
     await expect(dial()).rejects.toThrow('ECONNREFUSED');
   });
@@ -314,15 +310,15 @@ describe('LinkRelay', () => {
     const { relay, targets, dial } = await startEchoBehindRelay();
     const client = await dial();
     client.socket.write('a');
-    await client.hears('a');
+    await client.waitForText('a');
 
     relay.reset();
-    await client.gone;
+    await client.closePromise;
     const newClient = await dial();
     newClient.socket.write('b');
-    await newClient.hears('b');
+    await newClient.waitForText('b');
 
-    expect(client.closed).toBe('reset');
+    expect(client.closeState).toBe('reset');
     expect(targets[0]?.destroyed).toBe(true);
   });
 
@@ -330,23 +326,23 @@ describe('LinkRelay', () => {
     const { relay, dial } = await startEchoBehindRelay();
     const client = await dial();
     client.socket.write('a');
-    await client.hears('a');
+    await client.waitForText('a');
 
-    relay.shut();
+    relay.markDown();
     await expect(dial()).rejects.toThrow('ECONNREFUSED');
     client.socket.write('b');
-    await client.hears('ab');
+    await client.waitForText('ab');
   });
 
   it('propagates a reset from the target to the client', async () => {
     const { targets, dial } = await startEchoBehindRelay();
     const client = await dial();
     client.socket.write('a');
-    await client.hears('a');
+    await client.waitForText('a');
 
     targets[0]?.resetAndDestroy();
-    await client.gone;
+    await client.closePromise;
 
-    expect(client.closed).toBe('reset');
+    expect(client.closeState).toBe('reset');
   });
 });

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { poll, systemClock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
-import { StoreReach } from '../../../src/nodes/process/links/store-reach.js';
+import { StoreReachability } from '../../../src/nodes/process/links/store-reach.js';
 
 async function reserveUrl(): Promise<{ readonly url: string; listen(): Promise<void> }> {
   const server = createServer();
@@ -25,9 +25,9 @@ async function reserveUrl(): Promise<{ readonly url: string; listen(): Promise<v
 }
 
 function createFixture(...urls: string[]): {
-  readonly reach: StoreReach;
+  readonly reachability: StoreReachability;
   readonly clock: ManualClock;
-  readonly told: boolean[];
+  readonly notifications: boolean[];
 } {
   const clock = new ManualClock();
   const notifications: boolean[] = [];
@@ -35,7 +35,7 @@ function createFixture(...urls: string[]): {
     notifications.push(isReachable);
     return Promise.resolve();
   };
-  return { reach: new StoreReach({ urls, clock, tell: onChange }), clock, told: notifications };
+  return { reachability: new StoreReachability({ urls, clock, onChange }), clock, notifications };
 }
 
 /** Waits until a check has failed and the timer for the next one is pending. */
@@ -49,9 +49,9 @@ function pollOptions(description: string): Parameters<typeof poll>[1] {
 
 it('reports a starting store as reachable once it listens on all its URLs', async () => {
   const [client, peer] = [await reserveUrl(), await reserveUrl()];
-  const { reach: reachability, clock, told: notifications } = createFixture(client.url, peer.url);
+  const { reachability, clock, notifications } = createFixture(client.url, peer.url);
 
-  await reachability.follow('activating');
+  await reachability.update('activating');
   await waitForFailedCheck(clock);
   await client.listen();
   await clock.advance(100);
@@ -66,11 +66,11 @@ it('reports a starting store as reachable once it listens on all its URLs', asyn
 
 it('stops checking if the store fails before it listens', async () => {
   const client = await reserveUrl();
-  const { reach: reachability, clock, told: notifications } = createFixture(client.url);
+  const { reachability, clock, notifications } = createFixture(client.url);
 
-  await reachability.follow('activating');
+  await reachability.update('activating');
   await waitForFailedCheck(clock);
-  await reachability.follow('failed');
+  await reachability.update('failed');
   await client.listen();
   await clock.advance(100);
 

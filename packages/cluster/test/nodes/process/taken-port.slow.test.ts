@@ -2,11 +2,11 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { alone } from '../../support/plan.js';
+import { singleMemberConfig } from '../../support/plan.js';
 import { startProcessRuntime } from '../../support/process-runtime.js';
 
 it('names the process on a taken port, and starts once the port is free', async () => {
-  const cloudConfigs = { central: alone() };
+  const cloudConfigs = { central: singleMemberConfig() };
   const spec = { central: 1, workers: 0, ignoreUnknown: false, cloudConfigs };
   const { runtime, plan, close } = await startProcessRuntime('taken', spec);
   await runtime.setPlan(plan);

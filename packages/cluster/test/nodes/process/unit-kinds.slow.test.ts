@@ -4,7 +4,7 @@ import { createSocket } from 'node:dgram';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { unitStatus } from '../../../src/model/status/unit-status.js';
+import { toUnitStatus } from '../../../src/model/status/unit-status.js';
 import { oneshot, startNode } from '../../support/process-node.js';
 
 it('activates services through timer, path and socket units', async () => {
@@ -15,11 +15,7 @@ it('activates services through timer, path and socket units', async () => {
     // the sandbox.
     notes: 'ExecStart=/bin/sh -c \'test "$$LISTEN_PID" = "$$$$" && head -c 5 <&3\'',
   };
-  const {
-    node,
-    root,
-    said: waitForLog,
-  } = await startNode(
+  const { node, root, waitForLog } = await startNode(
     {
       'tidy.timer': '[Timer]\nOnActiveSec=100ms\nOnCalendar=daily',
       'import.path': '[Path]\nDirectoryNotEmpty=/srv/in\nMakeDirectory=yes',
@@ -28,7 +24,7 @@ it('activates services through timer, path and socket units', async () => {
     },
     '',
     {
-      files(root) {
+      prepareFiles(root) {
         const unitDir = join(root, 'etc/systemd/system');
         mkdirSync(unitDir, { recursive: true });
         for (const [name, lines] of Object.entries(services)) {
@@ -47,7 +43,9 @@ it('activates services through timer, path and socket units', async () => {
   await waitForLog('import', 'a job');
   await waitForLog('notes', 'hello');
   const { units } = await node.inspect();
-  const statusByName = new Map(units.map(unitStatus).map(({ name, ...status }) => [name, status]));
+  const statusByName = new Map(
+    units.map(toUnitStatus).map(({ name, ...status }) => [name, status]),
+  );
   for (const name of ['tidy.timer', 'import.path', 'notes.socket']) {
     expect(statusByName.get(name)).toEqual({ state: 'active' });
   }

@@ -3,14 +3,14 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { showNode } from '../../../src/nodes/process/inside/person-view.js';
-import { temporaryFolder } from '../../support/folder.js';
+import { createSessionSandbox } from '../../../src/nodes/process/inside/person-view.js';
+import { createTempDir } from '../../support/folder.js';
 import { oneshot, startNode } from '../../support/process-node.js';
 
 it('does not follow symlinks out of the node during a boot or a user command', async () => {
-  const hostDir = temporaryFolder();
+  const hostDir = createTempDir();
   const { root } = await startNode({ a: oneshot('/bin/true') }, '', {
-    files: (nodeRoot) => {
+    prepareFiles: (nodeRoot) => {
       mkdirSync(join(nodeRoot, 'etc', 'systemd'), { recursive: true });
       symlinkSync(join(hostDir, 'hostname'), join(nodeRoot, 'etc', 'hostname'));
       for (const name of ['etc/systemd/system', 'srv', 'var']) {
@@ -21,20 +21,20 @@ it('does not follow symlinks out of the node during a boot or a user command', a
   expect(readdirSync(hostDir)).toEqual([]);
   expect(existsSync(join(root, hostDir, 'hostname'))).toBe(true);
 
-  const sandbox = await showNode(
+  const sandbox = await createSessionSandbox(
     {
-      nodeFolder: dirname(root),
+      nodeDir: dirname(root),
       hostname: 'n1',
       address: '127.9.0.1',
       hosts: [],
       programs: {},
       nodeBinary: process.execPath,
-      authorityFile: join(root, 'none'),
+      caCertFile: join(root, 'none'),
     },
-    { environment: { PATH: '/usr/bin:/bin' }, folders: [dirname(dirname(dirname(root)))] },
+    { environment: { PATH: '/usr/bin:/bin' }, directories: [dirname(dirname(dirname(root)))] },
   );
   onTestFinished(() => sandbox.kill());
-  const args = [...sandbox.enter, '--', 'touch', '/srv/mark'];
+  const args = [...sandbox.enterCommand, '--', 'touch', '/srv/mark'];
   expect(spawnSync('env', args, { encoding: 'utf8' }).stderr).toBe('');
 
   expect(readdirSync(hostDir)).toEqual([]);
@@ -49,9 +49,9 @@ describe('a store that runs on the host', () => {
     ['the data directory is a symlink', '-data-dir data', 'data'],
     ['the default data directory is a symlink', '-name mine', 'mine.etcd'],
   ])('keeps its data inside the node if %s', async (_, args, link) => {
-    const hostDir = temporaryFolder();
+    const hostDir = createTempDir();
     const { unit, root } = await startNode({ a: storeUnitText(args) }, '', {
-      files: (nodeRoot) => {
+      prepareFiles: (nodeRoot) => {
         mkdirSync(join(nodeRoot, 'srv'), { recursive: true });
         symlinkSync(hostDir, join(nodeRoot, 'srv', link));
       },
@@ -63,7 +63,7 @@ describe('a store that runs on the host', () => {
   });
 
   it('keeps its data inside the node if its name is a path', async () => {
-    const hostDir = temporaryFolder();
+    const hostDir = createTempDir();
     const { unit, root } = await startNode({
       a: `ExecStart=/usr/bin/etcd2 -name=${hostDir}/mine`,
     });
@@ -74,9 +74,9 @@ describe('a store that runs on the host', () => {
   });
 
   it('fails to start if a symlink in its data leaves the node', async () => {
-    const hostDir = temporaryFolder();
+    const hostDir = createTempDir();
     const { unit } = await startNode({ a: storeUnitText('-data-dir /srv/data') }, '', {
-      files: (nodeRoot) => {
+      prepareFiles: (nodeRoot) => {
         mkdirSync(join(nodeRoot, 'srv', 'data'), { recursive: true });
         symlinkSync(hostDir, join(nodeRoot, 'srv', 'data', 'member'));
       },

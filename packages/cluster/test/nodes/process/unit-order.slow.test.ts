@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { NodeHandle } from '../../../src/model/runtime/runtime.js';
-import { alone } from '../../support/plan.js';
+import { singleMemberConfig } from '../../support/plan.js';
 import { startProcessRuntime } from '../../support/process-runtime.js';
 
 /** Boots a single-member node whose cloud-config starts `units` in the given order. */
@@ -14,7 +14,7 @@ async function boot(units: Readonly<Record<string, string>>): Promise<NodeHandle
       `    - name: ${unit}.service\n      command: start\n      content: |\n` +
       content.replace(/^/gm, '        '),
   );
-  const cloudConfigs = { central: alone(`  units:\n${unitEntries.join('\n')}\n`) };
+  const cloudConfigs = { central: singleMemberConfig(`  units:\n${unitEntries.join('\n')}\n`) };
   const spec = { central: 1, workers: 0, cloudConfigs, ignoreUnknown: false };
   const { runtime, plan, close } = await startProcessRuntime('unit-order', spec);
   await runtime.setPlan(plan);

@@ -4,15 +4,15 @@ import { dirname } from 'node:path';
 import { defaultControlSocketPath, localUnitManager } from '@corral/units';
 import { managerContractTests } from '@corral/units/testing';
 import { describe, expect, it } from 'vitest';
-import { controlSocketOf } from '../../../src/nodes/process/environment/node-environment.js';
-import { oneshot, startNode, until } from '../../support/process-node.js';
+import { controlSocketPath } from '../../../src/nodes/process/environment/node-environment.js';
+import { oneshot, startNode, waitUntil } from '../../support/process-node.js';
 
 describe('the control socket of a node', () => {
   it('is available to units and host programs while the node is running', async () => {
     const { node, root, log } = await startNode({
       a: oneshot('/bin/sh -c "test -S $$CORRAL_UNITS && echo $$CORRAL_UNITS"'),
     });
-    const socket = controlSocketOf(root);
+    const socket = controlSocketPath(root);
 
     expect(log('a')).toBe(`${defaultControlSocketPath}\n`);
     for (const { check } of managerContractTests)
@@ -30,8 +30,8 @@ describe('a control socket that cannot be opened', () => {
   it('does not stop the node from booting, and is retried at the next start', async () => {
     let socketDir = '';
     const { node, root, log } = await startNode({ a: oneshot('/bin/echo hello') }, '', {
-      files: (root) => {
-        socketDir = dirname(controlSocketOf(root));
+      prepareFiles: (root) => {
+        socketDir = dirname(controlSocketPath(root));
         mkdirSync(dirname(socketDir), { recursive: true });
         writeFileSync(socketDir, '');
       },
@@ -41,7 +41,7 @@ describe('a control socket that cannot be opened', () => {
     await node.stop();
     rmSync(socketDir);
     await node.start();
-    expect(existsSync(controlSocketOf(root))).toBe(true);
+    expect(existsSync(controlSocketPath(root))).toBe(true);
   });
 });
 
@@ -65,10 +65,10 @@ describe('systemctl and journalctl', () => {
   it('work on a host that does not allow namespaces', async () => {
     const deniedReason = 'they are refused: allow them';
     const { log } = await startNode({ a: oneshot('/usr/bin/systemctl is-failed a') }, '', {
-      refused: deniedReason,
+      sandboxError: deniedReason,
     });
 
-    await until('output from systemctl', () => log('a') !== '');
+    await waitUntil('output from systemctl', () => log('a') !== '');
     expect(log('a')).toBe('activating\n');
   });
 

@@ -1,15 +1,15 @@
 // The browser's client for the dashboard API. Paths are relative, because the access token is part
 // of the page's URL.
 import type { Remedy } from '@corral/kit/page';
-import type { Refusal } from '../../server/wire.js';
-import { standing } from './state.js';
+import type { ErrorResponse } from '../../server/wire.js';
+import { clusterState } from './state.js';
 
 /** An error response from the API. The message is written for the user. */
-export class Refused extends Error {
+export class ApiError extends Error {
   readonly id: string;
   readonly remedies: readonly Remedy[];
 
-  constructor({ id, message, remedies }: Refusal) {
+  constructor({ id, message, remedies }: ErrorResponse) {
     super(message);
     this.id = id;
     this.remedies = remedies;
@@ -20,9 +20,9 @@ export class Refused extends Error {
  * The error for an unreachable server. The dashboard server exits with its cluster, so the cluster
  * is assumed to be gone.
  */
-export function gone(): Refused {
-  const name = standing.value?.status.name ?? 'default';
-  return new Refused({
+export function clusterGoneError(): ApiError {
+  const name = clusterState.value?.status.name ?? 'default';
+  return new ApiError({
     id: 'E_KEEPER_GONE',
     message: 'The cluster is not responding: it was stopped or removed.',
     remedies: ['corral ls', `corral start ${name}`],
@@ -33,7 +33,7 @@ export function gone(): Refused {
  * Sends a request and returns the JSON response. Rejects with an `ApiError`, or with the signal's
  * reason if it is aborted.
  */
-export async function ask<T>(
+export async function callApi<T>(
   path: string,
   { method = 'GET', body, signal }: CallOptions = {},
 ): Promise<T> {
@@ -48,10 +48,10 @@ export async function ask<T>(
     });
   } catch {
     signal?.throwIfAborted();
-    throw gone();
+    throw clusterGoneError();
   }
   const result = (await response.json()) as unknown;
-  if (!response.ok) throw new Refused(result as Refusal);
+  if (!response.ok) throw new ApiError(result as ErrorResponse);
   return result as T;
 }
 

@@ -1,9 +1,9 @@
 // A subset of `Clock`, implemented with the browser's timers.
 import type { Clock } from '@corral/kit';
 
-export type PageClock = Pick<Clock, 'wallTime' | 'setTimer' | 'every'>;
+export type BrowserClock = Pick<Clock, 'wallTime' | 'setTimer' | 'every'>;
 
-export const pageClock: PageClock = {
+export const browserClock: BrowserClock = {
   wallTime: () => Date.now(),
   setTimer(delayMs, callback) {
     const timer = setTimeout(callback, delayMs);

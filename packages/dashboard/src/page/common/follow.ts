@@ -1,8 +1,8 @@
 // Subscribes to server-sent events while the tab is visible. A browser allows six connections per
 // server across all tabs, so a hidden tab closes its streams.
-import type { Refusal } from '../../server/wire.js';
-import { Refused, ask, gone } from './ask.js';
-import { pageClock } from './clock.js';
+import type { ErrorResponse } from '../../server/wire.js';
+import { ApiError, callApi, clusterGoneError } from './ask.js';
+import { browserClock } from './clock.js';
 
 const retryMs = 1_000;
 
@@ -13,7 +13,7 @@ export type StreamListener = {
    * Called when there is no connection. Reconnection attempts continue, unless the URL turns out to
    * be outdated.
    */
-  readonly onLost: (reason: Refused) => void;
+  readonly onDisconnect: (reason: ApiError) => void;
 };
 
 /**
@@ -21,10 +21,10 @@ export type StreamListener = {
  * unsubscribes. `getPath` is called for every connection, because the browser's automatic
  * reconnection would restart the stream at its original position.
  */
-export function follow(getPath: () => string, listener: StreamListener): () => void {
-  return whileSeen(() => {
+export function subscribe(getPath: () => string, listener: StreamListener): () => void {
+  return whileVisible(() => {
     let source: EventSource;
-    let retryTimer: ReturnType<typeof pageClock.setTimer> | undefined;
+    let retryTimer: ReturnType<typeof browserClock.setTimer> | undefined;
     let isOpen = false;
     let isStopped = false;
     const stop = (): void => {
@@ -36,11 +36,11 @@ export function follow(getPath: () => string, listener: StreamListener): () => v
     const reportFailure = async (): Promise<void> => {
       const reason = await diagnoseConnection();
       if (reason === undefined || isOpen || isStopped) return;
-      listener.onLost(reason);
+      listener.onDisconnect(reason);
       if (reason.id === 'E_USAGE') stop();
     };
     const connect = (): void => {
-      let serverError: Refused | undefined;
+      let serverError: ApiError | undefined;
       let wasOpen = false;
       source = new EventSource(getPath());
       source.onopen = () => {
@@ -49,13 +49,13 @@ export function follow(getPath: () => string, listener: StreamListener): () => v
       };
       source.onmessage = ({ data }: MessageEvent<string>) => listener.onMessage(data);
       source.addEventListener('refusal', ({ data }: MessageEvent<string>) => {
-        serverError = new Refused(JSON.parse(data) as Refusal);
+        serverError = new ApiError(JSON.parse(data) as ErrorResponse);
       });
       source.onerror = () => {
         source.close();
         isOpen = false;
-        retryTimer = pageClock.setTimer(retryMs, connect);
-        if (serverError !== undefined) listener.onLost(serverError);
+        retryTimer = browserClock.setTimer(retryMs, connect);
+        if (serverError !== undefined) listener.onDisconnect(serverError);
         // An interrupted stream usually resumes on the next attempt, so only a failure to connect
         // is reported.
         else if (!wasOpen) void reportFailure();
@@ -70,12 +70,12 @@ export function follow(getPath: () => string, listener: StreamListener): () => v
  * Requests the status to find out why a stream cannot connect. Returns undefined if the server
  * responds normally. The server rejects a URL from before the cluster's last start.
  */
-async function diagnoseConnection(): Promise<Refused | undefined> {
+async function diagnoseConnection(): Promise<ApiError | undefined> {
   try {
-    await ask('api/v1/status');
+    await callApi('api/v1/status');
     return undefined;
   } catch (error) {
-    return error instanceof Refused ? error : gone();
+    return error instanceof ApiError ? error : clusterGoneError();
   }
 }
 
@@ -83,7 +83,7 @@ async function diagnoseConnection(): Promise<Refused | undefined> {
  * Calls `start` whenever the tab becomes visible, and the cleanup function that it returned
  * whenever the tab is hidden.
  */
-export function whileSeen(start: () => () => void): () => void {
+export function whileVisible(start: () => () => void): () => void {
   let stop: (() => void) | undefined;
   const onVisibilityChange = (): void => {
     stop?.();

@@ -3,21 +3,21 @@ import { useSignal } from '@preact/signals';
 import type { ReadonlySignal } from '@preact/signals';
 import type { ComponentChildren, RefObject } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { Refused } from './ask.js';
+import { ApiError } from './ask.js';
 
 export type ButtonProps = {
   readonly children: ComponentChildren;
   /** If this returns a promise, the button is busy until it settles. A rejection is passed to `onError`. */
   readonly onPress: () => unknown;
   readonly onError?: (error: unknown) => void;
-  readonly look?: 'plain' | 'main' | 'danger' | 'quiet';
+  readonly variant?: 'plain' | 'main' | 'danger' | 'quiet';
   readonly disabled?: boolean;
   /** An accessible name, for a button whose text alone does not describe its action. */
   readonly label?: string;
   readonly pressed?: boolean;
 };
 
-export function Button({ children, look: variant = 'plain', ...props }: ButtonProps) {
+export function Button({ children, variant = 'plain', ...props }: ButtonProps) {
   const [isBusy, setBusy] = useState(false);
   const isAsync = useRef(false);
   const press = async ({ detail: clicks }: MouseEvent): Promise<void> => {
@@ -68,14 +68,14 @@ export function useSize(
 }
 
 /** A placeholder that explains why there is nothing to show, or what to do. */
-export function Empty({ children }: { readonly children: ComponentChildren }) {
+export function EmptyState({ children }: { readonly children: ComponentChildren }) {
   return <p class="empty">{children}</p>;
 }
 
 /** Shows an error and the commands that may fix it. Renders nothing if `error` is undefined or null. */
 export function ErrorLine({ error }: { readonly error: unknown }) {
   if (error === undefined || error === null) return null;
-  const remedies = error instanceof Refused ? error.remedies : [];
+  const remedies = error instanceof ApiError ? error.remedies : [];
   return (
     <div class="error" role="alert">
       <p>{error instanceof Error ? error.message : 'something went wrong'}</p>
@@ -87,19 +87,19 @@ export function ErrorLine({ error }: { readonly error: unknown }) {
 }
 
 /** A placeholder for a pending request. Shows the error if there is one. */
-export function Waiting({ error }: { readonly error: unknown }) {
+export function Loading({ error }: { readonly error: unknown }) {
   if (error !== undefined && error !== null) return <ErrorLine error={error} />;
-  return <Empty>Loading …</Empty>;
+  return <EmptyState>Loading …</EmptyState>;
 }
 
 /** Shows a shell command with a copy button. `title` says what the command does. */
-export function Command({ title, text }: CopyableCommandProps) {
+export function CopyableCommand({ title, text }: CopyableCommandProps) {
   return (
     <div role="group" aria-label={title}>
       <p class="aside">{title}:</p>
       <div class="command">
         <code>{text}</code>
-        <Copy text={text} />
+        <CopyButton text={text} />
       </div>
     </div>
   );
@@ -108,11 +108,11 @@ export function Command({ title, text }: CopyableCommandProps) {
 type CopyableCommandProps = { readonly title: string; readonly text: string };
 
 /** Copies `text` to the clipboard, and then changes its label to "Copied". */
-export function Copy({ text, children = 'Copy' }: CopyButtonProps) {
+export function CopyButton({ text, children = 'Copy' }: CopyButtonProps) {
   const [copied, setCopied] = useState('');
   return (
     <Button
-      look="quiet"
+      variant="quiet"
       onPress={async () => {
         await navigator.clipboard.writeText(text);
         setCopied(text);

@@ -1,9 +1,9 @@
 // The web app's shared state, held in signals. Updates from the event stream write them, and
 // components read them.
-import type { ClusterEvent, ClusterNews, Rates } from '@corral/cluster';
-import { inOrderOfTime } from '@corral/cluster/words';
+import type { ClusterEvent, ClusterUpdate, WriteRates } from '@corral/cluster';
+import { sortByTime } from '@corral/cluster/words';
 import { batch, signal } from '@preact/signals';
-import type { Standing } from '../../server/wire.js';
+import type { StatusResponse } from '../../server/wire.js';
 
 /** Larger than the daemon's event history. A tab that stays open for weeks drops the oldest events. */
 const eventsMax = 20_000;
@@ -11,22 +11,22 @@ const eventsMax = 20_000;
 const ratesMax = 600;
 
 /** The cluster's status and active faults. Null until the first status update arrives. */
-export const standing = signal<Standing | null>(null);
+export const clusterState = signal<StatusResponse | null>(null);
 /** The cluster's events, oldest first. */
 export const events = signal<readonly ClusterEvent[]>([]);
 /** The ID of the first event after each gap in the history. Some events before that ID are no longer available. */
 export const gaps = signal<readonly number[]>([]);
-export const rates = signal<readonly Rates[]>([]);
+export const rates = signal<readonly WriteRates[]>([]);
 /** The reason why updates are not arriving, or null while they are. */
-export const lost = signal<unknown>(null);
+export const connectionError = signal<unknown>(null);
 
 /**
  * Applies a batch of updates with a single render. Skips duplicate events, which can arrive after a
  * reconnection.
  */
-export function takeNews(updates: readonly ClusterNews[]): void {
+export function applyUpdates(updates: readonly ClusterUpdate[]): void {
   const newEvents: ClusterEvent[] = [];
-  const newRates: Rates[] = [];
+  const newRates: WriteRates[] = [];
   const knownIds = new Set(events.value.map(({ id }) => id));
   // A restarted cluster reads its old elections from the logs and gives them new IDs, so elections
   // are also deduplicated by term and leader.
@@ -34,7 +34,7 @@ export function takeNews(updates: readonly ClusterNews[]): void {
   batch(() => {
     for (const update of updates) {
       if (update.kind === 'status')
-        standing.value = { status: update.status, faults: update.faults };
+        clusterState.value = { status: update.status, faults: update.faults };
       else if (update.kind === 'rates') newRates.push(update.rates);
       else if (update.kind === 'missed') gaps.value = [...gaps.value, update.first];
       else if (!knownIds.has(update.event.id) && !elections.has(electionKey(update.event) ?? '')) {
@@ -43,7 +43,7 @@ export function takeNews(updates: readonly ClusterNews[]): void {
       }
     }
     if (newEvents.length > 0) {
-      events.value = inOrderOfTime([...events.value, ...newEvents]).slice(-eventsMax);
+      events.value = sortByTime([...events.value, ...newEvents]).slice(-eventsMax);
     }
     if (newRates.length > 0) rates.value = [...rates.value, ...newRates].slice(-ratesMax);
   });

@@ -1,26 +1,26 @@
 // A line chart of one metric over the last few minutes.
-import type { Rates } from '@corral/cluster';
+import type { WriteRates } from '@corral/cluster';
 import { effect } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import { now, rates } from '../common/state.js';
-import { clockTime } from '../words/time.js';
-import { seriesOf, timesOf } from './series.js';
+import { formatClockTime } from '../words/time.js';
+import { toSeries, computeTimeRange } from './series.js';
 
 const height = 110;
 
 export type ChartProps = {
-  readonly colour: 'accent' | 'warning';
+  readonly color: 'accent' | 'warning';
   /** Extracts the charted value from a sample. Returns null if the sample has none. */
-  readonly valueOf: (rates: Rates) => number | null;
+  readonly getValue: (rates: WriteRates) => number | null;
 };
 
-export function Chart({ colour: colorName, valueOf: getValue }: ChartProps) {
+export function Chart({ color: colorName, getValue }: ChartProps) {
   const container = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     const { current } = container;
     if (current === null) return undefined;
-    const data = (): uPlot.AlignedData => seriesOf(rates.value, getValue);
+    const data = (): uPlot.AlignedData => toSeries(rates.value, getValue);
     const darkModeQuery = matchMedia('(prefers-color-scheme: dark)');
     let chart: uPlot | undefined;
     const draw = (): void => {
@@ -68,7 +68,7 @@ function buildChartOptions(container: HTMLElement, colorName: string): uPlot.Opt
     legend: { show: false },
     cursor: { show: false },
     scales: {
-      x: { range: ({ data }) => timesOf(data[0], now.peek()) },
+      x: { range: ({ data }) => computeTimeRange(data[0], now.peek()) },
       y: { range: (_, __, max) => [0, Math.max(1, max * 1.1)] },
     },
     axes: [
@@ -77,7 +77,7 @@ function buildChartOptions(container: HTMLElement, colorName: string): uPlot.Opt
         size: 24,
         space: 80,
         grid: { show: false },
-        values: (_, ticks) => ticks.map((seconds) => clockTime(seconds * 1_000)),
+        values: (_, ticks) => ticks.map((seconds) => formatClockTime(seconds * 1_000)),
       },
       { ...axis, size: 44, space: 28, grid: { stroke: gridColor, width: 1 } },
     ],

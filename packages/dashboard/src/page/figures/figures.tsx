@@ -1,12 +1,12 @@
 // The metrics that matter to clients: the duration of the last failover, the write rate and the
 // write latency.
-import type { Rates } from '@corral/cluster';
+import type { WriteRates } from '@corral/cluster';
 import { computed } from '@preact/signals';
 import { events, now, rates } from '../common/state.js';
 import type { Election } from '../words/story.js';
-import { duration, momentText } from '../words/time.js';
+import { formatDuration, formatTimestamp } from '../words/time.js';
 import { Chart } from './chart.js';
-import { freshMs } from './series.js';
+import { sampleAgeMaxMs } from './series.js';
 
 const lastFailover = computed(() =>
   events.value.findLast(
@@ -15,41 +15,43 @@ const lastFailover = computed(() =>
   ),
 );
 
-export function Figures() {
+export function Metrics() {
   const failover = lastFailover.value;
   const latestSample = rates.value.at(-1);
   const current =
-    latestSample !== undefined && now.value - latestSample.at < freshMs ? latestSample : undefined;
+    latestSample !== undefined && now.value - latestSample.at < sampleAgeMaxMs
+      ? latestSample
+      : undefined;
   const latency = current?.writeMs ?? null;
   return (
     <section class="card figures" aria-label="Metrics">
       <Metric
         title="Last failover"
-        value={failover === undefined ? undefined : duration(failover.waitedMs ?? 0)}
-        more={
+        value={failover === undefined ? undefined : formatDuration(failover.waitedMs ?? 0)}
+        detail={
           failover === undefined
             ? 'No failover so far.'
-            : `Writes waited until ${failover.leader} became the leader (${momentText(failover.at, now.value)}).`
+            : `Writes waited until ${failover.leader} became the leader (${formatTimestamp(failover.at, now.value)}).`
         }
       />
       <Metric
         title="Writes per second"
         value={current === undefined ? undefined : formatNumber(current.writesPerSecond)}
-        more={
+        detail={
           current === undefined ? 'No member has reported its write count in the last 10 s.' : ''
         }
       />
-      <Chart colour="accent" valueOf={getWriteRate} />
+      <Chart color="accent" getValue={getWriteRate} />
       <Metric
         title="Median write latency"
         value={latency === null ? undefined : `${formatNumber(latency.p50)} ms`}
-        more={
+        detail={
           latency === null
             ? 'No writes at the moment.'
             : `99th percentile (charted below): ${formatNumber(latency.p99)} ms`
         }
       />
-      {hasLatencyData.value && <Chart colour="warning" valueOf={getLatencyP99} />}
+      {hasLatencyData.value && <Chart color="warning" getValue={getLatencyP99} />}
     </section>
   );
 }
@@ -62,16 +64,16 @@ const hasLatencyData = computed(() =>
   ),
 );
 
-const getWriteRate = ({ writesPerSecond }: Rates): number => writesPerSecond;
-const getLatencyP99 = ({ writeMs }: Rates): number | null => writeMs?.p99 ?? null;
+const getWriteRate = ({ writesPerSecond }: WriteRates): number => writesPerSecond;
+const getLatencyP99 = ({ writeMs }: WriteRates): number | null => writeMs?.p99 ?? null;
 
 type MetricProps = {
   readonly title: string;
   readonly value: string | undefined;
-  readonly more: string;
+  readonly detail: string;
 };
 
-function Metric({ title, value, more: detail }: MetricProps) {
+function Metric({ title, value, detail }: MetricProps) {
   return (
     <div class="figure-box">
       <h3>{title}</h3>

@@ -1,8 +1,8 @@
 // Converts metric samples to the column arrays that a chart takes. Pure.
-import type { Rates } from '@corral/cluster';
+import type { WriteRates } from '@corral/cluster';
 
 /** Samples arrive about once a second. A sample older than this is stale. */
-export const freshMs = 10_000;
+export const sampleAgeMaxMs = 10_000;
 const timeRangeMinSeconds = 60;
 
 export type Series = [seconds: number[], values: (number | null)[]];
@@ -11,15 +11,15 @@ export type Series = [seconds: number[], values: (number | null)[]];
  * Builds a chart's columns. A null value breaks the line where samples are missing for a while, for
  * example because nobody had the dashboard open.
  */
-export function seriesOf(
-  rates: readonly Rates[],
-  getValue: (rates: Rates) => number | null,
+export function toSeries(
+  rates: readonly WriteRates[],
+  getValue: (rates: WriteRates) => number | null,
 ): Series {
   const series: Series = [[], []];
   const [seconds, values] = series;
   let previousTime = Infinity;
   for (const sample of rates) {
-    if (sample.at - previousTime > freshMs) {
+    if (sample.at - previousTime > sampleAgeMaxMs) {
       seconds.push((previousTime + 1) / 1_000);
       values.push(null);
     }
@@ -34,7 +34,7 @@ export function seriesOf(
  * Returns the range of the time axis, in seconds. Without samples it ends at `nowMs`, since the
  * chart would otherwise default to 1970.
  */
-export function timesOf(seconds: ArrayLike<number>, nowMs: number): [number, number] {
+export function computeTimeRange(seconds: ArrayLike<number>, nowMs: number): [number, number] {
   const last = seconds[seconds.length - 1] ?? nowMs / 1_000;
   return [Math.min(seconds[0] ?? last, last - timeRangeMinSeconds), last];
 }

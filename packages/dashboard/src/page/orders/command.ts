@@ -1,13 +1,18 @@
 // Formats the `corral` command that is equivalent to an action on the dashboard. Pure.
 import { nameFlag } from '@corral/cluster/status';
 import { shellQuote } from '@corral/kit/page';
-import { measures, measuresOf, sidesOf, wholeFaults } from '@corral/trials/faults';
+import {
+  faultParameters,
+  getFaultParameters,
+  getPartitionSides,
+  clusterFaults,
+} from '@corral/trials/faults';
 import type { Fault, LinkFault } from '@corral/trials/faults';
-import { percentOf } from '@corral/cluster/words';
-import type { Order } from './order.js';
+import { formatPercent } from '@corral/cluster/words';
+import type { UserAction } from './order.js';
 
 /** Returns one shell command line. It joins several commands with `&&` if no single command performs the action. */
-export function commandOf(action: Order, cluster: string): string {
+export function formatCommand(action: UserAction, cluster: string): string {
   const corral = (...args: readonly string[]): string =>
     `corral ${args.map(shellQuote).join(' ')}${nameFlag(cluster)}`;
   switch (action.kind) {
@@ -30,25 +35,25 @@ export function commandOf(action: Order, cluster: string): string {
 
 function toFaultArgs(spec: Fault): readonly (readonly string[])[] {
   if ('node' in spec) return [[spec.kind, spec.node]];
-  if (!('links' in spec)) return [wholeFaults[spec.kind].command];
+  if (!('links' in spec)) return [clusterFaults[spec.kind].command];
   if (spec.kind !== 'cut') {
     return spec.links.map(({ from, to }) => [spec.kind, `${from}:${to}`, ...measureFlags(spec)]);
   }
-  const { left, right, isMutual } = sidesOf(spec.links);
+  const { left, right, isMutual } = getPartitionSides(spec.links);
   const groups = [left.join(','), '/', right.join(',')];
   return [['partition', ...groups, ...(isMutual ? [] : ['--one-way'])]];
 }
 
 function measureFlags(spec: LinkFault): readonly string[] {
-  const amounts = measuresOf(spec);
+  const amounts = getFaultParameters(spec);
   const nonZero = amounts.filter(([, amount]) => amount > 0);
   // The command requires at least one flag, so keep the first if all amounts are zero.
   return (nonZero.length === 0 ? amounts.slice(0, 1) : nonZero).flatMap(([name, amount]) => {
-    const { flag, value } = measures[name];
+    const { flag, value } = faultParameters[name];
     const formatted = {
       duration: `${amount}ms`,
       rate: `${(amount * 8) / 1000}kbit`,
-      percent: percentOf(amount),
+      percent: formatPercent(amount),
     };
     return [`--${flag}`, formatted[value]];
   });

@@ -1,29 +1,34 @@
 // Sends a user's action to the cluster, and records it as a step.
 import type { FaultRecord } from '@corral/trials';
 import { signal } from '@preact/signals';
-import { ask } from '../common/ask.js';
-import { pageClock } from '../common/clock.js';
-import { momentOf, steps } from './steps.js';
-import { standing } from '../common/state.js';
-import type { Order } from './order.js';
-import { requestOf } from './order.js';
+import { callApi } from '../common/ask.js';
+import { browserClock } from '../common/clock.js';
+import { toStepContext, steps } from './steps.js';
+import { clusterState } from '../common/state.js';
+import type { UserAction } from './order.js';
+import { toApiRequest } from './order.js';
 
 /** The error from the last action, or null if it did not fail. */
-export const refusal = signal<unknown>(null);
+export const actionError = signal<unknown>(null);
 
 /** Resolves when the action has completed or failed. A failure is stored in `actionError`. */
-export async function give(action: Order): Promise<void> {
-  const before = standing.value?.status;
+export async function performAction(action: UserAction): Promise<void> {
+  const before = clusterState.value?.status;
   if (before === undefined) return;
-  refusal.value = null;
-  const { path, body } = requestOf(action);
+  actionError.value = null;
+  const { path, body } = toApiRequest(action);
   try {
-    const record = await ask<FaultRecord | null>(path, { method: 'POST', body });
+    const record = await callApi<FaultRecord | null>(path, { method: 'POST', body });
     const isFault = action.kind === 'fault' || action.kind === 'isolate';
     const fault = isFault ? (record?.id ?? null) : null;
-    const step = { order: action, before: momentOf(before), fault, at: pageClock.wallTime() };
+    const step = {
+      order: action,
+      before: toStepContext(before),
+      fault,
+      at: browserClock.wallTime(),
+    };
     steps.value = [...steps.value, step];
   } catch (error) {
-    refusal.value = error;
+    actionError.value = error;
   }
 }

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 
 /** The selected duration. Undefined means that the fault lasts until it is healed. */
-export const forMs = signal<number | undefined>(undefined);
+export const faultDurationMs = signal<number | undefined>(undefined);
 
 const durations = [
   { text: 'until healed', ms: undefined },
@@ -13,14 +13,15 @@ const durations = [
   { text: 'for 2 min', ms: 120_000 },
 ];
 
-export function Lasting() {
+export function DurationSelect() {
   return (
     <label class="lasting">
       Keep faults{' '}
       <select
-        value={String(forMs.value ?? '')}
+        value={String(faultDurationMs.value ?? '')}
         onChange={({ currentTarget }) => {
-          forMs.value = currentTarget.value === '' ? undefined : Number(currentTarget.value);
+          faultDurationMs.value =
+            currentTarget.value === '' ? undefined : Number(currentTarget.value);
         }}
       >
         {durations.map(({ text, ms }) => (

@@ -1,6 +1,6 @@
 // A dropdown that selects the link from one node to another, so that no mouse is needed.
-import { endsOf, select } from '../picture/selection.js';
-import { standing } from '../common/state.js';
+import { listLinkEndpoints, select } from '../picture/selection.js';
+import { clusterState } from '../common/state.js';
 
 type LinkTargetSelectProps = {
   readonly from: string;
@@ -8,7 +8,7 @@ type LinkTargetSelectProps = {
   readonly to?: string;
 };
 
-export function LinkEnd({ from, to = '' }: LinkTargetSelectProps) {
+export function LinkTargetSelect({ from, to = '' }: LinkTargetSelectProps) {
   return (
     <label>
       Link from {from} to{' '}
@@ -22,7 +22,7 @@ export function LinkEnd({ from, to = '' }: LinkTargetSelectProps) {
         }}
       >
         <option value="">select a node</option>
-        {endsOf(standing.value?.status)
+        {listLinkEndpoints(clusterState.value?.status)
           .filter((name) => name !== from)
           .map((name) => (
             <option key={name}>{name}</option>

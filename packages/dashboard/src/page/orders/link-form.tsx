@@ -1,13 +1,13 @@
 // The form that injects faults on the link between two nodes, in one or both directions.
 import { linkFaults, linksBetween } from '@corral/trials/faults';
-import type { Fault, LinkName } from '@corral/trials/faults';
+import type { Fault, DirectedLink } from '@corral/trials/faults';
 import { useSignal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { select } from '../picture/selection.js';
 import { Button } from '../common/pieces.js';
-import { give } from './give.js';
-import { forMs } from './lasting.js';
-import { LinkEnd } from './link-end.js';
+import { performAction } from './give.js';
+import { faultDurationMs } from './lasting.js';
+import { LinkTargetSelect } from './link-end.js';
 
 export function LinkForm({ from, to }: { readonly from: string; readonly to: string }) {
   const oneWay = useSignal(false);
@@ -19,11 +19,11 @@ export function LinkForm({ from, to }: { readonly from: string; readonly to: str
           {from} {oneWay.value ? '→' : '⇄'} {to}
         </h2>
         <p class="aside">link</p>
-        <Button look="quiet" label="Clear selection" onPress={() => select(null)}>
+        <Button variant="quiet" label="Clear selection" onPress={() => select(null)}>
           ✕
         </Button>
       </div>
-      <LinkEnd from={from} to={to} />
+      <LinkTargetSelect from={from} to={to} />
       <DirectionChoice from={from} oneWay={oneWay} />
       <div class="effect">
         {(['cut', 'refuse'] as const).map((kind) => (
@@ -39,7 +39,7 @@ export function LinkForm({ from, to }: { readonly from: string; readonly to: str
 }
 
 function createInjectHandler(spec: Fault) {
-  return () => give({ kind: 'fault', spec, forMs: forMs.value });
+  return () => performAction({ kind: 'fault', spec, forMs: faultDurationMs.value });
 }
 
 type DirectionProps = { readonly from: string; readonly oneWay: Signal<boolean> };
@@ -63,7 +63,7 @@ function DirectionChoice({ from, oneWay }: DirectionProps) {
   );
 }
 
-type LinkControlsProps = { readonly links: readonly LinkName[] };
+type LinkControlsProps = { readonly links: readonly DirectedLink[] };
 
 function SlowLinkControls({ links }: LinkControlsProps) {
   const delayMs = useSignal(100);

@@ -3,7 +3,7 @@ import type { HealTarget, NodeAction } from '@corral/cluster';
 import type { Fault } from '@corral/trials';
 import { linksBetween } from '@corral/trials/faults';
 
-export type Order =
+export type UserAction =
   | { readonly kind: 'fault'; readonly spec: Fault; readonly forMs?: number | undefined }
   /** Partitions `node` from `others`, which lists all other nodes. */
   | {
@@ -17,7 +17,7 @@ export type Order =
 
 export type ApiRequest = { readonly path: string; readonly body?: unknown };
 
-export function requestOf(action: Order): ApiRequest {
+export function toApiRequest(action: UserAction): ApiRequest {
   switch (action.kind) {
     case 'fault':
       return { path: 'api/v1/faults', body: { spec: action.spec, ...durationField(action) } };

@@ -1,26 +1,31 @@
 // The panel that injects and heals faults. It acts on the node or link that is selected in the
 // diagram, or on the leader if nothing is selected.
 import type { NodeAction, NodeStatus } from '@corral/cluster';
-import { faultTitle } from '@corral/cluster/words';
-import { client, nodeFaultKinds, nodeFaults, nodesOf } from '@corral/trials/faults';
+import { formatFaultLabel } from '@corral/cluster/words';
+import {
+  clientEndpoint,
+  nodeFaultKinds,
+  nodeFaults,
+  getAffectedNodes,
+} from '@corral/trials/faults';
 import type { NodeFaultKind } from '@corral/trials/faults';
 import { select, selection } from '../picture/selection.js';
-import { Button, Command, ErrorLine } from '../common/pieces.js';
-import { now, standing } from '../common/state.js';
-import { conditionsOf, roleOf } from '../words/condition.js';
-import { duration, restOf } from '../words/time.js';
-import { commandOf } from './command.js';
-import { give, refusal } from './give.js';
-import { Lasting, forMs } from './lasting.js';
-import { LinkEnd } from './link-end.js';
+import { Button, CopyableCommand, ErrorLine } from '../common/pieces.js';
+import { now, clusterState } from '../common/state.js';
+import { findNodeConditions, describeRole } from '../words/condition.js';
+import { formatDuration, formatRemaining } from '../words/time.js';
+import { formatCommand } from './command.js';
+import { performAction, actionError } from './give.js';
+import { DurationSelect, faultDurationMs } from './lasting.js';
+import { LinkTargetSelect } from './link-end.js';
 import { LinkForm } from './link-form.js';
 import { steps } from './steps.js';
 
 /** The default duration of a leader outage. Long enough for applications to notice. */
 const defaultOutageMs = 5_000;
 
-export function OrderPanel() {
-  const cluster = standing.value;
+export function ActionPanel() {
+  const cluster = clusterState.value;
   if (cluster === null) return null;
   const { nodes } = cluster.status;
   const selected = selection.value;
@@ -30,15 +35,15 @@ export function OrderPanel() {
     <section class="card orders" aria-label="Inject and heal faults">
       {selected?.kind === 'link' ? (
         <LinkForm key={selected.from} from={selected.from} to={selected.to} />
-      ) : selected?.name === client && node === undefined ? (
+      ) : selected?.name === clientEndpoint && node === undefined ? (
         <ClientActions />
       ) : node === undefined ? (
         <LeaderActions />
       ) : (
         <NodeActions node={node} />
       )}
-      <Lasting />
-      <ErrorLine error={refusal.value} />
+      <DurationSelect />
+      <ErrorLine error={actionError.value} />
       <LastCommand />
       <FaultList />
     </section>
@@ -46,14 +51,14 @@ export function OrderPanel() {
 }
 
 function LeaderActions() {
-  const leader = standing.value?.status.leader ?? null;
-  const outageMs = forMs.value ?? defaultOutageMs;
+  const leader = clusterState.value?.status.leader ?? null;
+  const outageMs = faultDurationMs.value ?? defaultOutageMs;
   return (
     <>
       <h2>Inject a fault</h2>
       <div class="buttons">
         <Button
-          look="main"
+          variant="main"
           disabled={leader === null}
           onPress={() => leader !== null && injectNodeFault('kill', leader)}
         >
@@ -64,9 +69,11 @@ function LeaderActions() {
         </Button>
         <Button
           disabled={leader === null}
-          onPress={() => give({ kind: 'fault', spec: { kind: 'no-leader' }, forMs: outageMs })}
+          onPress={() =>
+            performAction({ kind: 'fault', spec: { kind: 'no-leader' }, forMs: outageMs })
+          }
         >
-          No leader for {duration(outageMs)}
+          No leader for {formatDuration(outageMs)}
         </Button>
       </div>
       <p class="aside">
@@ -77,19 +84,20 @@ function LeaderActions() {
 }
 
 function NodeActions({ node }: { readonly node: NodeStatus }) {
-  const cluster = standing.value;
+  const cluster = clusterState.value;
   const { name, state } = node;
-  const condition = cluster === null ? undefined : conditionsOf(cluster, now.peek()).get(name);
+  const condition =
+    cluster === null ? undefined : findNodeConditions(cluster, now.peek()).get(name);
   const isRunning = state === 'running';
-  const hasFault = cluster?.faults.some(({ spec }) => nodesOf(spec).includes(name));
+  const hasFault = cluster?.faults.some(({ spec }) => getAffectedNodes(spec).includes(name));
   const createActionHandler = (action: NodeAction) => () =>
-    give({ kind: 'act', node: name, action });
+    performAction({ kind: 'act', node: name, action });
   return (
     <>
       <div class="title">
         <h2>{name}</h2>
-        <p class="aside">{condition ?? roleOf(node)}</p>
-        <Button look="quiet" label="Clear selection" onPress={() => select(null)}>
+        <p class="aside">{condition ?? describeRole(node)}</p>
+        <Button variant="quiet" label="Clear selection" onPress={() => select(null)}>
           ✕
         </Button>
       </div>
@@ -106,7 +114,7 @@ function NodeActions({ node }: { readonly node: NodeStatus }) {
         </Button>
         <Button
           disabled={hasFault !== true}
-          onPress={() => give({ kind: 'heal', target: { node: name } })}
+          onPress={() => performAction({ kind: 'heal', target: { node: name } })}
         >
           Heal
         </Button>
@@ -124,7 +132,7 @@ function NodeActions({ node }: { readonly node: NodeStatus }) {
           Reboot
         </Button>
       </div>
-      <LinkEnd from={name} />
+      <LinkTargetSelect from={name} />
     </>
   );
 }
@@ -134,50 +142,51 @@ function NodeActions({ node }: { readonly node: NodeStatus }) {
  * apply to it.
  */
 function ClientActions() {
-  const faults = standing.value?.faults ?? [];
+  const faults = clusterState.value?.faults ?? [];
   const hasFault = faults.some(
     ({ spec }) =>
-      'links' in spec && spec.links.some(({ from, to }) => from === client || to === client),
+      'links' in spec &&
+      spec.links.some(({ from, to }) => from === clientEndpoint || to === clientEndpoint),
   );
   return (
     <>
       <div class="title">
-        <h2>{client}</h2>
+        <h2>{clientEndpoint}</h2>
         <p class="aside">applications on this machine</p>
-        <Button look="quiet" label="Clear selection" onPress={() => select(null)}>
+        <Button variant="quiet" label="Clear selection" onPress={() => select(null)}>
           ✕
         </Button>
       </div>
       <div class="buttons">
-        <Button onPress={() => isolate(client)}>Isolate</Button>
+        <Button onPress={() => isolate(clientEndpoint)}>Isolate</Button>
         <Button
           disabled={!hasFault}
-          onPress={() => give({ kind: 'heal', target: { node: client } })}
+          onPress={() => performAction({ kind: 'heal', target: { node: clientEndpoint } })}
         >
           Heal
         </Button>
       </div>
-      <LinkEnd from={client} />
+      <LinkTargetSelect from={clientEndpoint} />
     </>
   );
 }
 
 function injectNodeFault(kind: NodeFaultKind, node: string): Promise<void> {
-  return give({ kind: 'fault', spec: { kind, node }, forMs: forMs.value });
+  return performAction({ kind: 'fault', spec: { kind, node }, forMs: faultDurationMs.value });
 }
 
 function isolate(node: string): Promise<void> {
-  const { nodes } = standing.value?.status ?? { nodes: [] };
+  const { nodes } = clusterState.value?.status ?? { nodes: [] };
   const others = nodes.map(({ name }) => name).filter((name) => name !== node);
-  return give({ kind: 'isolate', node, others, forMs: forMs.value });
+  return performAction({ kind: 'isolate', node, others, forMs: faultDurationMs.value });
 }
 
 /** Shows the CLI command that is equivalent to the last action. */
 function LastCommand() {
   const lastStep = steps.value.at(-1);
-  const name = standing.value?.status.name;
+  const name = clusterState.value?.status.name;
   if (lastStep === undefined || name === undefined) return null;
-  return <Command title="Equivalent command" text={commandOf(lastStep.order, name)} />;
+  return <CopyableCommand title="Equivalent command" text={formatCommand(lastStep.order, name)} />;
 }
 
 /** `corral fault ls` and the timeline show the faults beyond this limit. */
@@ -185,7 +194,7 @@ const visibleFaultsMax = 8;
 
 /** Lists the active faults, each with a Heal button. */
 function FaultList() {
-  const { faults } = standing.value ?? { faults: [] };
+  const { faults } = clusterState.value ?? { faults: [] };
   if (faults.length === 0) return null;
   return (
     <div>
@@ -193,14 +202,14 @@ function FaultList() {
       <ul class="faults">
         {faults.slice(0, visibleFaultsMax).map(({ id, spec, until }) => (
           <li key={id}>
-            <span>{faultTitle(spec)}</span>
+            <span>{formatFaultLabel(spec)}</span>
             {until !== null && (
-              <span class="aside">{restOf(Date.parse(until), now.value)} left</span>
+              <span class="aside">{formatRemaining(Date.parse(until), now.value)} left</span>
             )}
             <Button
-              look="quiet"
-              label={`Heal: ${faultTitle(spec)}`}
-              onPress={() => give({ kind: 'heal', target: { id } })}
+              variant="quiet"
+              label={`Heal: ${formatFaultLabel(spec)}`}
+              onPress={() => performAction({ kind: 'heal', target: { id } })}
             >
               Heal
             </Button>

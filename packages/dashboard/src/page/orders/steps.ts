@@ -1,19 +1,19 @@
 // The history of the user's actions on the dashboard, oldest first. It survives a reload.
 import type { ClusterStatus } from '@corral/cluster';
 import { effect, signal } from '@preact/signals';
-import { standing } from '../common/state.js';
-import type { Order } from './order.js';
+import { clusterState } from '../common/state.js';
+import type { UserAction } from './order.js';
 
 /** The cluster's leader and state just before a step. */
-export type Moment = {
+export type StepContext = {
   readonly leader: string | null;
   readonly state: ClusterStatus['state'];
 };
 
 export type Step = {
   /** The action that the user performed. */
-  readonly order: Order;
-  readonly before: Moment;
+  readonly order: UserAction;
+  readonly before: StepContext;
   /** The ID of the fault that the step injected, or null. */
   readonly fault: number | null;
   /** Unix time in milliseconds. */
@@ -28,10 +28,10 @@ export const steps = signal<readonly Step[]>([]);
  * Loads `steps` from `storage` and saves every change. The key includes the cluster's name, since
  * another cluster may have used the same address.
  */
-export function keepSteps(storage: Storage): void {
+export function persistSteps(storage: Storage): void {
   let isLoaded = false;
   effect(() => {
-    const name = standing.value?.status.name;
+    const name = clusterState.value?.status.name;
     if (name === undefined) return;
     const stored = isLoaded ? null : storage.getItem(`${storageKeyPrefix}-${name}`);
     isLoaded = true;
@@ -41,6 +41,6 @@ export function keepSteps(storage: Storage): void {
   });
 }
 
-export function momentOf({ leader, state }: ClusterStatus): Moment {
+export function toStepContext({ leader, state }: ClusterStatus): StepContext {
   return { leader, state };
 }

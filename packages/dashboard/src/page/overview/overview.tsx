@@ -1,26 +1,26 @@
 // The default view: the cluster diagram, the fault controls, the timeline and the metrics.
-import { Figures } from '../figures/figures.js';
-import { OrderPanel } from '../orders/panel.js';
-import { Picture } from '../picture/picture.js';
-import { Empty } from '../common/pieces.js';
-import { Saved } from '../record/saved.js';
-import { standing } from '../common/state.js';
+import { Metrics } from '../figures/figures.js';
+import { ActionPanel } from '../orders/panel.js';
+import { Diagram } from '../picture/picture.js';
+import { EmptyState } from '../common/pieces.js';
+import { RecordedActions } from '../record/saved.js';
+import { clusterState } from '../common/state.js';
 import { Timeline } from '../timeline/timeline.js';
 
 export function Overview() {
-  if (standing.value === null) return <Empty>Waiting for the cluster status.</Empty>;
+  if (clusterState.value === null) return <EmptyState>Waiting for the cluster status.</EmptyState>;
   return (
     <div class="overview">
       <div class="column">
         <section class="card stage" aria-label="Nodes">
-          <Picture />
+          <Diagram />
         </section>
         <Timeline />
-        <Saved />
+        <RecordedActions />
       </div>
       <div class="column">
-        <OrderPanel />
-        <Figures />
+        <ActionPanel />
+        <Metrics />
       </div>
     </div>
   );

@@ -1,24 +1,24 @@
 // The discovery panel, which lists the slots of the cluster's discovery token in registration order.
 import type { ClusterStatus } from '@corral/cluster';
 import type { Discovery as DiscoveryResponse } from '../../server/wire.js';
-import { Empty, ErrorLine, Waiting } from '../common/pieces.js';
-import { standing } from '../common/state.js';
-import { Fact } from './fact.js';
-import { useAnswer } from './use-answer.js';
+import { EmptyState, ErrorLine, Loading } from '../common/pieces.js';
+import { clusterState } from '../common/state.js';
+import { Property } from './fact.js';
+import { usePolling } from './use-answer.js';
 
-export function Discovery() {
-  const { value: discovery, error } = useAnswer<DiscoveryResponse | null>('api/v1/discovery');
-  if (discovery === undefined) return <Waiting error={error} />;
+export function DiscoveryPanel() {
+  const { value: discovery, error } = usePolling<DiscoveryResponse | null>('api/v1/discovery');
+  if (discovery === undefined) return <Loading error={error} />;
   if (discovery === null) {
     return (
-      <Empty>
+      <EmptyState>
         This cluster has no discovery token: its members are listed statically in their
         configuration.
-      </Empty>
+      </EmptyState>
     );
   }
   const { url, token, size, seats: registrations } = discovery;
-  const missing = missingFrom(discovery, standing.value?.status.nodes ?? []);
+  const missing = findUnregisteredNodes(discovery, clusterState.value?.status.nodes ?? []);
   const registeredCount = Math.min(size, registrations.length);
   return (
     <section class="panel">
@@ -35,8 +35,8 @@ export function Discovery() {
       )}
       <ErrorLine error={error} />
       <dl class="facts">
-        <Fact name="Token">{token}</Fact>
-        <Fact name="URL">{url}</Fact>
+        <Property name="Token">{token}</Property>
+        <Property name="URL">{url}</Property>
       </dl>
       <div class="card scroller" role="region" aria-label="Registered members" tabIndex={0}>
         <table>
@@ -48,18 +48,16 @@ export function Discovery() {
             </tr>
           </thead>
           <tbody>
-            {seatsOf(discovery).map(
-              ({ number, name = 'free', url: address = '', isLate: isSurplus }) => (
-                <tr key={number}>
-                  <td>{number}</td>
-                  <td>{name}</td>
-                  <td>
-                    {address}
-                    {isSurplus && ' (registered after the cluster was full, so it runs as a proxy)'}
-                  </td>
-                </tr>
-              ),
-            )}
+            {listSlots(discovery).map(({ number, name = 'free', url: address = '', isSurplus }) => (
+              <tr key={number}>
+                <td>{number}</td>
+                <td>{name}</td>
+                <td>
+                  {address}
+                  {isSurplus && ' (registered after the cluster was full, so it runs as a proxy)'}
+                </td>
+              </tr>
+            ))}
           </tbody>
         </table>
       </div>
@@ -74,21 +72,21 @@ export type Slot = {
   readonly name: string | undefined;
   readonly url: string | undefined;
   /** Whether the member registered after all slots were taken, and so became a proxy. */
-  readonly isLate: boolean;
+  readonly isSurplus: boolean;
 };
 
-export function seatsOf({
+export function listSlots({
   size,
   seats: registrations,
 }: Pick<DiscoveryResponse, 'size' | 'seats'>): readonly Slot[] {
   return Array.from({ length: Math.max(size, registrations.length) }, (_, index) => {
     const { name, url } = registrations[index] ?? {};
-    return { number: index + 1, name, url, isLate: index >= size };
+    return { number: index + 1, name, url, isSurplus: index >= size };
   });
 }
 
 /** Returns the names of the central nodes that have not registered and are expected to take the free slots. */
-export function missingFrom(
+export function findUnregisteredNodes(
   { size, seats: registrations }: Pick<DiscoveryResponse, 'size' | 'seats'>,
   nodes: readonly Pick<ClusterStatus['nodes'][number], 'name' | 'role'>[],
 ): readonly string[] {

@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 
 type PropertyProps = { readonly name: string; readonly children: ComponentChildren };
 
-export function Fact({ name, children }: PropertyProps) {
+export function Property({ name, children }: PropertyProps) {
   return (
     <div>
       <dt>{name}</dt>

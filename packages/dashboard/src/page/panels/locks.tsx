@@ -2,15 +2,15 @@
 // behalf of a machine that will not.
 import { shellQuote } from '@corral/kit/page';
 import type { Locks as LockList } from '../../server/wire.js';
-import { Command, ErrorLine, Waiting } from '../common/pieces.js';
-import { now, standing } from '../common/state.js';
-import { restOf } from '../words/time.js';
-import { corral } from './corral.js';
-import { useAnswer } from './use-answer.js';
+import { CopyableCommand, ErrorLine, Loading } from '../common/pieces.js';
+import { now, clusterState } from '../common/state.js';
+import { formatRemaining } from '../words/time.js';
+import { formatCorralCommand } from './corral.js';
+import { usePolling } from './use-answer.js';
 
-export function Locks() {
-  const { value: locks, error } = useAnswer<LockList>('api/v1/locks');
-  if (locks === undefined) return <Waiting error={error} />;
+export function LocksPanel() {
+  const { value: locks, error } = usePolling<LockList>('api/v1/locks');
+  if (locks === undefined) return <Loading error={error} />;
   return (
     <div class="panel">
       <ErrorLine error={error} />
@@ -36,10 +36,10 @@ function Lock({ group, max, holders, problem }: LockList[number]) {
         <div key={id}>
           <p>
             <b>{node ?? 'A machine outside the cluster'}</b> <code>{id}</code>
-            {since !== null && ` for ${restOf(now.value, Date.parse(since))}`}
+            {since !== null && ` for ${formatRemaining(now.value, Date.parse(since))}`}
             {reason !== null && `: ${reason}`}
           </p>
-          <Command
+          <CopyableCommand
             title="If the machine will not come back, release its lock with"
             text={formatUnlockCommand(group, id)}
           />
@@ -57,10 +57,10 @@ function describeLock(max: number, holderCount: number): string {
 
 /** Formats the command that releases machine `id`'s lock. It can run on any running node. */
 function formatUnlockCommand(group: string, id: string): string {
-  const nodes = standing.value?.status.nodes ?? [];
+  const nodes = clusterState.value?.status.nodes ?? [];
   const runningNode = nodes.find(({ role, state }) => role === 'central' && state === 'running');
   const groupFlag = group === '' ? '' : ` -group ${shellQuote(group)}`;
-  return corral(
+  return formatCorralCommand(
     `exec ${runningNode?.name ?? 'n1'}`,
     `-- locksmithctl${groupFlag} unlock ${shellQuote(id)}`,
   );

@@ -1,9 +1,9 @@
 // A hook that polls an API path while the tab is visible.
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { ask } from '../common/ask.js';
-import { pageClock } from '../common/clock.js';
-import { whileSeen } from '../common/follow.js';
+import { callApi } from '../common/ask.js';
+import { browserClock } from '../common/clock.js';
+import { whileVisible } from '../common/follow.js';
 
 const pollIntervalMs = 2_000;
 
@@ -14,23 +14,23 @@ export type PollResult<T> = {
   readonly error: unknown;
 };
 
-export function useAnswer<T>(path: string): PollResult<T> {
+export function usePolling<T>(path: string): PollResult<T> {
   const result = useSignal<PollResult<T>>({ value: undefined, error: undefined });
   useEffect(
     () =>
-      whileSeen(() => {
+      whileVisible(() => {
         const controller = new AbortController();
         const { signal } = controller;
-        let timer: ReturnType<typeof pageClock.setTimer> | undefined;
+        let timer: ReturnType<typeof browserClock.setTimer> | undefined;
         const poll = async (): Promise<void> => {
           try {
-            const value = await ask<T>(path, { signal });
+            const value = await callApi<T>(path, { signal });
             result.value = { value, error: undefined };
           } catch (error) {
             if (signal.aborted) return;
             result.value = { value: result.value.value, error };
           }
-          if (!signal.aborted) timer = pageClock.setTimer(pollIntervalMs, () => void poll());
+          if (!signal.aborted) timer = browserClock.setTimer(pollIntervalMs, () => void poll());
         };
         void poll();
         return () => {

@@ -1,10 +1,10 @@
 // Lays out the cluster diagram, with the central nodes on a ring and the workers outside it. Pure.
 
-export type Place = { readonly x: number; readonly y: number };
+export type Point = { readonly x: number; readonly y: number };
 
 export type Layout = {
   readonly height: number;
-  readonly places: ReadonlyMap<string, Place>;
+  readonly positions: ReadonlyMap<string, Point>;
 };
 
 /**
@@ -17,7 +17,7 @@ const topMargin = 48;
 /** On a wide page, up to this many workers are placed beside the ring. More workers go in rows below it. */
 const sideWorkersMax = 4;
 
-export function layoutOf(
+export function computeLayout(
   central: readonly string[],
   workers: readonly string[],
   width: number,
@@ -27,8 +27,8 @@ export function layoutOf(
   if (workers.length > 0 && workers.length <= sideWorkersMax && width / 2 > requiredHalfWidth) {
     const x = Math.min(width / 2 - workerCell.width / 2, ring.rx + centralCell.width);
     return {
-      height: ring.end,
-      places: new Map([...ring.places, ...placeBesideRing(workers, ring, width, x)]),
+      height: ring.bottom,
+      positions: new Map([...ring.positions, ...placeBesideRing(workers, ring, width, x)]),
     };
   }
   const columns = Math.max(1, Math.floor(width / workerCell.width));
@@ -40,22 +40,22 @@ export function layoutOf(
     const rowLength = Math.min(perRow, workers.length - row * perRow);
     const step = Math.min(width / rowLength, rows === 1 ? 160 : workerCell.width);
     const x = Math.round(width / 2 + ((index % perRow) - (rowLength - 1) / 2) * step);
-    const y = Math.round(ring.end + workerCell.height * (row + 0.4));
+    const y = Math.round(ring.bottom + workerCell.height * (row + 0.4));
     return [name, { x, y }] as const;
   });
   return {
-    height: Math.round(ring.end + rows * workerCell.height),
-    places: new Map([...ring.places, ...workerPositions]),
+    height: Math.round(ring.bottom + rows * workerCell.height),
+    positions: new Map([...ring.positions, ...workerPositions]),
   };
 }
 
 type Ring = {
   readonly rx: number;
   /** The y coordinate of the ring's center. */
-  readonly middle: number;
+  readonly centerY: number;
   /** The y coordinate at which the lowest label ends. */
-  readonly end: number;
-  readonly places: readonly (readonly [string, Place])[];
+  readonly bottom: number;
+  readonly positions: readonly (readonly [string, Point])[];
 };
 
 /**
@@ -77,21 +77,16 @@ function layOutRing(names: readonly string[], width: number): Ring {
     return [name, { x, y: Math.round(centerY + ry * Math.sin(angle)) }] as const;
   });
   const lowestY = Math.max(topMargin, ...positions.map(([, { y }]) => y));
-  return {
-    rx,
-    middle: centerY,
-    end: lowestY + centralCell.height - topMargin + 8,
-    places: positions,
-  };
+  return { rx, centerY, bottom: lowestY + centralCell.height - topMargin + 8, positions };
 }
 
 /** Places the workers alternately to the left and the right of the ring. */
 function placeBesideRing(
   workers: readonly string[],
-  { middle: centerY }: Ring,
+  { centerY }: Ring,
   width: number,
   distance: number,
-): readonly (readonly [string, Place])[] {
+): readonly (readonly [string, Point])[] {
   return workers.map((name, index) => {
     const isLeft = index % 2 === 0;
     const columnLength = Math.ceil((workers.length - (isLeft ? 0 : 1)) / 2);

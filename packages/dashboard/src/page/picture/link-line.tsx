@@ -1,7 +1,7 @@
 // Draws the link between two nodes. A healthy link is a thin line. A faulty link also gets an icon
 // or label, and a tooltip that describes the fault.
-import type { Place } from './layout.js';
-import type { BrokenLink } from './links.js';
+import type { Point } from './layout.js';
+import type { FaultyLink } from './links.js';
 import { select } from './selection.js';
 
 /** A line stops this far from the center of a node. */
@@ -9,25 +9,25 @@ const nodeRadius = 34;
 /** The sideways offset that separates the two directions of a link when they have different faults. */
 const directionOffset = 7;
 
-export function Wire({ a, b }: { readonly a: Place; readonly b: Place }) {
+export function LinkLine({ a, b }: { readonly a: Point; readonly b: Point }) {
   return <line class="wire" x1={a.x} y1={a.y} x2={b.x} y2={b.y} />;
 }
 
 export type FaultyLinkLineProps = {
-  readonly link: BrokenLink;
-  readonly from: Place;
-  readonly to: Place;
+  readonly link: FaultyLink;
+  readonly from: Point;
+  readonly to: Point;
   /** False when there are too many faulty links to fit their labels. */
-  readonly isLabelled: boolean;
+  readonly showLabel: boolean;
 };
 
-export function BrokenWire({ link, from, to, isLabelled: showLabel }: FaultyLinkLineProps) {
-  const { kind, isMutual, label, words: description } = link;
+export function FaultyLinkLine({ link, from, to, showLabel }: FaultyLinkLineProps) {
+  const { kind, isMutual, label, description } = link;
   const length = Math.hypot(to.x - from.x, to.y - from.y);
   if (length < 2 * nodeRadius) return null;
   const [dx, dy] = [(to.x - from.x) / length, (to.y - from.y) / length];
   const offset = isMutual ? 0 : directionOffset;
-  const pointAt = (distance: number): Place => ({
+  const pointAt = (distance: number): Point => ({
     x: from.x + dx * distance - dy * offset,
     y: from.y + dy * distance + dx * offset,
   });

@@ -1,9 +1,9 @@
 // Converts the active faults into the faulty links that the diagram draws. Pure.
 import { linksAmong } from '@corral/trials/faults';
 import type { Fault, FaultRecord } from '@corral/trials/faults';
-import { effectOf, percentOf, slownessOf } from '@corral/cluster/words';
+import { describeLinkEffect, formatPercent, describeSlowLink } from '@corral/cluster/words';
 
-export type BrokenLink = {
+export type FaultyLink = {
   readonly from: string;
   readonly to: string;
   /** Whether both directions have the same fault. */
@@ -12,18 +12,18 @@ export type BrokenLink = {
   /** The label next to the line, such as "80 ms" or "30%". Empty if the line style says enough. */
   readonly label: string;
   /** The tooltip, which screen readers also announce. */
-  readonly words: string;
+  readonly description: string;
 };
 
 /** If a link has several faults, the kind that comes first here masks the others. */
 const kindsBySeverity = ['cut', 'refuse', 'drop', 'slow'] as const;
 
 /** Returns the links that the faults affect. A `no-leader` fault is drawn as cuts between all `central` nodes. */
-export function brokenLinks(
+export function findFaultyLinks(
   faults: readonly FaultRecord[],
   central: readonly string[],
-): readonly BrokenLink[] {
-  const directedLinks = new Map<string, BrokenLink>();
+): readonly FaultyLink[] {
+  const directedLinks = new Map<string, FaultyLink>();
   for (const record of faults) {
     const spec: Fault =
       record.spec.kind === 'no-leader' ? { kind: 'cut', links: linksAmong(central) } : record.spec;
@@ -31,9 +31,9 @@ export function brokenLinks(
     const { kind } = spec;
     const label =
       kind === 'slow'
-        ? (slownessOf(spec)[0] ?? '')
+        ? (describeSlowLink(spec)[0] ?? '')
         : kind === 'drop'
-          ? percentOf(spec.lossRatio)
+          ? formatPercent(spec.lossRatio)
           : '';
     for (const { from, to } of spec.links) {
       const existing = directedLinks.get(`${from}>${to}`);
@@ -42,15 +42,8 @@ export function brokenLinks(
         kindsBySeverity.indexOf(existing.kind) <= kindsBySeverity.indexOf(kind)
       )
         continue;
-      const description = effectOf(spec);
-      directedLinks.set(`${from}>${to}`, {
-        from,
-        to,
-        isMutual: false,
-        kind,
-        label,
-        words: description,
-      });
+      const description = describeLinkEffect(spec);
+      directedLinks.set(`${from}>${to}`, { from, to, isMutual: false, kind, label, description });
     }
   }
   return [...directedLinks.values()].flatMap((link) => {

@@ -1,13 +1,13 @@
 // Draws one node of the cluster diagram. The shape shows the node's role, and an icon and label
 // show any problem.
 import type { NodeStatus } from '@corral/cluster';
-import { roleOf } from '../words/condition.js';
+import { describeRole } from '../words/condition.js';
 import type { Condition } from '../words/condition.js';
-import type { Place } from './layout.js';
+import type { Point } from './layout.js';
 
 export type NodeShapeProps = {
   readonly node: NodeStatus;
-  readonly place: Place;
+  readonly position: Point;
   readonly condition: Condition;
   /**
    * The number of entries by which the node trails the leader. Null for the leader itself, or if
@@ -28,7 +28,7 @@ const conditionIcons: Readonly<Partial<Record<Condition, string>>> = {
   unresponsive: 'M0-4V1M0 4V4.2',
 };
 
-export function NodeShape({ node, place: position, condition, lag, isSelected }: NodeShapeProps) {
+export function NodeShape({ node, position, condition, lag, isSelected }: NodeShapeProps) {
   const { name, role, raft } = node;
   const isLeader = raft?.role === 'leader' && condition !== 'cut off';
   const isWorker = role === 'worker';
@@ -75,10 +75,10 @@ export function NodeShape({ node, place: position, condition, lag, isSelected }:
   );
 }
 
-type ClientShapeProps = Pick<NodeShapeProps, 'place' | 'isSelected'> & { readonly name: string };
+type ClientShapeProps = Pick<NodeShapeProps, 'position' | 'isSelected'> & { readonly name: string };
 
 /** Draws the applications on the host, which appear in the diagram like a node. */
-export function ClientShape({ name, place: position, isSelected }: ClientShapeProps) {
+export function ClientShape({ name, position, isSelected }: ClientShapeProps) {
   return (
     <g
       id={`node-${name}`}
@@ -107,7 +107,7 @@ function formatCaption(
   lag: number | null,
 ): readonly string[] {
   const { role, raft } = node;
-  const state = condition === 'well' ? roleOf(node) : condition;
+  const state = condition === 'well' ? describeRole(node) : condition;
   if (role === 'worker' || raft === null) return [state];
   const lagText = lag === null || lag === 0 ? '' : ` · ${lag.toLocaleString('en')} behind`;
   const indexText = `index ${raft.applied.toLocaleString('en')}${lagText}`;

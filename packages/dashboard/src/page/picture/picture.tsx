@@ -1,27 +1,27 @@
 // The cluster diagram. Clicking selects a node, and dragging from one node to another selects their
 // link.
 import type { NodeStatus } from '@corral/cluster';
-import { committedOf } from '@corral/cluster/status';
+import { commitIndexOf } from '@corral/cluster/status';
 import { useSignal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { useMemo, useRef } from 'preact/hooks';
 import { useSize } from '../common/pieces.js';
-import { now, standing } from '../common/state.js';
-import { conditionsOf } from '../words/condition.js';
-import { layoutOf } from './layout.js';
-import type { Place } from './layout.js';
-import { brokenLinks } from './links.js';
-import { BrokenWire, Wire } from './link-line.js';
+import { now, clusterState } from '../common/state.js';
+import { findNodeConditions } from '../words/condition.js';
+import { computeLayout } from './layout.js';
+import type { Point } from './layout.js';
+import { findFaultyLinks } from './links.js';
+import { FaultyLinkLine, LinkLine } from './link-line.js';
 import { ClientShape, NodeShape } from './node-shape.js';
-import { endsOf, isSelected, select, selection } from './selection.js';
+import { listLinkEndpoints, isSelected, select, selection } from './selection.js';
 
 /** In a larger cluster, only faulty links and the links of the selected node are drawn. */
 const fullMeshNodesMax = 12;
 const labeledLinksMax = 12;
 
-type DragLine = { readonly from: string; readonly to: Place };
+type DragLine = { readonly from: string; readonly to: Point };
 
-export function Picture() {
+export function Diagram() {
   const container = useRef<HTMLDivElement>(null);
   const width = useSize(container, 'clientWidth');
   return (
@@ -33,25 +33,25 @@ export function Picture() {
 
 function Nodes({ width }: { readonly width: number }) {
   const dragLine = useSignal<DragLine | null>(null);
-  const cluster = standing.value;
+  const cluster = clusterState.value;
   const { nodes } = cluster?.status ?? { nodes: [] };
   const namesWithRole = (role: NodeStatus['role']): readonly string[] =>
     nodes.filter((node) => node.role === role).map(({ name }) => name);
-  const endpoints = endsOf(cluster?.status);
+  const endpoints = listLinkEndpoints(cluster?.status);
   const clients = endpoints.slice(nodes.length);
-  const { height, places: positions } = useMemo(
-    () => layoutOf(namesWithRole('central'), [...clients, ...namesWithRole('worker')], width),
+  const { height, positions } = useMemo(
+    () => computeLayout(namesWithRole('central'), [...clients, ...namesWithRole('worker')], width),
     [endpoints.join(' '), width],
   );
   if (cluster === null) return null;
-  const conditions = conditionsOf(cluster, now.peek());
-  const committed = committedOf(nodes);
+  const conditions = findNodeConditions(cluster, now.peek());
+  const committed = commitIndexOf(nodes);
   const selected = selection.value;
   const start = dragLine.value === null ? undefined : positions.get(dragLine.value.from);
 
   return (
     <svg width={width} height={height} {...createDragHandlers(dragLine)}>
-      <Links places={positions} />
+      <Links positions={positions} />
       {dragLine.value !== null && start !== undefined && (
         <line
           class="drawn"
@@ -72,7 +72,7 @@ function Nodes({ width }: { readonly width: number }) {
           <NodeShape
             key={node.name}
             node={node}
-            place={positions.get(node.name) ?? { x: 0, y: 0 }}
+            position={positions.get(node.name) ?? { x: 0, y: 0 }}
             condition={conditions.get(node.name) ?? 'well'}
             lag={computeLag(node, committed)}
             isSelected={isSelected(node.name)}
@@ -82,7 +82,7 @@ function Nodes({ width }: { readonly width: number }) {
           <ClientShape
             key={name}
             name={name}
-            place={positions.get(name) ?? { x: 0, y: 0 }}
+            position={positions.get(name) ?? { x: 0, y: 0 }}
             isSelected={isSelected(name)}
           />
         ))}
@@ -130,7 +130,7 @@ function createDragHandlers(dragLine: Signal<DragLine | null>) {
   };
 }
 
-function getPointerPosition({ clientX, clientY, currentTarget }: PointerEvent): Place {
+function getPointerPosition({ clientX, clientY, currentTarget }: PointerEvent): Point {
   const { left, top } = (currentTarget as Element).getBoundingClientRect();
   return { x: clientX - left, y: clientY - top };
 }
@@ -144,10 +144,10 @@ function findNodeUnderPointer({ clientX, clientY }: PointerEvent): string | unde
   return element?.getAttribute('data-node') ?? undefined;
 }
 
-function Links({ places: positions }: { readonly places: ReadonlyMap<string, Place> }) {
-  const { status, faults } = standing.value ?? { status: { nodes: [] }, faults: [] };
+function Links({ positions }: { readonly positions: ReadonlyMap<string, Point> }) {
+  const { status, faults } = clusterState.value ?? { status: { nodes: [] }, faults: [] };
   const central = status.nodes.flatMap(({ name, role }) => (role === 'central' ? [name] : []));
-  const faultyLinks = brokenLinks(faults, central);
+  const faultyLinks = findFaultyLinks(faults, central);
   const faultyLinkKeys = new Set(
     faultyLinks.flatMap(({ from, to }) => [`${from}>${to}`, `${to}>${from}`]),
   );
@@ -158,7 +158,7 @@ function Links({ places: positions }: { readonly places: ReadonlyMap<string, Pla
     if (status.nodes.length <= fullMeshNodesMax) return true;
     return selected?.kind === 'node' && [a.name, b.name].includes(selected.name);
   };
-  const getPosition = (name: string): Place => positions.get(name) ?? { x: 0, y: 0 };
+  const getPosition = (name: string): Point => positions.get(name) ?? { x: 0, y: 0 };
   return (
     <g>
       {status.nodes.flatMap((a, index) =>
@@ -166,16 +166,16 @@ function Links({ places: positions }: { readonly places: ReadonlyMap<string, Pla
           .slice(index + 1)
           .filter((b) => isVisible(a, b))
           .map((b) => (
-            <Wire key={`${a.name}>${b.name}`} a={getPosition(a.name)} b={getPosition(b.name)} />
+            <LinkLine key={`${a.name}>${b.name}`} a={getPosition(a.name)} b={getPosition(b.name)} />
           )),
       )}
       {faultyLinks.map((link) => (
-        <BrokenWire
+        <FaultyLinkLine
           key={`${link.from}>${link.to}`}
           link={link}
           from={getPosition(link.from)}
           to={getPosition(link.to)}
-          isLabelled={faultyLinks.length <= labeledLinksMax}
+          showLabel={faultyLinks.length <= labeledLinksMax}
         />
       ))}
     </g>

@@ -1,9 +1,9 @@
 // The selection in the diagram, which is a node or the link between two nodes. The client can be
 // selected like a node.
 import type { ClusterStatus } from '@corral/cluster';
-import { client } from '@corral/trials/faults';
+import { clientEndpoint } from '@corral/trials/faults';
 import { computed, signal } from '@preact/signals';
-import { standing } from '../common/state.js';
+import { clusterState } from '../common/state.js';
 
 export type Selection =
   | { readonly kind: 'node'; readonly name: string }
@@ -13,7 +13,7 @@ const requestedSelection = signal<Selection | null>(null);
 
 /** The current selection. Null if nothing is selected, or if a selected node has left the cluster. */
 export const selection = computed(() => {
-  const endpoints = endsOf(standing.value?.status);
+  const endpoints = listLinkEndpoints(clusterState.value?.status);
   return selectedNames(requestedSelection.value).every((name) => endpoints.includes(name))
     ? requestedSelection.value
     : null;
@@ -23,11 +23,13 @@ export const selection = computed(() => {
  * Returns the names that a link can connect: all nodes, plus `clientEndpoint` if the cluster has
  * client proxies, through which faults reach applications on the host.
  */
-export function endsOf(status: Pick<ClusterStatus, 'nodes'> | undefined): readonly string[] {
+export function listLinkEndpoints(
+  status: Pick<ClusterStatus, 'nodes'> | undefined,
+): readonly string[] {
   const nodes = status?.nodes ?? [];
   const names = nodes.map(({ name }) => name);
   const hasClientProxies = nodes.some(({ doorUrls }) => doorUrls !== undefined);
-  return hasClientProxies && !names.includes(client) ? [...names, client] : names;
+  return hasClientProxies && !names.includes(clientEndpoint) ? [...names, clientEndpoint] : names;
 }
 
 export function select(target: Selection | null): void {

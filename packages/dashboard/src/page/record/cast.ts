@@ -2,7 +2,7 @@
 // whichever node leads when the test runs. Pure.
 import type { NodeStatus } from '@corral/cluster';
 
-export class Cast {
+export class NodeVariables {
   readonly #central: ReadonlySet<string>;
   readonly #variables = new Map<string, string>();
   readonly #counts = { leader: 0, follower: 0 };
@@ -34,12 +34,12 @@ export class Cast {
    * Returns an expression for a node's name. Workers have the same names in every cluster, so they
    * need no variable.
    */
-  nameOf(node: string): string {
+  nameExpression(node: string): string {
     const variable = this.#variables.get(node);
     return variable === undefined ? `'${node}'` : `${variable}.name`;
   }
 
-  variableOf(node: string): string | undefined {
+  getVariable(node: string): string | undefined {
     return this.#variables.get(node);
   }
 

@@ -1,27 +1,27 @@
 // Shows the user's recorded actions as CLI commands, and as a test that replays them.
 import { useSignal } from '@preact/signals';
-import { commandOf } from '../orders/command.js';
-import { Button, Copy } from '../common/pieces.js';
-import { standing } from '../common/state.js';
-import { clockTime } from '../words/time.js';
-import { momentOf, steps } from '../orders/steps.js';
-import { testFileName, testFileOf } from './test-file.js';
+import { formatCommand } from '../orders/command.js';
+import { Button, CopyButton } from '../common/pieces.js';
+import { clusterState } from '../common/state.js';
+import { formatClockTime } from '../words/time.js';
+import { toStepContext, steps } from '../orders/steps.js';
+import { testFileName, generateTestFile } from './test-file.js';
 
-export function Saved() {
+export function RecordedActions() {
   const showTest = useSignal(false);
-  const status = standing.value?.status;
+  const status = clusterState.value?.status;
   if (status === undefined || steps.value.length === 0) return null;
-  const commands = steps.value.map(({ order: action }) => commandOf(action, status.name));
+  const commands = steps.value.map(({ order: action }) => formatCommand(action, status.name));
   return (
     <section class="card saved" aria-label="Recorded actions">
       <div class="title">
         <h2>Recorded actions</h2>
-        <Copy text={`${commands.join('\n')}\n`}>Copy commands</Copy>
-        <Button look="main" onPress={() => (showTest.value = true)}>
+        <CopyButton text={`${commands.join('\n')}\n`}>Copy commands</CopyButton>
+        <Button variant="main" onPress={() => (showTest.value = true)}>
           Save as a test
         </Button>
         <Button
-          look="quiet"
+          variant="quiet"
           onPress={() => {
             steps.value = [];
             showTest.value = false;
@@ -33,11 +33,13 @@ export function Saved() {
       <ol class="steps">
         {steps.value.map(({ at: timestamp }, index) => (
           <li key={index}>
-            <time>{clockTime(timestamp)}</time> <code>{commands[index]}</code>
+            <time>{formatClockTime(timestamp)}</time> <code>{commands[index]}</code>
           </li>
         ))}
       </ol>
-      {showTest.value && <TestFile text={testFileOf(status, steps.value, momentOf(status))} />}
+      {showTest.value && (
+        <TestFile text={generateTestFile(status, steps.value, toStepContext(status))} />
+      )}
     </section>
   );
 }
@@ -47,7 +49,7 @@ function TestFile({ text }: { readonly text: string }) {
     <div class="test-file">
       <div class="title">
         <h3>{testFileName}</h3>
-        <Copy text={text} />
+        <CopyButton text={text} />
         <a
           download={testFileName}
           href={`data:text/plain;charset=utf-8,${encodeURIComponent(text)}`}

@@ -1,28 +1,28 @@
 // Generates a vitest test that replays the recorded steps in order while a workload writes. Nodes
 // are identified by the roles that they had, since another node may lead when the test runs. Pure.
 import type { ClusterStatus } from '@corral/cluster';
-import { measuresOf, nodesOf, sidesOf } from '@corral/trials/faults';
+import { getFaultParameters, getAffectedNodes, getPartitionSides } from '@corral/trials/faults';
 import type { Fault } from '@corral/trials/faults';
-import type { Order } from '../orders/order.js';
-import { Cast } from './cast.js';
-import type { Moment, Step } from '../orders/steps.js';
+import type { UserAction } from '../orders/order.js';
+import { NodeVariables } from './cast.js';
+import type { StepContext, Step } from '../orders/steps.js';
 
 export const testFileName = 'by-hand.test.ts';
 
 /** Returns the source of the test file. `finalState` is the cluster's state after the last step. */
-export function testFileOf(
+export function generateTestFile(
   status: ClusterStatus,
   steps: readonly Step[],
-  finalState: Moment,
+  finalState: StepContext,
 ): string {
-  const variables = new Cast(status.nodes);
+  const variables = new NodeVariables(status.nodes);
   const lines = steps.flatMap((step, index) => {
     const next = steps[index + 1]?.before ?? finalState;
     const isHealedLater = steps.some(
       ({ order: action }) =>
         action.kind === 'heal' && action.target.id !== undefined && action.target.id === step.fault,
     );
-    return ['', ...generateStep(step, { steps, cast: variables, next, isHealed: isHealedLater })];
+    return ['', ...generateStep(step, { steps, variables, next, isHealedLater })];
   });
   const timeoutMs = 60_000 + 15_000 * steps.length;
   const body = [
@@ -63,14 +63,14 @@ function generateSpecOverride({ nodes, runtime, etcd, failover }: ClusterStatus)
 
 type ReplayContext = {
   readonly steps: readonly Step[];
-  readonly cast: Cast;
-  readonly next: Moment;
+  readonly variables: NodeVariables;
+  readonly next: StepContext;
   /** Whether a later step heals this step's fault by its ID. */
-  readonly isHealed: boolean;
+  readonly isHealedLater: boolean;
 };
 
 function generateStep(step: Step, context: ReplayContext): readonly string[] {
-  const { cast: variables } = context;
+  const { variables } = context;
   const { order: action, before } = step;
   // A recovery must target the node that was broken, so do not rebind that node even if it leads again.
   const binding = variables.bind(
@@ -80,14 +80,15 @@ function generateStep(step: Step, context: ReplayContext): readonly string[] {
   const call = generateCall(step, context);
   if (call === undefined)
     return ['// Skipped: this step healed a fault that was not injected from the dashboard.'];
-  const assignment = context.isHealed && step.fault !== null ? `const fault${step.fault} = ` : '';
-  const leader = before.leader === null ? undefined : variables.variableOf(before.leader);
+  const assignment =
+    context.isHealedLater && step.fault !== null ? `const fault${step.fault} = ` : '';
+  const leader = before.leader === null ? undefined : variables.getVariable(before.leader);
   const isLeaderLost = hasCertainEffect(action) && context.next.leader !== before.leader;
   const waits = generateWaits(step, context, isLeaderLost ? leader : undefined);
   return [...binding, `${assignment}await ${call};`, ...waits];
 }
 
-function isRecovery(action: Order): boolean {
+function isRecovery(action: UserAction): boolean {
   return action.kind === 'heal' || (action.kind === 'act' && action.action === 'start');
 }
 
@@ -95,7 +96,7 @@ function isRecovery(action: Order): boolean {
  * Whether the action takes out the same nodes on every run. A fault that only degrades nodes can
  * have a different outcome each time.
  */
-function hasCertainEffect(action: Order): boolean {
+function hasCertainEffect(action: UserAction): boolean {
   if (action.kind === 'isolate') return true;
   if (action.kind === 'act') return action.action !== 'start';
   if (action.kind === 'heal') return false;
@@ -103,7 +104,7 @@ function hasCertainEffect(action: Order): boolean {
   return (
     'node' in spec ||
     spec.kind === 'no-leader' ||
-    (spec.kind === 'cut' && sidesOf(spec.links).isMutual)
+    (spec.kind === 'cut' && getPartitionSides(spec.links).isMutual)
   );
 }
 
@@ -130,9 +131,9 @@ function generateWaits(
 
 function generateCall(
   { order: action }: Step,
-  { steps, cast: variables }: ReplayContext,
+  { steps, variables }: ReplayContext,
 ): string | undefined {
-  const nameExpression = (node: string): string => variables.nameOf(node);
+  const nameExpression = (node: string): string => variables.nameExpression(node);
   switch (action.kind) {
     case 'isolate':
       return `cluster.isolate(${formatArgs(nameExpression(action.node), action.forMs)})`;
@@ -167,7 +168,7 @@ function generateFaultCall(
   }
   if (spec.kind === 'no-leader') return `cluster.loseLeader(${formatArgs('', forMs)})`;
   if (spec.kind === 'cut') {
-    const { left, right, isMutual } = sidesOf(spec.links);
+    const { left, right, isMutual } = getPartitionSides(spec.links);
     const sides = `${formatGroup(left)}, ${formatGroup(right)}`;
     return `cluster.partition(${formatArgs(sides, forMs, isMutual ? [] : ['oneWay: true'])})`;
   }
@@ -179,7 +180,9 @@ function generateFaultCall(
     );
     fields.push(`links: [${links.join(', ')}]`);
     fields.push(
-      ...measuresOf(spec).map(([measure, amount]) => `${measure}: ${formatNumberLiteral(amount)}`),
+      ...getFaultParameters(spec).map(
+        ([measure, amount]) => `${measure}: ${formatNumberLiteral(amount)}`,
+      ),
     );
   }
   return `cluster.inject(${formatArgs(`{ ${fields.join(', ')} }`, forMs)})`;
@@ -199,7 +202,7 @@ function formatArgs(
 }
 
 /** Returns statements that heal the remaining faults and start the nodes that are still stopped. */
-function generateCleanup(steps: readonly Step[], variables: Cast): readonly string[] {
+function generateCleanup(steps: readonly Step[], variables: NodeVariables): readonly string[] {
   let unhealed: readonly Step[] = [];
   const stopped = new Set<string>();
   for (const step of steps) {
@@ -217,7 +220,7 @@ function generateCleanup(steps: readonly Step[], variables: Cast): readonly stri
   }
   return [
     ...(unhealed.length === 0 ? [] : ['await cluster.heal();']),
-    ...[...stopped].map((node) => `await cluster.act(${variables.nameOf(node)}, 'start');`),
+    ...[...stopped].map((node) => `await cluster.act(${variables.nameExpression(node)}, 'start');`),
   ];
 }
 
@@ -229,7 +232,7 @@ function listAffectedNodes({ order: action }: Step): readonly string[] {
     case 'heal':
       return action.target.node === undefined ? [] : [action.target.node];
     case 'fault':
-      return nodesOf(action.spec);
+      return getAffectedNodes(action.spec);
     default:
       return action satisfies never;
   }

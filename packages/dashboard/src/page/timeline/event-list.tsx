@@ -1,20 +1,20 @@
 // Lists the events in the timeline's visible range as text, newest first. Each failover comes with
 // an explanation.
 import type { ClusterEvent } from '@corral/cluster';
-import { titleOf } from '@corral/cluster/words';
+import { formatEventTitle } from '@corral/cluster/words';
 import { computed, signal } from '@preact/signals';
-import { Button, Empty } from '../common/pieces.js';
+import { Button, EmptyState } from '../common/pieces.js';
 import { events, gaps, now } from '../common/state.js';
-import { causeOf, storyOf } from '../words/story.js';
+import { findCause, describeElection } from '../words/story.js';
 import type { Election } from '../words/story.js';
-import { momentText } from '../words/time.js';
-import { chosenEvent, show, shown } from './shown.js';
+import { formatTimestamp } from '../words/time.js';
+import { selectedEventId, showRange, visibleRange } from './shown.js';
 
 const pageSize = 8;
 const listLimit = signal(pageSize);
 
 const eventsInRange = computed(() => {
-  const { from, to } = shown.value;
+  const { from, to } = visibleRange.value;
   return events.value.filter(({ at: time }) => time >= from && time <= to);
 });
 
@@ -26,8 +26,8 @@ export function EventList() {
   const rangeEvents = eventsInRange.value;
   const listed = rangeEvents.slice(-listLimit.value).reverse();
   // An event that was clicked in the chart is always listed, even if it is older than the listed ones.
-  const selected = rangeEvents.find(({ id }) => id === chosenEvent.value);
-  if (rangeEvents.length === 0) return <Empty>No events in this time range.</Empty>;
+  const selected = rangeEvents.find(({ id }) => id === selectedEventId.value);
+  if (rangeEvents.length === 0) return <EmptyState>No events in this time range.</EmptyState>;
   return (
     <>
       <ol class="events">
@@ -37,7 +37,7 @@ export function EventList() {
         ))}
       </ol>
       {rangeEvents.length > listed.length && (
-        <Button look="quiet" onPress={() => (listLimit.value += pageSize)}>
+        <Button variant="quiet" onPress={() => (listLimit.value += pageSize)}>
           Show more ({rangeEvents.length} in total)
         </Button>
       )}
@@ -46,12 +46,12 @@ export function EventList() {
 }
 
 function EventItem({ event }: { readonly event: ClusterEvent }) {
-  const isSelected = chosenEvent.value === event.id;
+  const isSelected = selectedEventId.value === event.id;
   return (
     <li class={`event ${event.kind} ${isSelected ? 'chosen' : ''}`}>
-      <time>{momentText(event.at, now.peek())}</time>
+      <time>{formatTimestamp(event.at, now.peek())}</time>
       <div>
-        <p>{titleOf(event)}</p>
+        <p>{formatEventTitle(event)}</p>
         {event.kind === 'election' && <FailoverSummary election={event} />}
         {idsAfterGaps.value.includes(event.id) && (
           <p class="aside">Some events before this one are no longer retained.</p>
@@ -63,16 +63,16 @@ function EventItem({ event }: { readonly event: ClusterEvent }) {
 
 function FailoverSummary({ election }: { readonly election: Election }) {
   const zoomToFailover = (): void => {
-    const start = causeOf(election, events.value)?.at ?? election.steps[0]?.at ?? election.at;
+    const start = findCause(election, events.value)?.at ?? election.steps[0]?.at ?? election.at;
     const length = Math.max(20, election.at - start);
-    chosenEvent.value = election.id;
-    show({ from: start - length / 2, to: election.at + length / 2 });
+    selectedEventId.value = election.id;
+    showRange({ from: start - length / 2, to: election.at + length / 2 });
   };
   return (
     <p class="story">
-      {storyOf(election, events.value)}{' '}
+      {describeElection(election, events.value)}{' '}
       {election.before !== null && (
-        <Button look="quiet" onPress={zoomToFailover}>
+        <Button variant="quiet" onPress={zoomToFailover}>
           Zoom to failover
         </Button>
       )}

@@ -1,25 +1,25 @@
 // Converts events into the lanes of the timeline chart: leaders, faults with their durations, and
 // other changes. Pure.
 import type { ClusterEvent, ElectionStep } from '@corral/cluster';
-import { doneAt, faultTitle, titleOf } from '@corral/cluster/words';
-import { duration } from '../words/time.js';
-import type { Stretch } from './stretch.js';
+import { eventEndTime, formatFaultLabel, formatEventTitle } from '@corral/cluster/words';
+import { formatDuration } from '../words/time.js';
+import type { TimeRange } from './stretch.js';
 
 /** A time span in a lane. `to` is Infinity while the span is still open. */
-export type Item = {
+export type LaneItem = {
   readonly from: number;
   readonly to: number;
-  readonly look: 'leader' | 'gap' | 'fault' | 'mark' | 'step';
+  readonly kind: 'leader' | 'gap' | 'fault' | 'mark' | 'step';
   readonly text: string;
   /** The ID of the event that the item represents. */
-  readonly event: number;
+  readonly eventId: number;
 };
 
 export type Lane = {
   /** Empty if the lane continues the one above it. */
   readonly title: string;
   /** Later layers are drawn on top of earlier ones. */
-  readonly layers: readonly (readonly Item[])[];
+  readonly layers: readonly (readonly LaneItem[])[];
 };
 
 /** If more faults overlap, they share the last row. */
@@ -27,19 +27,27 @@ const faultRowsMax = 3;
 
 export type CurrentState = {
   /** The IDs of the active faults. Other faults are over, even if their end was not recorded. */
-  readonly inForce: readonly number[];
+  readonly activeFaultIds: readonly number[];
   readonly hasLeader: boolean;
 };
 
-export function lanesOf(
+export function buildLanes(
   events: readonly ClusterEvent[],
-  { inForce: activeFaultIds, hasLeader }: CurrentState,
+  { activeFaultIds, hasLeader }: CurrentState,
 ): readonly Lane[] {
   const { leaders, gaps } = buildLeaderItems(events, hasLeader);
   const faults = buildFaultRows(events, activeFaultIds);
-  const marks = events.flatMap((event): Item[] =>
+  const marks = events.flatMap((event): LaneItem[] =>
     ['order', 'member', 'node', 'rollout'].includes(event.kind)
-      ? [{ from: event.at, to: event.at, look: 'mark', text: titleOf(event), event: event.id }]
+      ? [
+          {
+            from: event.at,
+            to: event.at,
+            kind: 'mark',
+            text: formatEventTitle(event),
+            eventId: event.id,
+          },
+        ]
       : [],
   );
   return [
@@ -54,30 +62,30 @@ function buildLeaderItems(
   events: readonly ClusterEvent[],
   hasLeader: boolean,
 ): {
-  readonly leaders: readonly Item[];
-  readonly gaps: readonly Item[];
+  readonly leaders: readonly LaneItem[];
+  readonly gaps: readonly LaneItem[];
 } {
-  const leaders: Item[] = [];
-  const gaps: Item[] = [];
+  const leaders: LaneItem[] = [];
+  const gaps: LaneItem[] = [];
   for (const event of events) {
     if (event.kind !== 'election') continue;
     const { at: time, id, leader, before: previousLeader, waitedMs } = event;
     const gapFrom = time - (waitedMs ?? 0);
     const last = leaders.at(-1);
     if (last !== undefined) leaders[leaders.length - 1] = { ...last, to: gapFrom };
-    leaders.push({ from: time, to: Infinity, look: 'leader', text: leader, event: id });
+    leaders.push({ from: time, to: Infinity, kind: 'leader', text: leader, eventId: id });
     if (previousLeader === null || waitedMs === null) continue;
-    const text = `writes waited ${duration(waitedMs)}`;
-    gaps.push({ from: gapFrom, to: time, look: 'gap', text, event: id });
+    const text = `writes waited ${formatDuration(waitedMs)}`;
+    gaps.push({ from: gapFrom, to: time, kind: 'gap', text, eventId: id });
   }
   const last = leaders.at(-1);
   if (!hasLeader && last !== undefined) {
     // No election has recorded this gap yet, so assume that the most recent fault, action or node
     // event caused it.
     const cause = events.findLast(({ kind }) => ['fault', 'order', 'node'].includes(kind));
-    const from = Math.max(last.from, cause === undefined ? 0 : doneAt(cause));
+    const from = Math.max(last.from, cause === undefined ? 0 : eventEndTime(cause));
     leaders[leaders.length - 1] = { ...last, to: from };
-    gaps.push({ from, to: Infinity, look: 'gap', text: 'writes are waiting', event: -1 });
+    gaps.push({ from, to: Infinity, kind: 'gap', text: 'writes are waiting', eventId: -1 });
   }
   return { leaders, gaps };
 }
@@ -86,17 +94,23 @@ function buildLeaderItems(
 function buildFaultRows(
   events: readonly ClusterEvent[],
   activeFaultIds: readonly number[],
-): readonly (readonly Item[])[] {
+): readonly (readonly LaneItem[])[] {
   const healTimes = new Map<number, number>();
   for (const event of events) if (event.kind === 'healed') healTimes.set(event.fault, event.at);
   const activeIds = new Set(activeFaultIds);
-  const rows: Item[][] = [[]];
+  const rows: LaneItem[][] = [[]];
   for (const event of events) {
     if (event.kind !== 'fault') continue;
     const { at: time, id, fault, spec } = event;
     const end =
       fault === null ? time : (healTimes.get(fault) ?? (activeIds.has(fault) ? Infinity : time));
-    const item: Item = { from: time, to: end, look: 'fault', text: faultTitle(spec), event: id };
+    const item: LaneItem = {
+      from: time,
+      to: end,
+      kind: 'fault',
+      text: formatFaultLabel(spec),
+      eventId: id,
+    };
     const freeRow = rows.find((row) => (row.at(-1)?.to ?? -Infinity) <= time);
     if (freeRow !== undefined) freeRow.push(item);
     else if (rows.length < faultRowsMax) rows.push([item]);
@@ -109,10 +123,10 @@ function buildFaultRows(
 const stepRangeMaxMs = 10_000;
 
 /** When the chart is zoomed in far enough, adds a lane for each member with its election steps. */
-export function withSteps(
+export function addElectionLanes(
   lanes: readonly Lane[],
   events: readonly ClusterEvent[],
-  range: Stretch,
+  range: TimeRange,
 ): readonly Lane[] {
   if (range.to - range.from > stepRangeMaxMs) return lanes;
   return [...lanes.slice(0, 1), ...buildElectionLanes(events, range), ...lanes.slice(1)];
@@ -120,9 +134,9 @@ export function withSteps(
 
 function buildElectionLanes(
   events: readonly ClusterEvent[],
-  { from, to }: Stretch,
+  { from, to }: TimeRange,
 ): readonly Lane[] {
-  const items = new Map<string, Item[]>();
+  const items = new Map<string, LaneItem[]>();
   for (const event of events) {
     if (event.kind !== 'election') continue;
     for (const step of event.steps) {
@@ -131,10 +145,10 @@ function buildElectionLanes(
         from: step.at,
         to: step.at,
         text: describeStep(step),
-        event: event.id,
+        eventId: event.id,
       } as const;
       const row = items.get(step.node) ?? [];
-      items.set(step.node, [...row, { ...item, look: 'step' }]);
+      items.set(step.node, [...row, { ...item, kind: 'step' }]);
     }
   }
   return [...items].sort().map(([node, row]) => ({ title: node, layers: [row] }));
@@ -153,7 +167,7 @@ export type Box = {
   readonly x: number;
   readonly width: number;
   /** The first item, if the box represents several. */
-  readonly item: Item;
+  readonly item: LaneItem;
   readonly count: number;
 };
 
@@ -165,9 +179,9 @@ const gapMin = 3;
  * Converts a lane's items within a time range to boxes in pixels. Items that are too close together
  * share one box. `items` must be sorted by start time. An open-ended item is drawn up to `now`.
  */
-export function boxesOf(
-  items: readonly Item[],
-  { from, to }: Stretch,
+export function layOutBoxes(
+  items: readonly LaneItem[],
+  { from, to }: TimeRange,
   { width, now }: { readonly width: number; readonly now: number },
 ): readonly Box[] {
   const scale = width / (to - from);

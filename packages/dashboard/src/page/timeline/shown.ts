@@ -1,14 +1,14 @@
 // The timeline's view state: the visible time range and the selected event.
 import { computed, signal } from '@preact/signals';
-import { events, now, standing } from '../common/state.js';
-import { lanesOf } from './lanes.js';
-import { moved, zoomed } from './stretch.js';
-import type { Stretch } from './stretch.js';
+import { events, now, clusterState } from '../common/state.js';
+import { buildLanes } from './lanes.js';
+import { panRange, zoomRange } from './stretch.js';
+import type { TimeRange } from './stretch.js';
 
 const minute = 60_000;
 
 /** The range that the user navigated to. Null while the timeline is live and follows the present. */
-const fixedRange = signal<Stretch | null>(null);
+const fixedRange = signal<TimeRange | null>(null);
 /**
  * The length of the live range after the user has zoomed. Null selects the default, which covers
  * the recorded events up to five minutes back.
@@ -20,7 +20,7 @@ const liveLengthMs = computed(() => {
   return Math.min(5 * minute, Math.max(minute / 2, age * 1.1));
 });
 
-export const shown = computed<Stretch>(() => {
+export const visibleRange = computed<TimeRange>(() => {
   if (fixedRange.value !== null) return fixedRange.value;
   const length = liveLengthMs.value;
   // Include a little of the future, so that current events are not squeezed against the edge.
@@ -29,19 +29,23 @@ export const shown = computed<Stretch>(() => {
 
 export const isLive = computed(() => fixedRange.value === null);
 
-export const chosenEvent = signal<number | null>(null);
+export const selectedEventId = signal<number | null>(null);
 
 /**
  * The IDs are joined into a string so that an unchanged list compares equal. That avoids rebuilding
  * the lanes, which is slow with many events.
  */
-const activeFaultIds = computed(() => (standing.value?.faults ?? []).map(({ id }) => id).join(' '));
+const activeFaultIds = computed(() =>
+  (clusterState.value?.faults ?? []).map(({ id }) => id).join(' '),
+);
 
-const hasLeader = computed(() => standing.value === null || standing.value.status.leader !== null);
+const hasLeader = computed(
+  () => clusterState.value === null || clusterState.value.status.leader !== null,
+);
 
 export const lanes = computed(() =>
-  lanesOf(events.value, {
-    inForce: activeFaultIds.value.split(' ').map(Number),
+  buildLanes(events.value, {
+    activeFaultIds: activeFaultIds.value.split(' ').map(Number),
     hasLeader: hasLeader.value,
   }),
 );
@@ -49,13 +53,13 @@ export const lanes = computed(() =>
 /** Zooms by `factor`. A live timeline stays live unless the zoom has an `anchor`. */
 export function zoom(factor: number, anchor?: number): void {
   if (fixedRange.value === null && anchor === undefined) {
-    const { from, to } = zoomed(shown.value, factor);
+    const { from, to } = zoomRange(visibleRange.value, factor);
     liveLengthOverrideMs.value = to - from;
-  } else fixedRange.value = zoomed(shown.value, factor, anchor);
+  } else fixedRange.value = zoomRange(visibleRange.value, factor, anchor);
 }
 
-export function move(fraction: number): void {
-  const next = moved(shown.value, fraction);
+export function pan(fraction: number): void {
+  const next = panRange(visibleRange.value, fraction);
   if (next.to < now.value + (next.to - next.from) * 0.03) {
     fixedRange.value = next;
     return;
@@ -64,12 +68,12 @@ export function move(fraction: number): void {
   fixedRange.value = null;
 }
 
-export function show(range: Stretch): void {
+export function showRange(range: TimeRange): void {
   fixedRange.value = range;
 }
 
 /** Follows the present again, at the default zoom level. */
-export function follow(): void {
+export function resetToLive(): void {
   fixedRange.value = null;
   liveLengthOverrideMs.value = null;
 }

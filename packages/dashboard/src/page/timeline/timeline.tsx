@@ -3,10 +3,19 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { Button, useSize } from '../common/pieces.js';
 import { events, now } from '../common/state.js';
 import { EventList } from './event-list.js';
-import { chosenEvent, follow, isLive, lanes, move, showAll, shown, zoom } from './shown.js';
-import { boxesOf, withSteps } from './lanes.js';
+import {
+  selectedEventId,
+  resetToLive,
+  isLive,
+  lanes,
+  pan,
+  showAll,
+  visibleRange,
+  zoom,
+} from './shown.js';
+import { layOutBoxes, addElectionLanes } from './lanes.js';
 import type { Box } from './lanes.js';
-import { ticksOf } from './stretch.js';
+import { computeTicks } from './stretch.js';
 
 const rowHeight = 26;
 const axisHeight = 24;
@@ -23,10 +32,10 @@ export function Timeline() {
       <div class="title">
         <h2>Timeline</h2>
         <div class="buttons">
-          <Button label="Earlier" onPress={() => move(-0.5)}>
+          <Button label="Earlier" onPress={() => pan(-0.5)}>
             ←
           </Button>
-          <Button label="Later" onPress={() => move(0.5)}>
+          <Button label="Later" onPress={() => pan(0.5)}>
             →
           </Button>
           <Button label="Zoom out" onPress={() => zoom(2)}>
@@ -36,7 +45,7 @@ export function Timeline() {
             +
           </Button>
           <Button onPress={showAll}>All</Button>
-          <Button pressed={isLive.value} onPress={follow}>
+          <Button pressed={isLive.value} onPress={resetToLive}>
             Now
           </Button>
         </div>
@@ -64,7 +73,7 @@ function Lanes() {
           1.003 ** event.deltaY,
           (event.clientX - left - titleWidthPx) / (width.value - titleWidthPx),
         );
-      else move(event.deltaX / width.value);
+      else pan(event.deltaX / width.value);
     };
     current.addEventListener('wheel', onWheel, { passive: false });
     return () => current.removeEventListener('wheel', onWheel);
@@ -88,7 +97,7 @@ function Lanes() {
       onPointerMove={({ clientX, buttons }) => {
         if (lastDragX.current === null || buttons === 0) return;
         if (Math.abs(clientX - lastDragX.current) < 2) return;
-        move((lastDragX.current - clientX) / width.value);
+        pan((lastDragX.current - clientX) / width.value);
         lastDragX.current = clientX;
       }}
       onPointerUp={() => (lastDragX.current = null)}
@@ -99,18 +108,18 @@ function Lanes() {
 }
 
 const keyBindings: Readonly<Record<string, () => void>> = {
-  ArrowLeft: () => move(-0.25),
-  ArrowRight: () => move(0.25),
+  ArrowLeft: () => pan(-0.25),
+  ArrowRight: () => pan(0.25),
   '+': () => zoom(0.5),
   '=': () => zoom(0.5),
   '-': () => zoom(2),
   Home: showAll,
-  End: follow,
+  End: resetToLive,
 };
 
 function LaneChart({ width: totalWidth }: { readonly width: number }) {
-  const range = shown.value;
-  const rows = withSteps(lanes.value, events.value, range);
+  const range = visibleRange.value;
+  const rows = addElectionLanes(lanes.value, events.value, range);
   const width = totalWidth - titleWidthPx;
   const height = axisHeight + rows.length * rowHeight;
   const nowX = ((now.value - range.from) * width) / (range.to - range.from);
@@ -122,7 +131,7 @@ function LaneChart({ width: totalWidth }: { readonly width: number }) {
         </text>
       ))}
       <svg x={titleWidthPx} width={width} height={height}>
-        {ticksOf(range, width).map(({ x, text }) => (
+        {computeTicks(range, width).map(({ x, text }) => (
           <g key={text} class="tick" transform={`translate(${x} 0)`}>
             <line y1={axisHeight - 4} y2={height} />
             <text
@@ -137,13 +146,13 @@ function LaneChart({ width: totalWidth }: { readonly width: number }) {
         {rows.map(({ layers }, row) => (
           <g key={row} transform={`translate(0 ${axisHeight + row * rowHeight + 3})`}>
             {layers.map((items) => {
-              const boxes = boxesOf(items, range, { width, now: now.value });
+              const boxes = layOutBoxes(items, range, { width, now: now.value });
               return boxes.map((box, index) => (
                 <Bar
                   key={index}
                   box={box}
-                  before={box.x - rightEdge(boxes[index - 1])}
-                  behind={(boxes[index + 1]?.x ?? width) - rightEdge(box)}
+                  spaceBefore={box.x - rightEdge(boxes[index - 1])}
+                  spaceAfter={(boxes[index + 1]?.x ?? width) - rightEdge(box)}
                 />
               ));
             })}
@@ -162,33 +171,33 @@ function rightEdge(box: Box | undefined): number {
 type BarProps = {
   readonly box: Box;
   /** The free pixels to the left and to the right of the box. */
-  readonly before: number;
-  readonly behind: number;
+  readonly spaceBefore: number;
+  readonly spaceAfter: number;
 };
 
 /** Draws one box. If its text does not fit inside, the text goes next to the box when there is room. */
-function Bar({ box, before: spaceBefore, behind: spaceAfter }: BarProps) {
+function Bar({ box, spaceBefore, spaceAfter }: BarProps) {
   const { x, width, item, count } = box;
   const text = count === 1 ? item.text : `${count}×`;
   const textWidth = text.length * charWidthPx + 10;
   const textPosition =
     width > textWidth
       ? 'inside'
-      : item.look === 'gap'
+      : item.kind === 'gap'
         ? undefined
         : spaceAfter > textWidth
           ? 'behind'
           : // The previous bar may need the other half of the space.
-            item.look !== 'leader' && spaceBefore > 2 * textWidth
+            item.kind !== 'leader' && spaceBefore > 2 * textWidth
             ? 'before'
             : undefined;
   const textX = { inside: 7, behind: width + 4, before: -4 };
-  const isSelected = item.event === chosenEvent.value;
+  const isSelected = item.eventId === selectedEventId.value;
   return (
     <g
-      class={`bar ${item.look} ${isSelected ? 'chosen' : ''}`}
+      class={`bar ${item.kind} ${isSelected ? 'chosen' : ''}`}
       transform={`translate(${x} 0)`}
-      onClick={() => (chosenEvent.value = item.event)}
+      onClick={() => (selectedEventId.value = item.eventId)}
     >
       <title>{count === 1 ? item.text : `${count} events: zoom in to see each one`}</title>
       <rect width={width} height={rowHeight - 6} rx={Math.min(4, width / 2)} />

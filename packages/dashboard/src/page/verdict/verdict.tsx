@@ -1,13 +1,13 @@
 // The banner above every view. It shows the cluster's health, its leader, and a button that heals
 // all faults.
-import { alarmAdvice, clearAlarms } from '@corral/cluster/status';
+import { alarmAdvice, clearAlarmCommands } from '@corral/cluster/status';
 import { computed } from '@preact/signals';
-import { give } from '../orders/give.js';
+import { performAction } from '../orders/give.js';
 import { Button, ErrorLine } from '../common/pieces.js';
-import { events, lost, now, standing } from '../common/state.js';
-import { headlineOf } from '../words/condition.js';
+import { events, connectionError, now, clusterState } from '../common/state.js';
+import { buildHeadline } from '../words/condition.js';
 import type { Election } from '../words/story.js';
-import { duration } from '../words/time.js';
+import { formatDuration } from '../words/time.js';
 
 const lastElection = computed(() =>
   events.value.findLast((event): event is Election => event.kind === 'election'),
@@ -15,18 +15,19 @@ const lastElection = computed(() =>
 
 /** The document title, which shows the cluster's health even while the tab is in the background. */
 export const tabTitle = computed(() => {
-  const cluster = standing.value;
+  const cluster = clusterState.value;
   if (cluster === null) return 'Corral';
-  const title = lost.value === null ? headlineOf(cluster, now.value).title : 'Disconnected';
+  const title =
+    connectionError.value === null ? buildHeadline(cluster, now.value).title : 'Disconnected';
   return `${title} · ${cluster.status.name} · Corral`;
 });
 
-export function Verdict() {
-  const cluster = standing.value;
-  if (lost.value !== null) return <DisconnectedBanner />;
+export function VerdictBanner() {
+  const cluster = clusterState.value;
+  if (connectionError.value !== null) return <DisconnectedBanner />;
   if (cluster === null) return null;
   const { status, faults } = cluster;
-  const { title, rest: suffix, words: explanation } = headlineOf(cluster, now.value);
+  const { title, suffix, explanation } = buildHeadline(cluster, now.value);
   return (
     <section class="verdict" data-state={status.state} aria-label="Cluster health">
       <p role="status">
@@ -40,11 +41,11 @@ export function Verdict() {
         <details class="aside alarm">
           <summary>How to clear the alarm</summary>
           <p>{alarmAdvice(status)}</p>
-          <pre>{clearAlarms(status).join('\n')}</pre>
+          <pre>{clearAlarmCommands(status).join('\n')}</pre>
         </details>
       )}
       {faults.length > 0 && (
-        <Button onPress={() => give({ kind: 'heal', target: {} })}>Heal all</Button>
+        <Button onPress={() => performAction({ kind: 'heal', target: {} })}>Heal all</Button>
       )}
     </section>
   );
@@ -54,9 +55,9 @@ export function Verdict() {
 function DisconnectedBanner() {
   return (
     <section class="verdict" data-state="lost" aria-label="Cluster health">
-      <ErrorLine error={lost.value} />
+      <ErrorLine error={connectionError.value} />
       <p class="aside">
-        {standing.value !== null && 'Showing the last known state. '}
+        {clusterState.value !== null && 'Showing the last known state. '}
         Trying to reconnect.
       </p>
     </section>
@@ -64,7 +65,7 @@ function DisconnectedBanner() {
 }
 
 function LeaderInfo() {
-  const { leader, nodes } = standing.value?.status ?? { leader: null, nodes: [] };
+  const { leader, nodes } = clusterState.value?.status ?? { leader: null, nodes: [] };
   if (leader === null) return <p class="leads">No leader</p>;
   const term = nodes.find(({ name }) => name === leader)?.raft?.term;
   const election = lastElection.value;
@@ -74,7 +75,7 @@ function LeaderInfo() {
     <p class="leads">
       <b>{leader}</b>{' '}
       {election?.leader === leader && seconds > 0
-        ? `has been the leader for ${duration(seconds * 1_000)}`
+        ? `has been the leader for ${formatDuration(seconds * 1_000)}`
         : 'is the leader'}
       {term !== undefined && `, term ${term}`}
     </p>

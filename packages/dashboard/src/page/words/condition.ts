@@ -1,8 +1,8 @@
 // Describes each node's condition in a word or two, and the cluster's health as a headline. Pure.
 import { alarmNames, describeVerdict, explainAbsent } from '@corral/cluster/status';
 import type { ClusterStatus, NodeStatus } from '@corral/cluster';
-import type { Standing } from '../../server/wire.js';
-import { faultTitle, listed } from '@corral/cluster/words';
+import type { StatusResponse } from '../../server/wire.js';
+import { formatFaultLabel, formatList } from '@corral/cluster/words';
 
 export type Condition =
   | 'well'
@@ -17,8 +17,8 @@ export type Condition =
   | 'unresponsive';
 
 /** Returns the condition of each unhealthy node. Healthy nodes are omitted. */
-export function conditionsOf(
-  { status, faults }: Standing,
+export function findNodeConditions(
+  { status, faults }: StatusResponse,
   wallTime: number,
 ): ReadonlyMap<string, Condition> {
   const absenceReasons = new Map(
@@ -51,9 +51,9 @@ function classifyNode(
 export type Headline = {
   readonly title: string;
   /** The text that follows `title`, such as ", can lose 1" or ": n2 killed". */
-  readonly rest: string;
+  readonly suffix: string;
   /** The explanation that `corral status` prints. Empty if the title and `suffix` say everything. */
-  readonly words: string;
+  readonly explanation: string;
 };
 
 const titles = {
@@ -67,21 +67,30 @@ const titles = {
 /** The number of reasons that fit in a headline. */
 const reasonsMax = 3;
 
-export function headlineOf(cluster: Standing, wallTime: number): Headline {
+export function buildHeadline(cluster: StatusResponse, wallTime: number): Headline {
   const { status, faults } = cluster;
   const { title, words: description } = describeVerdict({ status, faults, wallTime });
-  if (title === 'HEALTHY') return { title: titles[title], rest: `, ${description}`, words: '' };
-  if (title === 'STOPPED') return { title: titles[title], rest: '', words: '' };
-  return { title: titles[title], rest: formatSuffix(cluster, title, wallTime), words: description };
+  if (title === 'HEALTHY')
+    return { title: titles[title], suffix: `, ${description}`, explanation: '' };
+  if (title === 'STOPPED') return { title: titles[title], suffix: '', explanation: '' };
+  return {
+    title: titles[title],
+    suffix: formatSuffix(cluster, title, wallTime),
+    explanation: description,
+  };
 }
 
-function formatSuffix(cluster: Standing, title: keyof typeof titles, wallTime: number): string {
-  const conditions = [...conditionsOf(cluster, wallTime)];
-  if (title === 'SLOW TO ANSWER') return `: ${listed(conditions.map(([name]) => name))}`;
+function formatSuffix(
+  cluster: StatusResponse,
+  title: keyof typeof titles,
+  wallTime: number,
+): string {
+  const conditions = [...findNodeConditions(cluster, wallTime)];
+  if (title === 'SLOW TO ANSWER') return `: ${formatList(conditions.map(([name]) => name))}`;
   const nodeReasons =
     conditions.length > 0
       ? conditions.map(([name, condition]) => `${name} ${condition}`)
-      : cluster.faults.map(({ spec }) => faultTitle(spec));
+      : cluster.faults.map(({ spec }) => formatFaultLabel(spec));
   const reasons = [...alarmNames(cluster.status).map((name) => `alarm ${name}`), ...nodeReasons];
   const omittedCount = reasons.length - reasonsMax;
   const visibleReasons = [
@@ -92,7 +101,7 @@ function formatSuffix(cluster: Standing, title: keyof typeof titles, wallTime: n
 }
 
 /** Returns a role such as "leader", "follower", "candidate", "learner" or "worker". */
-export function roleOf({ role, raft }: ClusterStatus['nodes'][number]): string {
+export function describeRole({ role, raft }: ClusterStatus['nodes'][number]): string {
   if (role === 'worker') return 'worker';
   if (raft === null) return 'central node';
   if (raft.learner === true) return 'learner';

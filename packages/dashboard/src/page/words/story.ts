@@ -1,16 +1,22 @@
 // Describes a failover in sentences: which leader was lost, who campaigned, who voted, and how long
 // writes waited. Pure.
 import type { ClusterEvent, ElectionStep } from '@corral/cluster';
-import { faultStory, listed, orderStory, sentence, titleOf } from '@corral/cluster/words';
-import { nodesOf } from '@corral/trials/faults';
-import { duration } from './time.js';
+import {
+  describeInjection,
+  formatList,
+  describeAction,
+  toSentenceCase,
+  formatEventTitle,
+} from '@corral/cluster/words';
+import { getAffectedNodes } from '@corral/trials/faults';
+import { formatDuration } from './time.js';
 
 export type Election = Extract<ClusterEvent, { readonly kind: 'election' }>;
 
 /** Describes an election and its cause. `events` must contain all known events, sorted by time. */
-export function storyOf(election: Election, events: readonly ClusterEvent[]): string {
+export function describeElection(election: Election, events: readonly ClusterEvent[]): string {
   const { leader, before: previousLeader, waitedMs, term, steps } = election;
-  const cause = causeOf(election, events);
+  const cause = findCause(election, events);
   const parts = [
     cause === undefined ? '' : describeCause(cause),
     describeLeaderLoss(election, cause),
@@ -20,11 +26,13 @@ export function storyOf(election: Election, events: readonly ClusterEvent[]): st
       : steps.length === 0
         ? `${leader} became leader in term ${term}`
         : '',
-    waitedMs === null || previousLeader === null ? '' : `Writes waited for ${duration(waitedMs)}`,
+    waitedMs === null || previousLeader === null
+      ? ''
+      : `Writes waited for ${formatDuration(waitedMs)}`,
   ];
   return parts
     .filter((part) => part !== '')
-    .map((part) => `${sentence(part)}.`)
+    .map((part) => `${toSentenceCase(part)}.`)
     .join(' ');
 }
 
@@ -32,7 +40,7 @@ export function storyOf(election: Election, events: readonly ClusterEvent[]): st
  * Returns the last event that took out the previous leader before the followers noticed, or
  * undefined if there is none.
  */
-export function causeOf(
+export function findCause(
   { before: previousLeader, steps, at: electedAt }: Election,
   events: readonly ClusterEvent[],
 ): ClusterEvent | undefined {
@@ -51,7 +59,7 @@ function disruptsNode(event: ClusterEvent, node: string): boolean {
   switch (event.kind) {
     case 'fault':
       // A `no-leader` fault affects any leader.
-      return nodesOf(event.spec).includes(node) || event.spec.kind === 'no-leader';
+      return getAffectedNodes(event.spec).includes(node) || event.spec.kind === 'no-leader';
     case 'order':
       return event.node === node && event.action !== 'start';
     case 'node':
@@ -64,9 +72,9 @@ function disruptsNode(event: ClusterEvent, node: string): boolean {
 }
 
 function describeCause(cause: ClusterEvent): string {
-  if (cause.kind === 'fault') return faultStory(cause.spec);
-  if (cause.kind === 'order') return orderStory(cause);
-  return titleOf(cause);
+  if (cause.kind === 'fault') return describeInjection(cause.spec);
+  if (cause.kind === 'order') return describeAction(cause);
+  return formatEventTitle(cause);
 }
 
 function describeLeaderLoss(
@@ -83,8 +91,8 @@ function describeLeaderLoss(
   const lostLeader =
     cause !== undefined && describeCause(cause).startsWith(previousLeader) ? 'it' : previousLeader;
   const delayText =
-    cause === undefined ? '' : ` after ${duration(Math.max(0, firstLoss.at - cause.at))}`;
-  return `${listed(names)} lost contact with ${lostLeader}${delayText}`;
+    cause === undefined ? '' : ` after ${formatDuration(Math.max(0, firstLoss.at - cause.at))}`;
+  return `${formatList(names)} lost contact with ${lostLeader}${delayText}`;
 }
 
 /** Describes each candidate and its voters, in the order in which the candidates first campaigned. */
@@ -104,7 +112,7 @@ function describeCandidates(steps: readonly ElectionStep[], leader: string): str
         ({ did: action, node, about: candidate }) =>
           action === 'voted' && candidate === name && node !== name,
       );
-      const voters = listed([...new Set(votes.map(({ node }) => node))].sort());
+      const voters = formatList([...new Set(votes.map(({ node }) => node))].sort());
       if (!isContested)
         return `${name} campaigned${timesText}${voters === '' ? '' : ` and ${voters} voted for it`}`;
       return `${name} campaigned${timesText} and won${voters === '' ? '' : ` with votes from ${voters}`}`;

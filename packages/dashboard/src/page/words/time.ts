@@ -5,7 +5,7 @@ export const hour = 60 * minute;
 export const day = 24 * hour;
 
 /** Formats a local time with the precision that `step` needs: "14:05", "14:05:10" or "14:05:10.250". */
-export function clockTime(timestamp: number, step = second): string {
+export function formatClockTime(timestamp: number, step = second): string {
   const time = new Date(timestamp);
   const pad = (value: number): string => String(value).padStart(2, '0');
   if (step >= day) return time.toLocaleDateString('en', { month: 'short', day: 'numeric' });
@@ -16,13 +16,13 @@ export function clockTime(timestamp: number, step = second): string {
 }
 
 /** Formats a time of day, preceded by the date if it is not today. */
-export function momentText(timestamp: number, now: number): string {
+export function formatTimestamp(timestamp: number, now: number): string {
   const isToday = new Date(timestamp).toDateString() === new Date(now).toDateString();
-  return `${isToday ? '' : `${clockTime(timestamp, day)}, `}${clockTime(timestamp)}`;
+  return `${isToday ? '' : `${formatClockTime(timestamp, day)}, `}${formatClockTime(timestamp)}`;
 }
 
 /** Formats a duration such as "33 ms", "1.4 s", "2 min 5 s", "3 h 20 min" or "5 d 3 h". */
-export function duration(ms: number): string {
+export function formatDuration(ms: number): string {
   if (ms < second) return `${Math.round(ms)} ms`;
   if (ms < minute) return `${Number((ms / second).toFixed(1))} s`;
   const roundedMs = Math.round(ms / second) * second;
@@ -37,7 +37,7 @@ export function duration(ms: number): string {
 }
 
 /** Formats the time until `deadline`, rounded up to whole seconds so that it counts down evenly. */
-export function restOf(deadline: number, now: number): string {
+export function formatRemaining(deadline: number, now: number): string {
   const seconds = Math.ceil((deadline - now) / second);
-  return seconds <= 0 ? '0 s' : duration(seconds * second);
+  return seconds <= 0 ? '0 s' : formatDuration(seconds * second);
 }

@@ -1,7 +1,7 @@
 // Tests the conversion of a key change to a v2 request and to etcdctl arguments.
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { requestOf, wordsOf } from '../../../src/page/panels/keys/change.js';
+import { toChangeRequest, formatEtcdctlArgs } from '../../../src/page/panels/keys/change.js';
 import type { Change } from '../../../src/page/panels/keys/change.js';
 
 /** Splits a command line into arguments with a real shell. */
@@ -13,12 +13,12 @@ function splitWithShell(commandLine: string): readonly string[] {
 describe('key changes', () => {
   it('adds a condition so that concurrent writes are not overwritten', () => {
     const edit: Change = { kind: 'edit', path: '/a', value: 'x', index: 7, ttl: 9 };
-    expect(requestOf(edit).fields).toEqual({ value: 'x', prevIndex: '7', ttl: '9' });
-    expect(requestOf({ kind: 'create', path: '/a', value: '' }).fields).toEqual({
+    expect(toChangeRequest(edit).fields).toEqual({ value: 'x', prevIndex: '7', ttl: '9' });
+    expect(toChangeRequest({ kind: 'create', path: '/a', value: '' }).fields).toEqual({
       value: '',
       prevExist: 'false',
     });
-    expect(requestOf({ kind: 'delete', path: '/a', index: 7 })).toEqual({
+    expect(toChangeRequest({ kind: 'delete', path: '/a', index: 7 })).toEqual({
       method: 'DELETE',
       path: '/a',
       fields: { prevIndex: '7' },
@@ -36,11 +36,11 @@ describe('key changes', () => {
     [{ kind: 'delete', path: '/a', index: 7 }, ['rm', '--with-index', '7', '/a']],
     [{ kind: 'delete-folder', path: '/*' }, ['rm', '--recursive', '/*']],
   ])('formats the etcdctl arguments for %j', (change, expectedArgs) => {
-    expect(splitWithShell(wordsOf(change))).toEqual(expectedArgs);
+    expect(splitWithShell(formatEtcdctlArgs(change))).toEqual(expectedArgs);
   });
 
   it('redirects a long value from a file instead of inlining it', () => {
     const largeChange = { kind: 'create', path: '/a', value: 'x'.repeat(5_000) } as const;
-    expect(wordsOf(largeChange)).toBe('mk /a <FILE');
+    expect(formatEtcdctlArgs(largeChange)).toBe('mk /a <FILE');
   });
 });

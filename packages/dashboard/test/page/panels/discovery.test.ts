@@ -1,6 +1,6 @@
 // Tests the discovery panel's list of slots.
 import { describe, expect, it } from 'vitest';
-import { missingFrom, seatsOf } from '../../../src/page/panels/discovery.js';
+import { findUnregisteredNodes, listSlots } from '../../../src/page/panels/discovery.js';
 
 const registration = (name: string) => ({ id: name, name, url: `http://${name}:2380` });
 const central = (name: string) => ({ name, role: 'central' }) as const;
@@ -9,15 +9,15 @@ describe('discovery slots', () => {
   it('lists members in registration order, followed by the free slots', () => {
     const discovery = { size: 3, seats: [registration('n2'), registration('n1')] };
 
-    expect(seatsOf(discovery).map(({ name }) => name)).toEqual(['n2', 'n1', undefined]);
+    expect(listSlots(discovery).map(({ name }) => name)).toEqual(['n2', 'n1', undefined]);
     const nodes = [...['n1', 'n2', 'n3'].map(central), { name: 'w1', role: 'worker' } as const];
-    expect(missingFrom(discovery, nodes)).toEqual(['n3']);
+    expect(findUnregisteredNodes(discovery, nodes)).toEqual(['n3']);
   });
 
   it('marks a member that registered after the cluster was full', () => {
     const discovery = { size: 1, seats: [registration('n1'), registration('n2')] };
 
-    expect(seatsOf(discovery).map(({ isLate: isSurplus }) => isSurplus)).toEqual([false, true]);
-    expect(missingFrom(discovery, [central('n3')])).toEqual([]);
+    expect(listSlots(discovery).map(({ isSurplus }) => isSurplus)).toEqual([false, true]);
+    expect(findUnregisteredNodes(discovery, [central('n3')])).toEqual([]);
   });
 });

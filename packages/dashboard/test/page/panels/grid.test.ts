@@ -1,7 +1,7 @@
 // Tests the grid that compares the desired and actual states of fleet units.
 import type { FleetStatus } from '@corral/cluster';
 import { describe, expect, it } from 'vitest';
-import { gridOf, summaryOf } from '../../../src/page/panels/units/grid.js';
+import { buildUnitGrid, summarizeUnits } from '../../../src/page/panels/units/grid.js';
 
 const running = { active: 'active', sub: 'running' };
 const fleet: FleetStatus = {
@@ -37,15 +37,18 @@ const fleet: FleetStatus = {
 };
 
 describe('unit grid', () => {
-  const rows = gridOf(fleet);
+  const rows = buildUnitGrid(fleet);
   const findRow = (name: string) => rows.find((candidate) => candidate.name.startsWith(name));
 
   it('has a cell for each machine', () => {
-    expect(findRow('web')?.cells).toEqual([undefined, { words: 'active (running)', look: 'good' }]);
+    expect(findRow('web')?.cells).toEqual([
+      undefined,
+      { label: 'active (running)', health: 'good' },
+    ]);
   });
 
   it('classifies each unit by comparing its actual and desired state', () => {
-    const healthByUnit = rows.map(({ name, look: health }) => [name.split('.')[0], health]);
+    const healthByUnit = rows.map(({ name, health }) => [name.split('.')[0], health]);
     expect(Object.fromEntries(healthByUnit)).toEqual({
       web: 'good',
       load: 'bad',
@@ -55,11 +58,11 @@ describe('unit grid', () => {
       broken: 'bad',
       spare: 'off',
     });
-    expect(findRow('db')?.why).toBe('no machine can take it');
+    expect(findRow('db')?.reason).toBe('no machine can take it');
   });
 
   it('summarizes the number of units in each state', () => {
-    expect(summaryOf(rows)).toBe(
+    expect(summarizeUnits(rows)).toBe(
       '7 units: 3 not in the desired state, 1 changing, 1 in the desired state, 2 not started',
     );
   });

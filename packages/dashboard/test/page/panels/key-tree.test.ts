@@ -18,7 +18,7 @@ describe('KeyTree', () => {
 
   beforeEach(() => {
     tree = new KeyTree();
-    tree.read({ dir: true, nodes: [keyNode('/b', 3), directoryNode('/a', 2)] }, 10, now);
+    tree.load({ dir: true, nodes: [keyNode('/b', 3), directoryNode('/a', 2)] }, 10, now);
   });
 
   const set = (path: string, index: number, overrides?: Partial<StoreNode>): string =>
@@ -27,75 +27,79 @@ describe('KeyTree', () => {
     tree.apply({ action, node: { key: path, modifiedIndex: index } }, now);
 
   it('lists the sorted children of loaded directories only', () => {
-    expect(tree.namesIn('/')).toEqual(['a', 'b']);
-    expect(tree.namesIn('/a')).toBeUndefined();
+    expect(tree.listNames('/')).toEqual(['a', 'b']);
+    expect(tree.listNames('/a')).toBeUndefined();
 
-    tree.read(directoryNode('/a', 2, [keyNode('/a/x', 4)]), 10, now);
-    expect(tree.namesIn('/a')).toEqual(['x']);
+    tree.load(directoryNode('/a', 2, [keyNode('/a/x', 4)]), 10, now);
+    expect(tree.listNames('/a')).toEqual(['x']);
   });
 
   it('creates, updates and removes keys from watch events', () => {
     expect(set('/c', 11, { ttl: 5 })).toBe('/c');
-    expect(tree.keyAt('/c')).toMatchObject({ value: 'v11', created: 11, endsAt: now + 5_000 });
+    expect(tree.getKey('/c')).toMatchObject({
+      value: 'v11',
+      createdIndex: 11,
+      expiresAt: now + 5_000,
+    });
     set('/b', 12);
-    expect(tree.keyAt('/b')?.value).toBe('v12');
+    expect(tree.getKey('/b')?.value).toBe('v12');
     remove('/c', 13, 'expire');
     remove('/b', 14, 'compareAndDelete');
 
-    expect(tree.namesIn('/')).toEqual(['a']);
+    expect(tree.listNames('/')).toEqual(['a']);
   });
 
   it('reports a change inside an unloaded directory at that directory', () => {
     expect(set('/a/x/y', 11)).toBe('/a');
     expect(set('/new/x/y', 12)).toBe('/new');
 
-    expect(tree.keyAt('/new')).toMatchObject({ isFolder: true, created: 12 });
-    expect(tree.namesIn('/new')).toBeUndefined();
+    expect(tree.getKey('/new')).toMatchObject({ isDirectory: true, createdIndex: 12 });
+    expect(tree.listNames('/new')).toBeUndefined();
   });
 
   it('ignores events that are older than the listing', () => {
     set('/b', 9);
     remove('/b', 10);
 
-    expect(tree.keyAt('/b')?.modified).toBe(3);
+    expect(tree.getKey('/b')?.modifiedIndex).toBe(3);
   });
 
   it('replays events that arrived while a directory was loading', () => {
     set('/a/new', 12);
     remove('/a/old', 13);
-    tree.read(directoryNode('/a', 2, [keyNode('/a/old', 4)]), 11, now);
+    tree.load(directoryNode('/a', 2, [keyNode('/a/old', 4)]), 11, now);
 
-    expect(tree.namesIn('/a')).toEqual(['new']);
+    expect(tree.listNames('/a')).toEqual(['new']);
   });
 
   it('discards the listing of a directory that was deleted while loading', () => {
     remove('/a', 12);
 
-    expect(tree.read(directoryNode('/a', 2, [keyNode('/a/x', 4)]), 11, now)).toBe(false);
-    expect(tree.keyAt('/a/x')).toBeUndefined();
+    expect(tree.load(directoryNode('/a', 2, [keyNode('/a/x', 4)]), 11, now)).toBe(false);
+    expect(tree.getKey('/a/x')).toBeUndefined();
   });
 
   it("keeps a directory's keys on a TTL update, and drops them on delete", () => {
-    tree.read(directoryNode('/a', 2, [keyNode('/a/x', 4)]), 10, now);
+    tree.load(directoryNode('/a', 2, [keyNode('/a/x', 4)]), 10, now);
     const node = { key: '/a', dir: true, modifiedIndex: 11, ttl: 9 };
     tree.apply({ action: 'update', node }, now);
-    expect(tree.namesIn('/a')).toEqual(['x']);
+    expect(tree.listNames('/a')).toEqual(['x']);
 
     remove('/a', 12);
-    expect([tree.keyAt('/a/x'), tree.namesIn('/a')]).toEqual([undefined, undefined]);
+    expect([tree.getKey('/a/x'), tree.listNames('/a')]).toEqual([undefined, undefined]);
   });
 
   it('keeps hidden keys that a new listing omits', () => {
-    tree.read(directoryNode('/_coreos.com', 5), 10, now);
-    tree.read({ dir: true, nodes: [keyNode('/b', 3)] }, 12, now);
+    tree.load(directoryNode('/_coreos.com', 5), 10, now);
+    tree.load({ dir: true, nodes: [keyNode('/b', 3)] }, 12, now);
 
-    expect(tree.namesIn('/')).toEqual(['_coreos.com', 'b']);
+    expect(tree.listNames('/')).toEqual(['_coreos.com', 'b']);
   });
 
   it('reports directories with a key whose TTL ran out without an event', () => {
     set('/c', 11, { ttl: 5 });
 
-    expect(tree.overdue(now + 5_000)).toEqual([]);
-    expect(tree.overdue(now + 5_001)).toEqual(['/']);
+    expect(tree.findOverdueDirectories(now + 5_000)).toEqual([]);
+    expect(tree.findOverdueDirectories(now + 5_001)).toEqual(['/']);
   });
 });

@@ -143,7 +143,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('panels in a browser', () => {
     await page.getByText('This cluster has no discovery token').waitFor();
     const register = (name: string) => put(`/token/${name}`, `${name}=http://${name}:2380`);
     for (const name of ['n3', 'n1']) await register(name);
-    source.change({ discovery: { url: `${storeUrl}/v2/keys`, token: 'token', size: 3 } });
+    source.updateStatus({ discovery: { url: `${storeUrl}/v2/keys`, token: 'token', size: 3 } });
 
     await page.getByText('n2 is missing').waitFor();
     const slotNames = await page.getByRole('table').locator('td:nth-child(2)').allTextContents();

@@ -1,11 +1,11 @@
 // Tests the key tree's rows and keyboard navigation.
 import { describe, expect, it } from 'vitest';
 import { KeyTree } from '../../../src/page/panels/keys/key-tree.js';
-import { findTyped, rowsOf, stepFor } from '../../../src/page/panels/keys/rows.js';
+import { findByPrefix, flattenTree, resolveKeyPress } from '../../../src/page/panels/keys/rows.js';
 
 const tree = new KeyTree();
 const directoryNode = (key: string, nodes: readonly object[]) => ({ key, dir: true, nodes });
-tree.read(
+tree.load(
   directoryNode('/', [
     directoryNode('/app', []),
     { key: '/beta', value: '1' },
@@ -14,20 +14,20 @@ tree.read(
   1,
   0,
 );
-tree.read(directoryNode('/app', [{ key: '/app/port', value: '80' }]), 1, 0);
-tree.read(directoryNode('/_hidden', []), 1, 0);
-const rows = rowsOf(tree, new Set(['/app']), false);
+tree.load(directoryNode('/app', [{ key: '/app/port', value: '80' }]), 1, 0);
+tree.load(directoryNode('/_hidden', []), 1, 0);
+const rows = flattenTree(tree, new Set(['/app']), false);
 const paths = rows.map(({ key }) => key.path);
 
 describe('key tree rows', () => {
   it('lists the keys of an expanded directory below it', () => {
     expect(paths).toEqual(['/app', '/app/port', '/beta', '/bread']);
-    expect(rows[1]).toMatchObject({ level: 2, position: 1, count: 1 });
-    expect(rows[2]).toMatchObject({ level: 1, position: 2, count: 3 });
+    expect(rows[1]).toMatchObject({ level: 2, position: 1, siblingCount: 1 });
+    expect(rows[2]).toMatchObject({ level: 1, position: 2, siblingCount: 3 });
   });
 
   it('includes hidden keys on request', () => {
-    expect(rowsOf(tree, new Set(), true)[0]?.key.path).toBe('/_hidden');
+    expect(flattenTree(tree, new Set(), true)[0]?.key.path).toBe('/_hidden');
   });
 
   it.each([
@@ -45,28 +45,28 @@ describe('key tree rows', () => {
     ['ArrowLeft', '/beta', undefined],
     ['x', '/beta', undefined],
   ])('handles %s when %s is selected', (keyName, selected, expected) => {
-    expect(stepFor(keyName, rows, selected, 2)).toEqual(expected);
+    expect(resolveKeyPress(keyName, rows, selected, 2)).toEqual(expected);
   });
 
   it('expands a collapsed directory on ArrowRight', () => {
-    const collapsedRows = rowsOf(tree, new Set(), false);
-    expect(stepFor('ArrowRight', collapsedRows, '/app', 2)).toEqual({ open: '/app' });
+    const collapsedRows = flattenTree(tree, new Set(), false);
+    expect(resolveKeyPress('ArrowRight', collapsedRows, '/app', 2)).toEqual({ open: '/app' });
   });
 
   it('ignores ArrowRight on an expanded directory that is empty', () => {
     const emptyTree = new KeyTree();
-    emptyTree.read(directoryNode('/', [directoryNode('/a', []), { key: '/b' }]), 1, 0);
-    emptyTree.read(directoryNode('/a', []), 1, 0);
+    emptyTree.load(directoryNode('/', [directoryNode('/a', []), { key: '/b' }]), 1, 0);
+    emptyTree.load(directoryNode('/a', []), 1, 0);
     expect(
-      stepFor('ArrowRight', rowsOf(emptyTree, new Set(['/a']), false), '/a', 2),
+      resolveKeyPress('ArrowRight', flattenTree(emptyTree, new Set(['/a']), false), '/a', 2),
     ).toBeUndefined();
   });
 
   it('finds the next row that starts with the typed letters', () => {
-    expect(findTyped('b', rows, '/app')).toBe('/beta');
-    expect(findTyped('b', rows, '/beta')).toBe('/bread');
-    expect(findTyped('b', rows, '/bread')).toBe('/beta');
-    expect(findTyped('BR', rows, '/beta')).toBe('/bread');
-    expect(findTyped('z', rows, '/beta')).toBeUndefined();
+    expect(findByPrefix('b', rows, '/app')).toBe('/beta');
+    expect(findByPrefix('b', rows, '/beta')).toBe('/bread');
+    expect(findByPrefix('b', rows, '/bread')).toBe('/beta');
+    expect(findByPrefix('BR', rows, '/beta')).toBe('/bread');
+    expect(findByPrefix('z', rows, '/beta')).toBeUndefined();
   });
 });

@@ -2,7 +2,7 @@
 import type { ClusterStatus, NodeStatus } from '@corral/cluster';
 
 /** Returns a healthy status in which n1 is the leader in term 7. */
-export function statusOf(counts: {
+export function createStatus(counts: {
   readonly central: number;
   readonly workers?: number;
 }): ClusterStatus {

@@ -1,8 +1,8 @@
 // How the way of a request and of its answer is drawn, for each kind of failure.
-import type { Seen } from '@corral/witness';
+import type { RecordedRequest } from '@corral/witness';
 import type { Arrows, Dialect } from '../../runs/dialect.js';
 
-export function arrowsOf(seen: Seen, dialect: Dialect): Arrows {
+export function arrowsOf(seen: RecordedRequest, dialect: Dialect): Arrows {
   const { failure, sort, answer } = seen;
   const change = (failure && dialect.wordsOf(failure, seen)?.arrows) ?? {};
   if (sort === 'event') return { back: answer === undefined ? 'broken' : 'whole', ...change };

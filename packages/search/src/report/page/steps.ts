@@ -1,5 +1,5 @@
 // A run as the steps that its picture has, from top to bottom.
-import type { Seen } from '@corral/witness';
+import type { RecordedRequest } from '@corral/witness';
 import { cameFirst } from '../../runs/attempt.js';
 import type { Attempt } from '../../runs/attempt.js';
 import type { Arrows, Dialect } from '../../runs/dialect.js';
@@ -48,12 +48,12 @@ function endOf({ code, isHung }: Attempt): string {
 
 function requestsOf(run: Attempt): readonly Step[] {
   const { seen } = run;
-  const stepOf = (one: Seen): Step => stepIn(one, dialectOf(run));
+  const stepOf = (one: RecordedRequest): Step => stepIn(one, dialectOf(run));
   const place = seen.findIndex(({ failure }) => failure !== undefined);
   const hit = seen[place];
   if (hit === undefined) return seen.map(stepOf);
   const isHeld = hit.failure === 'overtaken';
-  const second = seen.indexOf((isHeld ? cameFirst : retryAfterError)(hit, run) as Seen);
+  const second = seen.indexOf((isHeld ? cameFirst : retryAfterError)(hit, run) as RecordedRequest);
   const steps = seen.map((one, i): Step => {
     if (i === place) return { ...stepOf(one), mark: marks.hit };
     return i === second
@@ -66,7 +66,7 @@ function requestsOf(run: Attempt): readonly Step[] {
   return steps.toSpliced(behind + 1, 0, goingOn(hit, seen[behind]?.at ?? hit.at));
 }
 
-function goingOn(held: Seen, at: number): Step {
+function goingOn(held: RecordedRequest, at: number): Step {
   const { client, text } = held;
   const arrows: Arrows = { go: 'late', back: 'whole' };
   return {
@@ -79,7 +79,7 @@ function goingOn(held: Seen, at: number): Step {
   };
 }
 
-function stepIn(seen: Seen, dialect: Dialect): Step {
+function stepIn(seen: RecordedRequest, dialect: Dialect): Step {
   const { at, text, name, count, client, sort, failure } = seen;
   const isDelivered = sort === 'event' && failure === undefined;
   return {

@@ -1,81 +1,88 @@
 // Observes the messages of one v3 API call, whether it arrives over gRPC or through the JSON gateway.
 import type { RpcName } from '@corral/etcd3';
-import { needOf } from '../names/needs.js';
-import { changesOf, keysAskedFor } from '../names/v3-keys.js';
-import { answerOf, refusalOf } from '../names/v3-answers.js';
+import { getLeaderRequirement } from '../names/needs.js';
+import { getChanges, getRequestKeys } from '../names/v3-keys.js';
+import { summarizeResponse, summarizeError } from '../names/v3-answers.js';
 import type { ResponseOf } from '../names/v3-answers.js';
 import type { RequestOf } from '../names/v3-requests.js';
-import { isRead, phraseOf } from '../names/v3-requests.js';
-import type { Entry } from '../../run/entry.js';
-import type { Verdict } from '../../run/run.js';
-import type { Caller } from '../run/caller.js';
+import { isRead, labelRequest } from '../names/v3-requests.js';
+import type { RequestEntry } from '../../run/entry.js';
+import type { FaultAction } from '../../run/run.js';
+import type { EtcdRequestSource } from '../run/caller.js';
 import type { EtcdRun } from '../run/run.js';
-import { Renewals } from './renewals.js';
-import { Watches } from './watches.js';
+import { KeepAliveObserver } from './renewals.js';
+import { WatchObserver } from './watches.js';
 
 /** Receives each message just before it is forwarded. Returning a `FaultAction` injects a fault instead. */
-export interface Call {
-  request(message: object): Verdict | undefined;
-  response(message: object): Verdict | undefined;
+export interface CallObserver {
+  onRequest(message: object): FaultAction | undefined;
+  onResponse(message: object): FaultAction | undefined;
   /** Called when the call ends. `code` is the gRPC status code, or undefined if there was no response. */
-  ended(code: number | undefined, message: string): void;
+  onEnd(code: number | undefined, message: string): void;
 }
 
-export function callOf(name: RpcName, run: EtcdRun, source: Caller): Call {
-  if (name === 'watch') return new Watches(run, source);
-  if (name === 'leaseKeepAlive') return new Renewals(run, source);
+export function createCallObserver(
+  name: RpcName,
+  run: EtcdRun,
+  source: EtcdRequestSource,
+): CallObserver {
+  if (name === 'watch') return new WatchObserver(run, source);
+  if (name === 'leaseKeepAlive') return new KeepAliveObserver(run, source);
   return new SingleRequestObserver(name, run, source);
 }
 
-class SingleRequestObserver implements Call {
+class SingleRequestObserver implements CallObserver {
   readonly #name: RpcName;
   readonly #run: EtcdRun;
-  readonly #source: Caller;
+  readonly #source: EtcdRequestSource;
   #request: object = {};
-  #entry: Entry | undefined;
+  #entry: RequestEntry | undefined;
 
-  constructor(name: RpcName, run: EtcdRun, source: Caller) {
+  constructor(name: RpcName, run: EtcdRun, source: EtcdRequestSource) {
     this.#name = name;
     this.#run = run;
     this.#source = source;
   }
 
-  request(message: object): Verdict | undefined {
+  onRequest(message: object): FaultAction | undefined {
     this.#request = message;
     if (this.#run.isIdle) return undefined;
     const sort = isRead(this.#name, message) ? 'read' : 'write';
-    const label = phraseOf(this.#name, message);
-    const keys = keysAskedFor(this.#name, message);
-    const leaderRequirement = this.#source.wantsLeader ? 'hasleader' : needOf(this.#name, message);
-    const [entry, action] = this.#run.pass({
-      phrase: label,
+    const label = labelRequest(this.#name, message);
+    const keys = getRequestKeys(this.#name, message);
+    const leaderRequirement = this.#source.requiresLeader
+      ? 'hasleader'
+      : getLeaderRequirement(this.#name, message);
+    const [entry, action] = this.#run.intercept({
+      label,
       sort,
-      asker: this.#source,
+      source: this.#source,
       keys,
-      need: leaderRequirement,
+      leaderRequirement,
     });
     this.#entry = entry;
     return action;
   }
 
-  response(message: object): Verdict | undefined {
+  onResponse(message: object): FaultAction | undefined {
     const { leases } = this.#run;
-    if (this.#name === 'leaseGrant') leases.granted((message as ResponseOf<'leaseGrant'>).id);
-    if (this.#name === 'leaseRevoke') leases.gone((this.#request as RequestOf<'leaseRevoke'>).id);
+    if (this.#name === 'leaseGrant') leases.onGranted((message as ResponseOf<'leaseGrant'>).id);
+    if (this.#name === 'leaseRevoke')
+      leases.onEnded((this.#request as RequestOf<'leaseRevoke'>).id);
     if (this.#run.isIdle) return undefined;
     const entry = this.#entry;
-    if (entry !== undefined) entry.answer ??= answerOf(this.#name, this.#request, message);
-    if (entry?.sort === 'read') this.#run.read(entry, this.#source);
-    const action = this.#run.applied(entry, changesOf(this.#name, this.#request, message));
-    if (entry !== undefined) this.#run.settled(entry);
+    if (entry !== undefined) entry.answer ??= summarizeResponse(this.#name, this.#request, message);
+    if (entry?.sort === 'read') this.#run.onRead(entry, this.#source);
+    const action = this.#run.onApplied(entry, getChanges(this.#name, this.#request, message));
+    if (entry !== undefined) this.#run.onSettled(entry);
     return action;
   }
 
-  ended(code: number | undefined, message: string): void {
+  onEnd(code: number | undefined, message: string): void {
     const entry = this.#entry;
     if (entry === undefined) return;
-    if (code === undefined) this.#run.givenUp(entry);
-    else if (code !== 0) entry.answer ??= refusalOf(message);
-    this.#run.settled(entry);
+    if (code === undefined) this.#run.onAbandoned(entry);
+    else if (code !== 0) entry.answer ??= summarizeError(message);
+    this.#run.onSettled(entry);
   }
 }

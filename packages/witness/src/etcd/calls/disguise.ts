@@ -10,17 +10,17 @@ const rpcsWithMemberList: ReadonlySet<RpcName> = new Set<RpcName>([
   'memberPromote',
 ]);
 
-export function tellsMembers(name: RpcName): boolean {
+export function returnsMemberList(name: RpcName): boolean {
   return rpcsWithMemberList.has(name);
 }
 
-export class Disguise {
+export class MemberUrlRewriter {
   /** True if there are no members to map, so clients see the URLs that the members advertise. */
-  readonly isNone: boolean;
+  readonly isDisabled: boolean;
   readonly #proxyUrlByOrigin: ReadonlyMap<string, string>;
 
   constructor(members: readonly string[] = [], proxyUrls: readonly string[] = []) {
-    this.isNone = members.length === 0;
+    this.isDisabled = members.length === 0;
     this.#proxyUrlByOrigin = new Map(
       members.map((member, index) => [normalizeOrigin(member), proxyUrls[index] ?? '']),
     );
@@ -30,8 +30,8 @@ export class Disguise {
    * Maps each member's client URLs to proxy URLs. A member with unrecognized URLs gets a proxy URL
    * that no other member uses.
    */
-  addresses(members: readonly (readonly string[])[]): readonly (readonly string[])[] {
-    if (this.isNone) return members;
+  rewriteUrls(members: readonly (readonly string[])[]): readonly (readonly string[])[] {
+    if (this.isDisabled) return members;
     const mappedUrls = members.map((urls) => {
       return urls.flatMap((url) => this.#proxyUrlByOrigin.get(normalizeOrigin(url)) ?? []);
     });
@@ -46,8 +46,8 @@ export class Disguise {
     });
   }
 
-  members(members: readonly Member[]): readonly Member[] {
-    const addresses = this.addresses(members.map(({ clientUrls }) => clientUrls));
+  rewriteMembers(members: readonly Member[]): readonly Member[] {
+    const addresses = this.rewriteUrls(members.map(({ clientUrls }) => clientUrls));
     return members.map((member, index) => ({ ...member, clientUrls: addresses[index] ?? [] }));
   }
 }

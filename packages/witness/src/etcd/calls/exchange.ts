@@ -1,24 +1,24 @@
 // The interface for observing one HTTP/1.1 request and its response.
 import type { Failure } from '@corral/etcd3';
-import type { Verdict } from '../../run/run.js';
-import type { Caller } from '../run/caller.js';
+import type { FaultAction } from '../../run/run.js';
+import type { EtcdRequestSource } from '../run/caller.js';
 import { BoundedBody } from './bounded-body.js';
 
 /** Receives each body chunk just before it is forwarded. Returning a `FaultAction` injects a fault instead. */
 export interface Exchange {
-  request(body: Buffer, isLast: boolean): Verdict | undefined;
-  response(status: number, body: Buffer, isLast: boolean): Verdict | undefined;
+  onRequest(body: Buffer, isLast: boolean): FaultAction | undefined;
+  onResponse(status: number, body: Buffer, isLast: boolean): FaultAction | undefined;
   /** Transforms the response body. If set, the response is buffered until it is complete. */
   readonly rewrite: ((body: string) => string) | undefined;
   /** Formats the body of an error response. Only APIs that use gRPC errors implement this. */
-  bodyOf?(error: Failure): string;
+  formatError?(error: Failure): string;
 }
 
 /** The method, URL and source of a request. `token` is the value of its Authorization header. */
-export type RequestLine = Caller & { readonly method: string; readonly url: URL };
+export type RequestHead = EtcdRequestSource & { readonly method: string; readonly url: URL };
 
 /** Splits a stream of chunks into complete, non-empty lines. */
-export class Lines {
+export class LineSplitter {
   readonly #partialLine = new BoundedBody();
 
   read(chunk: Buffer, isLast: boolean): readonly string[] {

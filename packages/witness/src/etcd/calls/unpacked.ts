@@ -1,10 +1,10 @@
 // Decompresses messages for inspection. An unreadable message is still forwarded, so that its
 // recipient reports the error.
 import { gunzipSync } from 'node:zlib';
-import { readable } from '../../machine/readable.js';
+import { tryRead } from '../../machine/readable.js';
 import { inspectedBytesMax } from './bounded-body.js';
 
 /** Returns undefined if the message is not valid gzip, or expands beyond the size limit. */
-export function unpacked(message: Buffer): Buffer | undefined {
-  return readable(() => gunzipSync(message, { maxOutputLength: inspectedBytesMax }));
+export function tryGunzip(message: Buffer): Buffer | undefined {
+  return tryRead(() => gunzipSync(message, { maxOutputLength: inspectedBytesMax }));
 }

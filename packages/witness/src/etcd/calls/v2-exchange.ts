@@ -1,17 +1,17 @@
 // Observes a v2 keys API request and, if it is a watch, its events.
-import { oneKey } from '../../names/key-ranges.js';
+import { singleKeyRange } from '../../names/key-ranges.js';
 import type { KeyRange } from '../../names/key-ranges.js';
-import { refusalOf } from '../names/v3-answers.js';
-import { Phrase } from '../../names/phrase.js';
-import type { Entry } from '../../run/entry.js';
-import type { Verdict } from '../../run/run.js';
+import { summarizeError } from '../names/v3-answers.js';
+import { RequestLabel } from '../../names/phrase.js';
+import type { RequestEntry } from '../../run/entry.js';
+import type { FaultAction } from '../../run/run.js';
 import type { EtcdRun } from '../run/run.js';
 import { conditionUnmet } from '../names/seen.js';
-import type { Sort } from '../../names/seen.js';
+import type { RequestType } from '../../names/seen.js';
 import { BoundedBody } from './bounded-body.js';
-import { Lines } from './exchange.js';
-import type { Exchange, RequestLine } from './exchange.js';
-import { readable } from '../../machine/readable.js';
+import { LineSplitter } from './exchange.js';
+import type { Exchange, RequestHead } from './exchange.js';
+import { tryRead } from '../../machine/readable.js';
 
 type V2Response = {
   readonly action?: string;
@@ -27,21 +27,21 @@ const conditionErrorCodes: ReadonlySet<number> = new Set([101, 105]);
 
 export class V2Exchange implements Exchange {
   readonly rewrite = undefined;
-  readonly #head: RequestLine;
+  readonly #head: RequestHead;
   readonly #run: EtcdRun;
   readonly #key: string;
   readonly #body = new BoundedBody();
-  readonly #lines = new Lines();
-  #entry: Entry | undefined;
+  readonly #lines = new LineSplitter();
+  #entry: RequestEntry | undefined;
   #isWatch = false;
 
-  constructor(head: RequestLine, run: EtcdRun) {
+  constructor(head: RequestHead, run: EtcdRun) {
     this.#head = head;
     this.#run = run;
     this.#key = decodePath(head.url.pathname.slice(keysPath.length + 1));
   }
 
-  request(body: Buffer, isLast: boolean): Verdict | undefined {
+  onRequest(body: Buffer, isLast: boolean): FaultAction | undefined {
     const { searchParams } = this.#head.url;
     // Watches are tracked even while the run is idle, because later events are named after their
     // watch request.
@@ -53,20 +53,20 @@ export class V2Exchange implements Exchange {
     const params = new URLSearchParams([...searchParams, ...form]);
     const { method } = this.#head;
     this.#isWatch = method === 'GET' && params.get('wait') === 'true';
-    const sort: Sort = this.#isWatch
+    const sort: RequestType = this.#isWatch
       ? 'watch'
       : method === 'GET' || method === 'HEAD'
         ? 'read'
         : 'write';
-    const label = this.#createLabel(this.#isWatch ? 'Watch' : method).say(
+    const label = this.#createLabel(this.#isWatch ? 'Watch' : method).append(
       describeCondition(params),
     );
     const isLocal = this.#isWatch || (sort === 'read' && params.get('quorum') !== 'true');
-    const [entry, faultAction] = this.#run.pass({
-      phrase: label,
+    const [entry, faultAction] = this.#run.intercept({
+      label,
       sort,
-      need: isLocal ? undefined : 'leader',
-      asker: this.#head,
+      leaderRequirement: isLocal ? undefined : 'leader',
+      source: this.#head,
       isV2: true,
       keys: [this.#keyRange],
     });
@@ -74,11 +74,11 @@ export class V2Exchange implements Exchange {
     return faultAction;
   }
 
-  response(status: number, body: Buffer, isLast: boolean): Verdict | undefined {
+  onResponse(status: number, body: Buffer, isLast: boolean): FaultAction | undefined {
     const entry = this.#entry;
     if (entry === undefined) return undefined;
     if (this.#isWatch && status === 200) entry.answer = 'watching';
-    let faultAction: Verdict | undefined;
+    let faultAction: FaultAction | undefined;
     for (const line of this.#lines.read(body, isLast)) {
       const response = parseResponse(line);
       if (this.#isWatch && response.action !== undefined)
@@ -86,22 +86,22 @@ export class V2Exchange implements Exchange {
       else entry.answer = summarizeResponse(this.#head.method, response);
     }
     const isRead = entry.sort === 'read' && (status === 200 || status === 404);
-    if (isLast && isRead) this.#run.read(entry, this.#head);
+    if (isLast && isRead) this.#run.onRead(entry, this.#head);
     if (isLast && status < 300) {
       entry.answer ??= 'answered';
-      if (entry.sort === 'write') return this.#run.written(entry, [this.#keyRange]);
+      if (entry.sort === 'write') return this.#run.onWritten(entry, [this.#keyRange]);
     }
-    if (isLast) this.#run.settled(entry);
+    if (isLast) this.#run.onSettled(entry);
     return faultAction;
   }
 
-  #onEvent({ action = '', node }: V2Response): Verdict | undefined {
-    const label = this.#createLabel('Watch').say(`: ${action} `);
-    label.key(decodePath(node?.key?.slice(1) ?? ''));
-    const [entry, faultAction] = this.#run.pass({
-      phrase: label,
+  #onEvent({ action = '', node }: V2Response): FaultAction | undefined {
+    const label = this.#createLabel('Watch').append(`: ${action} `);
+    label.appendKey(decodePath(node?.key?.slice(1) ?? ''));
+    const [entry, faultAction] = this.#run.intercept({
+      label,
       sort: 'event',
-      asker: this.#head,
+      source: this.#head,
       isV2: true,
     });
     if (faultAction === undefined) entry.answer = 'delivered';
@@ -110,11 +110,11 @@ export class V2Exchange implements Exchange {
 
   /** The key with `/v2/keys` as a prefix, because v2 and v3 have separate keyspaces. */
   get #keyRange(): KeyRange {
-    return oneKey(`${keysPath}/${this.#key}`);
+    return singleKeyRange(`${keysPath}/${this.#key}`);
   }
 
-  #createLabel(verb: string): Phrase {
-    return new Phrase().say(`${verb} ${keysPath}/`).key(this.#key);
+  #createLabel(verb: string): RequestLabel {
+    return new RequestLabel().append(`${verb} ${keysPath}/`).appendKey(this.#key);
   }
 }
 
@@ -134,13 +134,15 @@ function summarizeResponse(
 ): string {
   if (errorCode === undefined) return method === 'GET' ? 'found' : 'taken';
   if (errorCode === 100) return 'no such key';
-  return conditionErrorCodes.has(errorCode) ? conditionUnmet : refusalOf(`${message} (${cause})`);
+  return conditionErrorCodes.has(errorCode)
+    ? conditionUnmet
+    : summarizeError(`${message} (${cause})`);
 }
 
 function decodePath(path: string): string {
-  return Buffer.from(readable(() => decodeURIComponent(path)) ?? path).toString('latin1');
+  return Buffer.from(tryRead(() => decodeURIComponent(path)) ?? path).toString('latin1');
 }
 
 function parseResponse(line: string): V2Response {
-  return readable(() => JSON.parse(line) as V2Response) ?? { errorCode: 0, message: line };
+  return tryRead(() => JSON.parse(line) as V2Response) ?? { errorCode: 0, message: line };
 }

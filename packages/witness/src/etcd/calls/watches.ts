@@ -1,52 +1,52 @@
 // Observes the watches on one watch stream, and their events.
-import { refusalOf } from '../names/v3-answers.js';
+import { summarizeError } from '../names/v3-answers.js';
 import type { ResponseOf } from '../names/v3-answers.js';
-import { rangeOf } from '../names/v3-keys.js';
-import { Phrase } from '../../names/phrase.js';
+import { toKeyRange } from '../names/v3-keys.js';
+import { RequestLabel } from '../../names/phrase.js';
 import type { RequestOf } from '../names/v3-requests.js';
-import { sayRange } from '../names/v3-requests.js';
-import type { Entry } from '../../run/entry.js';
-import type { Verdict } from '../../run/run.js';
-import type { Caller } from '../run/caller.js';
+import { appendRange } from '../names/v3-requests.js';
+import type { RequestEntry } from '../../run/entry.js';
+import type { FaultAction } from '../../run/run.js';
+import type { EtcdRequestSource } from '../run/caller.js';
 import type { EtcdRun } from '../run/run.js';
 
 type Range = { readonly key: string; readonly rangeEnd: string };
-type Watch = { readonly range: Range; readonly entry: Entry };
+type Watch = { readonly range: Range; readonly entry: RequestEntry };
 
-export class Watches {
+export class WatchObserver {
   readonly #run: EtcdRun;
-  readonly #source: Caller;
+  readonly #source: EtcdRequestSource;
   /** Watches that the server has not confirmed yet. It confirms them in request order. */
   readonly #pending: Watch[] = [];
   readonly #watches = new Map<number, Watch>();
   #isFirstRequest = true;
 
-  constructor(run: EtcdRun, source: Caller) {
+  constructor(run: EtcdRun, source: EtcdRequestSource) {
     this.#run = run;
     this.#source = source;
   }
 
-  request(message: object): Verdict | undefined {
+  onRequest(message: object): FaultAction | undefined {
     const { createRequest } = message as RequestOf<'watch'>;
     if (createRequest === undefined) return undefined;
     const label = createWatchLabel(createRequest);
     // Only a new stream needs a leader. etcd closes an open stream after three election timeouts
     // without a leader, which is longer than the fault lasts.
     const leaderRequirement =
-      this.#isFirstRequest && this.#source.wantsLeader ? 'hasleader' : undefined;
+      this.#isFirstRequest && this.#source.requiresLeader ? 'hasleader' : undefined;
     this.#isFirstRequest = false;
-    const [entry, action] = this.#run.pass({
-      phrase: label,
-      need: leaderRequirement,
+    const [entry, action] = this.#run.intercept({
+      label,
+      leaderRequirement,
       sort: 'watch',
-      asker: this.#source,
-      keys: [rangeOf(createRequest)],
+      source: this.#source,
+      keys: [toKeyRange(createRequest)],
     });
     this.#pending.push({ range: createRequest, entry });
     return action;
   }
 
-  response(message: object): Verdict | undefined {
+  onResponse(message: object): FaultAction | undefined {
     const { created, canceled, watchId, events, compactRevision, cancelReason } =
       message as ResponseOf<'watch'>;
     if (created) {
@@ -60,19 +60,19 @@ export class Watches {
     if (canceled && watch !== undefined) {
       // A cancellation without a reason was requested by the application itself.
       if (compactRevision > 0) watch.entry.answer = 'refused: its first revision is compacted';
-      else if (cancelReason !== '') watch.entry.answer = refusalOf(cancelReason);
+      else if (cancelReason !== '') watch.entry.answer = summarizeError(cancelReason);
       // Forget canceled watches, because a stream may stay open for as long as the application runs.
       this.#watches.delete(watchId);
     }
     if (watch === undefined) return undefined;
-    let action: Verdict | undefined;
+    let action: FaultAction | undefined;
     for (const { type, kv } of events) {
-      const prefix = createWatchLabel(watch.range).say(type === 1 ? ': delete ' : ': put ');
-      const label = prefix.key(kv?.key ?? '');
-      const [entry, eventAction] = this.#run.pass({
-        phrase: label,
+      const prefix = createWatchLabel(watch.range).append(type === 1 ? ': delete ' : ': put ');
+      const label = prefix.appendKey(kv?.key ?? '');
+      const [entry, eventAction] = this.#run.intercept({
+        label,
         sort: 'event',
-        asker: this.#source,
+        source: this.#source,
       });
       if (eventAction?.kind === 'watch-compacted') {
         action = this.#run.compact(entry, kv?.modRevision ?? 0, this.#source.token);
@@ -82,12 +82,12 @@ export class Watches {
     return action;
   }
 
-  ended(code: number | undefined, message: string): void {
+  onEnd(code: number | undefined, message: string): void {
     if (code === undefined || code === 0) return;
-    for (const { entry } of this.#pending) entry.answer ??= refusalOf(message);
+    for (const { entry } of this.#pending) entry.answer ??= summarizeError(message);
   }
 }
 
-function createWatchLabel(range: Range): Phrase {
-  return sayRange(new Phrase().say('Watch '), range);
+function createWatchLabel(range: Range): RequestLabel {
+  return appendRange(new RequestLabel().append('Watch '), range);
 }

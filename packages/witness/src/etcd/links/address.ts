@@ -4,7 +4,7 @@ import { WitnessError } from '../../run/witness-error.js';
 export type Address = { readonly url: string; readonly host: string; readonly port: number };
 
 /** Throws `WitnessError` if `member` is not an http URL. */
-export function addressOf(member: string): Address {
+export function parseMemberAddress(member: string): Address {
   const url = URL.canParse(member) ? new URL(member) : undefined;
   if (url?.protocol === 'http:') {
     return {

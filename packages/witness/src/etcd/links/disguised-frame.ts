@@ -3,24 +3,24 @@ import { rpcs } from '@corral/etcd3';
 import type { Member, MessageType, RpcName } from '@corral/etcd3';
 import { frameFlag, buildFrame, frameType } from '@corral/grpc/http2';
 import { MessageSplitter, frameMessage } from '@corral/grpc/messages';
-import { tellsMembers } from '../calls/disguise.js';
-import type { Disguise } from '../calls/disguise.js';
-import { unpacked } from '../calls/unpacked.js';
+import { returnsMemberList } from '../calls/disguise.js';
+import type { MemberUrlRewriter } from '../calls/disguise.js';
+import { tryGunzip } from '../calls/unpacked.js';
 
 /** Returns undefined if the frame should be forwarded unchanged. */
-export function disguised(
+export function rewriteMemberListFrame(
   name: RpcName,
   flags: number,
   streamId: number,
   data: Buffer,
-  urlRewriter: Disguise,
+  urlRewriter: MemberUrlRewriter,
 ): Buffer | undefined {
-  if (!tellsMembers(name)) return undefined;
-  const [message] = new MessageSplitter(unpacked).read(data);
+  if (!returnsMemberList(name)) return undefined;
+  const [message] = new MessageSplitter(tryGunzip).read(data);
   if (message === undefined) return undefined;
   const type = rpcs[name].response as unknown as MessageType<{ members: readonly Member[] }>;
   const response = type.decode(message);
-  const members = urlRewriter.members(response.members);
+  const members = urlRewriter.rewriteMembers(response.members);
   const payload = frameMessage(type.encode({ ...response, members }));
   return buildFrame(frameType.data, flags & frameFlag.endStream, streamId, payload);
 }

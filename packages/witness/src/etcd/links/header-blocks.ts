@@ -15,7 +15,7 @@ import { TooLargeError } from '@corral/kit';
 export const tableBytesMax = 4_096;
 const listBytesMax = 16 * 1024 * 1024;
 
-export type Block = {
+export type HeaderBlock = {
   readonly id: number;
   readonly endsStream: boolean;
   readonly fields: readonly { readonly name: string; readonly value: string }[];
@@ -26,7 +26,7 @@ type PartialBlock = {
   readonly id: number;
   readonly endsStream: boolean;
   readonly frames: Buffer[];
-  readonly parts: Buffer[];
+  readonly fragments: Buffer[];
   bytes: number;
 };
 
@@ -41,40 +41,40 @@ export class HeaderBlocks {
   isTableLowered = false;
 
   /** Adds a HEADERS or CONTINUATION frame and its header block fragment. Returns the block once it is complete. */
-  read(id: number, flags: number, frame: Buffer, fragment: Buffer): Block | undefined {
+  read(id: number, flags: number, frame: Buffer, fragment: Buffer): HeaderBlock | undefined {
     const endsStream = (flags & frameFlag.endStream) !== 0;
-    const partial = (this.#partial ??= { id, endsStream, frames: [], parts: [], bytes: 0 });
+    const partial = (this.#partial ??= { id, endsStream, frames: [], fragments: [], bytes: 0 });
     partial.bytes += frame.length;
     if (partial.bytes > listBytesMax) throw new TooLargeError(listBytesMax);
     partial.frames.push(frame);
-    partial.parts.push(fragment);
+    partial.fragments.push(fragment);
     if ((flags & frameFlag.endHeaders) === 0) return undefined;
     this.#partial = undefined;
-    const bytes = partial.parts.length === 1 ? fragment : Buffer.concat(partial.parts);
+    const bytes = partial.fragments.length === 1 ? fragment : Buffer.concat(partial.fragments);
     const fields = this.#decoder.decode(bytes, 0, bytes.length);
     return { id: partial.id, endsStream: partial.endsStream, frames: partial.frames, fields };
   }
 
   /** Returns the frames that forward `block` right away. */
-  pass(block: Block): readonly Buffer[] {
+  forward(block: HeaderBlock): readonly Buffer[] {
     return this.#mustReencode ? this.#reencode(block) : block.frames;
   }
 
   /** Withholds `block`, and returns frames that are safe to send after later blocks, or not at all. */
-  keepBack(block: Block): readonly Buffer[] {
+  withhold(block: HeaderBlock): readonly Buffer[] {
     this.#mustReencode = true;
     return this.#reencode(block);
   }
 
   /** Returns the frames for a single-frame block that the proxy created, and sends on behalf of this side. */
-  own(frame: Buffer): readonly Buffer[] {
+  inject(frame: Buffer): readonly Buffer[] {
     if (!this.isTableLowered) return [frame];
     // This block empties the receiver's table, so later blocks must not refer to that table.
     this.#mustReencode = true;
     return prependTableReset([frame]);
   }
 
-  #reencode(block: Block): readonly Buffer[] {
+  #reencode(block: HeaderBlock): readonly Buffer[] {
     return this.isTableLowered
       ? prependTableReset(encodeWithoutTable(block))
       : encodeWithoutTable(block);
@@ -99,7 +99,7 @@ function prependTableReset([first, ...rest]: readonly Buffer[]): readonly Buffer
 }
 
 /** Encodes a block as frames that do not refer to the HPACK dynamic table. */
-function encodeWithoutTable({ id, endsStream, fields }: Block): readonly Buffer[] {
+function encodeWithoutTable({ id, endsStream, fields }: HeaderBlock): readonly Buffer[] {
   const frames = headerFrames(fields.map(({ name, value }) => [name, value] as const));
   for (const frame of frames) writeStreamId(frame, 0, id);
   const [first] = frames;
@@ -107,6 +107,6 @@ function encodeWithoutTable({ id, endsStream, fields }: Block): readonly Buffer[
   return frames;
 }
 
-export function valueOf({ fields }: Block, headerName: string): string | undefined {
+export function findHeader({ fields }: HeaderBlock, headerName: string): string | undefined {
   return fields.find(({ name }) => name === headerName)?.value;
 }

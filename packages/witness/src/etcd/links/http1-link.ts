@@ -1,16 +1,16 @@
 // Relays an HTTP/1.1 connection. Bytes are forwarded unchanged, but the last part of each message
 // waits until the proxy has decided whether to inject a fault.
 import type { Failure } from '@corral/etcd3';
-import type { Disguise } from '../calls/disguise.js';
-import type { Exchange, RequestLine } from '../calls/exchange.js';
+import type { MemberUrlRewriter } from '../calls/disguise.js';
+import type { Exchange, RequestHead } from '../calls/exchange.js';
 import { GatewayExchange } from '../calls/gateway-exchange.js';
 import { V2Exchange } from '../calls/v2-exchange.js';
-import { V2Members } from '../calls/v2-members.js';
-import type { Verdict } from '../../run/run.js';
+import { V2MembersExchange } from '../calls/v2-members.js';
+import type { FaultAction } from '../../run/run.js';
 import type { EtcdRun } from '../run/run.js';
 import { Http1Reader } from './http1-reader.js';
-import type { Head, Piece } from './http1-reader.js';
-import type { Pair } from './pair.js';
+import type { MessageHead, MessagePart } from './http1-reader.js';
+import type { ProxiedConnection } from './pair.js';
 
 /** A request whose response is not complete yet. */
 type PendingRequest = {
@@ -20,26 +20,26 @@ type PendingRequest = {
   /** Whether any part of the request has been forwarded to the member. */
   isSent: boolean;
   /** Whether the response is being dropped instead of forwarded to the client. */
-  isLosing: boolean;
+  dropsResponse: boolean;
   status: number;
   /** The parts of a response that is buffered for rewriting. */
-  readonly answer: Piece[];
+  readonly responseParts: MessagePart[];
 };
 
-export class Http1Link {
-  readonly #connection: Pair;
+export class Http1Relay {
+  readonly #connection: ProxiedConnection;
   readonly #run: EtcdRun;
-  readonly #urlRewriter: Disguise;
+  readonly #urlRewriter: MemberUrlRewriter;
   /** Pending requests in arrival order, which is also the order of their responses. */
   readonly #pending: PendingRequest[] = [];
   /** Data that the client sent while a fault was holding an earlier request. */
-  #queuedParts: Piece[] | undefined;
+  #queuedParts: MessagePart[] | undefined;
   /** Once true, nothing more is forwarded to the client. */
   #isClosing = false;
   /** Whether the connection has switched to another protocol (status 101). */
   #isUpgraded = false;
 
-  constructor(connection: Pair, run: EtcdRun, urlRewriter: Disguise) {
+  constructor(connection: ProxiedConnection, run: EtcdRun, urlRewriter: MemberUrlRewriter) {
     this.#connection = connection;
     this.#run = run;
     this.#urlRewriter = urlRewriter;
@@ -56,7 +56,7 @@ export class Http1Link {
     });
   }
 
-  #read(reader: Http1Reader, chunk: Buffer, onPart: (part: Piece) => void): void {
+  #read(reader: Http1Reader, chunk: Buffer, onPart: (part: MessagePart) => void): void {
     try {
       for (const part of reader.read(chunk)) {
         if (!this.#runGuarded(() => onPart(part))) return;
@@ -76,25 +76,25 @@ export class Http1Link {
       handle();
       return true;
     } catch (error) {
-      this.#run.broke(error);
+      this.#run.reportInternalError(error);
       this.#connection.destroy();
       return false;
     }
   }
 
-  #onClientPart(part: Piece): void {
+  #onClientPart(part: MessagePart): void {
     if (this.#queuedParts !== undefined) {
       this.#queuedParts.push(part);
       return;
     }
     if (part.head !== undefined) this.#pending.push(this.#createPendingRequest(part.head));
     const current = this.#pending.at(-1);
-    const action = current?.exchange?.request(part.body, part.isLast);
+    const action = current?.exchange?.onRequest(part.body, part.isLast);
     if (current === undefined || action === undefined) this.#forward(part, current);
     else this.#injectFault(part, current, action);
   }
 
-  #createPendingRequest({ first: startLine, headers }: Head): PendingRequest {
+  #createPendingRequest({ startLine, headers }: MessageHead): PendingRequest {
     const [method = '', target = ''] = startLine.split(' ');
     const url = URL.canParse(target, 'http://member')
       ? new URL(target, 'http://member')
@@ -105,21 +105,25 @@ export class Http1Link {
       token: headers.get('authorization'),
       connection: this.#connection,
       isPooled: true,
-      wantsLeader: headers.get('grpc-metadata-hasleader') === 'true',
+      requiresLeader: headers.get('grpc-metadata-hasleader') === 'true',
     };
     const exchange = head && createExchange(head, this.#run, this.#urlRewriter);
-    return { method, exchange, isSent: false, isLosing: false, status: 0, answer: [] };
+    return { method, exchange, isSent: false, dropsResponse: false, status: 0, responseParts: [] };
   }
 
-  #forward(part: Piece, request: PendingRequest | undefined): void {
+  #forward(part: MessagePart, request: PendingRequest | undefined): void {
     if (request !== undefined) request.isSent = true;
     this.#connection.send(this.#connection.member, part.raw);
   }
 
   /** Injects a fault into the request that `part` completes. */
-  #injectFault(part: Piece, request: PendingRequest, { kind, ready, error }: Verdict): void {
+  #injectFault(
+    part: MessagePart,
+    request: PendingRequest,
+    { kind, ready, error }: FaultAction,
+  ): void {
     if (kind === 'answer-lost') {
-      request.isLosing = true;
+      request.dropsResponse = true;
       this.#forward(part, request);
     } else if (ready !== undefined) {
       this.#queuedParts = [];
@@ -142,8 +146,8 @@ export class Http1Link {
    * Sends a 503 response on behalf of the member. If the member has received part of the request,
    * the connection cannot be reused and is closed.
    */
-  #reject(part: Piece, request: PendingRequest, error: Failure): void {
-    const body = request.exchange?.bodyOf?.(error) ?? '';
+  #reject(part: MessagePart, request: PendingRequest, error: Failure): void {
+    const body = request.exchange?.formatError?.(error) ?? '';
     const canKeepAlive = part.isLast && !request.isSent && this.#pending.length === 1;
     const head = [
       'HTTP/1.1 503 Service Unavailable',
@@ -162,12 +166,12 @@ export class Http1Link {
     this.#connection.end();
   }
 
-  #hasBody({ first: startLine }: Head): boolean {
+  #hasBody({ startLine }: MessageHead): boolean {
     const status = parseStatus(startLine);
     return this.#pending[0]?.method !== 'HEAD' && status >= 200 && status !== 204 && status !== 304;
   }
 
-  #onMemberPart(part: Piece): void {
+  #onMemberPart(part: MessagePart): void {
     if (this.#isClosing) return;
     const [request] = this.#pending;
     const { client } = this.#connection;
@@ -175,23 +179,26 @@ export class Http1Link {
       this.#connection.send(client, part.raw);
       return;
     }
-    if (part.head !== undefined) request.status = parseStatus(part.head.first);
+    if (part.head !== undefined) request.status = parseStatus(part.head.startLine);
     if (request.status < 200) {
       this.#isUpgraded = request.status === 101;
       this.#connection.send(client, part.raw);
       return;
     }
-    const action = request.exchange?.response(request.status, part.body, part.isLast);
+    const action = request.exchange?.onResponse(request.status, part.body, part.isLast);
     if (part.isLast) this.#pending.shift();
-    if (request.isLosing) {
+    if (request.dropsResponse) {
       if (part.isLast) this.#connection.destroy();
     } else if (action !== undefined) {
       this.#isClosing = true;
       void (action.ready ?? Promise.resolve()).then(() => this.#connection.destroy());
     } else if (request.exchange?.rewrite !== undefined && request.status === 200) {
-      request.answer.push(part);
+      request.responseParts.push(part);
       if (part.isLast)
-        this.#connection.send(client, rewriteResponse(request.answer, request.exchange.rewrite));
+        this.#connection.send(
+          client,
+          rewriteResponse(request.responseParts, request.exchange.rewrite),
+        );
     } else {
       this.#connection.send(client, part.raw);
     }
@@ -199,16 +206,16 @@ export class Http1Link {
 }
 
 function createExchange(
-  head: RequestLine,
+  head: RequestHead,
   run: EtcdRun,
-  urlRewriter: Disguise,
+  urlRewriter: MemberUrlRewriter,
 ): Exchange | undefined {
   const { pathname } = head.url;
   if (pathname === '/v2/members' || pathname === '/v2/machines') {
-    return head.method === 'GET' ? new V2Members(pathname, urlRewriter) : undefined;
+    return head.method === 'GET' ? new V2MembersExchange(pathname, urlRewriter) : undefined;
   }
   if (/^\/v2\/keys(\/|$)/.test(pathname)) return new V2Exchange(head, run);
-  return GatewayExchange.of(head, run, urlRewriter);
+  return GatewayExchange.create(head, run, urlRewriter);
 }
 
 function parseStatus(startLine: string): number {
@@ -216,7 +223,7 @@ function parseStatus(startLine: string): number {
 }
 
 /** Reassembles a complete response with a rewritten body and a matching Content-Length. */
-function rewriteResponse(parts: readonly Piece[], rewrite: (body: string) => string): Buffer {
+function rewriteResponse(parts: readonly MessagePart[], rewrite: (body: string) => string): Buffer {
   const body = rewrite(Buffer.concat(parts.map((part) => part.body)).toString());
   const [head = ''] = parts[0]?.raw.toString('latin1').split('\r\n\r\n') ?? [];
   const lines = head

@@ -2,18 +2,18 @@
 // raw bytes, so that they can be forwarded unchanged.
 import { TooLargeError } from '@corral/kit';
 
-export type Head = {
+export type MessageHead = {
   /** The request line or status line. */
-  readonly first: string;
+  readonly startLine: string;
   /** Keyed by lowercase name. If a header is repeated, the last value wins. */
   readonly headers: ReadonlyMap<string, string>;
 };
 
-export type Piece = {
+export type MessagePart = {
   /** The bytes exactly as received. */
   readonly raw: Buffer;
   /** Set only on the part that completes the message's head. */
-  readonly head: Head | undefined;
+  readonly head: MessageHead | undefined;
   /** The body bytes in this part, without the framing of chunked encoding. */
   readonly body: Buffer;
   readonly isLast: boolean;
@@ -32,16 +32,16 @@ export class Http1Reader {
   /** The bytes left in a body that is not chunked. Infinity means that the body ends with the connection. */
   #remainingBytes = 0;
   #isInBody = false;
-  readonly #hasBody: (head: Head) => boolean;
+  readonly #hasBody: (head: MessageHead) => boolean;
   readonly #defaultBodyLength: number;
 
   /** `hasBody` is called for each message head. `defaultBodyLength` applies if the head specifies no length. */
-  constructor(hasBody: (head: Head) => boolean, defaultBodyLength: number) {
+  constructor(hasBody: (head: MessageHead) => boolean, defaultBodyLength: number) {
     this.#hasBody = hasBody;
     this.#defaultBodyLength = defaultBodyLength;
   }
 
-  *read(chunk: Buffer): Generator<Piece, void, undefined> {
+  *read(chunk: Buffer): Generator<MessagePart, void, undefined> {
     let bytes = chunk;
     while (bytes.length > 0) {
       const part = this.#isInBody ? this.#readBody(undefined, 0, bytes) : this.#readHead(bytes);
@@ -51,7 +51,7 @@ export class Http1Reader {
     }
   }
 
-  #readHead(chunk: Buffer): Piece | undefined {
+  #readHead(chunk: Buffer): MessagePart | undefined {
     const bytes =
       this.#partialHead.length === 0 ? chunk : Buffer.concat([this.#partialHead, chunk]);
     const end = bytes.indexOf(headEnd);
@@ -71,7 +71,7 @@ export class Http1Reader {
         return [line.slice(0, colon).toLowerCase(), line.slice(colon + 1).trim()] as const;
       }),
     );
-    const head = { first: startLine, headers };
+    const head = { startLine, headers };
     this.#isInBody = true;
     this.#chunkedBody = undefined;
     this.#remainingBytes = 0;
@@ -84,7 +84,7 @@ export class Http1Reader {
   }
 
   /** Reads the body bytes that begin at offset `start`. */
-  #readBody(head: Head | undefined, start: number, bytes: Buffer): Piece {
+  #readBody(head: MessageHead | undefined, start: number, bytes: Buffer): MessagePart {
     let body: Buffer;
     let end: number;
     let isLast: boolean;

@@ -19,17 +19,17 @@ import {
   writeStreamId,
 } from '@corral/grpc/http2';
 import { TooLargeError } from '@corral/kit';
-import { callOf } from '../calls/call.js';
-import { readable } from '../../machine/readable.js';
+import { createCallObserver } from '../calls/call.js';
+import { tryRead } from '../../machine/readable.js';
 import { injectedMark } from '../../names/seen.js';
-import type { Verdict } from '../../run/run.js';
+import type { FaultAction } from '../../run/run.js';
 import type { EtcdRun } from '../run/run.js';
 import { GrpcStream } from './grpc-stream.js';
-import { HeaderBlocks, tableBytesMax, valueOf } from './header-blocks.js';
-import type { Block } from './header-blocks.js';
-import type { Disguise } from '../calls/disguise.js';
-import { disguised } from './disguised-frame.js';
-import type { Pair } from './pair.js';
+import { HeaderBlocks, tableBytesMax, findHeader } from './header-blocks.js';
+import type { HeaderBlock } from './header-blocks.js';
+import type { MemberUrlRewriter } from '../calls/disguise.js';
+import { rewriteMemberListFrame } from './disguised-frame.js';
+import type { ProxiedConnection } from './pair.js';
 
 const rpcsByPath: ReadonlyMap<string, RpcName> = new Map(
   (Object.keys(rpcs) as RpcName[]).map((name) => [rpcs[name].path, name]),
@@ -56,14 +56,14 @@ type Frame = {
   readonly flags: number;
   readonly id: number;
   readonly bytes: Buffer;
-  readonly begin: number;
+  readonly start: number;
   readonly end: number;
 };
 
-export class Http2Link {
-  readonly #connection: Pair;
+export class Http2Relay {
+  readonly #connection: ProxiedConnection;
   readonly #run: EtcdRun;
-  readonly #urlRewriter: Disguise;
+  readonly #urlRewriter: MemberUrlRewriter;
   readonly #clientBlocks = new HeaderBlocks();
   readonly #memberBlocks = new HeaderBlocks();
   /** Outgoing frames, which `#flush` writes in one batch. */
@@ -83,19 +83,19 @@ export class Http2Link {
    */
   #hasPreface = false;
 
-  constructor(connection: Pair, run: EtcdRun, urlRewriter: Disguise) {
+  constructor(connection: ProxiedConnection, run: EtcdRun, urlRewriter: MemberUrlRewriter) {
     this.#connection = connection;
     this.#run = run;
     this.#urlRewriter = urlRewriter;
     const clientReader = new FrameReader(
       () => this.#toMember.push(clientPreface),
       (type, flags, id, bytes, start, end) =>
-        this.#onClientFrame({ type, flags, id, bytes, begin: start, end }),
+        this.#onClientFrame({ type, flags, id, bytes, start, end }),
     );
     const memberReader = new FrameReader(
       () => undefined,
       (type, flags, id, bytes, start, end) => {
-        this.#onMemberFrame({ type, flags, id, bytes, begin: start, end });
+        this.#onMemberFrame({ type, flags, id, bytes, start, end });
         this.#hasPreface = true;
       },
     );
@@ -108,7 +108,7 @@ export class Http2Link {
   stop(): void {
     this.#toClient.push(buildGoAwayFrame());
     for (const stream of this.#streams.values()) {
-      if (!stream.isOver) stream.ended(undefined);
+      if (!stream.isClosed) stream.onEnd(undefined);
       this.#failStream(stream, serverStopped);
     }
     this.#isStopping = true;
@@ -128,7 +128,7 @@ export class Http2Link {
       const isProtocolError =
         error instanceof TooLargeError ||
         (error instanceof Error && protocolErrorNames.has(error.name));
-      if (!isProtocolError) this.#run.broke(error);
+      if (!isProtocolError) this.#run.reportInternalError(error);
       this.#connection.destroy();
       return;
     }
@@ -159,13 +159,13 @@ export class Http2Link {
     } else if (type === frameType.settings) {
       this.#memberBlocks.isTableLowered ||= lowersTable(frame);
       this.#toMember.push(clampSettings(frame));
-    } else if (type === frameType.windowUpdate && id === 0 && frame.end - frame.begin === 4) {
+    } else if (type === frameType.windowUpdate && id === 0 && frame.end - frame.start === 4) {
       this.#onWindowUpdate(frame);
     } else if (stream === undefined) {
       this.#toMember.push(getFrameBytes(frame));
     } else if (type === frameType.data) {
       this.#onClientData(frame, stream);
-    } else if (!stream.isOver) {
+    } else if (!stream.isClosed) {
       this.#toMember.push(getFrameBytes(frame));
       if (type === frameType.reset) this.#onClientReset(stream);
     }
@@ -173,65 +173,70 @@ export class Http2Link {
 
   /** The client has canceled the call. */
   #onClientReset(stream: GrpcStream): void {
-    stream.ended(undefined);
+    stream.onEnd(undefined);
     this.#removeStream(stream);
   }
 
   /** Removes a stream that either side has ended. A fault may still be holding its request. */
   #removeStream(stream: GrpcStream): void {
-    stream.isOver = true;
+    stream.isClosed = true;
     this.#streams.delete(stream.id);
   }
 
-  #onClientHeaders(block: Block, stream: GrpcStream | undefined): void {
+  #onClientHeaders(block: HeaderBlock, stream: GrpcStream | undefined): void {
     if (stream === undefined) {
-      const name = rpcsByPath.get(valueOf(block, ':path') ?? '');
+      const name = rpcsByPath.get(findHeader(block, ':path') ?? '');
       if (name !== undefined) this.#streams.set(block.id, this.#createStream(name, block));
     } else {
       stream.isHalfClosed ||= block.endsStream;
     }
-    if (stream?.waiting === undefined && stream?.isOver !== true) {
-      this.#toMember.push(...this.#clientBlocks.pass(block));
+    if (stream?.deferredFrames === undefined && stream?.isClosed !== true) {
+      this.#toMember.push(...this.#clientBlocks.forward(block));
     } else {
-      const frames = this.#clientBlocks.keepBack(block);
-      stream.waiting?.push(() => {
-        if (!stream.isOver) this.#toMember.push(...frames);
+      const frames = this.#clientBlocks.withhold(block);
+      stream.deferredFrames?.push(() => {
+        if (!stream.isClosed) this.#toMember.push(...frames);
       });
     }
   }
 
-  #createStream(name: RpcName, block: Block): GrpcStream {
-    const token = valueOf(block, 'token') ?? valueOf(block, 'authorization');
-    const wantsLeader = valueOf(block, 'hasleader') === 'true';
-    const source = { token, connection: this.#connection, isPooled: false, wantsLeader };
-    const contentType = valueOf(block, 'content-type') ?? 'application/grpc';
-    return new GrpcStream(block.id, name, callOf(name, this.#run, source), contentType);
+  #createStream(name: RpcName, block: HeaderBlock): GrpcStream {
+    const token = findHeader(block, 'token') ?? findHeader(block, 'authorization');
+    const wantsLeader = findHeader(block, 'hasleader') === 'true';
+    const source = {
+      token,
+      connection: this.#connection,
+      isPooled: false,
+      requiresLeader: wantsLeader,
+    };
+    const contentType = findHeader(block, 'content-type') ?? 'application/grpc';
+    return new GrpcStream(block.id, name, createCallObserver(name, this.#run, source), contentType);
   }
 
   #onClientData(frame: Frame, stream: GrpcStream): void {
     stream.isHalfClosed ||= (frame.flags & frameFlag.endStream) !== 0;
-    if (stream.isOver) {
+    if (stream.isClosed) {
       this.#creditClient(frame);
-    } else if (stream.waiting !== undefined) {
-      stream.waiting.push(() => this.#onClientData(frame, stream));
+    } else if (stream.deferredFrames !== undefined) {
+      stream.deferredFrames.push(() => this.#onClientData(frame, stream));
     } else {
-      const action = stream.request(getPayload(frame));
+      const action = stream.onRequestData(getPayload(frame));
       if (action === undefined) this.#toMember.push(getFrameBytes(frame));
       else this.#injectFault(frame, stream, action);
     }
   }
 
   /** Injects a fault into the request that `frame` completes. */
-  #injectFault(frame: Frame, stream: GrpcStream, { kind, ready, error }: Verdict): void {
+  #injectFault(frame: Frame, stream: GrpcStream, { kind, ready, error }: FaultAction): void {
     if (kind === 'answer-lost' && rpcs[stream.name].streams === 'none') {
-      stream.isLosing = true;
+      stream.dropsResponse = true;
       this.#toMember.push(getFrameBytes(frame));
     } else if (ready !== undefined) {
-      const deferredFrames = (stream.waiting = [] as (() => void)[]);
+      const deferredFrames = (stream.deferredFrames = [] as (() => void)[]);
       const resume = (): void => {
-        stream.waiting = undefined;
+        stream.deferredFrames = undefined;
         if (error !== undefined) this.#failStream(stream, error);
-        if (stream.isOver) this.#creditClient(frame);
+        if (stream.isClosed) this.#creditClient(frame);
         else this.#toMember.push(getFrameBytes(frame));
         for (const processFrame of deferredFrames) processFrame();
       };
@@ -253,7 +258,7 @@ export class Http2Link {
         getHeaderFragment(frame),
       );
       if (block === undefined) return;
-      if (stream === undefined) this.#toClient.push(...this.#memberBlocks.pass(block));
+      if (stream === undefined) this.#toClient.push(...this.#memberBlocks.forward(block));
       else this.#onMemberHeaders(block, stream);
     } else if (type === frameType.settings) {
       this.#clientBlocks.isTableLowered ||= lowersTable(frame);
@@ -263,50 +268,50 @@ export class Http2Link {
       this.#toClient.push(getFrameBytes(frame));
     } else if (type === frameType.data) {
       this.#onMemberData(frame, stream);
-    } else if (type === frameType.reset && !stream.isOver) {
-      stream.ended(undefined);
-      if (stream.isLosing) {
+    } else if (type === frameType.reset && !stream.isClosed) {
+      stream.onEnd(undefined);
+      if (stream.dropsResponse) {
         this.#failStream(stream, serverStopped);
       } else {
         this.#toClient.push(getFrameBytes(frame));
         this.#removeStream(stream);
       }
-    } else if (!stream.isOver) {
+    } else if (!stream.isClosed) {
       this.#toClient.push(getFrameBytes(frame));
     }
   }
 
-  #onMemberHeaders(block: Block, stream: GrpcStream): void {
-    if (stream.isOver || stream.isLosing) this.#memberBlocks.keepBack(block);
-    if (stream.isOver) return;
+  #onMemberHeaders(block: HeaderBlock, stream: GrpcStream): void {
+    if (stream.isClosed || stream.dropsResponse) this.#memberBlocks.withhold(block);
+    if (stream.isClosed) return;
     if (block.endsStream) {
-      const code = Number(valueOf(block, 'grpc-status') ?? 2);
-      const message = valueOf(block, 'grpc-message') ?? '';
-      stream.ended(code, readable(() => decodeURIComponent(message)) ?? message);
+      const code = Number(findHeader(block, 'grpc-status') ?? 2);
+      const message = findHeader(block, 'grpc-message') ?? '';
+      stream.onEnd(code, tryRead(() => decodeURIComponent(message)) ?? message);
     }
-    if (stream.isLosing) {
+    if (stream.dropsResponse) {
       if (block.endsStream) this.#failStream(stream, serverStopped);
       return;
     }
-    stream.hasHead = true;
-    this.#toClient.push(...this.#memberBlocks.pass(block));
+    stream.hasSentHeaders = true;
+    this.#toClient.push(...this.#memberBlocks.forward(block));
     if (block.endsStream) this.#removeStream(stream);
   }
 
   #onMemberData(frame: Frame, stream: GrpcStream): void {
-    if (stream.isOver) {
+    if (stream.isClosed) {
       this.#creditMember(frame);
       return;
     }
-    const action = stream.response(getPayload(frame));
-    if (stream.isLosing) {
+    const action = stream.onResponseData(getPayload(frame));
+    if (stream.dropsResponse) {
       this.#creditMember(frame);
       this.#toMember.push(buildWindowUpdate(frame.id, frame));
     } else if (action !== undefined) {
       this.#creditMember(frame);
       this.#failStream(stream, serverStopped, action.ready);
     } else {
-      const rewritten = disguised(
+      const rewritten = rewriteMemberListFrame(
         stream.name,
         frame.flags,
         frame.id,
@@ -321,16 +326,16 @@ export class Http2Link {
 
   /** Sends the client `failure` instead of the rest of the response, and cancels the call on the member. */
   #failStream(stream: GrpcStream, failure: Failure, ready?: Promise<unknown>): void {
-    if (stream.isOver) return;
-    stream.isOver = true;
+    if (stream.isClosed) return;
+    stream.isClosed = true;
     this.#toMember.push(uint32Frame(frameType.reset, stream.id, http2Error.cancel));
     const sendError = (): void => {
       const { code, message } = failure;
-      const frame = stream.hasHead
+      const frame = stream.hasSentHeaders
         ? errorTrailersFrame(code, message)
         : trailersOnlyFrame(stream.contentType, code, message);
       writeStreamId(frame, 0, stream.id);
-      this.#toClient.push(...this.#memberBlocks.own(frame));
+      this.#toClient.push(...this.#memberBlocks.inject(frame));
       if (stream.isHalfClosed) return;
       this.#toClient.push(uint32Frame(frameType.reset, stream.id, http2Error.none));
     };
@@ -340,11 +345,11 @@ export class Http2Link {
 
   /** Returns the flow-control credit for a dropped DATA frame to its sender. */
   #creditClient(frame: Frame): void {
-    if (frame.end > frame.begin) this.#toClient.push(buildWindowUpdate(0, frame));
+    if (frame.end > frame.start) this.#toClient.push(buildWindowUpdate(0, frame));
   }
 
   #creditMember(frame: Frame): void {
-    if (frame.end > frame.begin) this.#toMember.push(buildWindowUpdate(0, frame));
+    if (frame.end > frame.start) this.#toMember.push(buildWindowUpdate(0, frame));
   }
 
   /** Corrects flow control after a rewritten frame has grown by `addedBytes`, which may be negative. */
@@ -355,7 +360,7 @@ export class Http2Link {
 
   /** Forwards the client's connection-level WINDOW_UPDATE, minus the bytes that the proxy added. */
   #onWindowUpdate(frame: Frame): void {
-    const bytes = frame.bytes.readUInt32BE(frame.begin);
+    const bytes = frame.bytes.readUInt32BE(frame.start);
     const extraBytes = Math.min(bytes, this.#extraBytes);
     this.#extraBytes -= extraBytes;
     if (extraBytes === 0) this.#toMember.push(getFrameBytes(frame));
@@ -375,11 +380,11 @@ function buildGoAwayFrame(): Buffer {
   return buildFrame(frameType.goAway, 0, 0, Buffer.concat([head, Buffer.from(injectedMark)]));
 }
 
-function getFrameBytes({ bytes, begin: start, end }: Frame): Buffer {
+function getFrameBytes({ bytes, start, end }: Frame): Buffer {
   return bytes.subarray(start - frameHeadBytes, end);
 }
 
-function getPayload({ flags, bytes, begin: start, end }: Frame): Buffer {
+function getPayload({ flags, bytes, start, end }: Frame): Buffer {
   const data = stripPadding(flags, bytes, start, end);
   return bytes.subarray(data.begin, data.end);
 }
@@ -391,7 +396,7 @@ function getHeaderFragment(frame: Frame): Buffer {
   return (frame.flags & frameFlag.priority) === 0 ? fragment : fragment.subarray(5);
 }
 
-function lowersTable({ bytes, begin: start, end }: Frame): boolean {
+function lowersTable({ bytes, start, end }: Frame): boolean {
   for (let offset = start; offset + 6 <= end; offset += 6) {
     const isTable = bytes.readUInt16BE(offset) === settingId.headerTableSize;
     if (isTable && bytes.readUInt32BE(offset + 2) < tableBytesMax) return true;
@@ -409,7 +414,7 @@ function clampSettings(frame: Frame): Buffer {
   return copy;
 }
 
-function buildWindowUpdate(id: number, { begin: start, end }: Frame): Buffer {
+function buildWindowUpdate(id: number, { start, end }: Frame): Buffer {
   return uint32Frame(frameType.windowUpdate, id, end - start);
 }
 

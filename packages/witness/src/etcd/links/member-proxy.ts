@@ -7,8 +7,8 @@ import type { SecureContext } from 'node:tls';
 import type { Clock } from '@corral/kit';
 import { blockPortsMax, systemErrorCode } from '@corral/kit';
 import type { Address } from './address.js';
-import { Pair } from './pair.js';
-import { turnAway } from './turn-away.js';
+import { ProxiedConnection } from './pair.js';
+import { rejectConnection } from './turn-away.js';
 import { nextPort } from '../../machine/ports.js';
 
 const host = '127.0.0.1';
@@ -19,15 +19,15 @@ export type MemberProxyOptions = {
   readonly clock: Clock;
   readonly member: Address;
   /** Called with each client connection, paired with its connection to the member. */
-  readonly onPair: (connection: Pair) => void;
+  readonly onConnection: (connection: ProxiedConnection) => void;
   /** Called for each new connection. If it returns false, the connection is reset. */
-  readonly admits?: () => boolean;
+  readonly admitConnection?: () => boolean;
   /** If undefined, clients connect without TLS, as they would to the member. */
-  readonly tls: Tls | undefined;
+  readonly tls: ProxyTlsOptions | undefined;
 };
 
 /** The proxy's TLS settings, in PEM format. */
-export type Tls = {
+export type ProxyTlsOptions = {
   readonly cert: string;
   readonly key: string;
   /** The proxy requests a client certificate signed by this CA, but does not require one. */
@@ -44,9 +44,9 @@ export class MemberProxy {
   readonly #clock: Clock;
   readonly #secureContext: SecureContext | undefined;
   readonly #member: Address;
-  readonly #onConnection: (connection: Pair) => void;
+  readonly #onConnection: (connection: ProxiedConnection) => void;
   readonly #admitConnection: () => boolean;
-  readonly #connections = new Set<Pair>();
+  readonly #connections = new Set<ProxiedConnection>();
   #server: Server | undefined;
   /** Pending while the server is starting to listen. */
   #opening: Promise<void> | undefined;
@@ -61,8 +61,8 @@ export class MemberProxy {
   private constructor({
     clock,
     member,
-    onPair: onConnection,
-    admits: admitConnection = () => true,
+    onConnection,
+    admitConnection = () => true,
     tls,
   }: MemberProxyOptions) {
     this.#clock = clock;
@@ -94,18 +94,18 @@ export class MemberProxy {
     return !this.#isMemberDown;
   }
 
-  clear(): void {
+  closeConnections(): void {
     for (const connection of this.#connections) connection.destroy();
   }
 
   /** Closes or reopens the port. While it is closed, connections are refused. */
-  shut(isClosed: boolean): void {
+  setPortClosed(isClosed: boolean): void {
     this.#isPortClosed = isClosed;
     this.#updateListener();
   }
 
   /** Probes the member, and resolves once the port accepts or refuses connections accordingly. */
-  async follow(): Promise<void> {
+  async syncWithMember(): Promise<void> {
     const socket = connect(this.#member);
     this.#setMemberUp(await isReachable(socket));
     socket.destroy();
@@ -115,7 +115,7 @@ export class MemberProxy {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#monitorSocket?.destroy();
-    this.clear();
+    this.closeConnections();
     this.#updateListener();
     await Promise.all([this.#opening, this.#monitorLoop]);
   }
@@ -148,7 +148,7 @@ export class MemberProxy {
   /** Proxies a client connection, which may have been accepted on another port. */
   accept(rawSocket: Socket): void {
     if (!this.#admitConnection()) {
-      turnAway(rawSocket);
+      rejectConnection(rawSocket);
       return;
     }
     const secureContext = this.#secureContext;
@@ -163,7 +163,7 @@ export class MemberProxy {
             rejectUnauthorized: false,
           });
     const member = connect({ ...this.#member, allowHalfOpen: true, noDelay: true });
-    const connection = new Pair({ client, member, wire: rawSocket }, this.#member.url, () =>
+    const connection = new ProxiedConnection({ client, member, rawSocket }, this.#member.url, () =>
       this.#checkMemberUp(),
     );
     this.#connections.add(connection);
@@ -174,7 +174,7 @@ export class MemberProxy {
 
   /** Checks whether the member is still up after it has closed a connection. */
   async #checkMemberUp(): Promise<boolean> {
-    if (!this.#isMemberDown && !this.#isClosed) await this.follow();
+    if (!this.#isMemberDown && !this.#isClosed) await this.syncWithMember();
     return !this.#isMemberDown;
   }
 

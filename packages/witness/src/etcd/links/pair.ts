@@ -3,24 +3,24 @@
 import type { Socket } from 'node:net';
 import { resetConnection } from '@corral/kit';
 import type { Connection } from '../../run/clients.js';
-import type { Ports } from '../../machine/processes.js';
+import type { ConnectionPorts } from '../../machine/processes.js';
 
 type Sockets = {
   readonly client: Socket;
   readonly member: Socket;
   /** The TCP socket underneath `client`. The two differ only with TLS. */
-  readonly wire: Socket;
+  readonly rawSocket: Socket;
 };
 
-export class Pair implements Connection {
+export class ProxiedConnection implements Connection {
   readonly client: Socket;
   readonly member: Socket;
   readonly #rawSocket: Socket;
   /** The member's client URL. */
   readonly url: string;
-  readonly ports: Ports;
+  readonly ports: ConnectionPorts;
   /** Calls `callback` when the client closes its connection. */
-  readonly onGone = (callback: () => void): void => {
+  readonly onClientClose = (callback: () => void): void => {
     // 'end' fires first. 'close' follows only after the member has closed its side too.
     for (const event of ['end', 'close']) this.client.once(event, callback);
   };
@@ -30,7 +30,7 @@ export class Pair implements Connection {
    * after it resolves, and its result says whether the member is still up.
    */
   constructor(
-    { client, member, wire: rawSocket }: Sockets,
+    { client, member, rawSocket }: Sockets,
     url: string,
     onMemberEnd: () => Promise<boolean>,
   ) {
@@ -38,7 +38,7 @@ export class Pair implements Connection {
     this.member = member;
     this.#rawSocket = rawSocket;
     this.url = url;
-    this.ports = { client: rawSocket.remotePort ?? 0, ours: rawSocket.localPort ?? 0 };
+    this.ports = { client: rawSocket.remotePort ?? 0, proxy: rawSocket.localPort ?? 0 };
     // Propagate an error as a reset, and a clean close as a clean close.
     client.on('error', () => resetConnection(member));
     client.on('end', () => member.end());

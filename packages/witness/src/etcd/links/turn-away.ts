@@ -6,7 +6,7 @@ import { resetConnection } from '@corral/kit';
  * Resets the connection only after the client has sent data. In Node 20, `fetch` never settles if
  * its first connection is reset earlier.
  */
-export function turnAway(socket: Socket): void {
+export function rejectConnection(socket: Socket): void {
   socket.on('error', () => socket.destroy());
   socket.once('end', () => socket.destroy());
   socket.once('data', () => resetConnection(socket));

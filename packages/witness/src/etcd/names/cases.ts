@@ -1,14 +1,14 @@
 // Chooses the faults to try against etcd: one for each fault kind and class of similar requests,
 // most promising first.
-import type { Failure, FailureKind, Sort } from '../../names/seen.js';
-import type { EtcdSeen as Seen } from './seen.js';
-import type { Parts } from '../../names/phrase.js';
+import type { RequestFault, RequestFaultKind, RequestType } from '../../names/seen.js';
+import type { EtcdRequestRecord as Seen } from './seen.js';
+import type { LabelParts } from '../../names/phrase.js';
 import { haveCommonKeys } from '../../names/key-ranges.js';
 import type { KeyRange } from '../../names/key-ranges.js';
-import { keysOf, withKeys } from '../../names/phrase.js';
-import { isWithinReach, overtakenWithin } from '../../names/races.js';
-import type { Vocabulary } from '../../names/vocabulary.js';
-import { Names } from '../../names/vocabulary.js';
+import { extractKeys, mapKeys } from '../../names/phrase.js';
+import { canDelayFor, computeDelayMs } from '../../names/races.js';
+import type { KeyVocabulary } from '../../names/vocabulary.js';
+import { RequestNamer } from '../../names/vocabulary.js';
 
 /**
  * Limits the search for a competing request. Competing requests are close together, and a long run
@@ -19,15 +19,18 @@ const scannedRequestsMax = 1_000;
 type Candidate = {
   readonly name: string;
   readonly group: string;
-  readonly sort: Sort;
+  readonly sort: RequestType;
   /** All requests that have this name. */
-  readonly all: Seen[];
+  readonly occurrences: Seen[];
 };
 
 /** Returns the faults to try, most promising first, based on the requests of a baseline run. */
-export function casesOf(baseline: readonly Seen[], vocabulary: Vocabulary): readonly Failure[] {
+export function selectFaults(
+  baseline: readonly Seen[],
+  vocabulary: KeyVocabulary,
+): readonly RequestFault[] {
   return findAllClasses(baseline, vocabulary)
-    .flatMap(({ failures: faults }) => faults.slice(0, 1))
+    .flatMap(({ faults }) => faults.slice(0, 1))
     .concat({ name: '', count: 1, kind: 'late-start' });
 }
 
@@ -35,24 +38,28 @@ export function casesOf(baseline: readonly Seen[], vocabulary: Vocabulary): read
  * Returns faults for the remaining requests of each class, to try if time is left. The smallest
  * classes come first.
  */
-export function similarCasesOf(
+export function selectSimilarFaults(
   baseline: readonly Seen[],
-  vocabulary: Vocabulary,
-): readonly Failure[] {
+  vocabulary: KeyVocabulary,
+): readonly RequestFault[] {
   return findAllClasses(baseline, vocabulary)
-    .filter(({ isWhole: hasVariants }) => hasVariants)
-    .toSorted((a, b) => a.failures.length - b.failures.length)
-    .flatMap(({ failures: faults }) => faults.slice(1));
+    .filter(({ hasVariants }) => hasVariants)
+    .toSorted((a, b) => a.faults.length - b.faults.length)
+    .flatMap(({ faults }) => faults.slice(1));
 }
 
 /** Returns an `overtaken` fault for every request that could race with another one. */
-export function racesOf(baseline: readonly Seen[], vocabulary: Vocabulary): readonly Failure[] {
-  return findRaceClasses(nameRequests(baseline, vocabulary)).flatMap(
-    ({ failures: faults }) => faults,
-  );
+export function selectRaceFaults(
+  baseline: readonly Seen[],
+  vocabulary: KeyVocabulary,
+): readonly RequestFault[] {
+  return findRaceClasses(nameRequests(baseline, vocabulary)).flatMap(({ faults }) => faults);
 }
 
-function findAllClasses(baseline: readonly Seen[], vocabulary: Vocabulary): readonly FaultClass[] {
+function findAllClasses(
+  baseline: readonly Seen[],
+  vocabulary: KeyVocabulary,
+): readonly FaultClass[] {
   const namedRequests = nameRequests(baseline, vocabulary);
   return [...findFaultClasses(namedRequests), ...findRaceClasses(namedRequests)];
 }
@@ -65,8 +72,8 @@ function findAllClasses(baseline: readonly Seen[], vocabulary: Vocabulary): read
  */
 function findRaceClasses({ requests: namedRequests, root }: NamedRequests): readonly FaultClass[] {
   const counts = new Map<string, number>();
-  const races = new Map<string, Failure[]>();
-  for (const [i, { seen: request, parts }] of namedRequests.entries()) {
+  const races = new Map<string, RequestFault[]>();
+  for (const [i, { request, parts }] of namedRequests.entries()) {
     const name = parts.join('');
     const count = (counts.get(name) ?? 0) + 1;
     counts.set(name, count);
@@ -74,24 +81,24 @@ function findRaceClasses({ requests: namedRequests, root }: NamedRequests): read
     if (sort !== 'write' && sort !== 'watch') continue;
     const laterRequests = namedRequests
       .slice(i + 1, i + 1 + scannedRequestsMax)
-      .map((entry) => entry.seen);
+      .map((entry) => entry.request);
     const precedingRead = namedRequests
       .slice(Math.max(0, i - scannedRequestsMax), i)
-      .findLast(({ seen: earlier }) => isReadOf(keys, earlier))?.seen;
+      .findLast(({ request: earlier }) => isReadOf(keys, earlier))?.request;
     if (precedingRead === undefined) continue;
     const competitor =
       findCompetingWrite(request, laterRequests) ??
       findCompetingRead(request, precedingRead, laterRequests);
     if (competitor === undefined) continue;
-    const withinMs = overtakenWithin(competitor.at - request.at);
+    const withinMs = computeDelayMs(competitor.at - request.at);
     const group = getGroupKey(sort, parts, root);
     const until = competitor.sort === 'read' && ({ until: 'read' } as const);
-    const race: Failure = { name, count, kind: 'overtaken', withinMs, ...until };
+    const race: RequestFault = { name, count, kind: 'overtaken', withinMs, ...until };
     races.set(group, [...(races.get(group) ?? []), race]);
   }
   return [...races.values()].map((faults) => ({
-    isWhole: true,
-    failures: faults.toSorted(
+    hasVariants: true,
+    faults: faults.toSorted(
       (a, b) =>
         Number('until' in a) - Number('until' in b) || (a.withinMs ?? 0) - (b.withinMs ?? 0),
     ),
@@ -141,7 +148,7 @@ function findCompetingRead(
   const reader = laterRequests.find(
     (other) => isReadOf(write.wrote ?? [], other) && isFromOtherClient(other),
   );
-  return reader !== undefined && isWithinReach(reader.at - write.at) ? reader : undefined;
+  return reader !== undefined && canDelayFor(reader.at - write.at) ? reader : undefined;
 }
 
 function isReadOf(keys: readonly KeyRange[], { sort, keys: readKeys = [] }: Seen): boolean {
@@ -149,26 +156,23 @@ function isReadOf(keys: readonly KeyRange[], { sort, keys: readKeys = [] }: Seen
 }
 
 type NamedRequests = {
-  readonly requests: readonly { readonly seen: Seen; readonly parts: Parts }[];
+  readonly requests: readonly { readonly request: Seen; readonly parts: LabelParts }[];
   /** The application's own key prefix; see `findRootDir`. */
   readonly root: string;
 };
 
-function nameRequests(baseline: readonly Seen[], vocabulary: Vocabulary): NamedRequests {
-  const namer = new Names(vocabulary);
-  const namedRequests = baseline.map((request) => ({
-    seen: request,
-    parts: namer.known(request.parts),
-  }));
+function nameRequests(baseline: readonly Seen[], vocabulary: KeyVocabulary): NamedRequests {
+  const namer = new RequestNamer(vocabulary);
+  const namedRequests = baseline.map((request) => ({ request, parts: namer.mask(request.parts) }));
   return {
     requests: namedRequests,
-    root: findRootDir(namedRequests.flatMap(({ parts }) => keysOf(parts))),
+    root: findRootDir(namedRequests.flatMap(({ parts }) => extractKeys(parts))),
   };
 }
 
 function findFaultClasses({ requests: namedRequests, root }: NamedRequests): readonly FaultClass[] {
   const candidates = new Map<string, Candidate>();
-  for (const { seen: request, parts } of namedRequests) {
+  for (const { request, parts } of namedRequests) {
     const name = parts.join('');
     const existing = candidates.get(name);
     if (existing === undefined) {
@@ -176,34 +180,34 @@ function findFaultClasses({ requests: namedRequests, root }: NamedRequests): rea
         name,
         group: getGroupKey(request.sort, parts, root),
         sort: request.sort,
-        all: [request],
+        occurrences: [request],
       });
-    } else existing.all.push(request);
+    } else existing.occurrences.push(request);
   }
   return faultRules.flatMap((kind) => groupCandidates(kind, [...candidates.values()]));
 }
 
 type FaultClass = {
-  readonly failures: readonly Failure[];
+  readonly faults: readonly RequestFault[];
   /** Whether the other faults of the class may reveal a bug that the first one does not. */
-  readonly isWhole: boolean;
+  readonly hasVariants: boolean;
 };
 
 function groupCandidates(
-  { kind, suits: appliesTo, ofSorts: groupsByType }: FaultRule,
+  { kind, appliesTo, groupsByType }: FaultRule,
   candidates: readonly Candidate[],
 ): readonly FaultClass[] {
   const groups = new Map<string, Candidate[]>();
-  for (const candidate of candidates.filter((candidate) => candidate.all.some(appliesTo))) {
+  for (const candidate of candidates.filter((candidate) => candidate.occurrences.some(appliesTo))) {
     const group = groupsByType === true ? candidate.sort : candidate.group;
     groups.set(group, [...(groups.get(group) ?? []), candidate]);
   }
   return [...groups.values()].map((members) => ({
-    isWhole: groupsByType !== true,
-    failures: members
+    hasVariants: groupsByType !== true,
+    faults: members
       // Frequent names come first, because they are the most likely to recur.
-      .toSorted((a, b) => b.all.length - a.all.length)
-      .map(({ name, sort, all: occurrences }): Failure => {
+      .toSorted((a, b) => b.occurrences.length - a.occurrences.length)
+      .map(({ name, sort, occurrences }): RequestFault => {
         // Prefer the second renewal: at the first, the application has no key yet that would expire
         // with the lease.
         const count =
@@ -215,13 +219,13 @@ function groupCandidates(
   }));
 }
 
-const unaryTypes: readonly Sort[] = ['read', 'write'];
+const unaryTypes: readonly RequestType[] = ['read', 'write'];
 
 type FaultRule = {
-  readonly kind: FailureKind;
-  readonly suits: (request: Seen) => boolean;
+  readonly kind: RequestFaultKind;
+  readonly appliesTo: (request: Seen) => boolean;
   /** If true, one fault per request type (read, write and so on) is enough. */
-  readonly ofSorts?: boolean;
+  readonly groupsByType?: boolean;
 };
 
 const isKillableWrite = ({ sort, isKillable }: Seen): boolean =>
@@ -232,38 +236,38 @@ const canStartOutage = ({ sort }: Seen): boolean => unaryTypes.includes(sort) ||
 
 const faultRules: readonly FaultRule[] = [
   // Requests are killable only if the user asked for process kills.
-  { kind: 'killed-before', suits: isKillableWrite },
-  { kind: 'killed-after', suits: isKillableWrite },
-  { kind: 'answer-lost', suits: ({ sort }) => unaryTypes.includes(sort) },
+  { kind: 'killed-before', appliesTo: isKillableWrite },
+  { kind: 'killed-after', appliesTo: isKillableWrite },
+  { kind: 'answer-lost', appliesTo: ({ sort }) => unaryTypes.includes(sort) },
   // Only writes: for a read, the application cannot tell `refused` from `answer-lost`.
-  { kind: 'refused', suits: ({ sort }) => sort === 'write' },
+  { kind: 'refused', appliesTo: ({ sort }) => sort === 'write' },
   {
     kind: 'lease-expired',
-    suits: ({ sort, leases = 0 }) => leases > 0 && sort !== 'event' && sort !== 'watch',
+    appliesTo: ({ sort, leases = 0 }) => leases > 0 && sort !== 'event' && sort !== 'watch',
   },
-  { kind: 'watch-ended', suits: ({ sort }) => sort === 'event' },
-  { kind: 'renewal-lost', suits: ({ sort }) => sort === 'renewal', ofSorts: true },
-  { kind: 'watch-compacted', suits: ({ sort, isV2 }) => sort === 'event' && isV2 !== true },
+  { kind: 'watch-ended', appliesTo: ({ sort }) => sort === 'event' },
+  { kind: 'renewal-lost', appliesTo: ({ sort }) => sort === 'renewal', groupsByType: true },
+  { kind: 'watch-compacted', appliesTo: ({ sort, isV2 }) => sort === 'event' && isV2 !== true },
   // Events count too, because the watch has to resume on another member.
   {
     kind: 'leader-killed',
-    suits: ({ sort }) => unaryTypes.includes(sort) || sort === 'event',
-    ofSorts: true,
+    appliesTo: ({ sort }) => unaryTypes.includes(sort) || sort === 'event',
+    groupsByType: true,
   },
-  { kind: 'no-leader', suits: canStartOutage, ofSorts: true },
-  { kind: 'unavailable', suits: canStartOutage, ofSorts: true },
+  { kind: 'no-leader', appliesTo: canStartOutage, groupsByType: true },
+  { kind: 'unavailable', appliesTo: canStartOutage, groupsByType: true },
 ];
 
 /**
  * Requests share a group key if their names differ only in digits, or only after the first key
  * segment below `root`.
  */
-function getGroupKey(sort: Sort, parts: Parts, root: string): string {
+function getGroupKey(sort: RequestType, parts: LabelParts, root: string): string {
   const firstSegment = (key: string): string => {
     const relativeKey = key.startsWith(root) ? key.slice(root.length) : key;
     return /^\/?[^/]*/.exec(relativeKey)?.[0] ?? '';
   };
-  return `${sort} ${withKeys(parts, firstSegment).join('').replace(/\d+/g, '*')}`;
+  return `${sort} ${mapKeys(parts, firstSegment).join('').replace(/\d+/g, '*')}`;
 }
 
 /**

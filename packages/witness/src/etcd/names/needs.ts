@@ -8,10 +8,13 @@ import type { RequestOf } from './v3-requests.js';
  * - `read-index`: it is a linearizable read.
  * - `leader`: it blocks until there is a leader.
  */
-export type Need = 'hasleader' | 'read-index' | 'leader';
+export type LeaderRequirement = 'hasleader' | 'read-index' | 'leader';
 
 /** Classifies a request that has no `hasleader` metadata. Returns undefined if a member can serve it locally. */
-export function needOf(name: RpcName, request: object): Need | undefined {
+export function getLeaderRequirement(
+  name: RpcName,
+  request: object,
+): LeaderRequirement | undefined {
   switch (name) {
     case 'range':
       return (request as RequestOf<'range'>).serializable ? undefined : 'read-index';

@@ -1,10 +1,10 @@
 // The etcd-specific fields of a recorded request.
-import type { Seen } from '../../names/seen.js';
+import type { RecordedRequest } from '../../names/seen.js';
 
 /** The response summary for a request whose condition was not met. */
 export const conditionUnmet = 'condition did not hold';
 
-export type EtcdSeen = Seen & {
+export type EtcdRequestRecord = RecordedRequest & {
   /** The number of leases that the application held at the time of the request. */
   readonly leases?: number;
   /** Whether this request put a key after its client had lost a key to an injected lease expiry. */

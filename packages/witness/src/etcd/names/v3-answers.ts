@@ -7,7 +7,7 @@ import { isRead } from './v3-requests.js';
 export type ResponseOf<Name extends RpcName> = MessageOf<(typeof rpcs)[Name]['response']>;
 
 /** Returns a summary such as `condition did not hold`, `no such key` or `taken` (a write was applied). */
-export function answerOf(name: RpcName, request: object, response: object): string {
+export function summarizeResponse(name: RpcName, request: object, response: object): string {
   switch (name) {
     case 'range': {
       const { count } = response as ResponseOf<'range'>;
@@ -38,6 +38,6 @@ function describeKeyCount(
   return `${count === 0 ? 'no' : count} ${count === 1 ? 'key' : 'keys'} ${verb}`;
 }
 
-export function refusalOf(message: string): string {
+export function summarizeError(message: string): string {
   return `refused: ${message.replace(/^etcdserver: /, '')}`;
 }

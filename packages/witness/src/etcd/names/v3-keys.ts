@@ -1,6 +1,6 @@
 // Extracts the keys that a v3 request refers to, and the keys that it changed.
 import type { MessageOf, RpcName, requestOp, responseOp } from '@corral/etcd3';
-import { oneKey } from '../../names/key-ranges.js';
+import { singleKeyRange } from '../../names/key-ranges.js';
 import type { KeyRange } from '../../names/key-ranges.js';
 import type { ResponseOf } from './v3-answers.js';
 import type { RequestOf } from './v3-requests.js';
@@ -12,9 +12,9 @@ type OperationResult = MessageOf<typeof responseOp>;
  * Returns the keys that a request may change or, if it is read-only, the keys that it reads. Keys
  * that appear only in a condition are ignored.
  */
-export function keysAskedFor(name: RpcName, request: object): readonly KeyRange[] {
-  if (name === 'put') return [oneKey((request as RequestOf<'put'>).key)];
-  if (name === 'range' || name === 'deleteRange') return [rangeOf(request as WireRange)];
+export function getRequestKeys(name: RpcName, request: object): readonly KeyRange[] {
+  if (name === 'put') return [singleKeyRange((request as RequestOf<'put'>).key)];
+  if (name === 'range' || name === 'deleteRange') return [toKeyRange(request as WireRange)];
   if (name !== 'txn') return [];
   const { success, failure } = request as RequestOf<'txn'>;
   const operations = [...success, ...failure];
@@ -26,20 +26,20 @@ export function keysAskedFor(name: RpcName, request: object): readonly KeyRange[
 
 function getOperationKeys(operation: Operation): readonly KeyRange[] {
   const { requestRange, requestPut, requestDeleteRange, requestTxn } = operation;
-  if (requestTxn !== undefined) return keysAskedFor('txn', requestTxn);
-  if (requestPut !== undefined) return [oneKey(requestPut.key)];
+  if (requestTxn !== undefined) return getRequestKeys('txn', requestTxn);
+  if (requestPut !== undefined) return [singleKeyRange(requestPut.key)];
   const range = requestRange ?? requestDeleteRange;
-  return range === undefined ? [] : [rangeOf(range)];
+  return range === undefined ? [] : [toKeyRange(range)];
 }
 
 /**
  * A put or a delete. `lease` is the put's lease ID (0 for none), `kept` if the key keeps its lease,
  * or `deleted`.
  */
-export type Change = { readonly keys: KeyRange; readonly lease: bigint | 'kept' | 'deleted' };
+export type KeyChange = { readonly keys: KeyRange; readonly lease: bigint | 'kept' | 'deleted' };
 
 /** Returns the changes that a request made, according to its response. */
-export function changesOf(name: RpcName, request: object, response: object): readonly Change[] {
+export function getChanges(name: RpcName, request: object, response: object): readonly KeyChange[] {
   switch (name) {
     case 'put': {
       const { key, lease, ignoreLease } = request as RequestOf<'put'>;
@@ -47,7 +47,7 @@ export function changesOf(name: RpcName, request: object, response: object): rea
     }
     case 'deleteRange': {
       const { deleted } = response as ResponseOf<'deleteRange'>;
-      return deleted > 0 ? [{ keys: rangeOf(request as WireRange), lease: 'deleted' }] : [];
+      return deleted > 0 ? [{ keys: toKeyRange(request as WireRange), lease: 'deleted' }] : [];
     }
     case 'txn': {
       const { success, failure } = request as RequestOf<'txn'>;
@@ -75,28 +75,28 @@ export function changesOf(name: RpcName, request: object, response: object): rea
   }
 }
 
-function createChange(key: string, lease: Change['lease']): Change {
-  return { keys: oneKey(key), lease };
+function createChange(key: string, lease: KeyChange['lease']): KeyChange {
+  return { keys: singleKeyRange(key), lease };
 }
 
 function getOperationChanges(
   { requestPut, requestDeleteRange, requestTxn }: Operation,
   result: OperationResult | undefined,
-): readonly Change[] {
-  if (requestPut !== undefined) return changesOf('put', requestPut, {});
+): readonly KeyChange[] {
+  if (requestPut !== undefined) return getChanges('put', requestPut, {});
   const { responseDeleteRange, responseTxn } = result ?? {};
   if (requestDeleteRange !== undefined && responseDeleteRange !== undefined) {
-    return changesOf('deleteRange', requestDeleteRange, responseDeleteRange);
+    return getChanges('deleteRange', requestDeleteRange, responseDeleteRange);
   }
   return requestTxn !== undefined && responseTxn !== undefined
-    ? changesOf('txn', requestTxn, responseTxn)
+    ? getChanges('txn', requestTxn, responseTxn)
     : [];
 }
 
 /** A key range as it appears in v3 messages. */
 export type WireRange = { readonly key: string; readonly rangeEnd: string };
 
-export function rangeOf({ key, rangeEnd }: WireRange): KeyRange {
-  if (rangeEnd === '') return oneKey(key);
+export function toKeyRange({ key, rangeEnd }: WireRange): KeyRange {
+  if (rangeEnd === '') return singleKeyRange(key);
   return rangeEnd === '\0' ? { from: key } : { from: key, to: rangeEnd };
 }

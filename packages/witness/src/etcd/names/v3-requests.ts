@@ -2,7 +2,7 @@
 // revisions are omitted.
 import type { MessageOf, RpcName, requestOp, txnRequest, compare } from '@corral/etcd3';
 import { rpcs } from '@corral/etcd3';
-import { Phrase } from '../../names/phrase.js';
+import { RequestLabel } from '../../names/phrase.js';
 
 export type RequestOf<Name extends RpcName> = MessageOf<(typeof rpcs)[Name]['request']>;
 type Operation = MessageOf<typeof requestOp>;
@@ -10,17 +10,17 @@ type Txn = MessageOf<typeof txnRequest>;
 type Condition = MessageOf<typeof compare>;
 
 /** Returns a label such as `Txn: if queue/0 is unchanged: delete queue/0`. */
-export function phraseOf(name: RpcName, request: object): Phrase {
-  const label = new Phrase();
+export function labelRequest(name: RpcName, request: object): RequestLabel {
+  const label = new RequestLabel();
   switch (name) {
     case 'range':
-      return sayRange(label.say('Get '), request as RequestOf<'range'>);
+      return appendRange(label.append('Get '), request as RequestOf<'range'>);
     case 'put':
-      return label.say('Put ').key((request as RequestOf<'put'>).key);
+      return label.append('Put ').appendKey((request as RequestOf<'put'>).key);
     case 'deleteRange':
-      return sayRange(label.say('Delete '), request as RequestOf<'deleteRange'>);
+      return appendRange(label.append('Delete '), request as RequestOf<'deleteRange'>);
     case 'txn':
-      return appendTxn(label.say('Txn: '), request as Txn);
+      return appendTxn(label.append('Txn: '), request as Txn);
     default:
       return appendOtherCall(label, name, request);
   }
@@ -29,13 +29,15 @@ export function phraseOf(name: RpcName, request: object): Phrase {
 type Range = { readonly key: string; readonly rangeEnd: string };
 
 /** Appends a single key, or a description of the range. */
-export function sayRange(label: Phrase, { key, rangeEnd }: Range): Phrase {
-  if (rangeEnd === '') return label.key(key);
+export function appendRange(label: RequestLabel, { key, rangeEnd }: Range): RequestLabel {
+  if (rangeEnd === '') return label.appendKey(key);
   if (rangeEnd === '\0') {
-    return key === '\0' ? label.say('all keys') : label.say('all from ').key(key).say(' on');
+    return key === '\0'
+      ? label.append('all keys')
+      : label.append('all from ').appendKey(key).append(' on');
   }
-  if (rangeEnd === prefixRangeEnd(key)) return label.say('all below ').key(key);
-  return label.say('all from ').key(key).say(' to ').key(rangeEnd);
+  if (rangeEnd === prefixRangeEnd(key)) return label.append('all below ').appendKey(key);
+  return label.append('all from ').appendKey(key).append(' to ').appendKey(rangeEnd);
 }
 
 /** Returns the first key that sorts after all keys that start with `prefix`. */
@@ -44,54 +46,57 @@ function prefixRangeEnd(prefix: string): string {
   return trimmed.slice(0, -1) + String.fromCharCode(trimmed.charCodeAt(trimmed.length - 1) + 1);
 }
 
-function appendTxn(label: Phrase, { compare: conditions, success, failure }: Txn): Phrase {
-  if (conditions.length > 0) label.say('if ');
+function appendTxn(
+  label: RequestLabel,
+  { compare: conditions, success, failure }: Txn,
+): RequestLabel {
+  if (conditions.length > 0) label.append('if ');
   for (const [index, condition] of conditions.entries()) {
-    if (index > 0) label.say(' and ');
+    if (index > 0) label.append(' and ');
     appendCondition(label, condition);
   }
-  if (conditions.length > 0) label.say(': ');
+  if (conditions.length > 0) label.append(': ');
   appendOperations(label, success);
-  if (failure.length > 0) appendOperations(label.say('; else '), failure);
+  if (failure.length > 0) appendOperations(label.append('; else '), failure);
   return label;
 }
 
 const targetNames = ['version', 'create revision', 'mod revision', 'value', 'lease'];
 
-function appendCondition(label: Phrase, condition: Condition): void {
+function appendCondition(label: RequestLabel, condition: Condition): void {
   const { result, target } = condition;
-  sayRange(label, condition);
+  appendRange(label, condition);
   const operand = [condition.version, condition.createRevision, condition.modRevision][target];
   const targetName = targetNames[target] ?? 'state';
   const [isEqual, isGreater, isNotEqual] = [result === 0, result === 1, result === 3];
-  if (operand === 0 && isEqual) label.say(' does not exist');
-  else if (operand === 0 && (isGreater || isNotEqual)) label.say(' exists');
+  if (operand === 0 && isEqual) label.append(' does not exist');
+  else if (operand === 0 && (isGreater || isNotEqual)) label.append(' exists');
   else if (target === 0 || target === 2) {
-    if (isEqual) label.say(' is unchanged');
-    else if (isNotEqual) label.say(' has changed');
-    else label.say(` has a ${isGreater ? 'greater' : 'smaller'} ${targetName}`);
-  } else if (isEqual) label.say(` has the same ${targetName}`);
+    if (isEqual) label.append(' is unchanged');
+    else if (isNotEqual) label.append(' has changed');
+    else label.append(` has a ${isGreater ? 'greater' : 'smaller'} ${targetName}`);
+  } else if (isEqual) label.append(` has the same ${targetName}`);
   else
-    label.say(
+    label.append(
       ` has ${isNotEqual ? 'another' : isGreater ? 'a greater' : 'a smaller'} ${targetName}`,
     );
 }
 
-function appendOperations(label: Phrase, operations: readonly Operation[]): void {
-  if (operations.length === 0) label.say('nothing');
+function appendOperations(label: RequestLabel, operations: readonly Operation[]): void {
+  if (operations.length === 0) label.append('nothing');
   for (const [index, operation] of operations.entries()) {
-    if (index > 0) label.say(', ');
+    if (index > 0) label.append(', ');
     const { requestRange, requestPut, requestDeleteRange, requestTxn } = operation;
-    if (requestRange !== undefined) sayRange(label.say('get '), requestRange);
-    if (requestPut !== undefined) label.say('put ').key(requestPut.key);
-    if (requestDeleteRange !== undefined) sayRange(label.say('delete '), requestDeleteRange);
-    if (requestTxn !== undefined) appendTxn(label.say('('), requestTxn).say(')');
+    if (requestRange !== undefined) appendRange(label.append('get '), requestRange);
+    if (requestPut !== undefined) label.append('put ').appendKey(requestPut.key);
+    if (requestDeleteRange !== undefined) appendRange(label.append('delete '), requestDeleteRange);
+    if (requestTxn !== undefined) appendTxn(label.append('('), requestTxn).append(')');
   }
 }
 
 /** Appends the RPC's method name and the key, name or lease that the request refers to. */
-function appendOtherCall(label: Phrase, name: RpcName, request: object): Phrase {
-  label.say(rpcs[name].path.split('/')[2] ?? name);
+function appendOtherCall(label: RequestLabel, name: RpcName, request: object): RequestLabel {
+  label.append(rpcs[name].path.split('/')[2] ?? name);
   const {
     key,
     name: resourceName,
@@ -104,13 +109,14 @@ function appendOtherCall(label: Phrase, name: RpcName, request: object): Phrase 
     readonly leader?: { readonly key: string };
   };
   const subject = key ?? resourceName ?? leader?.key;
-  if (subject !== undefined) label.say(' ').key(subject);
-  else if (name !== 'leaseGrant' && typeof id === 'bigint') label.say(' ').key(leaseText(id));
+  if (subject !== undefined) label.append(' ').appendKey(subject);
+  else if (name !== 'leaseGrant' && typeof id === 'bigint')
+    label.append(' ').appendKey(formatLeaseId(id));
   return label;
 }
 
 /** Formats a lease ID in hexadecimal, as etcdctl prints it and as it appears in lock keys. */
-export function leaseText(id: bigint): string {
+export function formatLeaseId(id: bigint): string {
   return id.toString(16);
 }
 

@@ -1,9 +1,9 @@
 // Describes the sender of an etcd request, and how the request was sent.
-import type { Asker } from '../../run/entry.js';
+import type { RequestSource } from '../../run/entry.js';
 
-export type Caller = Asker & {
+export type EtcdRequestSource = RequestSource & {
   /** Whether the request uses HTTP/1.1, where one client has a pool of connections to each member. */
   readonly isPooled: boolean;
   /** Whether the call has the metadata `hasleader: true`. */
-  readonly wantsLeader: boolean;
+  readonly requiresLeader: boolean;
 };

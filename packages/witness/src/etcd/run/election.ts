@@ -3,12 +3,12 @@
 import { failures } from '@corral/etcd3';
 import type { Clock } from '@corral/kit';
 import { outageMs } from '../../run/run.js';
-import type { Verdict } from '../../run/run.js';
-import type { Need } from '../names/needs.js';
+import type { FaultAction } from '../../run/run.js';
+import type { LeaderRequirement } from '../names/needs.js';
 
 const kind = 'no-leader';
 
-export class Election {
+export class LeaderOutage {
   readonly #clock: Clock;
   /** Resolves when the cluster has a leader again. Undefined outside of an outage. */
   #elected: Promise<void> | undefined;
@@ -19,11 +19,11 @@ export class Election {
     this.#clock = clock;
   }
 
-  get isUnderWay(): boolean {
+  get isActive(): boolean {
     return this.#elected !== undefined;
   }
 
-  begin(): void {
+  start(): void {
     this.#elected ??= this.#clock.sleep(outageMs).then(() => {
       this.#elected = undefined;
       this.#membersWithReadIndex.clear();
@@ -31,7 +31,10 @@ export class Election {
   }
 
   /** Decides what happens to a request during the outage. Returns undefined if the member can serve it normally. */
-  verdictOn(requirement: Need | undefined, member: string): Verdict | undefined {
+  decideAction(
+    requirement: LeaderRequirement | undefined,
+    member: string,
+  ): FaultAction | undefined {
     const ready = this.#elected;
     if (ready === undefined || requirement === undefined) return undefined;
     if (requirement === 'hasleader') return { kind, error: failures.noLeader };

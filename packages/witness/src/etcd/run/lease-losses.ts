@@ -2,33 +2,36 @@
 // applied afterward.
 import { haveCommonKeys } from '../../names/key-ranges.js';
 import type { KeyRange } from '../../names/key-ranges.js';
-import type { Entry } from '../../run/entry.js';
-import type { EtcdSeen } from '../names/seen.js';
-import type { Change } from '../names/v3-keys.js';
+import type { RequestEntry } from '../../run/entry.js';
+import type { EtcdRequestRecord } from '../names/seen.js';
+import type { KeyChange } from '../names/v3-keys.js';
 
 type LeasedKey = { readonly keys: KeyRange; readonly lease: bigint; readonly owner: string };
 
-export class LeaseLosses {
+export class LeaseLossTracker {
   #leasedKeys: readonly LeasedKey[] = [];
   /** The revoked leases. Undefined until the expiry has been injected. */
   #revoked: ReadonlySet<bigint> | undefined;
-  readonly #owners = new WeakMap<Entry, string>();
+  readonly #owners = new WeakMap<RequestEntry, string>();
   /** Clients that lost a key, and have not attached a key to a lease since. */
   readonly #affectedOwners = new Set<string>();
   /**
    * Requests that reached the store after the expiry. Requests in flight are excluded, because they
    * may have been applied before it.
    */
-  readonly #sentAfterExpiry = new WeakSet<Entry>();
+  readonly #sentAfterExpiry = new WeakSet<RequestEntry>();
 
   /** Records that a request was sent. `owner` uniquely identifies the sending client. */
-  sent(entry: Entry, owner: string): void {
+  onSent(entry: RequestEntry, owner: string): void {
     this.#owners.set(entry, owner);
     if (this.#revoked !== undefined) this.#sentAfterExpiry.add(entry);
   }
 
   /** Runs `expire`, which returns the leases that it revoked. `heldRequest` is forwarded to the store afterward. */
-  async follow(expire: () => Promise<ReadonlySet<bigint>>, heldRequest: Entry): Promise<void> {
+  async trackExpiry(
+    expire: () => Promise<ReadonlySet<bigint>>,
+    heldRequest: RequestEntry,
+  ): Promise<void> {
     const keysBefore = new Set(this.#leasedKeys);
     const revoked = await expire();
     this.#revoked = revoked;
@@ -42,7 +45,7 @@ export class LeaseLosses {
     this.#sentAfterExpiry.add(heldRequest);
   }
 
-  applied(entry: Entry, changes: readonly Change[]): void {
+  onApplied(entry: RequestEntry, changes: readonly KeyChange[]): void {
     const owner = this.#owners.get(entry);
     if (owner === undefined) return;
     for (const { keys, lease } of changes) {
@@ -62,7 +65,7 @@ export class LeaseLosses {
     }
     const hasPut = changes.some(({ lease }) => lease !== 'deleted');
     if (hasPut && this.#sentAfterExpiry.has(entry) && this.#affectedOwners.has(owner)) {
-      Object.assign(entry, { isAfterLeaseLoss: true } satisfies Partial<EtcdSeen>);
+      Object.assign(entry, { isAfterLeaseLoss: true } satisfies Partial<EtcdRequestRecord>);
     }
   }
 }

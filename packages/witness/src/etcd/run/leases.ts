@@ -1,19 +1,19 @@
 // Tracks the leases granted to the application. Their IDs may appear in key names.
-import { leaseText } from '../names/v3-requests.js';
-import type { Store } from './store.js';
+import { formatLeaseId } from '../names/v3-requests.js';
+import type { StoreAdmin } from './store.js';
 
 /** Most leases expire without the proxy noticing. Above this limit, the oldest are forgotten. */
 const leasesMax = 10_000;
 /** The number of ways to format a lease ID: decimal, hex and zero-padded hex. */
 const formatsPerLease = 3;
 
-export class Leases {
-  readonly #storeAdmin: Store;
+export class LeaseTracker {
+  readonly #storeAdmin: StoreAdmin;
   readonly #held = new Set<bigint>();
   /** Lease IDs as they may appear in keys. IDs stay in this set after their lease has ended. */
   readonly #formattedIds = new Set<string>();
 
-  constructor(storeAdmin: Store) {
+  constructor(storeAdmin: StoreAdmin) {
     this.#storeAdmin = storeAdmin;
   }
 
@@ -22,24 +22,24 @@ export class Leases {
     return this.#held.size;
   }
 
-  granted(id: bigint): void {
+  onGranted(id: bigint): void {
     addAsNewest(this.#held, id, leasesMax);
-    const hex = leaseText(id);
+    const hex = formatLeaseId(id);
     for (const text of [String(id), hex, hex.padStart(16, '0')]) {
       addAsNewest(this.#formattedIds, text, leasesMax * formatsPerLease);
     }
   }
 
-  renewed(id: bigint): void {
-    if (this.#held.has(id)) this.granted(id);
+  onRenewed(id: bigint): void {
+    if (this.#held.has(id)) this.onGranted(id);
   }
 
-  gone(id: bigint): void {
+  onEnded(id: bigint): void {
     this.#held.delete(id);
   }
 
   /** Replaces each known lease ID in `key` with `{lease}`. */
-  hide(key: string): string {
+  maskLeaseIds(key: string): string {
     if (this.#formattedIds.size === 0) return key;
     const maskIfLease = (digits: string): string =>
       this.#formattedIds.has(digits) ? '{lease}' : digits;
@@ -53,7 +53,7 @@ export class Leases {
     const outcomes = await Promise.allSettled(
       [...this.#held].map(async (id) => {
         if (await this.#storeAdmin.revoke(id, token)) revoked.add(id);
-        this.gone(id);
+        this.onEnded(id);
       }),
     );
     if (revoked.size > 0) return revoked;

@@ -3,7 +3,7 @@
 import type { Clock } from '@corral/kit';
 import { outageMs } from '../../run/run.js';
 
-export class Restart {
+export class RestartOutage {
   readonly #clock: Clock;
   readonly #listeners = new Set<() => void>();
   #endsAt = -Infinity;
@@ -12,18 +12,18 @@ export class Restart {
     this.#clock = clock;
   }
 
-  get isUnderWay(): boolean {
+  get isActive(): boolean {
     return this.#clock.now() < this.#endsAt;
   }
 
-  begin(): void {
-    if (this.isUnderWay) return;
+  start(): void {
+    if (this.isActive) return;
     this.#endsAt = this.#clock.now() + outageMs;
     for (const listener of this.#listeners) listener();
   }
 
   /** Registers a listener for the start of the outage. Returns a function that removes it. */
-  onBegin(listener: () => void): () => void {
+  onStart(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }

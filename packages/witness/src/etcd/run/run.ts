@@ -2,38 +2,41 @@
 // the store.
 import { errorMessage } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { withKeys } from '../../names/phrase.js';
-import type { FailureKind } from '../../names/seen.js';
+import { mapKeys } from '../../names/phrase.js';
+import type { RequestFaultKind } from '../../names/seen.js';
 import type { Connection } from '../../run/clients.js';
-import type { Asker, Entry, Request } from '../../run/entry.js';
+import type { RequestSource, RequestEntry, InterceptedRequest } from '../../run/entry.js';
 import { Run } from '../../run/run.js';
-import type { RunOptions, Verdict } from '../../run/run.js';
-import type { Need } from '../names/needs.js';
-import type { EtcdSeen } from '../names/seen.js';
-import type { Change } from '../names/v3-keys.js';
-import type { Caller } from './caller.js';
-import { Election } from './election.js';
-import { LeaseLosses } from './lease-losses.js';
-import { Leases } from './leases.js';
-import { Restart } from './restart.js';
-import type { Store } from './store.js';
+import type { RunOptions, FaultAction } from '../../run/run.js';
+import type { LeaderRequirement } from '../names/needs.js';
+import type { EtcdRequestRecord } from '../names/seen.js';
+import type { KeyChange } from '../names/v3-keys.js';
+import type { EtcdRequestSource } from './caller.js';
+import { LeaderOutage } from './election.js';
+import { LeaseLossTracker } from './lease-losses.js';
+import { LeaseTracker } from './leases.js';
+import { RestartOutage } from './restart.js';
+import type { StoreAdmin } from './store.js';
 
 const etcdctlPattern = /(^|\/)etcdctl(\.js)?$/;
 
-type EtcdRequest = Request &
-  Pick<EtcdSeen, 'isV2'> & { readonly asker: Caller; readonly need?: Need | undefined };
+type EtcdRequest = InterceptedRequest &
+  Pick<EtcdRequestRecord, 'isV2'> & {
+    readonly source: EtcdRequestSource;
+    readonly leaderRequirement?: LeaderRequirement | undefined;
+  };
 
 export class EtcdRun extends Run {
-  readonly leases: Leases;
-  readonly restart: Restart;
-  readonly #storeAdmin: Store;
+  readonly leases: LeaseTracker;
+  readonly restartOutage: RestartOutage;
+  readonly #storeAdmin: StoreAdmin;
   readonly #hasPlannedFault: boolean;
-  readonly #leaseLosses: LeaseLosses | undefined;
-  readonly #leaderOutage: Election;
+  readonly #leaseLosses: LeaseLossTracker | undefined;
+  readonly #leaderOutage: LeaderOutage;
   readonly #connectionNumbers = new WeakMap<Connection, number>();
   #connectionCount = 0;
 
-  constructor(clock: Clock, storeAdmin: Store, options: RunOptions = {}) {
+  constructor(clock: Clock, storeAdmin: StoreAdmin, options: RunOptions = {}) {
     const expiresLeases = options.failure?.kind === 'lease-expired';
     // Only a process lookup reliably identifies which client lost a lease.
     super(
@@ -41,25 +44,25 @@ export class EtcdRun extends Run {
       etcdctlPattern,
       expiresLeases ? { ...options, clients: { ...options.clients, isNamed: true } } : options,
     );
-    this.#leaseLosses = expiresLeases ? new LeaseLosses() : undefined;
+    this.#leaseLosses = expiresLeases ? new LeaseLossTracker() : undefined;
     this.#storeAdmin = storeAdmin;
-    this.leases = new Leases(storeAdmin);
+    this.leases = new LeaseTracker(storeAdmin);
     this.#hasPlannedFault = options.failure !== undefined;
-    this.restart = new Restart(clock);
-    this.#leaderOutage = new Election(clock);
+    this.restartOutage = new RestartOutage(clock);
+    this.#leaderOutage = new LeaderOutage(clock);
   }
 
   override get isIdle(): boolean {
-    return super.isIdle && !this.#leaderOutage.isUnderWay && !this.restart.isUnderWay;
+    return super.isIdle && !this.#leaderOutage.isActive && !this.restartOutage.isActive;
   }
 
-  override pass(request: EtcdRequest): [entry: Entry, verdict?: Verdict] {
-    if (this.isIdle) return super.pass(request);
-    const parts = withKeys(request.phrase.parts, (key) => this.leases.hide(key));
-    const connection = this.#getConnectionNumber(request.asker.connection);
+  override intercept(request: EtcdRequest): [entry: RequestEntry, verdict?: FaultAction] {
+    if (this.isIdle) return super.intercept(request);
+    const parts = mapKeys(request.label.parts, (key) => this.leases.maskLeaseIds(key));
+    const connection = this.#getConnectionNumber(request.source.connection);
     const extraFields = { connection, leases: this.leases.size, isV2: request.isV2 ?? false };
-    const [entry, initialAction] = super.pass({ ...request, parts, facts: extraFields });
-    this.#leaseLosses?.sent(entry, this.#getOwnerId(request.asker));
+    const [entry, initialAction] = super.intercept({ ...request, parts, extraFields });
+    this.#leaseLosses?.onSent(entry, this.#getOwnerId(request.source));
     // A fault on a watch event always ends the watch, even if the fault itself cannot be injected.
     if (entry.sort === 'event')
       void initialAction?.ready?.then(() => (entry.failure ??= 'watch-ended'));
@@ -69,34 +72,38 @@ export class EtcdRun extends Run {
   }
 
   /** Called after the store has applied a v3 request. */
-  applied(entry: Entry | undefined, changes: readonly Change[]): Verdict | undefined {
-    if (entry !== undefined) this.#leaseLosses?.applied(entry, changes);
-    return this.written(
+  onApplied(
+    entry: RequestEntry | undefined,
+    changes: readonly KeyChange[],
+  ): FaultAction | undefined {
+    if (entry !== undefined) this.#leaseLosses?.onApplied(entry, changes);
+    return this.onWritten(
       entry,
       changes.map(({ keys }) => keys),
     );
   }
 
   /** Holds back a watch event until the store has been compacted past its revision. */
-  compact(entry: Entry, revision: number, token: string | undefined): Verdict {
+  compact(entry: RequestEntry, revision: number, token: string | undefined): FaultAction {
     const compacted = this.#storeAdmin.compactPast(revision, token);
     const ready = compacted
       .catch((error: unknown) => {
         entry.problem = errorMessage(error);
         entry.failure = 'watch-ended';
       })
-      .then(() => this.settled(entry));
+      .then(() => this.onSettled(entry));
     return { kind: 'watch-compacted', ready };
   }
 
-  protected lasting({ need: leaderRequirement }: EtcdRequest): FailureKind | undefined {
-    if (this.restart.isUnderWay) return 'unavailable';
-    return this.#leaderOutage.isUnderWay && leaderRequirement !== undefined
-      ? 'no-leader'
-      : undefined;
+  protected getOngoingFault({ leaderRequirement }: EtcdRequest): RequestFaultKind | undefined {
+    if (this.restartOutage.isActive) return 'unavailable';
+    return this.#leaderOutage.isActive && leaderRequirement !== undefined ? 'no-leader' : undefined;
   }
 
-  protected needs(kind: FailureKind, { sort, isV2 }: EtcdSeen): string | undefined {
+  protected findMissingPrecondition(
+    kind: RequestFaultKind,
+    { sort, isV2 }: EtcdRequestRecord,
+  ): string | undefined {
     if (kind === 'lease-expired' && this.leases.size === 0) {
       return 'a lease that the application holds';
     }
@@ -110,21 +117,21 @@ export class EtcdRun extends Run {
     return undefined;
   }
 
-  protected prepare(
-    kind: FailureKind,
-    entry: Entry,
-    { token, connection }: Asker,
+  protected startFault(
+    kind: RequestFaultKind,
+    entry: RequestEntry,
+    { token, connection }: RequestSource,
   ): Promise<unknown> | undefined {
-    if (kind === 'no-leader') this.#leaderOutage.begin();
-    if (kind === 'unavailable') this.restart.begin();
+    if (kind === 'no-leader') this.#leaderOutage.start();
+    if (kind === 'unavailable') this.restartOutage.start();
     if (kind === 'lease-expired') {
       const expire = (): Promise<ReadonlySet<bigint>> => this.leases.expire(token);
-      return this.#leaseLosses?.follow(expire, entry) ?? expire();
+      return this.#leaseLosses?.trackExpiry(expire, entry) ?? expire();
     }
     return kind === 'leader-killed' ? this.#storeAdmin.killLeader(connection.url) : undefined;
   }
 
-  protected isSettledLater({ sort }: Entry, kind: FailureKind | undefined): boolean {
+  protected settlesLater({ sort }: RequestEntry, kind: RequestFaultKind | undefined): boolean {
     if (kind === 'no-leader') return sort === 'read' || sort === 'write';
     return kind === 'watch-compacted';
   }
@@ -135,21 +142,21 @@ export class EtcdRun extends Run {
     return number;
   }
 
-  #getOwnerId({ connection, isPooled }: Caller): string {
+  #getOwnerId({ connection, isPooled }: EtcdRequestSource): string {
     const { letter = '', pid = 0 } = this.clientOf(connection) ?? {};
     return isPooled ? String(pid) : letter;
   }
 
   #applyLeaderOutage(
-    entry: Entry,
-    { need: leaderRequirement, asker: source }: EtcdRequest,
-  ): Verdict | undefined {
-    const action = this.#leaderOutage.verdictOn(leaderRequirement, source.connection.url);
+    entry: RequestEntry,
+    { leaderRequirement, source }: EtcdRequest,
+  ): FaultAction | undefined {
+    const action = this.#leaderOutage.decideAction(leaderRequirement, source.connection.url);
     // A search counts only the requests that the outage affects. `getOngoingFault` marks the later
     // ones.
     if (action === undefined && this.#hasPlannedFault) delete entry.failure;
     if (action?.error !== undefined) {
-      void Promise.resolve(action.ready).then(() => this.settled(entry));
+      void Promise.resolve(action.ready).then(() => this.onSettled(entry));
     }
     return action;
   }

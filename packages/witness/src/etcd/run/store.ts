@@ -13,14 +13,14 @@ import type { ResponseOf } from '../names/v3-answers.js';
  */
 export type KillLeader = (member: string) => Promise<unknown>;
 
-export class Store {
+export class StoreAdmin {
   /** Returns the members' client URLs, which may change over time. */
   readonly #members: () => readonly string[];
   readonly #killLeader: KillLeader;
   /** The client URLs of etcd servers that the application started itself. They are not cluster members. */
-  readonly ownServers = new Set<string>();
+  readonly appServers = new Set<string>();
   /** The server whose message is being processed. A fault that this message triggers acts on that server. */
-  current = '';
+  currentServer = '';
 
   constructor(members: () => readonly string[], killLeader: KillLeader) {
     this.#members = members;
@@ -28,7 +28,7 @@ export class Store {
   }
 
   async killLeader(member: string): Promise<unknown> {
-    if (!this.ownServers.has(member)) return this.#killLeader(member);
+    if (!this.appServers.has(member)) return this.#killLeader(member);
     throw new Error('the tests started this etcd themselves, so Corral does not kill its leader');
   }
 
@@ -59,7 +59,7 @@ export class Store {
   }
 
   #targetServers(): readonly string[] {
-    return this.ownServers.has(this.current) ? [this.current] : this.#members();
+    return this.appServers.has(this.currentServer) ? [this.currentServer] : this.#members();
   }
 
   /** Sends the request to each server in turn until one responds. */

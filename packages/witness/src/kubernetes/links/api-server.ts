@@ -20,7 +20,7 @@ export type ApiServerAddress = {
   readonly front: Certificate;
 };
 
-export type Sent = {
+export type ForwardedRequest = {
   readonly method: string;
   readonly target: string;
   readonly headers: Headers;
@@ -29,7 +29,7 @@ export type Sent = {
 };
 
 /** Returns the flags that make an API server trust the proxy's user headers. `caFile` must contain `ca`. */
-export function trustingFlags(caFile: string): Readonly<Record<string, string>> {
+export function frontProxyFlags(caFile: string): Readonly<Record<string, string>> {
   return {
     'requestheader-client-ca-file': caFile,
     'requestheader-username-headers': 'X-Remote-User',
@@ -46,7 +46,7 @@ const strippedHeaders = /^(x-remote-|(host|expect|content-length|accept-encoding
 const idleTimeoutMs = 30_000;
 const conflictUser: User = { name: 'corral', groups: ['system:masters'] };
 
-export class ApiServer {
+export class ApiServerClient {
   readonly #port: number;
   readonly #anonymousAgent: Agent;
   readonly #frontProxyAgent: Agent;
@@ -60,8 +60,12 @@ export class ApiServer {
   }
 
   /** Sends a request, and resolves once the response headers have arrived. */
-  async send(forwarded: Sent, body: Buffer, signal?: AbortSignal): Promise<IncomingMessage> {
-    const options = this.optionsOf(forwarded, { 'content-length': body.length });
+  async send(
+    forwarded: ForwardedRequest,
+    body: Buffer,
+    signal?: AbortSignal,
+  ): Promise<IncomingMessage> {
+    const options = this.buildRequestOptions(forwarded, { 'content-length': body.length });
     const outgoing = request({ ...options, ...(signal && { signal }) }).end(body);
     // Errors after that point are reported to whoever reads the response.
     outgoing.on('error', () => undefined);
@@ -69,8 +73,8 @@ export class ApiServer {
     return response;
   }
 
-  optionsOf(
-    { method, target, headers, user }: Sent,
+  buildRequestOptions(
+    { method, target, headers, user }: ForwardedRequest,
     extraHeaders: OutgoingHttpHeaders,
   ): RequestOptions {
     const forwardedHeaders = Object.entries(headers).filter(

@@ -8,21 +8,21 @@ import type { Duplex } from 'node:stream';
 import { createServer } from 'node:tls';
 import type { Server, TLSSocket } from 'node:tls';
 import type { Certificate, Clock, Timer } from '@corral/kit';
-import { readable } from '../../machine/readable.js';
+import { tryRead } from '../../machine/readable.js';
 import type { Connection } from '../../run/clients.js';
 import { outageMs } from '../../run/run.js';
 import type { KubernetesRun } from '../run/run.js';
-import { ApiServer } from './api-server.js';
-import type { ApiServerAddress, Sent, User } from './api-server.js';
+import { ApiServerClient } from './api-server.js';
+import type { ApiServerAddress, ForwardedRequest, User } from './api-server.js';
 import { Exchange } from './exchange.js';
-import { firstOf, headersOf } from './headers.js';
-import { answerWith, unauthorized } from './statuses.js';
-import { overHttp } from './transport.js';
-import { tunnel, upgradeOf } from './tunnel.js';
+import { getFirstHeader, getEndToEndHeaders } from './headers.js';
+import { sendStatus, unauthorizedStatus } from './statuses.js';
+import { createHttpTransport } from './transport.js';
+import { tunnel, createUpgrade } from './tunnel.js';
 import type { Upgrade } from './tunnel.js';
-import { isWebSocketWatch, overWebSocket, tokenInProtocols } from './web-socket.js';
+import { isWebSocketWatch, createWebSocketTransport, findProtocolToken } from './web-socket.js';
 
-export type FrontOptions = {
+export type ProxyPortOptions = {
   readonly server: ApiServerAddress;
   readonly host: string;
   readonly port: number;
@@ -37,12 +37,12 @@ export type FrontOptions = {
 /** The same limit on concurrent streams as an API server has. */
 const streamsMax = 1_000;
 
-export class Front {
-  readonly #options: FrontOptions;
+export class ProxyPort {
+  readonly #options: ProxyPortOptions;
   readonly #clock: Clock;
   readonly #getRun: () => KubernetesRun;
   readonly #onRequest: () => void;
-  readonly #server: ApiServer;
+  readonly #server: ApiServerClient;
   readonly #listener: Server;
   readonly #sockets = new Set<Duplex>();
   /** The exchanges in flight, each with a promise that resolves when it finishes. */
@@ -50,7 +50,7 @@ export class Front {
   #restartTimer: Timer | undefined;
 
   constructor(
-    options: FrontOptions,
+    options: ProxyPortOptions,
     clock: Clock,
     getRun: () => KubernetesRun,
     onRequest: () => void,
@@ -59,7 +59,7 @@ export class Front {
     this.#clock = clock;
     this.#getRun = getRun;
     this.#onRequest = onRequest;
-    this.#server = new ApiServer(options.server);
+    this.#server = new ApiServerClient(options.server);
     const { certificate, clientCa: ca = [] } = options;
     const tls = { ...certificate, ca, requestCert: true, rejectUnauthorized: false };
     this.#listener = createServer({ ...tls, ALPNProtocols: ['h2', 'http/1.1'], noDelay: true });
@@ -81,12 +81,12 @@ export class Front {
     if (!this.#listener.listening) await once(this.#listener.listen({ host, port }), 'listening');
   }
 
-  clear(): void {
+  closeConnections(): void {
     for (const socket of this.#sockets) socket.destroy();
   }
 
   /** Resolves once the server has responded to all writes in flight, even those whose clients have disconnected. */
-  async drained(): Promise<void> {
+  async drain(): Promise<void> {
     await Promise.all(this.#exchanges.values());
   }
 
@@ -98,7 +98,7 @@ export class Front {
   #stopListening(): void {
     this.#restartTimer?.cancel();
     this.#listener.close();
-    this.clear();
+    this.closeConnections();
   }
 
   /**
@@ -106,8 +106,8 @@ export class Front {
    * aborts the operator's requests.
    */
   #restart(run: KubernetesRun): void {
-    if (run.hasTestBeside) {
-      for (const exchange of this.#exchanges.keys()) if (exchange.mayFail) exchange.cut();
+    if (run.sharesPortWithTest) {
+      for (const exchange of this.#exchanges.keys()) if (exchange.mayFail) exchange.abort();
       return;
     }
     this.#stopListening();
@@ -122,8 +122,8 @@ export class Front {
     socket.on('error', () => socket.destroy());
     const connection: Connection = {
       url: this.url,
-      ports: { client: socket.remotePort ?? 0, ours: socket.localPort ?? 0 },
-      onGone: (callback) => void socket.once('close', callback),
+      ports: { client: socket.remotePort ?? 0, proxy: socket.localPort ?? 0 },
+      onClientClose: (callback) => void socket.once('close', callback),
     };
     const user = getCertificateUser(socket);
     const onRequest = (
@@ -134,7 +134,7 @@ export class Front {
       this.#onRequest();
       const forwarded = toForwardedRequest(request, user);
       if (user === 'unknown' && getCredentials(forwarded) === undefined)
-        answerWith(response, unauthorized);
+        sendStatus(response, unauthorizedStatus);
       else if (upgrade && !isWebSocketWatch(request, forwarded))
         tunnel(upgrade, forwarded, this.#server);
       else this.#serve(forwarded, request, response, connection, upgrade);
@@ -149,14 +149,14 @@ export class Front {
     }
     const http1 = createHttp1({ keepAliveTimeout: 0, requestTimeout: 0 }, onRequest);
     http1.on('upgrade', (request: IncomingMessage, _socket, head: Buffer) => {
-      const upgrade = upgradeOf(request, head);
+      const upgrade = createUpgrade(request, head);
       onRequest(request, upgrade.response, upgrade);
     });
     http1.emit('connection', socket);
   }
 
   #serve(
-    forwarded: Sent,
+    forwarded: ForwardedRequest,
     request: IncomingMessage,
     response: ServerResponse,
     connection: Connection,
@@ -167,14 +167,14 @@ export class Front {
       run,
       server: this.#server,
       transport: upgrade
-        ? overWebSocket(upgrade, forwarded, this.#server)
-        : overHttp(response, forwarded, this.#server),
+        ? createWebSocketTransport(upgrade, forwarded, this.#server)
+        : createHttpTransport(response, forwarded, this.#server),
       connection,
       user: getUserName(forwarded),
       isDirect: this.#options.isDirect ?? false,
       restart: () => this.#restart(run),
     });
-    const finished = exchange.pass(request).then(() => this.#exchanges.delete(exchange));
+    const finished = exchange.forward(request).then(() => this.#exchanges.delete(exchange));
     this.#exchanges.set(exchange, finished);
   }
 }
@@ -189,21 +189,24 @@ function getCertificateUser(socket: TLSSocket): User | 'unknown' | undefined {
   return { name: subject.CN, groups: [subject.O ?? []].flat() };
 }
 
-function toForwardedRequest(request: IncomingMessage, user: User | 'unknown' | undefined): Sent {
+function toForwardedRequest(
+  request: IncomingMessage,
+  user: User | 'unknown' | undefined,
+): ForwardedRequest {
   const { method = '', url = '' } = request;
-  const headers = headersOf(request);
+  const headers = getEndToEndHeaders(request);
   return { method, target: url, headers, user: user === 'unknown' ? undefined : user };
 }
 
-function getCredentials({ headers }: Sent): string | undefined {
-  return firstOf(headers, 'authorization') ?? tokenInProtocols(headers);
+function getCredentials({ headers }: ForwardedRequest): string | undefined {
+  return getFirstHeader(headers, 'authorization') ?? findProtocolToken(headers);
 }
 
 /** The name only serves to tell callers apart, so the token is not verified here. The server verifies it. */
-function getUserName(forwarded: Sent): string | undefined {
+function getUserName(forwarded: ForwardedRequest): string | undefined {
   const [, claims = ''] = getCredentials(forwarded)?.split('.') ?? [];
-  const account = readable(
+  const account = tryRead(
     () => (JSON.parse(Buffer.from(claims, 'base64url').toString()) as { sub?: string }).sub,
   );
-  return firstOf(forwarded.headers, 'impersonate-user') ?? forwarded.user?.name ?? account;
+  return getFirstHeader(forwarded.headers, 'impersonate-user') ?? forwarded.user?.name ?? account;
 }

@@ -12,7 +12,11 @@ const singleValued =
   /^(access-control-(allow-credentials|max-age|request-method)|age|(proxy-)?authorization|content-(encoding|language|length|location|md5|range|type)|date|dnt|etag|expires|from|host|if-.+|last-modified|location|max-forwards|range|referer|retry-after|tk|upgrade-insecure-requests|user-agent|x-content-type-options)$/;
 
 /** Returns the headers that are meant for the message's final recipient. */
-export function headersOf({ rawHeaders }: { readonly rawHeaders: readonly string[] }): Headers {
+export function getEndToEndHeaders({
+  rawHeaders,
+}: {
+  readonly rawHeaders: readonly string[];
+}): Headers {
   const headers = new Map<string, string | string[]>();
   for (let i = 0; i < rawHeaders.length; i += 2) {
     const [name = '', value = ''] = [rawHeaders[i]?.toLowerCase(), rawHeaders[i + 1]];
@@ -25,6 +29,6 @@ export function headersOf({ rawHeaders }: { readonly rawHeaders: readonly string
 }
 
 /** Returns the first value of a header, which is the one that an API server uses if it expects only one. */
-export function firstOf(headers: Headers, name: string): string | undefined {
+export function getFirstHeader(headers: Headers, name: string): string | undefined {
   return [headers[name] ?? []].flat()[0];
 }

@@ -1,8 +1,8 @@
 // The error responses that the proxy sends on behalf of an API server, with the server's own wording.
 import { STATUS_CODES } from 'node:http';
 import type { ServerResponse } from 'node:http';
-import { marked } from '../../names/seen.js';
-import type { Asked } from '../names/requests.js';
+import { markAsInjected } from '../../names/seen.js';
+import type { ApiRequest } from '../names/requests.js';
 
 export type Status = {
   readonly code: number;
@@ -11,21 +11,25 @@ export type Status = {
   readonly details?: { readonly retryAfterSeconds: number };
 };
 
-export const unavailable: Status = {
+export const unavailableStatus: Status = {
   code: 503,
   reason: 'ServiceUnavailable',
   message: 'the server is currently unable to handle the request',
 };
-export const tooMany: Status = {
+export const tooManyRequestsStatus: Status = {
   code: 429,
   reason: 'TooManyRequests',
   message: 'Too many requests, please try again later.',
   details: { retryAfterSeconds: 1 },
 };
-export const unauthorized: Status = { code: 401, reason: 'Unauthorized', message: 'Unauthorized' };
+export const unauthorizedStatus: Status = {
+  code: 401,
+  reason: 'Unauthorized',
+  message: 'Unauthorized',
+};
 
 /** Sends a Status response. Clients accept it as JSON, whichever content type they requested. */
-export function answerWith(response: ServerResponse, status: Status): void {
+export function sendStatus(response: ServerResponse, status: Status): void {
   const { code, details } = status;
   const retryHeader = details && { 'retry-after': String(details.retryAfterSeconds) };
   response.writeHead(code, { 'content-type': 'application/json', ...retryHeader });
@@ -33,12 +37,12 @@ export function answerWith(response: ServerResponse, status: Status): void {
 }
 
 /** Like `sendStatus`, but marks the message as an injected fault. */
-export function inject(response: ServerResponse, status: Status): void {
-  answerWith(response, { ...status, message: marked(status.message) });
+export function sendInjectedStatus(response: ServerResponse, status: Status): void {
+  sendStatus(response, { ...status, message: markAsInjected(status.message) });
 }
 
 /** Returns the 410 status for a watch that starts at a resource version before `oldest`. */
-export function expired({ query }: Asked, oldest: bigint): Status {
+export function createExpiredStatus({ query }: ApiRequest, oldest: bigint): Status {
   const message = `too old resource version: ${query.get('resourceVersion') ?? ''} (${oldest})`;
   return { message, reason: 'Expired', code: 410 };
 }
@@ -47,7 +51,7 @@ export function expired({ query }: Asked, oldest: bigint): Status {
  * Encodes the ERROR event that ends a watch. The protobuf form omits the length prefix that it
  * would have in an HTTP body.
  */
-export function errorEventOf(status: Status, encoding: 'json' | 'protobuf'): Buffer {
+export function encodeErrorEvent(status: Status, encoding: 'json' | 'protobuf'): Buffer {
   if (encoding === 'json') {
     return Buffer.from(`${JSON.stringify({ type: 'ERROR', object: toStatusObject(status) })}\n`);
   }
@@ -84,7 +88,7 @@ function toStatusObject(status: Status): object {
 }
 
 /** Summarizes a response in a few words. */
-export function answerOf({ verb }: Asked, code: number): string {
+export function summarizeResponse({ verb }: ApiRequest, code: number): string {
   if (code === 409 && verb === 'create') return '409 Already Exists';
   if (code >= 300) return `${code} ${STATUS_CODES[code] ?? ''}`.trim();
   const summaries = { get: 'found', list: 'listed', watch: 'watching', create: 'created' };

@@ -3,11 +3,11 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { waitForDrain } from '@corral/kit';
-import { eventsIn } from '../names/events.js';
+import { readWatchEvents } from '../names/events.js';
 import type { WatchEvent } from '../names/events.js';
-import type { ApiServer, Sent } from './api-server.js';
-import { headersOf } from './headers.js';
-import { errorEventOf } from './statuses.js';
+import type { ApiServerClient, ForwardedRequest } from './api-server.js';
+import { getEndToEndHeaders } from './headers.js';
+import { encodeErrorEvent } from './statuses.js';
 import type { Status } from './statuses.js';
 
 /** A watch that the server has responded to. Nothing is sent to the client until `start` is called. */
@@ -15,7 +15,7 @@ export interface OpenWatch<Event extends WatchEvent = WatchEvent> {
   readonly code: number;
   /** Iterating throws if the connection to the server breaks. */
   readonly events: AsyncIterable<Event>;
-  begin(): void;
+  start(): void;
   send(event: Event): Promise<void>;
   /** Ends the client's watch cleanly. */
   end(): void;
@@ -24,36 +24,44 @@ export interface OpenWatch<Event extends WatchEvent = WatchEvent> {
 /** Relays one request. In each method, `signal` aborts the request to the server. */
 export interface Transport {
   /** Forwards the request and its response without inspecting them. */
-  pass(body: Buffer, signal: AbortSignal): Promise<void>;
+  forward(body: Buffer, signal: AbortSignal): Promise<void>;
   watch(body: Buffer, signal: AbortSignal): Promise<OpenWatch>;
   /** Accepts a watch on behalf of the server, and ends it with `status` as its only event. */
   failWatch(status: Status): void;
 }
 
-export function overHttp(response: ServerResponse, forwarded: Sent, server: ApiServer): Transport {
+export function createHttpTransport(
+  response: ServerResponse,
+  forwarded: ForwardedRequest,
+  server: ApiServerClient,
+): Transport {
   return {
-    pass: async (body, signal) => forward(await server.send(forwarded, body, signal), response),
+    forward: async (body, signal) =>
+      forwardResponse(await server.send(forwarded, body, signal), response),
     watch: async (body, signal) =>
-      httpWatchOf(await server.send(forwarded, body, signal), response),
+      createHttpWatch(await server.send(forwarded, body, signal), response),
     failWatch(status) {
       response.writeHead(200, { 'content-type': 'application/json' });
-      response.end(errorEventOf(status, 'json'));
+      response.end(encodeErrorEvent(status, 'json'));
     },
   };
 }
 
-export async function forward(upstream: IncomingMessage, response: ServerResponse): Promise<void> {
-  response.writeHead(upstream.statusCode ?? 0, headersOf(upstream));
+export async function forwardResponse(
+  upstream: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  response.writeHead(upstream.statusCode ?? 0, getEndToEndHeaders(upstream));
   await pipeline(upstream, response);
 }
 
-export function httpWatchOf(upstream: IncomingMessage, response: ServerResponse): OpenWatch {
+export function createHttpWatch(upstream: IncomingMessage, response: ServerResponse): OpenWatch {
   const code = upstream.statusCode ?? 0;
   return {
     code,
-    events: eventsIn(upstream, upstream.headers['content-type'] ?? ''),
-    begin() {
-      response.writeHead(code, headersOf(upstream));
+    events: readWatchEvents(upstream, upstream.headers['content-type'] ?? ''),
+    start() {
+      response.writeHead(code, getEndToEndHeaders(upstream));
       response.flushHeaders();
     },
     async send({ bytes }) {

@@ -3,8 +3,8 @@ import { ServerResponse } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { pipeline } from 'node:stream';
-import type { ApiServer, Sent } from './api-server.js';
-import { headersOf } from './headers.js';
+import type { ApiServerClient, ForwardedRequest } from './api-server.js';
+import { getEndToEndHeaders } from './headers.js';
 
 /** A request to switch protocols. */
 export type Upgrade = {
@@ -16,7 +16,7 @@ export type Upgrade = {
 };
 
 /** Wraps an upgrade request, whose socket Node's HTTP server no longer manages. */
-export function upgradeOf(request: IncomingMessage, head: Buffer): Upgrade {
+export function createUpgrade(request: IncomingMessage, head: Buffer): Upgrade {
   const { socket } = request;
   const response = new ServerResponse(request);
   response.shouldKeepAlive = false;
@@ -28,15 +28,15 @@ export function upgradeOf(request: IncomingMessage, head: Buffer): Upgrade {
 
 export function tunnel(
   { request, head, response }: Upgrade,
-  forwarded: Sent,
-  apiServer: ApiServer,
+  forwarded: ForwardedRequest,
+  apiServer: ApiServerClient,
 ): void {
   const { socket: client, headers } = request;
   const upgrade = { connection: 'Upgrade', upgrade: headers.upgrade };
-  const outgoing = httpsRequest(apiServer.optionsOf(forwarded, upgrade)).end();
+  const outgoing = httpsRequest(apiServer.buildRequestOptions(forwarded, upgrade)).end();
   outgoing.on('error', () => client.destroy());
   outgoing.on('response', (rejection) => {
-    response.writeHead(rejection.statusCode ?? 0, headersOf(rejection));
+    response.writeHead(rejection.statusCode ?? 0, getEndToEndHeaders(rejection));
     pipeline(rejection, response, () => undefined);
   });
   outgoing.on(

@@ -3,14 +3,14 @@
 import type { IncomingMessage } from 'node:http';
 import { isWebSocketRequest } from '@corral/kit';
 import { WebSocket, WebSocketServer, createWebSocketStream } from 'ws';
-import { eventInMessage } from '../names/events.js';
+import { parseMessageEvent } from '../names/events.js';
 import type { WatchEvent } from '../names/events.js';
-import { readRequest } from '../names/requests.js';
-import type { ApiServer, Sent } from './api-server.js';
-import { firstOf } from './headers.js';
+import { parseRequest } from '../names/requests.js';
+import type { ApiServerClient, ForwardedRequest } from './api-server.js';
+import { getFirstHeader } from './headers.js';
 import type { Headers } from './headers.js';
-import { errorEventOf } from './statuses.js';
-import { httpWatchOf } from './transport.js';
+import { encodeErrorEvent } from './statuses.js';
+import { createHttpWatch } from './transport.js';
 import type { OpenWatch, Transport } from './transport.js';
 import { tunnel } from './tunnel.js';
 import type { Upgrade } from './tunnel.js';
@@ -24,16 +24,16 @@ const httpToken = /^[\w!#$%&'*+.^`|~-]+$/;
  * Close codes (RFC 6455, 7.4.1). The last two are never sent: they mean a close frame without a
  * code, and no close frame at all.
  */
-const closeCodes = { normal: 1000, none: 1005, broken: 1006 };
+const closeCodes = { normal: 1000, noStatus: 1005, abnormal: 1006 };
 /** An API server uses no compression, and limits the size of objects itself. */
 const socketOptions = { perMessageDeflate: false, maxPayload: 0 };
 /** A generous limit, since the client of a watch has nothing to send. */
 const clientMessageBytesMax = 64 * 1024 * 1024;
 
 /** Also returns false for a malformed handshake, so that the server rejects it with its own error. */
-export function isWebSocketWatch(request: IncomingMessage, forwarded: Sent): boolean {
+export function isWebSocketWatch(request: IncomingMessage, forwarded: ForwardedRequest): boolean {
   const { method, target, headers } = forwarded;
-  const apiRequest = readRequest(method, target);
+  const apiRequest = parseRequest(method, target);
   const protocols = getProtocols(headers);
   return (
     apiRequest?.verb === 'watch' &&
@@ -45,14 +45,18 @@ export function isWebSocketWatch(request: IncomingMessage, forwarded: Sent): boo
   );
 }
 
-export function tokenInProtocols(headers: Headers): string | undefined {
+export function findProtocolToken(headers: Headers): string | undefined {
   const bearer = getProtocols(headers).find((protocol) => protocol.startsWith(bearerPrefix));
   return bearer && Buffer.from(bearer.slice(bearerPrefix.length), 'base64url').toString();
 }
 
-export function overWebSocket(upgrade: Upgrade, forwarded: Sent, server: ApiServer): Transport {
+export function createWebSocketTransport(
+  upgrade: Upgrade,
+  forwarded: ForwardedRequest,
+  server: ApiServerClient,
+): Transport {
   return {
-    pass() {
+    forward() {
       tunnel(upgrade, forwarded, server);
       return Promise.resolve();
     },
@@ -61,9 +65,9 @@ export function overWebSocket(upgrade: Upgrade, forwarded: Sent, server: ApiServ
       const protocol = getProtocols(forwarded.headers).find(
         (offered) => !offered.startsWith(bearerPrefix),
       );
-      const binary = /^[^,]*protobuf/.test(firstOf(forwarded.headers, 'accept') ?? '');
+      const binary = /^[^,]*protobuf/.test(getFirstHeader(forwarded.headers, 'accept') ?? '');
       const client = accept(upgrade, protocol);
-      client?.send(errorEventOf(status, binary ? 'protobuf' : 'json'), { binary });
+      client?.send(encodeErrorEvent(status, binary ? 'protobuf' : 'json'), { binary });
       client?.close(closeCodes.normal);
     },
   };
@@ -74,12 +78,16 @@ function getProtocols(headers: Headers): string[] {
   return lists.flatMap((list) => list.split(',')).map((protocol) => protocol.trim());
 }
 
-function connect(forwarded: Sent, server: ApiServer, signal: AbortSignal): WebSocket {
+function connect(
+  forwarded: ForwardedRequest,
+  server: ApiServerClient,
+  signal: AbortSignal,
+): WebSocket {
   // Drop the client's handshake headers, because the upstream connection does its own handshake.
   const forwardedHeaders = Object.entries(forwarded.headers).filter(
     ([name]) => !name.startsWith('sec-websocket-'),
   );
-  const { host, port, agent, headers } = server.optionsOf(
+  const { host, port, agent, headers } = server.buildRequestOptions(
     { ...forwarded, headers: Object.fromEntries(forwardedHeaders) },
     {},
   );
@@ -102,7 +110,7 @@ function openWatch(upgrade: Upgrade, upstream: WebSocket): Promise<OpenWatch> {
   return new Promise((resolve, reject) => {
     upstream.on('error', (cause) => reject(createConnectionError(cause)));
     upstream.once('unexpected-response', (_, rejection) => {
-      resolve(httpWatchOf(rejection, upgrade.response));
+      resolve(createHttpWatch(rejection, upgrade.response));
     });
     upstream.once('open', () => resolve(relay(upgrade, upstream)));
   });
@@ -123,12 +131,15 @@ function relay(upgrade: Upgrade, upstream: WebSocket): OpenWatch<Message> {
     try {
       for await (const message of messages as AsyncIterable<Buffer | string>) {
         const isBinary = typeof message !== 'string';
-        yield { ...eventInMessage(isBinary ? message : Buffer.from(message), isBinary), isBinary };
+        yield {
+          ...parseMessageEvent(isBinary ? message : Buffer.from(message), isBinary),
+          isBinary,
+        };
       }
     } catch (cause) {
       throw createConnectionError(cause);
     }
-    if (closed === undefined || closed.code === closeCodes.broken) throw createConnectionError();
+    if (closed === undefined || closed.code === closeCodes.abnormal) throw createConnectionError();
     // Pass on the server's close code. A watch that a fault has ended never gets here.
     finalClose = closed;
   }
@@ -136,14 +147,14 @@ function relay(upgrade: Upgrade, upstream: WebSocket): OpenWatch<Message> {
   return {
     code: 101,
     events: events(),
-    begin: () => void (client = accept(upgrade, upstream.protocol)),
+    start: () => void (client = accept(upgrade, upstream.protocol)),
     send: ({ bytes, isBinary }) =>
       new Promise((resolve) => {
         if (client === undefined) resolve();
         else client.send(bytes, { binary: isBinary }, () => resolve());
       }),
     end() {
-      if (finalClose.code === closeCodes.none) client?.close();
+      if (finalClose.code === closeCodes.noStatus) client?.close();
       else client?.close(finalClose.code, finalClose.reason);
     },
   };

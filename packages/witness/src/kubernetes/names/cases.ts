@@ -1,41 +1,41 @@
 // Chooses the faults to try against a Kubernetes API server, most promising first.
 import { haveCommonKeys } from '../../names/key-ranges.js';
-import type { Failure, FailureKind } from '../../names/seen.js';
-import { Names } from '../../names/vocabulary.js';
-import type { Vocabulary } from '../../names/vocabulary.js';
-import { overtakenWithin } from '../../names/races.js';
-import { isOfTest } from './roles.js';
+import type { RequestFault, RequestFaultKind } from '../../names/seen.js';
+import { RequestNamer } from '../../names/vocabulary.js';
+import type { KeyVocabulary } from '../../names/vocabulary.js';
+import { computeDelayMs } from '../../names/races.js';
+import { isTestRequest } from './roles.js';
 import type { Roles } from './roles.js';
-import { isAside, isOfEnvtest, mayBeTest } from './seen.js';
-import type { KubernetesSeen } from './seen.js';
-import { isOfInformer } from './times.js';
+import { isBackgroundResource, isEnvtestResource, mayBeTest } from './seen.js';
+import type { KubernetesRequestRecord } from './seen.js';
+import { isInformerRequest } from './times.js';
 
 export type FaultSelection = {
-  readonly cases: readonly Failure[];
+  readonly cases: readonly RequestFault[];
   /** Faults for the remaining requests of the same classes. */
-  readonly similar: readonly Failure[];
-  readonly races: readonly Failure[];
+  readonly similar: readonly RequestFault[];
+  readonly races: readonly RequestFault[];
   /** The names of requests that may come from the test, because it shares a client with the operator. */
   readonly shared: ReadonlySet<string>;
 };
 
 /** A request with the name and count that it has once the test's requests are excluded. */
-type NumberedRequest = KubernetesSeen;
+type NumberedRequest = KubernetesRequestRecord;
 
 type FaultRule = {
-  readonly kind: FailureKind;
-  readonly suits: (request: NumberedRequest) => boolean;
+  readonly kind: RequestFaultKind;
+  readonly appliesTo: (request: NumberedRequest) => boolean;
   /** If true, one fault per request type (read, write and so on) is enough. */
-  readonly ofSorts?: boolean;
+  readonly groupsByType?: boolean;
 };
 
 /** Selects faults based on the requests of the baseline runs. */
-export function casesOf(
-  runs: readonly (readonly KubernetesSeen[])[],
-  vocabulary: Vocabulary,
+export function selectFaults(
+  runs: readonly (readonly KubernetesRequestRecord[])[],
+  vocabulary: KeyVocabulary,
   roles: Roles,
 ): FaultSelection {
-  const namer = new Names(vocabulary);
+  const namer = new RequestNamer(vocabulary);
   const numberedRuns = runs.map((run) => numberOperatorRequests(run, namer, roles));
   const idOf = ({ name, count }: NumberedRequest): string => `${name}#${count}`;
   const ids = numberedRuns.map((run) => new Set(run.map(idOf)));
@@ -45,9 +45,11 @@ export function casesOf(
     ids.every((run) => run.has(idOf(request))),
   );
   const candidates = stableRequests.filter(
-    (request) => !isAside(request) && !isEnvtestSetup(request, stableRequests),
+    (request) => !isBackgroundResource(request) && !isEnvtestSetup(request, stableRequests),
   );
-  const ambiguous = candidates.filter((request) => isInDoubt(request, stableRequests, roles));
+  const ambiguous = candidates.filter((request) =>
+    isSenderAmbiguous(request, stableRequests, roles),
+  );
   const cleanupAt = findCleanupStart(runs.at(-1) ?? [], candidates, ambiguous);
   // Faults during cleanup come last, because few assertions follow them.
   const isCleanup = ({ at }: NumberedRequest): boolean => at >= cleanupAt;
@@ -60,7 +62,7 @@ export function casesOf(
   const races = findRaces(requests, runs.at(-1) ?? [], ambiguous);
   return {
     cases: [
-      ...classes.flatMap(({ ends: boundaries }) => boundaries),
+      ...classes.flatMap(({ boundaries }) => boundaries),
       ...races.flatMap((faults) => faults.slice(0, 1)),
     ],
     similar: [
@@ -68,7 +70,7 @@ export function casesOf(
       ...races.flatMap((faults) => faults.slice(1)),
       ...rules
         .flatMap((rule) => groupFaults(rule, cleanupRequests))
-        .flatMap(({ ends: boundaries }) => boundaries),
+        .flatMap(({ boundaries }) => boundaries),
     ],
     races: races.flat(),
     shared: new Set(ambiguous.map(({ name }) => name)),
@@ -80,7 +82,7 @@ export function casesOf(
  * the final deletes through a shared client.
  */
 function findCleanupStart(
-  run: readonly KubernetesSeen[],
+  run: readonly KubernetesRequestRecord[],
   requests: readonly NumberedRequest[],
   ambiguous: readonly NumberedRequest[],
 ): number {
@@ -92,23 +94,25 @@ function findCleanupStart(
 }
 
 /** Whether the request came through a client that the test uses too, and its sender could not be identified. */
-export function isInDoubt(
-  request: KubernetesSeen,
-  requests: readonly KubernetesSeen[],
+export function isSenderAmbiguous(
+  request: KubernetesRequestRecord,
+  requests: readonly KubernetesRequestRecord[],
   { shared }: Roles,
 ): boolean {
   const { sender, caller } = request;
-  return sender === undefined && shared.includes(caller.name) && !isOfInformer(request, requests);
+  return (
+    sender === undefined && shared.includes(caller.name) && !isInformerRequest(request, requests)
+  );
 }
 
 function numberOperatorRequests(
-  run: readonly KubernetesSeen[],
-  namer: Names,
+  run: readonly KubernetesRequestRecord[],
+  namer: RequestNamer,
   roles: Roles,
 ): readonly NumberedRequest[] {
   const counts = new Map<string, number>();
   return run
-    .filter((request) => request.isSpared !== true && !isOfTest(roles, request))
+    .filter((request) => request.isSpared !== true && !isTestRequest(roles, request))
     .map((request) => {
       const name = namer.nameOf(request.parts);
       const count = (counts.get(name) ?? 0) + 1;
@@ -126,7 +130,7 @@ function isEnvtestSetup(request: NumberedRequest, candidates: readonly NumberedR
   if (!mayBeTest(request.caller) || request.sender !== undefined || fillsCache(request))
     return false;
   const firstFill = candidates.find(fillsCache);
-  return isOfEnvtest(request) || (firstFill !== undefined && request.at < firstFill.at);
+  return isEnvtestResource(request) || (firstFill !== undefined && request.at < firstFill.at);
 }
 
 function createFaultRules(
@@ -142,20 +146,30 @@ function createFaultRules(
   const isEvent = ({ sort }: NumberedRequest): boolean => sort === 'event';
   const hasResponse = (request: NumberedRequest): boolean => !isEvent(request);
   return [
-    { kind: 'killed-before', suits: (request) => isWrite(request) && request.isKillable === true },
+    {
+      kind: 'killed-before',
+      appliesTo: (request) => isWrite(request) && request.isKillable === true,
+    },
     {
       kind: 'killed-after',
-      suits: (request) => isAppliedWrite(request) && request.isKillable === true,
+      appliesTo: (request) => isAppliedWrite(request) && request.isKillable === true,
     },
-    { kind: 'answer-lost', suits: isWrite },
-    { kind: 'conflict', suits: (request) => isAppliedWrite(request) && request.isConditional },
-    { kind: 'stale-cache', suits: (request) => isWrite(request) && watched.has(request.resource) },
-    { kind: 'refused', suits: hasResponse },
-    { kind: 'watch-expired', suits: isEvent },
-    { kind: 'watch-ended', suits: isEvent, ofSorts: true },
-    { kind: 'throttled', suits: hasResponse, ofSorts: true },
+    { kind: 'answer-lost', appliesTo: isWrite },
+    { kind: 'conflict', appliesTo: (request) => isAppliedWrite(request) && request.isConditional },
+    {
+      kind: 'stale-cache',
+      appliesTo: (request) => isWrite(request) && watched.has(request.resource),
+    },
+    { kind: 'refused', appliesTo: hasResponse },
+    { kind: 'watch-expired', appliesTo: isEvent },
+    { kind: 'watch-ended', appliesTo: isEvent, groupsByType: true },
+    { kind: 'throttled', appliesTo: hasResponse, groupsByType: true },
     // With a shared client, a restart would cut off the test too.
-    { kind: 'restarted', suits: (request) => isWrite(request) && !isShared, ofSorts: true },
+    {
+      kind: 'restarted',
+      appliesTo: (request) => isWrite(request) && !isShared,
+      groupsByType: true,
+    },
   ];
 }
 
@@ -164,17 +178,20 @@ function createFaultRules(
  * because no later reconciliation repairs the damage.
  */
 function groupFaults(
-  { kind, suits: appliesTo, ofSorts: groupsByType = false }: FaultRule,
+  { kind, appliesTo, groupsByType = false }: FaultRule,
   requests: readonly NumberedRequest[],
-): readonly { readonly ends: readonly Failure[]; readonly others: readonly Failure[] }[] {
+): readonly {
+  readonly boundaries: readonly RequestFault[];
+  readonly others: readonly RequestFault[];
+}[] {
   const classes = groupBy(requests.filter(appliesTo), (request) =>
     groupsByType ? request.sort : request.class,
   );
   return classes.map((members) => {
-    const faults = members.map(({ name, count }): Failure => ({ name, count, kind }));
-    if (groupsByType) return { ends: faults.slice(-1), others: [] };
+    const faults = members.map(({ name, count }): RequestFault => ({ name, count, kind }));
+    if (groupsByType) return { boundaries: faults.slice(-1), others: [] };
     return {
-      ends: [...faults.slice(0, 1), ...faults.slice(1).slice(-1)],
+      boundaries: [...faults.slice(0, 1), ...faults.slice(1).slice(-1)],
       others: faults.slice(1, -1),
     };
   });
@@ -186,12 +203,12 @@ function groupFaults(
  */
 function findRaces(
   requests: readonly NumberedRequest[],
-  run: readonly KubernetesSeen[],
+  run: readonly KubernetesRequestRecord[],
   ambiguous: readonly NumberedRequest[],
-): readonly (readonly Failure[])[] {
+): readonly (readonly RequestFault[])[] {
   const races = requests.flatMap((request) => {
     const { name, count, at, keys = [] } = request;
-    const isFromOtherSender = (other: KubernetesSeen): boolean =>
+    const isFromOtherSender = (other: KubernetesRequestRecord): boolean =>
       other.client !== request.client ||
       (ambiguous.includes(request) && other.class !== request.class);
     if (request.sort !== 'write' || !request.isOfOne) return [];
@@ -204,11 +221,11 @@ function findRaces(
         haveCommonKeys(other.wrote ?? [], keys),
     );
     if (competitor === undefined) return [];
-    const withinMs = overtakenWithin(competitor.at - at);
-    return [{ request, failure: { name, count, kind: 'overtaken', withinMs } as const }];
+    const withinMs = computeDelayMs(competitor.at - at);
+    return [{ request, fault: { name, count, kind: 'overtaken', withinMs } as const }];
   });
   return groupBy(races, ({ request }) => request.class).map((group) =>
-    group.map(({ failure: fault }) => fault).toSorted((a, b) => a.withinMs - b.withinMs),
+    group.map(({ fault }) => fault).toSorted((a, b) => a.withinMs - b.withinMs),
   );
 }
 

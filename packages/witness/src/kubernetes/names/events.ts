@@ -1,5 +1,5 @@
 // Splits a JSON or protobuf watch response into events, and reads which object each event refers to.
-import { readable } from '../../machine/readable.js';
+import { tryRead } from '../../machine/readable.js';
 
 export type WatchEvent = {
   /** The event's bytes exactly as received. */
@@ -14,7 +14,7 @@ export type WatchEvent = {
 type EventFields = Omit<WatchEvent, 'bytes'>;
 type Encoding = {
   /** Returns the length of the first event in `bytes`, or undefined if that event is incomplete. */
-  readonly lengthOf: (bytes: Buffer) => number | undefined;
+  readonly firstEventLength: (bytes: Buffer) => number | undefined;
   readonly read: (event: Buffer) => EventFields;
 };
 
@@ -23,7 +23,7 @@ const lengthBytes = 4;
 const magicBytes = 4;
 
 const jsonEncoding: Encoding = {
-  lengthOf: (bytes) => (bytes.includes(10) ? bytes.indexOf(10) + 1 : undefined),
+  firstEventLength: (bytes) => (bytes.includes(10) ? bytes.indexOf(10) + 1 : undefined),
   read(event) {
     type Parsed = { type: string; object: { metadata?: Omit<EventFields, 'type'> } };
     const { type, object } = JSON.parse(event.toString()) as Parsed;
@@ -33,7 +33,7 @@ const jsonEncoding: Encoding = {
 };
 
 const protobufEncoding: Encoding = {
-  lengthOf(bytes) {
+  firstEventLength(bytes) {
     const length = bytes.length < lengthBytes ? Infinity : lengthBytes + bytes.readUInt32BE();
     return length <= bytes.length ? length : undefined;
   },
@@ -49,14 +49,17 @@ function readProtobuf(event: Buffer): EventFields {
   return { type, name: readString(1), namespace: readString(3), resourceVersion: readString(6) };
 }
 
-const unknownEncoding: Encoding = { lengthOf: ({ length }) => length, read: () => ({ type: '' }) };
+const unknownEncoding: Encoding = {
+  firstEventLength: ({ length }) => length,
+  read: () => ({ type: '' }),
+};
 
-export async function* eventsIn(
+export async function* readWatchEvents(
   body: AsyncIterable<Buffer>,
   contentType: string,
 ): AsyncGenerator<WatchEvent> {
   const isJson = contentType.includes('json');
-  const { lengthOf: firstEventLength, read } = isJson
+  const { firstEventLength, read } = isJson
     ? jsonEncoding
     : contentType.includes('protobuf')
       ? protobufEncoding
@@ -71,16 +74,16 @@ export async function* eventsIn(
     ) {
       const bytes = rest.subarray(0, length);
       rest = rest.subarray(length);
-      yield { bytes, ...(readable(() => read(bytes)) ?? { type: '' }) };
+      yield { bytes, ...(tryRead(() => read(bytes)) ?? { type: '' }) };
     }
   }
   if (rest.length > 0) yield { bytes: rest, type: '' };
 }
 
 /** Parses a WebSocket message, which holds one complete event without a length prefix. */
-export function eventInMessage(bytes: Buffer, isBinary: boolean): WatchEvent {
+export function parseMessageEvent(bytes: Buffer, isBinary: boolean): WatchEvent {
   const read = isBinary ? readProtobuf : jsonEncoding.read;
-  return { bytes, ...(readable(() => read(bytes)) ?? { type: '' }) };
+  return { bytes, ...(tryRead(() => read(bytes)) ?? { type: '' }) };
 }
 
 /** Returns the bytes of a nested protobuf field. `numbers` is the path of field numbers that leads to it. */

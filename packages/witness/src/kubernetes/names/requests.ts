@@ -1,12 +1,12 @@
 // Parses and labels API server requests. The method and URL are enough, so bodies are never decoded.
-import { oneKey } from '../../names/key-ranges.js';
+import { singleKeyRange } from '../../names/key-ranges.js';
 import type { KeyRange } from '../../names/key-ranges.js';
-import { Phrase } from '../../names/phrase.js';
-import type { Sort } from '../../names/seen.js';
+import { RequestLabel } from '../../names/phrase.js';
+import type { RequestType } from '../../names/seen.js';
 
 export type Verb = 'get' | 'list' | 'watch' | 'create' | 'update' | 'patch' | 'delete';
 
-export type Asked = {
+export type ApiRequest = {
   readonly verb: Verb;
   /** The resource with its API group but without the version, such as `deployments.apps`. */
   readonly resource: string;
@@ -30,7 +30,7 @@ const resourcePath =
 const namespaceSubresources = ['status', 'finalize'];
 
 /** Returns undefined for requests that are not about objects, such as discovery, health checks and schemas. */
-export function readRequest(method: string, target: string): Asked | undefined {
+export function parseRequest(method: string, target: string): ApiRequest | undefined {
   const queryStart = target.includes('?') ? target.indexOf('?') : target.length;
   const { api, group, watch, rest } = resourcePath.exec(target.slice(0, queryStart))?.groups ?? {};
   if (rest === undefined) return undefined;
@@ -57,39 +57,50 @@ export function readRequest(method: string, target: string): Asked | undefined {
   };
 }
 
-export function sortOf({ verb, query }: Asked): Sort {
+export function getRequestType({ verb, query }: ApiRequest): RequestType {
   if (verb === 'watch') return 'watch';
   return verb === 'get' || verb === 'list' || query.has('dryRun') ? 'read' : 'write';
 }
 
 /** Returns a label such as `create configmap in default`, `update status of deployment web` or `list pods`. */
-export function phraseOf({ verb, resource, namespace, name, subresource }: Asked): Phrase {
-  const [plural = ''] = resource.split('.');
-  const label = new Phrase().say(
-    `${verb} ${subresource === undefined ? '' : `${subresource} of `}`,
-  );
-  if (name !== undefined) return sayObject(label.say(`${singularize(plural)} `), name, namespace);
-  label.say(
-    verb === 'create' ? singularize(plural) : `${verb === 'delete' ? 'all ' : ''}${plural}`,
-  );
-  return namespace === undefined ? label : label.say(' in ').key(namespace);
-}
-
-/** Appends the object's name and namespace. As is customary, the `default` namespace is omitted. */
-export function sayObject(label: Phrase, name: string, namespace: string | undefined): Phrase {
-  label.key(name);
-  return namespace === undefined || namespace === 'default'
-    ? label
-    : label.say(' in ').key(namespace);
-}
-
-/** Returns the objects that a request refers to, as key ranges. */
-export function keysOf({
+export function labelRequest({
+  verb,
   resource,
   namespace,
   name,
-}: Pick<Asked, 'resource' | 'namespace' | 'name'>): readonly KeyRange[] {
-  if (name !== undefined) return [oneKey(`${resource}/${namespace ?? ''}/${name}`)];
+  subresource,
+}: ApiRequest): RequestLabel {
+  const [plural = ''] = resource.split('.');
+  const label = new RequestLabel().append(
+    `${verb} ${subresource === undefined ? '' : `${subresource} of `}`,
+  );
+  if (name !== undefined)
+    return appendObject(label.append(`${singularize(plural)} `), name, namespace);
+  label.append(
+    verb === 'create' ? singularize(plural) : `${verb === 'delete' ? 'all ' : ''}${plural}`,
+  );
+  return namespace === undefined ? label : label.append(' in ').appendKey(namespace);
+}
+
+/** Appends the object's name and namespace. As is customary, the `default` namespace is omitted. */
+export function appendObject(
+  label: RequestLabel,
+  name: string,
+  namespace: string | undefined,
+): RequestLabel {
+  label.appendKey(name);
+  return namespace === undefined || namespace === 'default'
+    ? label
+    : label.append(' in ').appendKey(namespace);
+}
+
+/** Returns the objects that a request refers to, as key ranges. */
+export function getObjectKeys({
+  resource,
+  namespace,
+  name,
+}: Pick<ApiRequest, 'resource' | 'namespace' | 'name'>): readonly KeyRange[] {
+  if (name !== undefined) return [singleKeyRange(`${resource}/${namespace ?? ''}/${name}`)];
   const prefix = namespace === undefined ? resource : `${resource}/${namespace}`;
   // '0' is the character after '/', so this range covers everything under the prefix.
   return [{ from: `${prefix}/`, to: `${prefix}0` }];

@@ -1,6 +1,6 @@
 // Determines which clients in a run belong to the operator, and which to the test.
-import { isAside, mayBeTest } from './seen.js';
-import type { Caller, Facts, KubernetesSeen } from './seen.js';
+import { isBackgroundResource, mayBeTest } from './seen.js';
+import type { Caller, RequestInfo, KubernetesRequestRecord } from './seen.js';
 
 /** The callers of a run by role. The arrays hold caller names. */
 export type Roles = {
@@ -35,12 +35,12 @@ const defaultAgentPattern =
  * Infers the roles from requests recorded without a fault. An operator is recognized by its watches
  * of entire kinds.
  */
-export function rolesOf(
-  requests: readonly KubernetesSeen[],
+export function inferRoles(
+  requests: readonly KubernetesRequestRecord[],
   { usesDirect, word: nameFragment }: RoleHints,
 ): Roles {
   const candidates = requests.filter(({ isSpared }) => isSpared !== true);
-  const distinctCallers = (subset: readonly Facts[]): readonly Caller[] => [
+  const distinctCallers = (subset: readonly RequestInfo[]): readonly Caller[] => [
     ...new Map(subset.map(({ caller }) => [caller.name, caller])).values(),
   ];
   const watchers = distinctCallers(candidates.filter(isInformerWatch));
@@ -56,7 +56,7 @@ export function rolesOf(
   };
   const operators = distinctCallers(candidates).filter(isOperator);
   const testCallers = distinctCallers(
-    candidates.filter((request) => request.sort === 'write' && !isAside(request)),
+    candidates.filter((request) => request.sort === 'write' && !isBackgroundResource(request)),
   ).filter((caller) => !isOperator(caller));
   // A different user alone proves nothing, because permission tests use a second user besides their
   // usual client.
@@ -82,14 +82,18 @@ export function rolesOf(
  * Whether the test sent the request. An operator reads from its cache, so a `get` through a shared
  * client is attributed to the test.
  */
-export function isOfTest(roles: Roles, { caller, verb, sender }: Facts): boolean {
+export function isTestRequest(roles: Roles, { caller, verb, sender }: RequestInfo): boolean {
   const { isOperator, shared, isInTest = false } = roles;
   if (sender !== undefined) return sender === 'test' || !(isInTest || isOperator(caller));
   return !isOperator(caller) || (verb === 'get' && shared.includes(caller.name));
 }
 
 /** Excludes kubectl, because `kubectl wait` also opens watches. */
-function isInformerWatch({ sort, isOfOne: isSingleObject, caller }: KubernetesSeen): boolean {
+function isInformerWatch({
+  sort,
+  isOfOne: isSingleObject,
+  caller,
+}: KubernetesRequestRecord): boolean {
   return sort === 'watch' && !isSingleObject && !isKubectl(caller);
 }
 

@@ -1,5 +1,5 @@
 // The Kubernetes-specific fields of a recorded request.
-import type { Seen } from '../../names/seen.js';
+import type { RecordedRequest } from '../../names/seen.js';
 import type { Verb } from './requests.js';
 
 export type Caller = {
@@ -16,7 +16,7 @@ export const unknownProgram = 'a program';
 
 export type Phase = 'set-up' | 'body' | 'clean-up';
 
-export type Facts = {
+export type RequestInfo = {
   readonly caller: Caller;
   /** Who sent the request. Set only if the test's process could be inspected. */
   readonly sender?: 'test' | 'operator';
@@ -35,8 +35,8 @@ export type Facts = {
   readonly isConditional: boolean;
 };
 
-export type KubernetesSeen = Seen &
-  Facts & {
+export type KubernetesRequestRecord = RecordedRequest &
+  RequestInfo & {
     /** When the response or the watch ended, on the same time axis as `at`. */
     readonly endedAt?: number;
   };
@@ -46,11 +46,11 @@ export function mayBeTest({ isTest, program }: Caller): boolean {
 }
 
 /** Whether the resource is a CRD or webhook configuration, which envtest installs and removes. */
-export function isOfEnvtest({ resource }: Pick<Facts, 'resource'>): boolean {
+export function isEnvtestResource({ resource }: Pick<RequestInfo, 'resource'>): boolean {
   return /^(customresourcedefinitions\.|\w+webhookconfigurations\.)/.test(resource);
 }
 
 /** Whether the resource is an Event or a Lease. Separate clients write these, independently of reconciliation. */
-export function isAside({ resource }: Pick<Facts, 'resource'>): boolean {
+export function isBackgroundResource({ resource }: Pick<RequestInfo, 'resource'>): boolean {
   return ['events', 'events.events.k8s.io', 'leases.coordination.k8s.io'].includes(resource);
 }

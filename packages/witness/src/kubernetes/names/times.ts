@@ -1,8 +1,8 @@
 // Derives a run's timeline from its recorded requests. Times are in milliseconds since the start of
 // the run.
 import { outageMs } from '../../run/run.js';
-import { isAside, isOfEnvtest } from './seen.js';
-import type { KubernetesSeen } from './seen.js';
+import { isBackgroundResource, isEnvtestResource } from './seen.js';
+import type { KubernetesRequestRecord } from './seen.js';
 
 /** How long the `stale-cache` fault delays a kind's watch events after the response to a write. */
 export const staleMs = 500;
@@ -12,7 +12,7 @@ const retryAfterMs = 1_000;
  * Returns when the operator's view of the server was accurate again. Returns Infinity while a watch
  * has not resumed, and 0 if no fault was injected.
  */
-export function faultEndIn(requests: readonly KubernetesSeen[]): number {
+export function findFaultEnd(requests: readonly KubernetesRequestRecord[]): number {
   const lastFaulted = requests.findLast(({ failure: fault }) => fault !== undefined);
   if (lastFaulted === undefined) return 0;
   const { at, endedAt = at, failure: fault, resource } = lastFaulted;
@@ -27,7 +27,7 @@ export function faultEndIn(requests: readonly KubernetesSeen[]): number {
       ...interrupted.map((watch) => findResumeTime(watch.resource)),
     );
   }
-  if (isOfInformer(lastFaulted, requests)) return findResumeTime(resource);
+  if (isInformerRequest(lastFaulted, requests)) return findResumeTime(resource);
   return endedAt + (fault === 'stale-cache' ? staleMs : fault === 'throttled' ? retryAfterMs : 0);
 }
 
@@ -35,7 +35,7 @@ export function faultEndIn(requests: readonly KubernetesSeen[]): number {
  * Returns when the operator's last watch ended. Returns Infinity if a watch is still open, or if
  * there never was one.
  */
-export function watchesEndIn(requests: readonly KubernetesSeen[]): number {
+export function findWatchesEnd(requests: readonly KubernetesRequestRecord[]): number {
   const watches = requests.filter(
     ({ sort, isOfOne: isSingleObject }) => sort === 'watch' && !isSingleObject,
   );
@@ -47,9 +47,9 @@ export function watchesEndIn(requests: readonly KubernetesSeen[]): number {
  * Whether the request is a watch, a watch event, or the list that fills a cache before the first
  * watch of its kind.
  */
-export function isOfInformer(
-  request: KubernetesSeen,
-  requests: readonly KubernetesSeen[],
+export function isInformerRequest(
+  request: KubernetesRequestRecord,
+  requests: readonly KubernetesRequestRecord[],
 ): boolean {
   const { verb, resource, at, caller } = request;
   if (verb !== 'list') return verb === 'watch';
@@ -70,12 +70,14 @@ export function isOfInformer(
  * Returns the applied writes that are known to come from the test. They mark the test's steps, and
  * are the same in every run.
  */
-export function testWritesIn(requests: readonly KubernetesSeen[]): readonly KubernetesSeen[] {
+export function findTestWrites(
+  requests: readonly KubernetesRequestRecord[],
+): readonly KubernetesRequestRecord[] {
   return requests.filter(
     (request) =>
       request.isSpared === true &&
       (request.wrote ?? []).length > 0 &&
-      !isAside(request) &&
-      !isOfEnvtest(request),
+      !isBackgroundResource(request) &&
+      !isEnvtestResource(request),
   );
 }

@@ -1,8 +1,8 @@
 // Makes a test wait for its operator by holding one of the test's requests until the operator is idle.
 import type { Clock } from '@corral/kit';
-import { isAside } from '../names/seen.js';
-import type { Facts, KubernetesSeen } from '../names/seen.js';
-import { faultEndIn, testWritesIn, watchesEndIn } from '../names/times.js';
+import { isBackgroundResource } from '../names/seen.js';
+import type { RequestInfo, KubernetesRequestRecord } from '../names/seen.js';
+import { findFaultEnd, findTestWrites, findWatchesEnd } from '../names/times.js';
 
 /** A pause before the test's final assertions. */
 export type Pause = {
@@ -24,16 +24,16 @@ export const settledMs = 300;
  * Limits how much longer than `quietMs` a pause may take. Some operators are never quiet, and some
  * never resume a watch.
  */
-const extraWaitMs = { brief: 1_500, long: 6_000 };
+const extraWaitMs = { short: 1_500, long: 6_000 };
 const pollMs = 25;
 
 type RunView = {
-  readonly seen: readonly KubernetesSeen[];
+  readonly requests: readonly KubernetesRequestRecord[];
   /** Milliseconds since the start of the run. */
   now(): number;
 };
 
-export class Pauses {
+export class TestPauser {
   readonly #clock: Clock;
   readonly #run: RunView;
   readonly #hasFault: boolean;
@@ -54,8 +54,8 @@ export class Pauses {
   }
 
   /** Resolves when this request from the test may be forwarded. */
-  async before(request: Facts, isWrite: boolean): Promise<void> {
-    if (isAside(request)) return;
+  async waitBefore(request: RequestInfo, isWrite: boolean): Promise<void> {
+    if (isBackgroundResource(request)) return;
     const startsCleanup = isWrite && request.phase === 'clean-up' && !this.#isCleaningUp;
     this.#isCleaningUp ||= startsCleanup;
     const pause = this.#pause;
@@ -69,18 +69,19 @@ export class Pauses {
   }
 
   #isDue({ afterWrites }: Pause): boolean {
-    const { seen: requests } = this.#run;
+    const { requests } = this.#run;
     if (this.#hasFault && requests.every(({ failure: fault }) => fault === undefined)) return false;
     // Until the operator has opened a watch, the test is still in its setup.
     return (
-      requests.some(({ sort }) => sort === 'watch') && testWritesIn(requests).length >= afterWrites
+      requests.some(({ sort }) => sort === 'watch') &&
+      findTestWrites(requests).length >= afterWrites
     );
   }
 
   async #waitUntilQuiet(quietMs: number): Promise<void> {
     const run = this.#run;
-    const isHealed = faultEndIn(run.seen) <= run.now();
-    const extraMs = isHealed && quietMs <= settledMs ? extraWaitMs.brief : extraWaitMs.long;
+    const isHealed = findFaultEnd(run.requests) <= run.now();
+    const extraMs = isHealed && quietMs <= settledMs ? extraWaitMs.short : extraWaitMs.long;
     const deadline = run.now() + quietMs + extraMs;
     while (run.now() < deadline && this.#busyUntil() + quietMs > run.now()) {
       await this.#clock.sleep(pollMs);
@@ -88,15 +89,15 @@ export class Pauses {
   }
 
   #busyUntil(): number {
-    const { seen: requests } = this.#run;
-    const faultEnd = faultEndIn(requests);
+    const { requests } = this.#run;
+    const faultEnd = findFaultEnd(requests);
     // A manager whose watches have all ended has been stopped, unless the fault ended them.
-    const isStopped = faultEnd < Infinity && watchesEndIn(requests) < Infinity;
+    const isStopped = faultEnd < Infinity && findWatchesEnd(requests) < Infinity;
     if (isStopped || requests.every(({ sort }) => sort !== 'watch')) return -Infinity;
-    const endOf = ({ sort, at, endedAt = Infinity }: KubernetesSeen): number =>
+    const endOf = ({ sort, at, endedAt = Infinity }: KubernetesRequestRecord): number =>
       sort === 'watch' || sort === 'event' ? at : endedAt;
     return requests.reduce(
-      (last, request) => (isAside(request) ? last : Math.max(last, endOf(request))),
+      (last, request) => (isBackgroundResource(request) ? last : Math.max(last, endOf(request))),
       faultEnd,
     );
   }

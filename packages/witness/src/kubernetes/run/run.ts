@@ -1,22 +1,22 @@
 // One run of an operator. Identifies the callers, and tracks the faults that outlast a single request.
 import type { Clock } from '@corral/kit';
-import { fixedPortsOf } from '../../machine/processes.js';
-import type { FailureKind } from '../../names/seen.js';
-import { letterOf } from '../../run/clients.js';
+import { findFixedPorts } from '../../machine/processes.js';
+import type { RequestFaultKind } from '../../names/seen.js';
+import { indexToLetters } from '../../run/clients.js';
 import type { Client, Connection } from '../../run/clients.js';
-import type { Asker, Entry } from '../../run/entry.js';
+import type { RequestSource, RequestEntry } from '../../run/entry.js';
 import { Run, outageMs } from '../../run/run.js';
-import type { RunOptions, Verdict } from '../../run/run.js';
+import type { RunOptions, FaultAction } from '../../run/run.js';
 import type { WatchEvent } from '../names/events.js';
-import { keysOf, phraseOf, sayObject, sortOf } from '../names/requests.js';
-import type { Asked } from '../names/requests.js';
+import { getObjectKeys, labelRequest, appendObject, getRequestType } from '../names/requests.js';
+import type { ApiRequest } from '../names/requests.js';
 import { mayBeTest, unknownProgram } from '../names/seen.js';
-import type { Caller, Facts, KubernetesSeen } from '../names/seen.js';
+import type { Caller, RequestInfo, KubernetesRequestRecord } from '../names/seen.js';
 import { staleMs } from '../names/times.js';
-import { Pauses } from './pauses.js';
+import { TestPauser } from './pauses.js';
 import type { Pause } from './pauses.js';
-import { Senders } from './senders.js';
-import type { Look, Origin } from './senders.js';
+import { SenderDetector } from './senders.js';
+import type { InspectTest, RequestOrigin } from './senders.js';
 
 /**
  * How often to scan for the operator's listening ports. One scan is not enough, because a manager
@@ -27,15 +27,15 @@ const cliToolPattern = /(^|\/)(kubectl|curl)$/;
 
 export type KubernetesRunOptions = RunOptions & {
   /** Returns true for the test's requests, which are exempt from faults. */
-  readonly spares?: ((request: Facts) => boolean) | undefined;
+  readonly spares?: ((request: RequestInfo) => boolean) | undefined;
   /** Inspects the test's process to find out what the test is doing. */
-  readonly look?: Look | undefined;
+  readonly look?: InspectTest | undefined;
   readonly pause?: Pause | undefined;
 };
 
 /** A request, with everything that injecting a fault into it may require. */
-export type Question = Asker & {
-  readonly asked: Asked;
+export type ApiCall = RequestSource & {
+  readonly apiRequest: ApiRequest;
   readonly user: string | undefined;
   readonly agent: string;
   /** Whether the request arrived at the direct, fault-free port. */
@@ -49,13 +49,13 @@ export class KubernetesRun extends Run {
   /** Whether the test has used the direct, fault-free port. */
   usesDirect = false;
   /** Whether the test has sent requests to the same port as the operator. */
-  hasTestBeside = false;
+  sharesPortWithTest = false;
   /** The ports that the operator listens on, except for ephemeral ones. Only runs without a fault scan for them. */
   readonly fixedPorts = new Set<number>();
-  readonly #isExempt: (request: Facts) => boolean;
-  readonly #senderDetector: Senders | undefined;
-  readonly #pauser: Pauses;
-  readonly #origins = new WeakMap<Question, Origin>();
+  readonly #isExempt: (request: RequestInfo) => boolean;
+  readonly #senderDetector: SenderDetector | undefined;
+  readonly #pauser: TestPauser;
+  readonly #origins = new WeakMap<ApiCall, RequestOrigin>();
   readonly #letters = new Map<string, string>();
   /** For each resource, a promise that resolves when its watch events may flow again. */
   readonly #staleUntil = new Map<string, Promise<unknown>>();
@@ -79,9 +79,12 @@ export class KubernetesRun extends Run {
       isNoted: isRecording = true,
     } = options;
     this.#isExempt = (info) => info.sender === 'test' || spares?.(info) === true;
-    this.#senderDetector = inspectTest && new Senders(clock, inspectTest);
-    const view = { seen: this.seen as unknown as KubernetesSeen[], now: () => this.elapsedMs };
-    this.#pauser = new Pauses(clock, view, { pause, hasFault: fault !== undefined });
+    this.#senderDetector = inspectTest && new SenderDetector(clock, inspectTest);
+    const view = {
+      requests: this.requests as unknown as KubernetesRequestRecord[],
+      now: () => this.elapsedMs,
+    };
+    this.#pauser = new TestPauser(clock, view, { pause, hasFault: fault !== undefined });
     this.#nextPortScanAt = isRecording && fault === undefined ? 0 : Infinity;
   }
 
@@ -89,28 +92,28 @@ export class KubernetesRun extends Run {
    * Identifies the request's sender, and may hold the request if it is the test's. Call this before
    * `interceptRequest`.
    */
-  async admit(call: Question): Promise<void> {
+  async admit(call: ApiCall): Promise<void> {
     if (this.isIdle) return;
-    const { asked: apiRequest, connection, isDirect } = call;
+    const { apiRequest, connection, isDirect } = call;
     const caller = this.#identifyCaller(call, connection);
     if (
       this.#senderDetector !== undefined &&
       mayBeTest(caller) &&
       !caller.agent.startsWith('kubectl')
     ) {
-      const origin = await this.#senderDetector.originOf(apiRequest);
+      const origin = await this.#senderDetector.detectOrigin(apiRequest);
       this.#origins.set(call, isDirect ? { ...origin, sender: 'test' } : origin);
     }
     const info = this.#buildRequestInfo(call, '');
     if (!isDirect && !this.#isExempt(info)) return;
-    const released = this.#pauser.before(info, sortOf(apiRequest) === 'write');
+    const released = this.#pauser.waitBefore(info, getRequestType(apiRequest) === 'write');
     await (info.sender === 'test'
-      ? this.#senderDetector?.whileHeld(apiRequest.verb, released)
+      ? this.#senderDetector?.trackHeld(apiRequest.verb, released)
       : released);
   }
 
-  override givenUp(entry: Entry): void {
-    super.givenUp(entry);
+  override onAbandoned(entry: RequestEntry): void {
+    super.onAbandoned(entry);
     // This is called again when the connection of a held request closes, so keep the first end time.
     if (!('endedAt' in entry)) Object.assign(entry, { endedAt: this.elapsedMs });
   }
@@ -123,41 +126,44 @@ export class KubernetesRun extends Run {
    * Records a request and decides on its fault. The test's reads get no entry, because they are
    * only polling and explain nothing.
    */
-  ask(call: Question): [entry?: Entry, verdict?: Verdict] {
-    const { asked: apiRequest, isDirect } = call;
+  interceptRequest(call: ApiCall): [entry?: RequestEntry, verdict?: FaultAction] {
+    const { apiRequest, isDirect } = call;
     const { verb, resource, subresource = '' } = apiRequest;
     const info = this.#buildRequestInfo(call, `${verb} ${resource}/${subresource}`);
     const isExempt = isDirect || this.#isExempt(info);
     this.usesDirect ||= isDirect;
-    this.hasTestBeside ||= isExempt && !isDirect;
-    const sort = sortOf(apiRequest);
+    this.sharesPortWithTest ||= isExempt && !isDirect;
+    const sort = getRequestType(apiRequest);
     if (isExempt && sort !== 'write') return [];
     if (verb === 'list' || verb === 'watch') this.#cachedResources.add(resource);
     const client = this.#identifyClient(call, info);
     this.#scanPorts(client);
     const request = {
-      phrase: phraseOf(apiRequest),
-      keys: keysOf(apiRequest),
+      label: labelRequest(apiRequest),
+      keys: getObjectKeys(apiRequest),
       sort,
       isSpared: isExempt,
     };
-    return this.pass({ ...request, asker: call, client, facts: info });
+    return this.intercept({ ...request, source: call, client, extraFields: info });
   }
 
   /**
    * Records an event of the watch that `call` started, just before it reaches the operator, and
    * decides on its fault.
    */
-  tell(call: Question, { type, name, namespace }: WatchEvent): [entry?: Entry, verdict?: Verdict] {
-    const { asked: apiRequest } = call;
+  interceptEvent(
+    call: ApiCall,
+    { type, name, namespace }: WatchEvent,
+  ): [entry?: RequestEntry, verdict?: FaultAction] {
+    const { apiRequest } = call;
     if (name === undefined || !['ADDED', 'MODIFIED', 'DELETED'].includes(type)) return [];
-    const label = phraseOf(apiRequest).say(`: ${type.toLowerCase()} `);
-    sayObject(label, name, apiRequest.namespace === undefined ? namespace : undefined);
+    const label = labelRequest(apiRequest).append(`: ${type.toLowerCase()} `);
+    appendObject(label, name, apiRequest.namespace === undefined ? namespace : undefined);
     // Omit the phase, which dates from the start of the watch and not from this event.
     const { phase: _, ...info } = this.#buildRequestInfo(call, `${type} ${apiRequest.resource}`);
     const client = this.#identifyClient(call, info);
-    const keys = keysOf({ resource: apiRequest.resource, namespace, name });
-    return this.pass({ phrase: label, keys, sort: 'event', asker: call, client, facts: info });
+    const keys = getObjectKeys({ resource: apiRequest.resource, namespace, name });
+    return this.intercept({ label, keys, sort: 'event', source: call, client, extraFields: info });
   }
 
   /** Holds back the resource's watch events until `staleMs` after `pendingResponse` has settled. */
@@ -167,7 +173,7 @@ export class KubernetesRun extends Run {
   }
 
   /** Resolves when the resource's watch events may be forwarded. */
-  async caughtUp(resource: string): Promise<void> {
+  async waitUntilFresh(resource: string): Promise<void> {
     await this.#staleUntil.get(resource);
   }
 
@@ -177,7 +183,7 @@ export class KubernetesRun extends Run {
   }
 
   /** If the watch wants to resume from a discarded version, returns the oldest version that is still available. */
-  oldestBehind({ resource, query }: Asked): bigint | undefined {
+  findExpiryVersion({ resource, query }: ApiRequest): bigint | undefined {
     const startVersion = query.get('resourceVersion') ?? '';
     if (!/^[1-9]\d*$/.test(startVersion) || query.get('sendInitialEvents') === 'true')
       return undefined;
@@ -185,14 +191,14 @@ export class KubernetesRun extends Run {
     return BigInt(startVersion) < oldest ? oldest : undefined;
   }
 
-  protected lasting(): FailureKind | undefined {
+  protected getOngoingFault(): RequestFaultKind | undefined {
     return this.clock.now() < this.#restartEndsAt ? 'restarted' : undefined;
   }
 
-  protected needs(
-    kind: FailureKind,
-    { sort }: Entry,
-    { asked: apiRequest }: Question,
+  protected findMissingPrecondition(
+    kind: RequestFaultKind,
+    { sort }: RequestEntry,
+    { apiRequest }: ApiCall,
   ): string | undefined {
     if (kind === 'conflict') {
       const isSingleObject = sort === 'write' && apiRequest.name !== undefined;
@@ -212,19 +218,23 @@ export class KubernetesRun extends Run {
     return isEventFault ? 'a watch event' : 'a request, not a watch event';
   }
 
-  protected prepare(kind: FailureKind, _: Entry, call: Question): Promise<unknown> | undefined {
-    if (kind === 'restarted' && this.lasting() === undefined) {
+  protected startFault(
+    kind: RequestFaultKind,
+    _: RequestEntry,
+    call: ApiCall,
+  ): Promise<unknown> | undefined {
+    if (kind === 'restarted' && this.getOngoingFault() === undefined) {
       this.#restartEndsAt = this.clock.now() + outageMs;
     }
     return kind === 'conflict' ? call.changeObject() : undefined;
   }
 
-  protected isSettledLater(): boolean {
+  protected settlesLater(): boolean {
     return false;
   }
 
-  #buildRequestInfo(call: Question, requestClass: string): Facts {
-    const { asked: apiRequest, connection, isConditional } = call;
+  #buildRequestInfo(call: ApiCall, requestClass: string): RequestInfo {
+    const { apiRequest, connection, isConditional } = call;
     const { verb, resource, name } = apiRequest;
     const caller = this.#identifyCaller(call, connection);
     const isSingleObject = name !== undefined;
@@ -243,10 +253,10 @@ export class KubernetesRun extends Run {
   #scanPorts({ pid }: Client): void {
     if (pid === undefined || this.elapsedMs < this.#nextPortScanAt) return;
     this.#nextPortScanAt = this.elapsedMs + portScanIntervalMs;
-    for (const port of fixedPortsOf(pid)) this.fixedPorts.add(port);
+    for (const port of findFixedPorts(pid)) this.fixedPorts.add(port);
   }
 
-  #identifyCaller({ user, agent, isDirect }: Question, connection: Connection): Caller {
+  #identifyCaller({ user, agent, isDirect }: ApiCall, connection: Connection): Caller {
     // Skip the process lookup, which takes milliseconds and is not needed for the direct port.
     if (isDirect) return { name: 'the test', program: '', agent, isTest: true };
     const { program = unknownProgram, isTest = false } = this.clientOf(connection) ?? {};
@@ -260,9 +270,9 @@ export class KubernetesRun extends Run {
   }
 
   /** Assigns letters by caller and not by connection, because an HTTP/1.1 client has many connections. */
-  #identifyClient({ connection, isDirect }: Question, { caller, sender }: Facts): Client {
+  #identifyClient({ connection, isDirect }: ApiCall, { caller, sender }: RequestInfo): Client {
     const name = sender === 'test' ? 'the test' : caller.name;
-    const letter = this.#letters.get(name) ?? letterOf(this.#letters.size);
+    const letter = this.#letters.get(name) ?? indexToLetters(this.#letters.size);
     this.#letters.set(name, letter);
     return { ...(isDirect ? undefined : this.clientOf(connection)), letter };
   }

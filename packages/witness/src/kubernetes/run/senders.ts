@@ -2,14 +2,14 @@
 // Nothing on the wire tells them apart. But the sender blocks on the response, so while the request
 // is held, the test's stack traces show whether the test sent it.
 import type { Clock } from '@corral/kit';
-import type { Asked, Verb } from '../names/requests.js';
-import type { Facts, Phase } from '../names/seen.js';
+import type { ApiRequest, Verb } from '../names/requests.js';
+import type { RequestInfo, Phase } from '../names/seen.js';
 
 /**
  * Samples what the test's own code is doing, at some moment after the call. Resolves to undefined
  * if that cannot be determined right now.
  */
-export type Look = () => Promise<TestActivity | undefined>;
+export type InspectTest = () => Promise<TestActivity | undefined>;
 
 type TestActivity = {
   readonly phase: Phase;
@@ -17,7 +17,7 @@ type TestActivity = {
   readonly stacks: readonly (readonly string[])[];
 };
 
-export type Origin = Pick<Facts, 'sender' | 'phase'>;
+export type RequestOrigin = Pick<RequestInfo, 'sender' | 'phase'>;
 
 /**
  * After this many identical reads by the test, further ones are assumed to be its polling. This
@@ -43,9 +43,9 @@ const verbsByMethodPrefix: readonly (readonly [RegExp, Verb])[] = [
   [/^delete/i, 'delete'],
 ];
 
-export class Senders {
+export class SenderDetector {
   readonly #clock: Clock;
-  readonly #inspectTest: Look;
+  readonly #inspectTest: InspectTest;
   /** For each target, how often the test has read it, or -Infinity once the operator has read it. */
   readonly #pollCounts = new Map<string, number>();
   /** The number of requests received for each verb. */
@@ -54,7 +54,7 @@ export class Senders {
   readonly #held = new Set<{ readonly verb: Verb }>();
   #lastTestVerb: Verb | undefined;
 
-  constructor(clock: Clock, inspectTest: Look) {
+  constructor(clock: Clock, inspectTest: InspectTest) {
     this.#clock = clock;
     this.#inspectTest = inspectTest;
   }
@@ -63,7 +63,7 @@ export class Senders {
    * Identifies the sender. The caller must hold the request until this resolves. An ambiguous
    * request is attributed to the test, which at worst skips a fault.
    */
-  async originOf(apiRequest: Asked): Promise<Origin> {
+  async detectOrigin(apiRequest: ApiRequest): Promise<RequestOrigin> {
     const { verb, path, query } = apiRequest;
     const target = `${verb} ${path}?${query.toString()}`;
     const isRead = verb === 'get' || verb === 'list';
@@ -74,7 +74,9 @@ export class Senders {
       pollCount >= pollCountMin &&
       pollCount % pollsPerInspection !== 0 &&
       this.#held.size === 0;
-    const origin: Origin = isPoll ? { sender: 'test' } : await this.#detectFromStacks(verb, isRead);
+    const origin: RequestOrigin = isPoll
+      ? { sender: 'test' }
+      : await this.#detectFromStacks(verb, isRead);
     if (origin.sender === 'test') this.#lastTestVerb = verb;
     if (isRead && origin.sender !== undefined) {
       this.#pollCounts.set(target, origin.sender === 'test' ? pollCount + 1 : -Infinity);
@@ -86,14 +88,14 @@ export class Senders {
    * Marks a request of the test as held until `released` resolves. The thread that waits for it
    * cannot have sent the requests that arrive in the meantime.
    */
-  async whileHeld(verb: Verb, released: Promise<void>): Promise<void> {
+  async trackHeld(verb: Verb, released: Promise<void>): Promise<void> {
     const request = { verb };
     this.#held.add(request);
     await released;
     this.#held.delete(request);
   }
 
-  async #detectFromStacks(verb: Verb, isRead: boolean): Promise<Origin> {
+  async #detectFromStacks(verb: Verb, isRead: boolean): Promise<RequestOrigin> {
     const held = [...this.#held];
     for (let attempt = 1; ; attempt += 1) {
       const countBefore = this.#requestCounts.get(verb);

@@ -2,12 +2,12 @@
 import { isIP } from 'node:net';
 import { Listener, localhostAddresses, unbracketHost } from '@corral/kit';
 import type { ListenAddress } from '@corral/kit';
-import type { Changes, Settings } from './settings.js';
+import type { SettingOverrides, Settings } from './settings.js';
 
 export const defaultClientUrl = 'http://localhost:2379';
 const wildcardHosts = ['0.0.0.0', '[::]'];
 
-export function clientPortsOf(settings: Settings): readonly number[] {
+export function readClientPorts(settings: Settings): readonly number[] {
   const urls = settings.get('listen-client-urls') ?? defaultClientUrl;
   return urls.split(',').map((url) => Number(tryParseUrl(url)?.port));
 }
@@ -16,7 +16,7 @@ export function clientPortsOf(settings: Settings): readonly number[] {
  * Returns changes that move blocked wildcard URLs to 127.0.0.1. Corral's nodes use etcd's default
  * ports on their own addresses, which prevents binding those ports on all addresses.
  */
-export async function wildcardsMoved(settings: Settings): Promise<Changes> {
+export async function rewriteBlockedWildcards(settings: Settings): Promise<SettingOverrides> {
   const changes: Record<string, string> = {};
   for (const name of ['listen-client-urls', 'listen-peer-urls']) {
     const configured = settings.get(name);
@@ -32,7 +32,7 @@ export async function wildcardsMoved(settings: Settings): Promise<Changes> {
  * Returns the addresses on which the fault proxy listens in the server's place. Throws an
  * explanatory error if it cannot serve `urls`.
  */
-export function proxyAddressesOf(urls: string): readonly ListenAddress[] {
+export function toProxyAddresses(urls: string): readonly ListenAddress[] {
   const addresses = urls.split(',').flatMap((text) => {
     const url = tryParseUrl(text);
     if (url?.protocol === 'https:') throw new Error(`${text} uses TLS`);

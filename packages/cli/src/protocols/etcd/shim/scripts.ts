@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { findTool, shellQuote } from '@corral/kit';
 
 /** The JSON request that the shim's client script sends to Corral. `words` holds the arguments of `etcd`. */
-export type Question = {
+export type ShimRequest = {
   readonly secret: string;
   readonly pid: number;
   readonly words: readonly string[];
@@ -14,7 +14,7 @@ export type Question = {
   readonly variables: Readonly<Record<string, string>>;
 };
 
-export type Answer = {
+export type ShimResponse = {
   readonly command: readonly string[];
   /** Environment variables that the server must not inherit. */
   readonly unset: readonly string[];
@@ -23,9 +23,9 @@ export type Answer = {
 };
 
 /** The server inherits a FIFO on this descriptor, so EOF on the FIFO means that the server has exited. */
-export const lifeDescriptor = 9;
+export const livenessFd = 9;
 
-export function fifoOf(dir: string, pid: number | '$$'): string {
+export function fifoPath(dir: string, pid: number | '$$'): string {
   return join(dir, `life-${pid}`);
 }
 
@@ -40,11 +40,11 @@ export function writeScripts(
   const clientPath = join(dir, 'ask.cjs');
   writeFileSync(clientPath, renderClientScript(port, secret), { mode: 0o600 });
   const mkfifo = shellQuote(findTool('mkfifo', undefined) ?? 'mkfifo');
-  const fifo = `${shellQuote(dir)}/${fifoOf('', '$$')}`;
+  const fifo = `${shellQuote(dir)}/${fifoPath('', '$$')}`;
   const script = `#!/bin/sh
 # Options for the suite's Node, such as loaders and coverage, are not for Corral's programs.
 unset NODE_OPTIONS NODE_V8_COVERAGE CORRAL_ETCD_SHIM
-if ${mkfifo} ${fifo} && exec ${lifeDescriptor}<>${fifo} && corral_answer=$(${toCommandLine([process.execPath, clientPath])} $$ "$@"); then
+if ${mkfifo} ${fifo} && exec ${livenessFd}<>${fifo} && corral_answer=$(${toCommandLine([process.execPath, clientPath])} $$ "$@"); then
   eval "$corral_answer"
 fi
 echo 'corral: this etcd cannot reach the corral process that runs the tests, so no faults are injected into its requests' >&2
@@ -54,7 +54,7 @@ exec ${toCommandLine(server)} "$@"
 }
 
 /** Renders the response as shell code for the shim to evaluate. */
-export function answerText({ command, unset, notes }: Answer): string {
+export function renderResponse({ command, unset, notes }: ShimResponse): string {
   return [
     ...notes.map((note) => `printf '%s\\n' ${shellQuote(`corral: ${note}`)} >&2\n`),
     ...unset.map((name) => `unset ${name}\n`),

@@ -13,21 +13,21 @@ import {
 } from 'node:fs';
 import { Socket, connect } from 'node:net';
 import { systemClock } from '@corral/kit';
-import { fifoOf, lifeDescriptor } from './scripts.js';
+import { fifoPath, livenessFd } from './scripts.js';
 
 const pollIntervalMs = 5;
 /** Limits the wait after a kill, because a child of a wrapper script may keep the FIFO open. */
 const killTimeoutMs = 2_000;
 
 export class ServerProcess {
-  readonly ended: Promise<void>;
+  readonly exited: Promise<void>;
   readonly #pid: number;
   readonly #fifo: Socket;
   readonly #inode: number;
 
   /** Throws if the shim has already exited. */
   constructor(dir: string, pid: number) {
-    const path = fifoOf(dir, pid);
+    const path = fifoPath(dir, pid);
     const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
     rmSync(path);
     if (!hasWriter(fd)) {
@@ -38,11 +38,11 @@ export class ServerProcess {
     this.#inode = fstatSync(fd).ino;
     const fifo = new Socket({ fd, readable: true, writable: false });
     this.#fifo = fifo.on('error', () => undefined).resume();
-    this.ended = new Promise((resolve) => fifo.once('close', () => resolve()));
+    this.exited = new Promise((resolve) => fifo.once('close', () => resolve()));
   }
 
   /** Returns true once the server accepts connections on 127.0.0.1 at `port`, or false if it exits first. */
-  async listensAt(port: number): Promise<boolean> {
+  async waitUntilListening(port: number): Promise<boolean> {
     while (!this.#fifo.destroyed) {
       const socket = connect(port, '127.0.0.1');
       const isUp = await once(socket, 'connect').then(
@@ -63,7 +63,7 @@ export class ServerProcess {
       // The process has already exited.
     }
     const timer = systemClock.setTimer(killTimeoutMs, () => this.#fifo.destroy());
-    await this.ended;
+    await this.exited;
     timer.cancel();
   }
 
@@ -74,7 +74,7 @@ export class ServerProcess {
   #ownsPid(): boolean {
     if (this.#fifo.destroyed) return false;
     if (!existsSync('/proc/self/fd')) return true;
-    return statSync(`/proc/${this.#pid}/fd/${lifeDescriptor}`).ino === this.#inode;
+    return statSync(`/proc/${this.#pid}/fd/${livenessFd}`).ino === this.#inode;
   }
 }
 

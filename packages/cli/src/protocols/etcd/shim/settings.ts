@@ -5,11 +5,11 @@ import { resolve } from 'node:path';
 import { decodeText, errorMessage, readLimitedSync } from '@corral/kit';
 import { YAMLMap, isMap, parseDocument } from 'yaml';
 import type { Document } from 'yaml';
-import type { Question } from './scripts.js';
+import type { ShimRequest } from './scripts.js';
 
 const configBytesMax = 1024 * 1024;
 
-export type Changes = Readonly<Record<string, string>>;
+export type SettingOverrides = Readonly<Record<string, string>>;
 
 export interface Settings {
   get(name: string): string | undefined;
@@ -18,15 +18,15 @@ export interface Settings {
    * conflict. May write a modified config file to `scratchFile`.
    */
   with(
-    overrides: Changes,
+    overrides: SettingOverrides,
     scratchFile: string,
-  ): { words: readonly string[]; unset: readonly string[] };
+  ): { args: readonly string[]; unset: readonly string[] };
 }
 
-type EtcdInvocation = Pick<Question, 'words' | 'variables' | 'cwd'>;
+type EtcdInvocation = Pick<ShimRequest, 'words' | 'variables' | 'cwd'>;
 
 /** Throws if the config file cannot be read. */
-export function settingsOf(invocation: EtcdInvocation): Settings {
+export function readEtcdSettings(invocation: EtcdInvocation): Settings {
   const flags = readFlagSettings(invocation);
   const file = flags.get('config-file');
   if (file === undefined) return flags;
@@ -85,7 +85,7 @@ function readFlagSettings({ words: args, variables }: EtcdInvocation): Settings 
         (arg, i) => !names.some((name) => isFlag(arg, name) || isBareFlag(args[i - 1], name)),
       );
       const added = Object.entries(overrides).map(([name, value]) => `--${name}=${value}`);
-      return { words: [...added, ...remaining], unset: names.map(toVariableName) };
+      return { args: [...added, ...remaining], unset: names.map(toVariableName) };
     },
   };
 }

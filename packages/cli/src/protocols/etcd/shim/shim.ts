@@ -11,25 +11,25 @@ import { createInterface } from 'node:readline';
 import { findInstallation } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { Listener, errorMessage, etcdShimDirectory, findTool } from '@corral/kit';
-import { freePort } from '@corral/witness';
-import type { Witness } from '@corral/witness';
-import { tell } from '../../../context/context.js';
+import { findFreePort } from '@corral/witness';
+import type { FaultProxy } from '@corral/witness';
+import { printErr } from '../../../context/context.js';
 import type { Context } from '../../../context/context.js';
 import type { Environment } from '../../../context/proxies.js';
-import { withUsersPath } from '../../../context/users-path.js';
+import { withUserPath } from '../../../context/users-path.js';
 import { hasAddress } from '../../../options/env-templates.js';
 import type { EnvTemplate } from '../../../options/env-templates.js';
 import {
-  clientPortsOf,
+  readClientPorts,
   defaultClientUrl,
-  proxyAddressesOf,
-  wildcardsMoved,
+  toProxyAddresses,
+  rewriteBlockedWildcards,
 } from './listen-urls.js';
-import { answerText, writeScripts } from './scripts.js';
-import type { Answer, Question } from './scripts.js';
+import { renderResponse, writeScripts } from './scripts.js';
+import type { ShimResponse, ShimRequest } from './scripts.js';
 import { ServerProcess } from './server-process.js';
-import { settingsOf } from './settings.js';
-import type { Changes, Settings } from './settings.js';
+import { readEtcdSettings } from './settings.js';
+import type { SettingOverrides, Settings } from './settings.js';
 
 export type ShimOptions = {
   readonly cluster: Cluster;
@@ -37,9 +37,9 @@ export type ShimOptions = {
   readonly templates: readonly EnvTemplate[];
   /** If absent, servers listen on their client URLs directly. */
   readonly proxy?: {
-    readonly witness: Witness;
+    readonly faultProxy: FaultProxy;
     /** Called before a server binds a port that Corral may be holding. */
-    readonly yieldPort: (port: number) => void;
+    readonly releasePort: (port: number) => void;
   };
 };
 
@@ -60,8 +60,8 @@ export class EtcdShim {
   #queue: Promise<unknown> = Promise.resolve();
   #hasWarned = false;
   /** The number of servers started since the last `stopServers`, and how many of them are behind the proxy. */
-  started = 0;
-  proxied = 0;
+  startedCount = 0;
+  proxiedCount = 0;
 
   private constructor(options: ShimOptions) {
     const { cluster, templates } = options;
@@ -82,7 +82,7 @@ export class EtcdShim {
     return shim;
   }
 
-  onPath(environment: Environment): Environment {
+  addToPath(environment: Environment): Environment {
     // If PATH is unset, programs search the system's default path.
     const { PATH = '/usr/local/bin:/usr/bin:/bin' } = environment;
     // npm prepends `node_modules/.bin`, which may contain Corral's own `etcd`. That one redirects
@@ -95,8 +95,8 @@ export class EtcdShim {
   async stopServers(): Promise<void> {
     await this.#queue;
     await Promise.all([...this.#processes].map((server) => server.kill()));
-    this.started = 0;
-    this.proxied = 0;
+    this.startedCount = 0;
+    this.proxiedCount = 0;
   }
 
   async close(): Promise<void> {
@@ -111,22 +111,22 @@ export class EtcdShim {
     socket.once('close', () => this.#sockets.delete(socket));
     try {
       const [line] = (await once(createInterface(socket), 'line')) as [string];
-      const request = JSON.parse(line) as Question;
+      const request = JSON.parse(line) as ShimRequest;
       if (request.secret !== this.#secret) throw new Error('not from our shim');
       const response = this.#queue.then(() => this.#handleRequest(request));
       this.#queue = response.catch(() => undefined);
-      socket.end(answerText(await response));
+      socket.end(renderResponse(await response));
     } catch {
       // The shim reports the missing response itself.
       socket.destroy();
     }
   }
 
-  async #handleRequest(request: Question): Promise<Answer> {
+  async #handleRequest(request: ShimRequest): Promise<ShimResponse> {
     const { pid, words: args } = request;
     const server = new ServerProcess(this.#dir, pid);
     this.#processes.add(server);
-    void server.ended.then(() => this.#processes.delete(server));
+    void server.exited.then(() => this.#processes.delete(server));
     const unchanged = {
       command: [...this.#command, ...args],
       unset: this.#clientVariables,
@@ -135,21 +135,21 @@ export class EtcdShim {
     if (args.some((arg) => /^--?(h|help|version)(=true)?$/.test(arg))) return unchanged;
     if (['gateway', 'grpc-proxy'].includes(args[0] ?? '')) {
       // These subcommands are etcd clients, which Corral's etcd does not implement.
-      const realEtcd = findTool('etcd', withUsersPath(this.#options.context.environment), []);
+      const realEtcd = findTool('etcd', withUserPath(this.#options.context.environment), []);
       const usesCorralEtcd = this.#options.cluster.plan.etcd === undefined;
       return usesCorralEtcd && realEtcd !== undefined
         ? { ...unchanged, command: [realEtcd, ...args] }
         : unchanged;
     }
-    this.started += 1;
+    this.startedCount += 1;
     let settings: Settings;
     try {
-      settings = settingsOf(request);
+      settings = readEtcdSettings(request);
     } catch (error) {
       return { ...unchanged, notes: this.#warnUnproxied(error) };
     }
-    for (const port of clientPortsOf(settings)) this.#options.proxy?.yieldPort(port);
-    const wildcardOverrides = await wildcardsMoved(settings);
+    for (const port of readClientPorts(settings)) this.#options.proxy?.releasePort(port);
+    const wildcardOverrides = await rewriteBlockedWildcards(settings);
     const notes = Object.entries(wildcardOverrides).map(
       ([name, urls]) =>
         `changed --${name} to ${urls}, because the port is in use on another address`,
@@ -163,7 +163,7 @@ export class EtcdShim {
     const scratchFile = join(this.#dir, `config-${pid}.yml`);
     const rewritten = settings.with({ ...wildcardOverrides, ...proxyOverrides }, scratchFile);
     const unset = [...this.#clientVariables, ...rewritten.unset];
-    return { command: [...this.#command, ...rewritten.words], unset, notes };
+    return { command: [...this.#command, ...rewritten.args], unset, notes };
   }
 
   /**
@@ -173,8 +173,8 @@ export class EtcdShim {
   async #putBehindProxy(
     server: ServerProcess,
     settings: Settings,
-    wildcardOverrides: Changes,
-  ): Promise<Changes> {
+    wildcardOverrides: SettingOverrides,
+  ): Promise<SettingOverrides> {
     const { proxy } = this.#options;
     if (proxy === undefined) return {};
     if (settings.get('listen-client-http-urls') !== undefined) {
@@ -182,19 +182,19 @@ export class EtcdShim {
     }
     const listenUrls =
       wildcardOverrides['listen-client-urls'] ?? settings.get('listen-client-urls');
-    const addresses = proxyAddressesOf(listenUrls ?? defaultClientUrl);
-    const port = await freePort();
+    const addresses = toProxyAddresses(listenUrls ?? defaultClientUrl);
+    const port = await findFreePort();
     // Like etcd, accept connections early and hold them until the server is ready.
     const listener = await Listener.open(addresses);
-    void server.ended.then(() => listener.close());
+    void server.exited.then(() => listener.close());
     const url = `http://127.0.0.1:${port}`;
-    void server.listensAt(port).then(async (isUp) => {
+    void server.waitUntilListening(port).then(async (isUp) => {
       if (!isUp) return;
-      const detach = proxy.witness.standBefore(url, listener);
-      await server.ended;
+      const detach = proxy.faultProxy.standBefore(url, listener);
+      await server.exited;
       detach();
     });
-    this.proxied += 1;
+    this.proxiedCount += 1;
     // etcd requires advertised URLs whenever listen URLs are set.
     const needsAdvertised =
       listenUrls === undefined && settings.get('advertise-client-urls') === undefined;
@@ -211,7 +211,7 @@ export class EtcdShim {
   #warnUnproxied(error: unknown): readonly string[] {
     if (this.#options.proxy === undefined) return [];
     const note = `the etcd that the tests started runs without fault injection: ${errorMessage(error)}`;
-    if (!this.#hasWarned) tell(this.#options.context, `corral: ${note}\n`);
+    if (!this.#hasWarned) printErr(this.#options.context, `corral: ${note}\n`);
     this.#hasWarned = true;
     return [note];
   }

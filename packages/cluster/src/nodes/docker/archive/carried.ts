@@ -4,7 +4,7 @@
 import { posix } from 'node:path';
 
 /** A changed path in a container's file system. (Engine API, /containers/{id}/changes) */
-export type Change = { readonly Path: string; readonly Kind: number };
+export type FileChange = { readonly Path: string; readonly Kind: number };
 
 const deletedKind = 2;
 
@@ -17,10 +17,10 @@ export const shadowedPaths = ['/etc/hosts', '/etc/hostname'];
  * A file that lists the paths that the node has deleted, each terminated by NUL. It is needed
  * because the node may switch back to an earlier image.
  */
-export const deletedList = '/etc/corral/deleted';
+export const deletedListPath = '/etc/corral/deleted';
 
 /** Maps the path of each archive to request from Docker to the paths to take from that archive. */
-export type Archives = ReadonlyMap<string, ReadonlySet<string>>;
+export type ArchiveSelection = ReadonlyMap<string, ReadonlySet<string>>;
 
 type MigrationPlan = {
   readonly deleted: readonly string[];
@@ -29,16 +29,19 @@ type MigrationPlan = {
    * these calls are slow. Subdirectories come first, so that a directory's timestamps do not change
    * after it has been restored.
    */
-  readonly folders: readonly (readonly [string, Archives])[];
+  readonly directories: readonly (readonly [string, ArchiveSelection])[];
   /** The entries of `shadowedPaths` that the node changed. */
-  readonly covered: ReadonlySet<string>;
+  readonly shadowed: ReadonlySet<string>;
 };
 
-export function carriedOf(changes: readonly Change[], mounts: readonly string[]): MigrationPlan {
+export function planMigration(
+  changes: readonly FileChange[],
+  mounts: readonly string[],
+): MigrationPlan {
   const skippedPaths = [...excludedPaths, ...mounts];
   const relevantChanges = changes.filter(
     ({ Path: path }) =>
-      path !== deletedList && !skippedPaths.some((skipped) => isWithin(path, skipped)),
+      path !== deletedListPath && !skippedPaths.some((skipped) => isWithin(path, skipped)),
   );
   const changedPaths = relevantChanges
     .filter(({ Kind }) => Kind !== deletedKind)
@@ -52,8 +55,8 @@ export function carriedOf(changes: readonly Change[], mounts: readonly string[])
   }
   return {
     deleted: relevantChanges.filter(({ Kind }) => Kind === deletedKind).map(({ Path }) => Path),
-    folders: [...archivesByDir].sort(([a], [b]) => (a < b ? 1 : -1)),
-    covered: new Set(changedPaths.filter((changed) => shadowedPaths.includes(changed))),
+    directories: [...archivesByDir].sort(([a], [b]) => (a < b ? 1 : -1)),
+    shadowed: new Set(changedPaths.filter((changed) => shadowedPaths.includes(changed))),
   };
 }
 

@@ -3,7 +3,7 @@
 import { ClusterError } from '@corral/kit';
 import { extract, pack } from '@corral/images/tar';
 
-export type PutFile = {
+export type ArchiveFile = {
   /** An absolute path. */
   readonly path: string;
   readonly text: string;
@@ -12,7 +12,7 @@ export type PutFile = {
 };
 
 /** Builds an archive to extract at `/` with `putArchive`. */
-export async function tarOf(files: readonly PutFile[]): Promise<Buffer> {
+export async function createTar(files: readonly ArchiveFile[]): Promise<Buffer> {
   const archive = pack();
   for (const { path, text, mode = 0o644, uid = 0 } of files) {
     archive.entry({ name: path.replace(/^\//, ''), mode, uid, gid: uid }, text);
@@ -24,7 +24,7 @@ export async function tarOf(files: readonly PutFile[]): Promise<Buffer> {
 }
 
 /** Returns the contents of an archive that holds a single file. */
-export async function fileIn(archive: NodeJS.ReadableStream): Promise<string> {
+export async function readSingleFile(archive: NodeJS.ReadableStream): Promise<string> {
   const chunks: Buffer[] = [];
   for await (const entry of archive.pipe(extract())) {
     for await (const chunk of entry) chunks.push(chunk as Buffer);
@@ -41,7 +41,9 @@ const blockSize = 512;
 const [paxHeaderType, longNameType, longLinkType] = ['x', 'L', 'K'];
 
 /** Turns entries, which may come from several archives, into one archive by appending the end marker. */
-export async function* archiveOf(entries: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
+export async function* terminateArchive(
+  entries: AsyncIterable<Buffer>,
+): AsyncGenerator<Buffer, void> {
   yield* entries;
   yield Buffer.alloc(2 * blockSize);
 }
@@ -61,13 +63,13 @@ export async function* pickEntries(
     let extendedHeaders: Buffer[] = [];
     let overrides: { path?: string | undefined; size?: string | undefined } = {};
     while (remaining.size > 0) {
-      const header = await reader.whole(blockSize);
+      const header = await reader.read(blockSize);
       if (header.every((byte) => byte === 0)) break;
       const kind = String.fromCharCode(header[156] ?? 0);
       const size = Number(overrides.size ?? parseSize(header));
       const paddedSize = Math.ceil(size / blockSize) * blockSize;
       if ([paxHeaderType, longNameType, longLinkType].includes(kind)) {
-        const content = await reader.whole(paddedSize);
+        const content = await reader.read(paddedSize);
         extendedHeaders.push(header, content);
         const text = content.subarray(0, size);
         if (kind === paxHeaderType) overrides = { ...overrides, ...parsePaxRecords(text) };
@@ -77,12 +79,12 @@ export async function* pickEntries(
       const path = (overrides.path ?? parsePath(header)).replace(/\/+$/, '');
       const isSelected = remaining.delete(path);
       if (isSelected) yield* [...extendedHeaders, header];
-      for await (const bytes of reader.pieces(paddedSize)) if (isSelected) yield bytes;
+      for await (const bytes of reader.readChunks(paddedSize)) if (isSelected) yield bytes;
       extendedHeaders = [];
       overrides = {};
     }
   } finally {
-    await reader.end();
+    await reader.close();
   }
 }
 
@@ -95,7 +97,7 @@ class ByteReader {
     this.#stream = stream[Symbol.asyncIterator]();
   }
 
-  async *pieces(size: number): AsyncGenerator<Buffer, void> {
+  async *readChunks(size: number): AsyncGenerator<Buffer, void> {
     for (let remainingBytes = size; remainingBytes > 0;) {
       if (this.#buffered.length === 0) {
         const next = await this.#stream.next();
@@ -109,13 +111,13 @@ class ByteReader {
     }
   }
 
-  async whole(size: number): Promise<Buffer> {
+  async read(size: number): Promise<Buffer> {
     const chunks: Buffer[] = [];
-    for await (const chunk of this.pieces(size)) chunks.push(chunk);
+    for await (const chunk of this.readChunks(size)) chunks.push(chunk);
     return Buffer.concat(chunks);
   }
 
-  async end(): Promise<void> {
+  async close(): Promise<void> {
     await this.#stream.return?.();
   }
 }

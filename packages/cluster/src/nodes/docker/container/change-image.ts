@@ -5,18 +5,18 @@ import { Readable } from 'node:stream';
 import { ClusterError } from '@corral/kit';
 import type Docker from 'dockerode';
 import { imageLabel } from '@corral/images';
-import { statusOf } from '@corral/images/engine';
+import { engineStatusCode } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { nameFlag } from '../../../model/status/missing.js';
-import { carriedOf, deletedList } from '../archive/carried.js';
-import type { Archives, Change } from '../archive/carried.js';
+import { planMigration, deletedListPath } from '../archive/carried.js';
+import type { ArchiveSelection, FileChange } from '../archive/carried.js';
 import { clusterFilter, nodeLabel } from '../engine/labels.js';
 import type { ClusterKey } from '../engine/labels.js';
 import { removeContainer } from '../engine/removal.js';
-import { archiveOf, fileIn, pickEntries, tarOf } from '../archive/tar.js';
+import { terminateArchive, readSingleFile, pickEntries, createTar } from '../archive/tar.js';
 
 /** Identifies a node's container on a Docker daemon. */
-export type ContainerPlace = {
+export type ContainerRef = {
   readonly engine: Engine;
   readonly key: ClusterKey;
   readonly node: string;
@@ -36,7 +36,7 @@ export async function requireNodeImage({ docker }: Engine, image: string): Promi
     .getImage(image)
     .inspect()
     .catch((error: unknown) => {
-      if (statusOf(error) !== 404) throw error;
+      if (engineStatusCode(error) !== 404) throw error;
       throw new ClusterError('E_IMAGE_MISSING', `no image "${image}" on this machine`, {
         remedies,
       });
@@ -52,11 +52,11 @@ export async function requireNodeImage({ docker }: Engine, image: string): Promi
  * without starting it.
  */
 export async function changeImage(
-  ref: ContainerPlace,
+  ref: ContainerRef,
   create: (name: string) => Promise<Docker.Container>,
 ): Promise<void> {
   const { engine, name } = ref;
-  await settleImage(ref);
+  await recoverImageChange(ref);
   const oldContainer = engine.docker.getContainer(name);
   const newContainer = await create(newContainerName(name));
   try {
@@ -68,7 +68,7 @@ export async function changeImage(
   // The new container is now complete. If the remaining steps are interrupted, `recoverImageChange`
   // finishes them.
   await oldContainer.rename({ name: oldContainerName(name) });
-  await settleImage(ref);
+  await recoverImageChange(ref);
   if ((await engine.docker.getContainer(name).inspect()).Id === newContainer.id) return;
   throw new ClusterError(
     'E_FAILED',
@@ -83,7 +83,7 @@ export async function changeImage(
  * Completes or rolls back an image change that was interrupted at some step, so that the node has
  * one container again.
  */
-export async function settleImage({ engine, key, node, name }: ContainerPlace): Promise<void> {
+export async function recoverImageChange({ engine, key, node, name }: ContainerRef): Promise<void> {
   const filters = { label: [...clusterFilter(key).label, `${nodeLabel}=${node}`] };
   const containers = await engine.docker.listContainers({
     all: true,
@@ -127,13 +127,13 @@ async function migrateFiles(
 ): Promise<void> {
   const { Mounts: mounts } = await oldContainer.inspect();
   // Docker returns null if there are no changes.
-  const changes = ((await oldContainer.changes()) ?? []) as readonly Change[];
-  const migration = carriedOf(
+  const changes = ((await oldContainer.changes()) ?? []) as readonly FileChange[];
+  const migration = planMigration(
     changes,
     mounts.map(({ Destination }) => Destination),
   );
-  if (migration.covered.size > 0) {
-    const entryNames = new Set([...migration.covered].map((path) => path.slice(1)));
+  if (migration.shadowed.size > 0) {
+    const entryNames = new Set([...migration.shadowed].map((path) => path.slice(1)));
     await uploadEntries(
       newContainer,
       '/',
@@ -145,7 +145,7 @@ async function migrateFiles(
     ...migration.deleted,
   ]);
   await deletePaths(newContainer, [...deleted]);
-  for (const [dir, archives] of migration.folders) {
+  for (const [dir, archives] of migration.directories) {
     await uploadEntries(newContainer, dir, readEntries(oldContainer, dir, archives));
   }
 }
@@ -153,7 +153,7 @@ async function migrateFiles(
 async function* readEntries(
   container: Docker.Container,
   dir: string,
-  archives: Archives,
+  archives: ArchiveSelection,
 ): AsyncGenerator<Buffer, void> {
   for (const [path, paths] of archives) {
     const names = new Set([...paths].map((entryPath) => posix.relative(dir, entryPath)));
@@ -163,10 +163,10 @@ async function* readEntries(
 
 async function readDeletedList(
   container: Docker.Container,
-  changes: readonly Change[],
+  changes: readonly FileChange[],
 ): Promise<readonly string[]> {
-  if (!changes.some(({ Path: path }) => path === deletedList)) return [];
-  const text = await fileIn(await container.getArchive({ path: deletedList }));
+  if (!changes.some(({ Path: path }) => path === deletedListPath)) return [];
+  const text = await readSingleFile(await container.getArchive({ path: deletedListPath }));
   return text.split('\0').filter(Boolean);
 }
 
@@ -184,13 +184,13 @@ async function deletePaths(container: Docker.Container, paths: readonly string[]
   const script = [
     '#!/bin/sh',
     'umount -l /etc/hosts /etc/hostname 2>/dev/null',
-    `exec xargs -0 -r rm -rf -- <${deletedList}`,
+    `exec xargs -0 -r rm -rf -- <${deletedListPath}`,
     '',
   ].join('\n');
   const list = paths.map((path) => `${path}\0`).join('');
-  const files = await tarOf([
+  const files = await createTar([
     { path: entrypoint, text: script, mode: 0o755 },
-    { path: deletedList, text: list, mode: 0o644 },
+    { path: deletedListPath, text: list, mode: 0o644 },
   ]);
   await container.putArchive(files, { path: '/' });
   await container.update({ RestartPolicy: { Name: 'no' } });
@@ -216,10 +216,13 @@ async function uploadEntries(
 ): Promise<void> {
   const abortController = new AbortController();
   let cause: unknown;
-  const body = Readable.from(archiveOf(entries), { objectMode: false }).once('error', (error) => {
-    cause = error;
-    abortController.abort();
-  });
+  const body = Readable.from(terminateArchive(entries), { objectMode: false }).once(
+    'error',
+    (error) => {
+      cause = error;
+      abortController.abort();
+    },
+  );
   try {
     await container.putArchive(body, { path, abortSignal: abortController.signal });
   } catch (error) {

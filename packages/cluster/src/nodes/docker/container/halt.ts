@@ -2,11 +2,11 @@
 // `docker stop` is not used, because it kills the container after its own timeout without reporting
 // that.
 import type Docker from 'dockerode';
-import { statusOf } from '@corral/images/engine';
+import { engineStatusCode } from '@corral/images/engine';
 import type { Clock } from '@corral/kit';
-import { endLimitMs } from '../../../model/runtime/end-node.js';
-import type { NodeEnd } from '../../../model/runtime/runtime.js';
-import { fileIn } from '../archive/tar.js';
+import { shutdownTimeoutMs } from '../../../model/runtime/end-node.js';
+import type { NodeStopResult } from '../../../model/runtime/runtime.js';
+import { readSingleFile } from '../archive/tar.js';
 import { killedUnitsCode, killedUnitsFile, stopSignal } from './node-container.js';
 
 const resendIntervalMs = 2_000;
@@ -15,14 +15,14 @@ const sigkillExitCode = 137;
 const notRunningStatuses = [304, 404, 409];
 
 /** Halts a running container, whose restart policy must already be disabled. Rejects with Docker's error. */
-export async function halt(container: Docker.Container, clock: Clock): Promise<NodeEnd> {
+export async function halt(container: Docker.Container, clock: Clock): Promise<NodeStopResult> {
   const abortController = new AbortController();
   const exited = container.wait({ condition: 'not-running' }) as Promise<{
     readonly StatusCode: number;
   }>;
   exited.catch(() => undefined);
   const signalUntilExit = async (): Promise<never> => {
-    const deadline = clock.now() + endLimitMs;
+    const deadline = clock.now() + shutdownTimeoutMs;
     // Repeat the signal, because the shell that runs before systemd ignores it. systemd tolerates
     // repeated signals.
     while (clock.now() < deadline) {
@@ -33,7 +33,7 @@ export async function halt(container: Docker.Container, clock: Clock): Promise<N
     return new Promise<never>(() => undefined);
   };
   const signaling = signalUntilExit().catch((error: unknown) => {
-    if (abortController.signal.aborted || notRunningStatuses.includes(statusOf(error) ?? 0))
+    if (abortController.signal.aborted || notRunningStatuses.includes(engineStatusCode(error) ?? 0))
       return exited;
     throw error;
   });
@@ -45,6 +45,6 @@ export async function halt(container: Docker.Container, clock: Clock): Promise<N
   const killedUnits =
     killedUnitsArchive === undefined
       ? []
-      : (await fileIn(killedUnitsArchive)).split('\n').filter(Boolean);
+      : (await readSingleFile(killedUnitsArchive)).split('\n').filter(Boolean);
   return { killedUnits, isKilled: code === sigkillExitCode };
 }

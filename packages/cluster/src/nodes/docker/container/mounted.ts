@@ -3,13 +3,13 @@
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
-import { tarOf } from '../archive/tar.js';
-import type { PutFile } from '../archive/tar.js';
+import { createTar } from '../archive/tar.js';
+import type { ArchiveFile } from '../archive/tar.js';
 
 /** The mount points of the two directories inside the container. */
-const mountPoints = { dev: '/usr/lib/corral/dev', given: '/usr/lib/corral/given' };
+const mountPoints = { dev: '/usr/lib/corral/dev', initialFiles: '/usr/lib/corral/given' };
 
-export class MountedFolders {
+export class MountedDirs {
   /** The directory for code that was built from a working tree. */
   readonly dev: string;
   /** Holds `files.tar`, which the container extracts at its first start (see `take-given` in docker/node). */
@@ -22,8 +22,8 @@ export class MountedFolders {
 
   get mounts(): Docker.MountConfig {
     return [
-      readOnly(this.dev, mountPoints.dev),
-      readOnly(this.#initialFilesDir, mountPoints.given),
+      readOnlyMount(this.dev, mountPoints.dev),
+      readOnlyMount(this.#initialFilesDir, mountPoints.initialFiles),
     ];
   }
 
@@ -31,7 +31,7 @@ export class MountedFolders {
    * Creates the directories. Docker does not start a container whose mount sources are missing, as
    * after the loss of the cluster's directory.
    */
-  make(): void {
+  create(): void {
     for (const path of [this.dev, this.#initialFilesDir]) {
       mkdirSync(path, { recursive: true });
       // Programs on the node may run as other users, and must be able to read the directory.
@@ -39,11 +39,13 @@ export class MountedFolders {
     }
   }
 
-  async give(files: readonly PutFile[]): Promise<void> {
-    writeFileSync(join(this.#initialFilesDir, 'files.tar'), await tarOf(files), { mode: 0o644 });
+  async writeInitialFiles(files: readonly ArchiveFile[]): Promise<void> {
+    writeFileSync(join(this.#initialFilesDir, 'files.tar'), await createTar(files), {
+      mode: 0o644,
+    });
   }
 }
 
-export function readOnly(source: string, target: string): Docker.MountConfig[number] {
+export function readOnlyMount(source: string, target: string): Docker.MountConfig[number] {
   return { Type: 'bind', Source: source, Target: target, ReadOnly: true };
 }

@@ -1,15 +1,15 @@
 // Builds the Docker options for a node's container, which runs systemd as its first process without
 // `--privileged`. Does no I/O.
 import type Docker from 'dockerode';
-import { hardwareAddress } from '../../../model/plan/addresses.js';
+import { macAddress } from '../../../model/plan/addresses.js';
 import type { NodePlan } from '../../../model/plan/cluster-plan.js';
-import { initialDataInside } from '../../../model/plan/initial-data.js';
-import { etcdInside } from '../../../model/store-settings/etcd-plan.js';
-import { endLimitMs } from '../../../model/runtime/end-node.js';
+import { initialDataContainerPath } from '../../../model/plan/initial-data.js';
+import { etcdPathOnNode } from '../../../model/store-settings/etcd-plan.js';
+import { shutdownTimeoutMs } from '../../../model/runtime/end-node.js';
 import type { NodeState } from '../../../model/runtime/runtime.js';
-import { readOnly } from './mounted.js';
-import type { MountedFolders } from './mounted.js';
-import { engineName, givenImageLabel, nodeLabels } from '../engine/labels.js';
+import { readOnlyMount } from './mounted.js';
+import type { MountedDirs } from './mounted.js';
+import { resourceName, pinnedImageLabel, nodeLabels } from '../engine/labels.js';
 import type { ClusterKey } from '../engine/labels.js';
 
 export type NodeContainerSpec = {
@@ -17,11 +17,11 @@ export type NodeContainerSpec = {
   readonly node: NodePlan;
   readonly image: string;
   /** Whether `image` was chosen explicitly for this node. */
-  readonly isGiven?: boolean;
+  readonly isImagePinned?: boolean;
   readonly name: string;
   /** The name of the volume for the Docker daemon inside the node. */
   readonly volume: string;
-  readonly folders: MountedFolders;
+  readonly mountedDirs: MountedDirs;
   /** The host path of the etcd binary, if the node runs real etcd. */
   readonly etcd?: string | undefined;
   /** The host path of the store's initial data, if there is such data. */
@@ -42,7 +42,7 @@ export const killedUnitsFile = '/etc/corral/killed-units';
  * A wrapper from docker/node that runs a command in a leaf cgroup. A process in the container's
  * root cgroup would prevent systemd from enabling cgroup controllers.
  */
-export const leaf = '/usr/lib/corral/leaf';
+export const leafWrapper = '/usr/lib/corral/leaf';
 
 /**
  * The seccomp profile of a node. Docker inside the node needs system calls that the default profile
@@ -50,7 +50,7 @@ export const leaf = '/usr/lib/corral/leaf';
  * whole host. Programs of an unlisted architecture are killed. (docker run --security-opt;
  * seccomp_arch_add(3))
  */
-export const systemCalls = {
+export const seccompProfile = {
   defaultAction: 'SCMP_ACT_ALLOW',
   archMap: [
     { architecture: 'SCMP_ARCH_X86_64', subArchitectures: ['SCMP_ARCH_X86', 'SCMP_ARCH_X32'] },
@@ -60,8 +60,8 @@ export const systemCalls = {
   syscalls: [{ names: ['swapon', 'swapoff'], action: 'SCMP_ACT_ERRNO' }],
 };
 
-export function nodeContainer(spec: NodeContainerSpec): Docker.ContainerCreateOptions {
-  const { key, node, image, isGiven: isImagePinned = false, name } = spec;
+export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerCreateOptions {
+  const { key, node, image, isImagePinned = false, name } = spec;
   const ports = Object.entries(node.published ?? {});
   // dockerode's types lack `CgroupnsMode`.
   const cgroupConfig: Docker.HostConfig & { readonly CgroupnsMode: string } = {
@@ -71,17 +71,17 @@ export function nodeContainer(spec: NodeContainerSpec): Docker.ContainerCreateOp
     name,
     Image: image,
     Hostname: node.hostname,
-    Labels: { ...nodeLabels(key, node), ...(isImagePinned && { [givenImageLabel]: image }) },
+    Labels: { ...nodeLabels(key, node), ...(isImagePinned && { [pinnedImageLabel]: image }) },
     StopSignal: stopSignal,
     // Applies to `docker stop` and to a shutdown of the Docker daemon. The units have their own
     // stop timeouts.
-    StopTimeout: endLimitMs / 1000,
+    StopTimeout: shutdownTimeoutMs / 1000,
     Env: ['container=docker', `container_uuid=${toUuid(node.machineId)}`],
     ExposedPorts: Object.fromEntries(ports.map(([port]) => [`${port}/tcp`, {}])),
     HostConfig: {
-      NetworkMode: engineName(key, undefined),
+      NetworkMode: resourceName(key, undefined),
       CapAdd: ['SYS_ADMIN', 'NET_ADMIN'],
-      SecurityOpt: [`seccomp=${JSON.stringify(systemCalls)}`, 'apparmor=unconfined'],
+      SecurityOpt: [`seccomp=${JSON.stringify(seccompProfile)}`, 'apparmor=unconfined'],
       ...cgroupConfig,
       Init: false,
       RestartPolicy: { Name: 'on-failure' },
@@ -102,10 +102,10 @@ export function nodeContainer(spec: NodeContainerSpec): Docker.ContainerCreateOp
     },
     NetworkingConfig: {
       EndpointsConfig: {
-        [engineName(key, undefined)]: {
+        [resourceName(key, undefined)]: {
           IPAMConfig: { IPv4Address: node.address },
           // The rules for link faults match on this MAC address.
-          MacAddress: hardwareAddress(node.address),
+          MacAddress: macAddress(node.address),
           Aliases: [node.name, node.hostname],
         },
       },
@@ -114,11 +114,11 @@ export function nodeContainer(spec: NodeContainerSpec): Docker.ContainerCreateOp
 }
 
 function nodeMounts(spec: NodeContainerSpec): Docker.MountConfig {
-  const { key, node, volume, folders: mountedDirs, etcd, data } = spec;
+  const { key, node, volume, mountedDirs, etcd, data } = spec;
   return [
     ...mountedDirs.mounts,
-    ...(etcd === undefined ? [] : [readOnly(etcd, etcdInside.docker)]),
-    ...(data === undefined ? [] : [readOnly(data, initialDataInside)]),
+    ...(etcd === undefined ? [] : [readOnlyMount(etcd, etcdPathOnNode.docker)]),
+    ...(data === undefined ? [] : [readOnlyMount(data, initialDataContainerPath)]),
     {
       Type: 'volume',
       Source: volume,
@@ -138,7 +138,7 @@ function toUuid(machineId: string): string {
 }
 
 /** Maps a container's state to a node state. Exit code 137 means SIGKILL, whoever sent it. */
-export function nodeStateOf(state: Docker.ContainerInspectInfo['State']): NodeState {
+export function toNodeState(state: Docker.ContainerInspectInfo['State']): NodeState {
   if (state.Paused) return 'paused';
   if (state.Running && !state.Restarting) return 'running';
   return state.ExitCode === 137 ? 'killed' : 'stopped';

@@ -3,25 +3,25 @@
 // Does no I/O.
 import { quoteUnitFileWord, withMarkerVariables } from '@corral/kit';
 import { planCloudConfig } from '@corral/cloudinit';
-import { userDataOf } from '../../../model/plan/cloud-config.js';
+import { getUserData } from '../../../model/plan/cloud-config.js';
 import { nodeUrls } from '../../../model/store-settings/store-urls.js';
 import type { NodePlan } from '../../../model/plan/cluster-plan.js';
 import {
-  lockVariables,
+  locksmithVariables,
   fleetSettings,
   fleetSettingsPath,
 } from '../../../model/store-settings/fleet-and-locksmith.js';
 import { storeDropIn, storeDropInPath } from '../../../model/store-settings/store-unit.js';
-import type { PutFile } from '../archive/tar.js';
+import type { ArchiveFile } from '../archive/tar.js';
 
 export type NodeFilesOptions = {
   readonly node: NodePlan;
   /** The command of the store's unit, if the node does not run Corral's store. */
   readonly command?: readonly string[];
   /** A command that runs before the store starts. */
-  readonly before?: string;
+  readonly preStartCommand?: string;
   /** The certificate of the cluster's CA (PEM). */
-  readonly authority: string;
+  readonly caCert: string;
   /** The public key that `corral ssh` logs in with, in authorized_keys format. */
   readonly publicKey: string;
 };
@@ -31,10 +31,10 @@ const caBundlePath = '/etc/ssl/certs/ca-certificates.crt';
 export function nodeFiles({
   node,
   command = [],
-  before: preStartCommand = '',
-  authority: caCert,
+  preStartCommand = '',
+  caCert,
   publicKey,
-}: NodeFilesOptions): readonly PutFile[] {
+}: NodeFilesOptions): readonly ArchiveFile[] {
   const environment = nodeVariables(node);
   const { address } = node;
   return [
@@ -64,8 +64,8 @@ export function nodeFiles({
  * finished oneshot unit unless another unit refers to it. So `corral-node.service` refers to these
  * units, through a dependency that has no effect.
  */
-function unitTrackingFiles(node: NodePlan): readonly PutFile[] {
-  const userData = userDataOf(node);
+function unitTrackingFiles(node: NodePlan): readonly ArchiveFile[] {
+  const userData = getUserData(node);
   const units = userData.kind === 'cloud-config' ? userData.config.units : [];
   const names = units.map(({ name }) => name).filter((name) => /^[\w:.@\\-]+$/.test(name));
   const isTemplate = (name: string): boolean => name.includes('@.');
@@ -85,7 +85,7 @@ function unitTrackingFiles(node: NodePlan): readonly PutFile[] {
  * Docker then uses flannel's subnet, however it is activated.
  */
 function dockerDropIn(node: NodePlan): string {
-  const userData = userDataOf(node);
+  const userData = getUserData(node);
   const units = userData.kind === 'cloud-config' ? userData.config.units : [];
   const startsFlannel = units.some(
     ({ name, command, enable, mask }) =>
@@ -98,12 +98,12 @@ function dockerDropIn(node: NodePlan): string {
  * Returns the unit files that coreos-cloudinit writes at the first boot. If they already exist when
  * systemd starts, it does not have to reload all units later.
  */
-export function unitFiles(node: NodePlan): readonly PutFile[] {
-  const userData = userDataOf(node);
+export function unitFiles(node: NodePlan): readonly ArchiveFile[] {
+  const userData = getUserData(node);
   if (userData.kind !== 'cloud-config') return [];
   // Ignore failures here. The node reports them when it applies the cloud-config.
   const steps = planCloudConfig(userData.config, {}, { onFailure: () => undefined });
-  return steps.flatMap((step): PutFile[] => {
+  return steps.flatMap((step): ArchiveFile[] => {
     if (step.kind !== 'file' || step.owner !== '') return [];
     const { path, bytes, mode } = step;
     return /^\/(etc|run)\/systemd\/system\//.test(path)
@@ -125,7 +125,7 @@ function nodeVariables(node: NodePlan): Readonly<Record<string, string>> {
           ...withMarkerVariables({ ETCDCTL_ENDPOINTS: storeUrl }),
           FLANNELD_ETCD_ENDPOINTS: storeUrl,
         }),
-    ...lockVariables(node),
+    ...locksmithVariables(node),
   };
 }
 
@@ -146,7 +146,7 @@ function storeOverrides(
   node: NodePlan,
   command: readonly string[],
   preStartCommand: string,
-): readonly PutFile[] {
+): readonly ArchiveFile[] {
   const text = storeDropIn(node, command, preStartCommand);
   return text === '' ? [] : [{ path: storeDropInPath, text }];
 }

@@ -12,20 +12,20 @@ export type DockerNodeOptions = {
   /** Returns the cluster's current nodes. */
   readonly nodes: () => readonly NodePlan[];
   /** The cluster's directory. It can be mounted, because the Docker daemon runs on the same host. */
-  readonly folder: string;
+  readonly clusterDir: string;
   readonly image: () => Promise<string>;
   /** An image that takes precedence over `image`. */
-  readonly givenImage?: string | undefined;
+  readonly pinnedImage?: string | undefined;
   /** Resolves once the cluster's network exists. */
-  readonly network: () => Promise<void>;
-  readonly authority: () => Promise<string>;
+  readonly ensureNetwork: () => Promise<void>;
+  readonly getCaCert: () => Promise<string>;
   readonly publicKey: () => Promise<string>;
   /** Whether the container may be created. If not, it must already exist, because it holds data. */
   readonly isNew: () => boolean;
   /** Called after the node has started. The link rules of its previous boot are gone by then. */
   readonly onStarted: (node: NodePlan) => Promise<void>;
   /** Called after a paused node has resumed. */
-  readonly onContinued: (node: NodePlan) => Promise<void>;
+  readonly onResumed: (node: NodePlan) => Promise<void>;
   readonly clock: Clock;
   readonly logger: Logger;
 };

@@ -6,16 +6,16 @@ import type { Engine } from '@corral/images/engine';
 import { clusterNetwork } from '../../../model/plan/addresses.js';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
 import { publicHost } from '../../../model/plan/discovery-url.js';
-import { systemCalls } from './node-container.js';
+import { seccompProfile } from './node-container.js';
 
 /**
  * Adapts a node's container options to Podman, which reads the seccomp profile from a file, does
  * not label the volumes that it creates implicitly, and may have no DNS server.
  */
-export async function forPodman(
+export async function adaptForPodman(
   engine: Pick<Engine, 'docker'>,
   options: Docker.ContainerCreateOptions,
-  { folder: clusterDir, plan }: { readonly folder: string; readonly plan: ClusterPlan },
+  { clusterDir, plan }: { readonly clusterDir: string; readonly plan: ClusterPlan },
 ): Promise<Docker.ContainerCreateOptions> {
   const { HostConfig: config = {} } = options;
   for (const { Type: type, Source: name, VolumeOptions: volume } of config.Mounts ?? []) {
@@ -24,7 +24,7 @@ export async function forPodman(
     }
   }
   const profilePath = join(clusterDir, 'system-calls.json');
-  writeFileSync(profilePath, JSON.stringify(systemCalls));
+  writeFileSync(profilePath, JSON.stringify(seccompProfile));
   const securityOptions = (config.SecurityOpt as readonly string[] | undefined) ?? [];
   return {
     ...options,

@@ -8,7 +8,7 @@ import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
 import {
   clusterFilter,
   clusterLabel,
-  givenImageLabel,
+  pinnedImageLabel,
   homeFilter,
   nodeLabel,
   planFromLabels,
@@ -21,7 +21,7 @@ import { removeContainer, removeVolume } from './removal.js';
  * Returns the plans of the clusters in `home` that have a network and at least one node on the
  * engine. If a plan cannot be read, returns only the cluster's name.
  */
-export async function plansOnEngine(
+export async function recoverPlans(
   { docker }: Engine,
   home: string,
 ): Promise<readonly (Partial<ClusterPlan> & Pick<ClusterPlan, 'name'>)[]> {
@@ -46,10 +46,10 @@ export async function plansOnEngine(
  * Lists the clusters in `home` that have Docker resources (`all`), and those that have a network
  * and a node (`recoverable`).
  */
-export async function namesOnEngine(
+export async function listClusterNames(
   engine: Engine,
   home: string,
-): Promise<{ readonly all: readonly string[]; readonly whole: readonly string[] }> {
+): Promise<{ readonly all: readonly string[]; readonly recoverable: readonly string[] }> {
   const { containers, volumes, networks } = await listAll(engine, homeFilter(home));
   const clusterNames = (
     list: readonly { readonly Labels?: Labels | undefined }[],
@@ -59,7 +59,7 @@ export async function namesOnEngine(
   const all = [...withNetwork, ...clusterNames(containers), ...clusterNames(volumes)];
   return {
     all: [...new Set(all)],
-    whole: withNetwork.filter((name) => nodes.includes(name)),
+    recoverable: withNetwork.filter((name) => nodes.includes(name)),
   };
 }
 
@@ -72,7 +72,7 @@ export async function hasRunningNode(engine: Engine, key: ClusterKey): Promise<b
 /** Returns the image that all the cluster's nodes are pinned to, if there is one. An added node uses it too. */
 export async function commonImage(engine: Engine, key: ClusterKey): Promise<string | undefined> {
   const nodes = await listNodes(engine, key);
-  const images = new Set(nodes.map(({ Labels: labels }) => labels[givenImageLabel]));
+  const images = new Set(nodes.map(({ Labels: labels }) => labels[pinnedImageLabel]));
   return images.size === 1 ? [...images][0] : undefined;
 }
 
@@ -90,7 +90,7 @@ export type ClusterResources = {
   readonly networks: readonly string[];
 };
 
-export async function belongings(
+export async function listResources(
   engine: Engine,
   filter: { readonly label: string[] },
 ): Promise<ClusterResources> {
@@ -137,7 +137,7 @@ export async function destroyCluster(
   };
   const deadline = clock.now() + destroyTimeoutMs;
   for (;;) {
-    const resources = await belongings(engine, clusterFilter(key));
+    const resources = await listResources(engine, clusterFilter(key));
     if (Object.values(resources).every((list) => list.length === 0)) return removed;
     if (clock.now() > deadline) break;
     await Promise.all(resources.containers.map((id) => removeContainer(engine, id)));

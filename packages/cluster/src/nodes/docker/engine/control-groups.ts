@@ -1,6 +1,6 @@
 // Checks that a container engine provides cgroups, which nodes need. A rootless engine has them
 // only if systemd delegates them.
-import { withoutEngine } from '@corral/images/engine';
+import { processRuntimeRemedy } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
 
@@ -11,7 +11,7 @@ export type EngineInfo = {
   readonly CgroupVersion?: string;
 };
 
-export async function readInfo({ docker }: Pick<Engine, 'docker'>): Promise<EngineInfo> {
+export async function readEngineInfo({ docker }: Pick<Engine, 'docker'>): Promise<EngineInfo> {
   return (await docker.info()) as EngineInfo;
 }
 
@@ -19,7 +19,7 @@ export async function readInfo({ docker }: Pick<Engine, 'docker'>): Promise<Engi
  * Throws ClusterError E_UNSUPPORTED_SYSTEM if the engine has no cgroup driver, because systemd
  * could not run in a node.
  */
-export function checkControlGroups(address: string, { CgroupDriver: driver }: EngineInfo): void {
+export function checkCgroups(address: string, { CgroupDriver: driver }: EngineInfo): void {
   if (driver !== 'none') return;
   throw new ClusterError(
     'E_UNSUPPORTED_SYSTEM',
@@ -29,7 +29,7 @@ export function checkControlGroups(address: string, { CgroupDriver: driver }: En
       remedies: [
         "use the system's Docker daemon: DOCKER_HOST=unix:///var/run/docker.sock",
         'start rootless Docker through systemd, on a machine with cgroup v2',
-        withoutEngine,
+        processRuntimeRemedy,
       ],
     },
   );

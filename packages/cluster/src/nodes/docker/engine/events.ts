@@ -11,14 +11,14 @@ const reconnectDelayMs = 500;
 
 export type NodeEventHandlers = {
   readonly onStart: (node: string) => void;
-  readonly onEnd: (node: string) => void;
+  readonly onExit: (node: string) => void;
   /** Called if the node exited because one of its programs rebooted it or powered it off. */
-  readonly onOrder: (node: string) => void;
+  readonly onShutdown: (node: string) => void;
 };
 
 export type EngineEventHandlers = NodeEventHandlers & {
   /** Called when the Docker daemon responds again after the connection was lost. */
-  readonly onBack: () => void;
+  readonly onReconnect: () => void;
 };
 
 /**
@@ -28,7 +28,7 @@ export type EngineEventHandlers = NodeEventHandlers & {
 const shutdownExitCodes = ['133', '0'];
 
 /** Calls `handlers` with the name of each node that starts or exits, until the watcher is closed. */
-export function watchStarts(
+export function watchContainerEvents(
   { docker }: Engine,
   key: ClusterKey,
   clock: Clock,
@@ -48,7 +48,7 @@ export function watchStarts(
         closeStream = () => void stream.destroy();
         // The watcher may have been closed while the stream was being opened.
         abortController.signal.throwIfAborted();
-        if (isReconnect) handlers.onBack();
+        if (isReconnect) handlers.onReconnect();
         await readEvents(stream, handlers).finally(() => (lastConnectedMs = clock.wallTime()));
       } catch {
         // Retry below. The Docker daemon is unreachable for a while when it restarts.
@@ -71,7 +71,7 @@ export function watchStarts(
 /** Dispatches the events in `stream` until it ends. A chunk may hold several lines or part of one. */
 export async function readEvents(
   stream: AsyncIterable<unknown>,
-  { onStart, onEnd: onExit, onOrder: onShutdown }: NodeEventHandlers,
+  { onStart, onExit, onShutdown }: NodeEventHandlers,
 ): Promise<void> {
   let partialLine = '';
   for await (const chunk of stream) {

@@ -15,22 +15,22 @@ export const nodeLabel = 'io.corral.node';
  * The image that the node is pinned to. Without this label, the node uses the image that matches
  * Corral's version.
  */
-export const givenImageLabel = 'io.corral.node-image';
+export const pinnedImageLabel = 'io.corral.node-image';
 const planLabel = 'io.corral.plan';
 const nodePlanLabel = 'io.corral.node-plan';
 /** The certificate of the cluster's CA. */
-export const authorityLabel = 'io.corral.ca';
+export const caCertLabel = 'io.corral.ca';
 /**
  * Marks a node that reports the result of its boot on stdout. It is inherited from the image, so
  * containers of earlier releases lack it.
  */
-export const tellsBootLabel = 'io.corral.tells-boot';
+export const reportsBootLabel = 'io.corral.tells-boot';
 
 /** Identifies a cluster by its Corral home directory and its name. */
 export type ClusterKey = { readonly home: string; readonly name: string };
 
 /** Returns the key of the cluster with this state directory. */
-export function keyOf({ folder: dir, name }: Pick<ClusterState, 'folder' | 'name'>): ClusterKey {
+export function toClusterKey({ dir, name }: Pick<ClusterState, 'dir' | 'name'>): ClusterKey {
   return { home: dirname(dirname(dir)), name };
 }
 
@@ -90,11 +90,11 @@ export function planFromLabels(network: Labels, nodes: readonly Labels[]): Clust
  * Returns the name of one of a cluster's Docker resources. It includes a hash of the home
  * directory, because two homes (of two users, or of a test) may have clusters with the same name.
  */
-export function engineName({ home, name }: ClusterKey, suffix: string | undefined): string {
+export function resourceName({ home, name }: ClusterKey, suffix: string | undefined): string {
   const homeHash = createHash('sha256').update(home).digest('hex').slice(0, 6);
   return `corral-${name}-${homeHash}${suffix === undefined ? '' : `-${suffix}`}`;
 }
 
-export function isOf(key: ClusterKey, labels: Labels | undefined): boolean {
+export function belongsToCluster(key: ClusterKey, labels: Labels | undefined): boolean {
   return labels?.[clusterLabel] === key.name && labels[homeLabel] === key.home;
 }

@@ -2,11 +2,11 @@
 // by its labels.
 import { networkInterfaces } from 'node:os';
 import { ClusterError } from '@corral/kit';
-import { createNetwork, engineMessage, statusOf } from '@corral/images/engine';
+import { createNetwork, engineErrorMessage, engineStatusCode } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { clusterNetwork } from '../../../model/plan/addresses.js';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
-import { clusterFilter, engineName, networkLabels } from './labels.js';
+import { clusterFilter, resourceName, networkLabels } from './labels.js';
 import type { ClusterKey } from './labels.js';
 
 /** Creates the cluster's network if it does not exist. Throws ClusterError E_FAILED. */
@@ -22,7 +22,7 @@ export async function ensureNetwork(
   if (existing.length > 0) return;
   try {
     await createNetwork(engine, {
-      Name: engineName(key, undefined),
+      Name: resourceName(key, undefined),
       Driver: 'bridge',
       CheckDuplicate: true,
       Labels: networkLabels(key, plan),
@@ -37,7 +37,7 @@ export async function ensureNetwork(
   } catch (error) {
     throw new ClusterError(
       'E_FAILED',
-      `cannot create the network ${subnet}: ${engineMessage(error)}`,
+      `cannot create the network ${subnet}: ${engineErrorMessage(error)}`,
       {
         cause: error,
         remedies: ['corral gc', 'docker network ls  # shows the existing networks'],
@@ -59,10 +59,10 @@ export async function removeNetwork({ docker }: Engine, name: string): Promise<v
     );
     await network.remove();
   } catch (error) {
-    if (statusOf(error) === 404) return;
+    if (engineStatusCode(error) === 404) return;
     throw new ClusterError(
       'E_FAILED',
-      `cannot remove the network ${name}: ${engineMessage(error)}`,
+      `cannot remove the network ${name}: ${engineErrorMessage(error)}`,
       {
         cause: error,
         remedies: ['corral gc'],
@@ -72,7 +72,7 @@ export async function removeNetwork({ docker }: Engine, name: string): Promise<v
 }
 
 /** Returns the cluster numbers whose subnet would overlap a Docker network or a network of the host. */
-export async function takenNumbers({ docker }: Engine): Promise<ReadonlySet<number>> {
+export async function findUsedClusterNumbers({ docker }: Engine): Promise<ReadonlySet<number>> {
   const networks = await docker.listNetworks();
   const subnets = networks.flatMap((network) =>
     (network.IPAM?.Config ?? []).flatMap(({ Subnet }) => (Subnet === undefined ? [] : [Subnet])),

@@ -1,5 +1,5 @@
 // Converts Docker errors to ClusterErrors, and removes containers and volumes.
-import { engineMessage, statusOf } from '@corral/images/engine';
+import { engineErrorMessage, engineStatusCode } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError, systemErrorCode } from '@corral/kit';
 
@@ -7,11 +7,11 @@ import { ClusterError, systemErrorCode } from '@corral/kit';
  * Converts a Docker error to a ClusterError with a matching ID. `action` completes the message "n1
  * cannot be ...".
  */
-export function nodeError(node: string, action: string, error: unknown): ClusterError {
-  const message = engineMessage(error);
+export function toNodeError(node: string, action: string, error: unknown): ClusterError {
+  const message = engineErrorMessage(error);
   const description = `${node} cannot be ${action}: ${message}`;
   const options = { cause: error, details: { node } };
-  if (statusOf(error) === undefined && isConnectionError(systemErrorCode(error))) {
+  if (engineStatusCode(error) === undefined && isConnectionError(systemErrorCode(error))) {
     return new ClusterError('E_NO_DOCKER', `${description}: the Docker daemon is not responding`, {
       ...options,
       remedies: ['start Docker: the nodes restart with it'],
@@ -50,7 +50,8 @@ export async function removeContainer({ docker }: Engine, name: string): Promise
     .remove({ force: true, v: true })
     .catch((error: unknown) => {
       // 409 means that another removal is already in progress.
-      if (![404, 409].includes(statusOf(error) ?? 0)) throw nodeError(name, 'removed', error);
+      if (![404, 409].includes(engineStatusCode(error) ?? 0))
+        throw toNodeError(name, 'removed', error);
     });
 }
 
@@ -59,6 +60,6 @@ export async function removeVolume({ docker }: Engine, name: string): Promise<vo
     .getVolume(name)
     .remove({ force: true })
     .catch((error: unknown) => {
-      if (statusOf(error) !== 404) throw nodeError(name, 'removed', error);
+      if (engineStatusCode(error) !== 404) throw toNodeError(name, 'removed', error);
     });
 }

@@ -13,7 +13,7 @@ const readyLinePattern = /^ready\t(\d+)\n/m;
 
 export type BootReport = {
   /** Resolves to undefined if the container exits or its output is closed before the node has booted. */
-  readonly told: Promise<ExecResult | undefined>;
+  readonly result: Promise<ExecResult | undefined>;
   close(): void;
 };
 
@@ -21,7 +21,7 @@ export type BootReport = {
  * Attaches to the container's output. Start the container only after this resolves, because the
  * report is printed once.
  */
-export async function listenToBoot(
+export async function attachBootReport(
   { docker }: Engine,
   container: Docker.Container,
 ): Promise<BootReport> {
@@ -45,5 +45,5 @@ export async function listenToBoot(
     stream.once('end', close);
     stream.once('close', () => resolve(undefined));
   });
-  return { told: result, close };
+  return { result, close };
 }

@@ -2,7 +2,7 @@
 // The user's commands, which need a terminal and streaming, go through access.ts.
 import { PassThrough } from 'node:stream';
 import { ClusterError } from '@corral/kit';
-import { engineMessage } from '@corral/images/engine';
+import { engineErrorMessage } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 
 export type ExecResult = {
@@ -17,7 +17,7 @@ const outputBytesMax = 1024 * 1024;
  * Runs a command as root. A nonzero exit code is returned, not thrown. Throws ClusterError E_FAILED
  * if the command cannot be run.
  */
-export async function execIn(
+export async function execInContainer(
   { docker }: Engine,
   container: string,
   args: readonly string[],
@@ -31,7 +31,7 @@ export async function execIn(
       AttachStdin: input !== undefined,
     });
     const stream = await exec.start({ hijack: true, stdin: input !== undefined });
-    const [stdout, stderr] = [collect(), collect()];
+    const [stdout, stderr] = [collectOutput(), collectOutput()];
     docker.modem.demuxStream(stream, stdout.stream, stderr.stream);
     await new Promise<void>((resolve, reject) => {
       stream.once('end', resolve);
@@ -42,14 +42,18 @@ export async function execIn(
     const { ExitCode: code } = await exec.inspect();
     return { code: code ?? -1, stdout: stdout.text(), stderr: stderr.text() };
   } catch (error) {
-    throw new ClusterError('E_FAILED', `cannot run ${args[0] ?? ''}: ${engineMessage(error)}`, {
-      cause: error,
-    });
+    throw new ClusterError(
+      'E_FAILED',
+      `cannot run ${args[0] ?? ''}: ${engineErrorMessage(error)}`,
+      {
+        cause: error,
+      },
+    );
   }
 }
 
 /** Returns a stream that buffers a program's output, up to `bytesMax`. */
-export function collect(bytesMax = outputBytesMax): {
+export function collectOutput(bytesMax = outputBytesMax): {
   readonly stream: PassThrough;
   text(): string;
 } {

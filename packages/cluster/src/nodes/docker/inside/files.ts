@@ -7,13 +7,13 @@ import { PassThrough, pipeline } from 'node:stream';
 import type { Readable, Writable } from 'node:stream';
 import { ClusterError } from '@corral/kit';
 import type Docker from 'dockerode';
-import { engineMessage, statusOf } from '@corral/images/engine';
+import { engineErrorMessage, engineStatusCode } from '@corral/images/engine';
 import { pack } from '@corral/images/tar';
-import type { FileKind, FileSide } from '../../access/access.js';
-import { packWords, tarFailure, unpackWords } from '../../access/tar-here.js';
+import type { FileKind, FileAccess } from '../../access/access.js';
+import { tarPackCommand, toTarError, tarUnpackCommand } from '../../access/tar-here.js';
 import { mapArchive } from '../../access/tar-entries.js';
-import { collect } from './exec.js';
-import { execForUser } from './user-exec.js';
+import { collectOutput } from './exec.js';
+import { execStreaming } from './user-exec.js';
 
 const messageBytesMax = 16_384;
 /** The bits of Go's os.FileMode, in which Docker reports a file's type. */
@@ -26,7 +26,7 @@ export type DockerFilesOptions = {
   readonly container: () => Promise<Docker.Container>;
 };
 
-export class DockerFiles implements FileSide {
+export class DockerFiles implements FileAccess {
   readonly prefix: string;
   readonly #options: DockerFilesOptions;
 
@@ -43,7 +43,7 @@ export class DockerFiles implements FileSide {
     const script =
       'if [ -L "$1" ] && [ -z "$2" ]; then echo link; elif [ -d "$1" ]; then echo folder; ' +
       'elif [ -f "$1" ]; then echo file; elif [ -e "$1" ]; then echo other; fi';
-    const output = collect(messageBytesMax);
+    const output = collectOutput(messageBytesMax);
     const { stream } = output;
     await this.#exec(['sh', '-c', script, 'sh', path, follow ? 'follow' : ''], stream, stream);
     const kinds: readonly FileKind[] = ['file', 'folder', 'link', 'other'];
@@ -59,10 +59,10 @@ export class DockerFiles implements FileSide {
       return pipeline(archive, new PassThrough(), () => undefined);
     }
     const out = new PassThrough();
-    const stderr = collect(messageBytesMax);
-    this.#exec(packWords(dir, name), out, stderr.stream).then(
+    const stderr = collectOutput(messageBytesMax);
+    this.#exec(tarPackCommand(dir, name), out, stderr.stream).then(
       (code) => {
-        const tarError = tarFailure(code, stderr.text(), displayPath, 'pack');
+        const tarError = toTarError(code, stderr.text(), displayPath, 'pack');
         if (tarError === undefined) out.end();
         else out.destroy(tarError);
       },
@@ -83,12 +83,12 @@ export class DockerFiles implements FileSide {
     const input = new PassThrough();
     archive.pipe(input);
     archive.once('error', () => input.end());
-    const output = collect(messageBytesMax);
+    const output = collectOutput(messageBytesMax);
     const script = 'mkdir -p -- "$1" && shift && exec "$@"';
-    const args = ['sh', '-c', script, 'sh', dir, ...unpackWords(dir)];
+    const args = ['sh', '-c', script, 'sh', dir, ...tarUnpackCommand(dir)];
     const code = await this.#exec(args, output.stream, output.stream, input);
     if (archiveError !== undefined) throw archiveError;
-    const tarError = tarFailure(code, output.text(), displayPath, 'unpack');
+    const tarError = toTarError(code, output.text(), displayPath, 'unpack');
     if (tarError !== undefined) throw tarError;
   }
 
@@ -98,10 +98,10 @@ export class DockerFiles implements FileSide {
     stderr: Writable,
     stdin?: Readable,
   ): Promise<number> {
-    const options = { environment: {}, folder: '/', tty: false };
+    const options = { environment: {}, cwd: '/', tty: false };
     try {
       const container = await this.#options.container();
-      return await execForUser(container, args, { stdin, stdout, stderr }, options);
+      return await execStreaming(container, args, { stdin, stdout, stderr }, options);
     } catch (error) {
       throw this.#wrapError(error);
     }
@@ -125,7 +125,7 @@ export class DockerFiles implements FileSide {
       if (hasBit(modeDirectory)) return 'folder';
       return hasBit(modeSpecialFile) ? 'other' : 'file';
     } catch (error) {
-      if (statusOf(error) === 404) return undefined;
+      if (engineStatusCode(error) === 404) return undefined;
       throw this.#wrapError(error);
     }
   }
@@ -163,7 +163,7 @@ export class DockerFiles implements FileSide {
     const { node } = this.#options;
     return new ClusterError(
       'E_FAILED',
-      `cannot access the files of ${node}: ${engineMessage(error)}`,
+      `cannot access the files of ${node}: ${engineErrorMessage(error)}`,
       {
         cause: error,
       },

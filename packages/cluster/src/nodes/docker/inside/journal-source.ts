@@ -2,14 +2,14 @@
 // Otherwise the journal is copied into a temporary container of the same image, and read there.
 import { PassThrough, Writable } from 'node:stream';
 import type Docker from 'dockerode';
-import { createContainer, engineMessage, statusOf } from '@corral/images/engine';
+import { createContainer, engineErrorMessage, engineStatusCode } from '@corral/images/engine';
 import { ClusterError, LineSplitter, systemClock } from '@corral/kit';
-import type { LastLines, LogQuery, LogSource } from '../../access/access.js';
-import { allOf } from '../../access/log-lines.js';
+import type { TailOptions, LogQuery, LogSource } from '../../access/access.js';
+import { readAllLines } from '../../access/log-lines.js';
 import type { LogLine } from '../../access/log-lines.js';
-import { fileIn } from '../archive/tar.js';
-import { collect } from './exec.js';
-import { execForUser } from './user-exec.js';
+import { readSingleFile } from '../archive/tar.js';
+import { collectOutput } from './exec.js';
+import { execStreaming } from './user-exec.js';
 
 export type JournalOptions = {
   readonly node: string;
@@ -68,7 +68,7 @@ export class Journal {
 
   async #readHistory(
     args: readonly string[],
-    tail: LastLines | undefined,
+    tail: TailOptions | undefined,
   ): Promise<readonly JournalEntry[]> {
     if (tail === undefined) return this.#readEntries(args);
     const { count, fits: matches } = tail;
@@ -95,7 +95,7 @@ export class Journal {
 
   async #readEntries(args: readonly string[]): Promise<readonly JournalEntry[]> {
     const text = await this.#read([...jsonFlags, ...args]);
-    return readEntries(text, this.#options.node);
+    return parseEntries(text, this.#options.node);
   }
 
   async #read(args: readonly string[]): Promise<string> {
@@ -111,12 +111,12 @@ export class Journal {
   /** Runs journalctl in the node. Returns undefined if that fails because the node has stopped or been paused. */
   async #readFromRunningNode(args: readonly string[]): Promise<string | undefined> {
     const container = await this.#options.container();
-    const options = { environment: {}, folder: '/', tty: false };
+    const options = { environment: {}, cwd: '/', tty: false };
     const deadline = systemClock.now() + exitGraceMs;
     for (;;) {
-      const [stdout, stderr] = [collect(Infinity), collect()];
+      const [stdout, stderr] = [collectOutput(Infinity), collectOutput()];
       const stdio = { stdin: undefined, stdout: stdout.stream, stderr: stderr.stream };
-      const code = await execForUser(container, ['journalctl', ...args], stdio, options).catch(
+      const code = await execStreaming(container, ['journalctl', ...args], stdio, options).catch(
         (error: unknown) => error,
       );
       if (code === 0) return stdout.text();
@@ -142,7 +142,7 @@ export class Journal {
     const container = await this.#options.container();
     const { Image: image } = await container.inspect();
     const archive = await container.getArchive({ path: journalDir }).catch((error: unknown) => {
-      if (statusOf(error) === 404) return undefined;
+      if (engineStatusCode(error) === 404) return undefined;
       throw error;
     });
     if (archive === undefined) return '';
@@ -160,7 +160,7 @@ export class Journal {
       await reader.putArchive(archive, { path: '/' });
       await reader.start();
       const { StatusCode: code } = (await reader.wait()) as { readonly StatusCode: number };
-      const text = await fileIn(await reader.getArchive({ path: '/read' }));
+      const text = await readSingleFile(await reader.getArchive({ path: '/read' }));
       if (code === 0) return text;
       throw journalError(this.#options.node, `journalctl exited with ${code}: ${text.trim()}`);
     } finally {
@@ -177,12 +177,12 @@ function canExec({ State: state }: Docker.ContainerInspectInfo): boolean {
 function isGone(container: Docker.Container): Promise<boolean> {
   return container.inspect().then(
     () => false,
-    (error: unknown) => statusOf(error) === 404,
+    (error: unknown) => engineStatusCode(error) === 404,
   );
 }
 
 function journalError(node: string, cause: unknown): ClusterError {
-  const reason = typeof cause === 'string' ? cause : engineMessage(cause);
+  const reason = typeof cause === 'string' ? cause : engineErrorMessage(cause);
   return new ClusterError('E_FAILED', `cannot read the journal of ${node}: ${reason}`, { cause });
 }
 
@@ -210,7 +210,7 @@ class JournalSnapshot implements LogSource {
   }
 
   more(): Promise<readonly LogLine[]> {
-    return allOf(this);
+    return readAllLines(this);
   }
 
   remainder(): readonly LogLine[] {
@@ -270,7 +270,7 @@ class JournalFollower implements LogSource {
   }
 
   more(): Promise<readonly LogLine[]> {
-    return allOf(this);
+    return readAllLines(this);
   }
 
   remainder(): readonly LogLine[] {
@@ -321,20 +321,20 @@ class JournalFollower implements LogSource {
     const sink = new Writable({
       write: (data: Buffer, _encoding, done) => {
         const lines = splitter.push(data).map(({ text }) => text);
-        this.#append(readEntries(lines.join('\n'), this.#options.node));
+        this.#append(parseEntries(lines.join('\n'), this.#options.node));
         if (this.#lines.length < bufferedLinesMax || this.#isClosed) done();
         else this.#resumeWrite = done;
       },
     });
-    const stdio = { stdin: input, stdout: sink, stderr: collect().stream };
-    const options = { environment: {}, folder: '/', tty: false };
+    const stdio = { stdin: input, stdout: sink, stderr: collectOutput().stream };
+    const options = { environment: {}, cwd: '/', tty: false };
     const command = ['sh', '-c', followScript, 'sh', ...args];
     const onExit = (): void => {
       input.end();
       this.#input = undefined;
       this.#nextAttemptAt = systemClock.now() + retryMs;
     };
-    execForUser(container, command, stdio, options).then(onExit, onExit);
+    execStreaming(container, command, stdio, options).then(onExit, onExit);
   }
 
   #resumeOutput(): void {
@@ -363,7 +363,7 @@ type JournalEntry = LogLine & { readonly cursor: string };
  * programs log JSON, which is left unchanged. Other messages are prefixed with their time and
  * source.
  */
-export function readEntries(text: string, node: string): readonly JournalEntry[] {
+export function parseEntries(text: string, node: string): readonly JournalEntry[] {
   return text.split('\n').flatMap((line): JournalEntry[] => {
     if (line === '') return [];
     const entry = JSON.parse(line) as Readonly<Record<string, unknown>>;

@@ -1,6 +1,6 @@
 // Parses and caches the output of `/usr/lib/corral/units`, which lists the state of a node's units.
 import type { Clock } from '@corral/kit';
-import type { UnitFacts } from '../../../model/runtime/runtime.js';
+import type { NodeUnitInfo } from '../../../model/runtime/runtime.js';
 import type { ExecResult } from './exec.js';
 
 /**
@@ -30,8 +30,8 @@ const failurePrefix = '!\t';
  * ConditionResult, MainPID, Type and StatusText, as printed by `systemctl show` (systemctl(1)).
  * Older images omit StatusText.
  */
-export function readUnits(text: string): readonly UnitFacts[] {
-  return text.split('\n').flatMap((line): UnitFacts[] => {
+export function parseUnits(text: string): readonly NodeUnitInfo[] {
+  return text.split('\n').flatMap((line): NodeUnitInfo[] => {
     if (line.startsWith(failurePrefix)) return [];
     const [name = '', state = '', subState = '', result = '', condition = '', , type, status = ''] =
       line.split('\t');
@@ -57,13 +57,13 @@ export function readUnits(text: string): readonly UnitFacts[] {
 }
 
 /** Returns the parts of the cloud-config that could not be applied during this boot. */
-export function readUnapplied(text: string): readonly string[] {
+export function parseConfigFailures(text: string): readonly string[] {
   const lines = text.split('\n').filter((line) => line.startsWith(failurePrefix));
   return lines.map((line) => line.slice(failurePrefix.length));
 }
 
 /** Returns the main PID of a unit in the node's PID namespace, or null if it has no main process. */
-export function mainPid(text: string, unit: string): number | null {
+export function parseMainPid(text: string, unit: string): number | null {
   const line = text.split('\n').find((candidate) => candidate.startsWith(`${unit}\t`));
   const pid = Number(line?.split('\t')[5] ?? 0);
   return pid > 0 ? pid : null;
@@ -76,10 +76,10 @@ const queryTimeoutMs = 2_000;
  * Caches a node's unit list. Each query starts a process on both the host and the node, so frequent
  * callers share one result.
  */
-export class KnownUnits {
+export class UnitCache {
   readonly #clock: Clock;
   readonly #query: () => Promise<ExecResult>;
-  #lastQuery: { readonly at: number; readonly read: Promise<void> } | undefined;
+  #lastQuery: { readonly startedAt: number; readonly done: Promise<void> } | undefined;
   #text = '';
 
   constructor(clock: Clock, query: () => Promise<ExecResult>) {
@@ -93,13 +93,13 @@ export class KnownUnits {
   }
 
   /** Stores a unit list that the node printed as part of another command or its boot. */
-  keep(text: string): void {
+  set(text: string): void {
     this.#text = text;
-    this.#lastQuery = { at: this.#clock.now(), read: Promise.resolve() };
+    this.#lastQuery = { startedAt: this.#clock.now(), done: Promise.resolve() };
   }
 
   /** Makes the next `refresh` query the node again. */
-  forget(): void {
+  invalidate(): void {
     this.#lastQuery = undefined;
   }
 
@@ -108,22 +108,25 @@ export class KnownUnits {
    * because it was just paused, `text` keeps its previous value.
    */
   async refresh(): Promise<void> {
-    if (this.#lastQuery === undefined || this.#clock.now() - this.#lastQuery.at > cacheTtlMs) {
+    if (
+      this.#lastQuery === undefined ||
+      this.#clock.now() - this.#lastQuery.startedAt > cacheTtlMs
+    ) {
       const done = this.#query().then(
         ({ stdout }) => {
           this.#text = stdout;
         },
         () => undefined,
       );
-      this.#lastQuery = { at: this.#clock.now(), read: done };
+      this.#lastQuery = { startedAt: this.#clock.now(), done };
     }
-    const { read: done } = this.#lastQuery;
-    await within(this.#clock, queryTimeoutMs, () => done);
+    const { done } = this.#lastQuery;
+    await waitAtMost(this.#clock, queryTimeoutMs, () => done);
   }
 }
 
 /** Waits until `work` settles or `timeoutMs` passes, and then aborts the signal. Ignores a rejection of `work`. */
-export async function within(
+export async function waitAtMost(
   clock: Clock,
   timeoutMs: number,
   work: (signal: AbortSignal) => Promise<unknown>,

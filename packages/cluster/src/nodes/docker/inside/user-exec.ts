@@ -5,11 +5,11 @@ import { once } from 'node:events';
 import type { Duplex, Readable, Writable } from 'node:stream';
 import type Docker from 'dockerode';
 import { poll, systemClock } from '@corral/kit';
-import type { Ends } from '../../access/access.js';
+import type { Stdio } from '../../access/access.js';
 
 export type StreamingExecOptions = {
   readonly environment: Readonly<Record<string, string>>;
-  readonly folder: string;
+  readonly cwd: string;
   readonly tty: boolean;
 };
 
@@ -27,10 +27,10 @@ const stderrStreamType = 2;
  * Runs a program as root, and returns the exit code that Docker reports (128 plus the signal number
  * if it was killed). Rejects with Docker's error if it cannot be started.
  */
-export async function execForUser(
+export async function execStreaming(
   container: Docker.Container,
   args: readonly string[],
-  stdio: Ends,
+  stdio: Stdio,
   options: StreamingExecOptions,
 ): Promise<number> {
   const { stdin, stdout, stderr, onSignal } = stdio;
@@ -39,7 +39,7 @@ export async function execForUser(
   const exec = await container.exec({
     Cmd: [...args],
     Env: Object.entries(environment).map(([name, value]) => `${name}=${value}`),
-    WorkingDir: options.folder,
+    WorkingDir: options.cwd,
     Tty: options.tty,
     DetachKeys: detachKeys,
     AttachStdin: stdin !== undefined,
@@ -67,7 +67,7 @@ export async function execForUser(
 }
 
 /** Whether both stdin and stdout are terminals. */
-export function isTerminal({ stdin, stdout }: Ends): boolean {
+export function isTerminal({ stdin, stdout }: Stdio): boolean {
   return [stdin, stdout].every(
     (stream) => (stream as { readonly isTTY?: boolean } | undefined)?.isTTY,
   );
@@ -91,7 +91,7 @@ function forwardInput(stdin: Readable, stream: Duplex): () => void {
  * Puts the terminal in raw mode and keeps the program informed of its size. Returns a function that
  * undoes this.
  */
-function attachTerminal(exec: Docker.Exec, { stdin, stdout }: Ends): () => void {
+function attachTerminal(exec: Docker.Exec, { stdin, stdout }: Stdio): () => void {
   const input = stdin as Partial<{ setRawMode(raw: boolean): void }> | undefined;
   const output = stdout as { readonly columns?: number; readonly rows?: number } & Writable;
   let isDetached = false;

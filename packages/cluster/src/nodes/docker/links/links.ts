@@ -1,8 +1,8 @@
 // Injects faults into the links between containers, with packet rules in each node's network
 // namespace. The rules are lost when a node stops, so they are reapplied when it starts again.
 import { ClusterError } from '@corral/kit';
-import type { LinkName } from '@corral/trials';
-import { client } from '@corral/trials/faults';
+import type { DirectedLink } from '@corral/trials';
+import { clientEndpoint } from '@corral/trials/faults';
 import { clusterNetwork } from '../../../model/plan/addresses.js';
 import { nameFlag } from '../../../model/status/missing.js';
 import { nodeUrls } from '../../../model/store-settings/store-urls.js';
@@ -11,9 +11,9 @@ import { passRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
 import type { ExecResult } from '../inside/exec.js';
 import { filterScript, isDelayed, trafficScript } from './packet-filter.js';
-import type { NodeRule } from './packet-filter.js';
+import type { PeerRules } from './packet-filter.js';
 
-export type LinksOptions = {
+export type DockerLinksOptions = {
   readonly plan: ClusterPlan;
   /** Runs a script in a node. Returns undefined if the node is not running. */
   readonly run: (node: string, script: string) => Promise<ExecResult | undefined>;
@@ -24,7 +24,7 @@ const probeTimeoutSeconds = 0.5;
 const curlConnectFailedCode = 7;
 
 export class DockerLinks {
-  readonly #options: LinksOptions;
+  readonly #options: DockerLinksOptions;
   readonly #rules = new Map<string, LinkRule>();
   /**
    * Rule updates run one at a time per node, with at most one more queued. The queued update
@@ -34,21 +34,21 @@ export class DockerLinks {
   readonly #queuedUpdates = new Map<string, Promise<void>>();
   #plan: ClusterPlan;
 
-  constructor(options: LinksOptions) {
+  constructor(options: DockerLinksOptions) {
     this.#options = options;
     this.#plan = options.plan;
   }
 
   setPlan(plan: ClusterPlan): void {
     this.#plan = plan;
-    const names = new Set([...plan.nodes.map((node) => node.name), client]);
+    const names = new Set([...plan.nodes.map((node) => node.name), clientEndpoint]);
     for (const key of this.#rules.keys()) {
       if (key.split('>').some((name) => !names.has(name))) this.#rules.delete(key);
     }
   }
 
   /** Sets the rule of a link. Throws ClusterError E_FAULT_UNAVAILABLE if the kernel does not support it. */
-  async setRule(link: LinkName, rule: LinkRule): Promise<void> {
+  async setRule(link: DirectedLink, rule: LinkRule): Promise<void> {
     if (isDelayed(rule)) await this.#checkDelaySupport(link);
     if (rule === passRule) this.#rules.delete(linkKey(link));
     else this.#rules.set(linkKey(link), rule);
@@ -59,7 +59,7 @@ export class DockerLinks {
    * Sets the packet loss between clients and a node. The client proxy only relays bytes, so the
    * node has to drop the packets.
    */
-  async setLossOfClients(link: LinkName, lossRatio: number): Promise<void> {
+  async setClientLoss(link: DirectedLink, lossRatio: number): Promise<void> {
     if (lossRatio === (this.#rules.get(linkKey(link))?.lossRatio ?? 0)) return;
     await this.setRule(link, lossRatio === 0 ? passRule : { ...passRule, lossRatio });
   }
@@ -82,7 +82,7 @@ export class DockerLinks {
   }
 
   /** Reapplies the rules of a node that has restarted and lost them. Does nothing if it has no rules. */
-  async applyAgain(node: string): Promise<void> {
+  async reapply(node: string): Promise<void> {
     const hasRules = [...this.#rules.keys()].some((key) => key.split('>').includes(node));
     if (hasRules) await this.apply(node);
   }
@@ -96,7 +96,7 @@ export class DockerLinks {
    * Resets all connections between the two nodes, whichever side opened them. Throws ClusterError
    * E_FAULT_UNAVAILABLE if the kernel cannot close them.
    */
-  async reset({ from, to }: LinkName): Promise<void> {
+  async reset({ from, to }: DirectedLink): Promise<void> {
     const clusterFlag = nameFlag(this.#plan.name);
     const endpoints = [this.#getNode(from), this.#getNode(to)] as const;
     const { run } = this.#options;
@@ -126,7 +126,7 @@ export class DockerLinks {
    * Probes a link by connecting to the store at its destination. If that node is not a member,
    * connects in the opposite direction.
    */
-  async probe({ from, to }: LinkName): Promise<LinkProbe> {
+  async probe({ from, to }: DirectedLink): Promise<LinkProbe> {
     const [source, target] = [this.#getNode(from), this.#getNode(to)];
     const targetUrl = memberUrl(target);
     if (targetUrl !== undefined) return this.#dial(source, targetUrl);
@@ -160,20 +160,20 @@ exit $filter`;
     );
   }
 
-  #rulesForNode(node: NodePlan): NodeRule[] {
+  #rulesForNode(node: NodePlan): PeerRules[] {
     const { nodes, number } = this.#plan;
-    const host = { name: client, address: clusterNetwork(number).gateway };
-    const includesHost = !nodes.some(({ name }) => name === client);
-    return [...nodes, ...(includesHost ? [host] : [])].flatMap((peer): NodeRule[] => {
+    const host = { name: clientEndpoint, address: clusterNetwork(number).gateway };
+    const includesHost = !nodes.some(({ name }) => name === clientEndpoint);
+    return [...nodes, ...(includesHost ? [host] : [])].flatMap((peer): PeerRules[] => {
       const outgoing = this.#rules.get(linkKey({ from: node.name, to: peer.name }));
       const incoming = this.#rules.get(linkKey({ from: peer.name, to: node.name }));
       if (outgoing === undefined && incoming === undefined) return [];
-      return [{ peer: peer.address, out: outgoing, in: incoming, isMachine: peer === host }];
+      return [{ peer: peer.address, out: outgoing, in: incoming, isHost: peer === host }];
     });
   }
 
   /** Checks that the kernel supports netem, by briefly adding it to the loopback device. */
-  async #checkDelaySupport({ from, to }: LinkName): Promise<void> {
+  async #checkDelaySupport({ from, to }: DirectedLink): Promise<void> {
     const script =
       'tc qdisc add dev lo root netem delay 1ms 2>&1 && tc qdisc del dev lo root 2>/dev/null';
     const result = await this.#options.run(from, script);
@@ -208,7 +208,7 @@ function memberUrl(node: NodePlan): string | undefined {
   return node.role === 'central' ? nodeUrls(node).client[0] : undefined;
 }
 
-function linkKey({ from, to }: LinkName): string {
+function linkKey({ from, to }: DirectedLink): string {
   return `${from}>${to}`;
 }
 

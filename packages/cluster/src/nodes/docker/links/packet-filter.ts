@@ -4,11 +4,11 @@
 //
 // Containers inside nodes have their own IP addresses, and nodes may route between them. The MAC
 // address identifies the link that such a packet uses.
-import { hardwareAddress } from '../../../model/plan/addresses.js';
+import { macAddress } from '../../../model/plan/addresses.js';
 import type { LinkRule } from '../../../model/runtime/runtime.js';
 
 /** The rules for both directions between a node and one peer, from the node's point of view. */
-export type NodeRule = {
+export type PeerRules = {
   /** The peer's IP address. */
   readonly peer: string;
   /** The rule for packets sent to the peer, if there is one. */
@@ -19,7 +19,7 @@ export type NodeRule = {
    * Whether the peer is the host. The host drops no packets when sending, so the node must drop
    * them on arrival.
    */
-  readonly isMachine?: boolean;
+  readonly isHost?: boolean;
 };
 
 const device = 'eth0';
@@ -33,8 +33,8 @@ const inboundChain = 'CORRAL-IN';
  * receiver, so that it holds if the sender loses its rules. To refuse a connection, the receiver
  * responds with a TCP reset.
  */
-export function filterTable(rules: readonly NodeRule[], nodeAddress: string): string {
-  const peers = rules.filter(({ isMachine: isHost }) => isHost !== true);
+export function filterTable(rules: readonly PeerRules[], nodeAddress: string): string {
+  const peers = rules.filter(({ isHost }) => isHost !== true);
   return formatTable([...rules.flatMap(rulesByAddress), ...routedRules(peers, nodeAddress)]);
 }
 
@@ -43,7 +43,7 @@ function formatTable(lines: readonly string[]): string {
   return ['*filter', ...chainHeaders, ...lines, 'COMMIT', ''].join('\n');
 }
 
-function rulesByAddress(rule: NodeRule): readonly string[] {
+function rulesByAddress(rule: PeerRules): readonly string[] {
   return [
     ...(rule.out?.cut === true ? [`-A ${chain} -d ${rule.peer}/32 -j DROP`] : []),
     ...(rule.in?.cut === true ? [`-A ${chain} -s ${rule.peer}/32 -j DROP`] : []),
@@ -53,7 +53,7 @@ function rulesByAddress(rule: NodeRule): readonly string[] {
     ...(rule.out !== undefined && rule.out.lossRatio > 0
       ? [`-A ${chain} -d ${rule.peer}/32 ${lossMatch(rule.out.lossRatio)} -j DROP`]
       : []),
-    ...(rule.isMachine === true && rule.in !== undefined && rule.in.lossRatio > 0
+    ...(rule.isHost === true && rule.in !== undefined && rule.in.lossRatio > 0
       ? [`-A ${chain} -s ${rule.peer}/32 ${lossMatch(rule.in.lossRatio)} -j DROP`]
       : []),
   ];
@@ -64,9 +64,9 @@ function rulesByAddress(rule: NodeRule): readonly string[] {
  * other than this node. Packets to the node's own address are exempt from loss, which the sender
  * has already applied, even if NAT has redirected them to a container.
  */
-function routedRules(rules: readonly NodeRule[], nodeAddress: string): readonly string[] {
-  const matchSender = ({ peer }: NodeRule): string =>
-    `-A ${inboundChain} -m mac --mac-source ${hardwareAddress(peer)}`;
+function routedRules(rules: readonly PeerRules[], nodeAddress: string): readonly string[] {
+  const matchSender = ({ peer }: PeerRules): string =>
+    `-A ${inboundChain} -m mac --mac-source ${macAddress(peer)}`;
   const losses = rules.flatMap((rule) =>
     rule.in !== undefined && rule.in.lossRatio > 0
       ? [`${matchSender(rule)} ${lossMatch(rule.in.lossRatio)} -j DROP`]
@@ -94,7 +94,7 @@ function routedRules(rules: readonly NodeRule[], nodeAddress: string): readonly 
  * rules. Some kernels cannot match MAC addresses. There the IP rules are enough, unless the node
  * routes traffic for containers.
  */
-export function filterScript(rules: readonly NodeRule[], nodeAddress: string): string {
+export function filterScript(rules: readonly PeerRules[], nodeAddress: string): string {
   const restoreScript = (table: string): string => `iptables-restore -w -n <<'END'
 ${table}END
 code=$?
@@ -129,7 +129,7 @@ const unlimitedRate = '10gbit';
  * Returns a shell script that replaces all traffic shaping of a node's outgoing packets. It removes
  * the shaping if no rule needs it.
  */
-export function trafficScript(rules: readonly NodeRule[]): string {
+export function trafficScript(rules: readonly PeerRules[]): string {
   const slowed = rules.filter(({ out }) => isSlowed(out));
   const clear = `tc qdisc del dev ${device} root 2>/dev/null`;
   if (slowed.length === 0) return `${clear}; true`;
@@ -149,7 +149,7 @@ export function trafficScript(rules: readonly NodeRule[]): string {
     const burst = bytesPerSecond === undefined ? '' : ' burst 16kb cburst 16kb';
     lines.push(
       `tc class add dev ${device} parent 1: classid 1:${classId} htb rate ${rate} quantum 60000${burst}`,
-      ...[`ip dst ${peer}/32`, `ether dst ${hardwareAddress(peer)}`].map(
+      ...[`ip dst ${peer}/32`, `ether dst ${macAddress(peer)}`].map(
         (match) =>
           `tc filter add dev ${device} parent 1: protocol ip prio 1 u32 match ${match} flowid 1:${classId}`,
       ),

@@ -10,14 +10,14 @@ import { loadCode } from '../../../model/programs/code-files.js';
 import { publicHost } from '../../../model/plan/discovery-url.js';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
 import type { DiscoveryHandle } from '../../../model/runtime/runtime.js';
-import { authorityFileOf } from '../environment/node-environment.js';
-import { requireFree } from '../../machine/preflight.js';
-import { startPublicDiscovery } from './public-discovery.js';
-import type { PublicDiscovery } from './public-discovery.js';
+import { caCertPath } from '../environment/node-environment.js';
+import { requireDiscoveryPort } from '../../machine/preflight.js';
+import { startDiscoveryProxy } from './public-discovery.js';
+import type { DiscoveryProxy } from './public-discovery.js';
 
 export type ClusterDiscoveryOptions = {
   readonly plan: ClusterPlan;
-  readonly folder: string;
+  readonly clusterDir: string;
   readonly clock: Clock;
   readonly prng: Prng;
   readonly logger: Logger;
@@ -27,7 +27,7 @@ export type ClusterDiscoveryOptions = {
 export class ClusterDiscovery implements DiscoveryHandle {
   readonly #options: ClusterDiscoveryOptions;
   #service: RunningDiscoveryService | undefined;
-  #publicProxy: PublicDiscovery | undefined;
+  #publicProxy: DiscoveryProxy | undefined;
   #startCount = 0;
   #starting: Promise<void> | undefined;
   /** Reused after a restart, because the nodes are already configured with this port. */
@@ -37,8 +37,8 @@ export class ClusterDiscovery implements DiscoveryHandle {
     this.#options = options;
   }
 
-  get devFolder(): string {
-    return join(this.#options.folder, 'dev');
+  get devDir(): string {
+    return join(this.#options.clusterDir, 'dev');
   }
 
   /** The service must start before the nodes, because they receive the proxy's port when they start. */
@@ -61,11 +61,11 @@ export class ClusterDiscovery implements DiscoveryHandle {
   }
 
   async #start(): Promise<void> {
-    const { plan, folder: clusterDir, clock, prng, logger, pid } = this.#options;
+    const { plan, clusterDir, clock, prng, logger, pid } = this.#options;
     const { discoveryPort: port, token, size, publicTokens } = plan;
-    if (this.#service === undefined) await requireFree('127.0.0.1', port);
+    if (this.#service === undefined) await requireDiscoveryPort('127.0.0.1', port);
     const { startDiscoveryService } = await loadCode(
-      this.devFolder,
+      this.devDir,
       'discovery-service',
       installedService,
     );
@@ -90,9 +90,9 @@ export class ClusterDiscovery implements DiscoveryHandle {
         hosts: [publicHost],
         now: clock.wallTime(),
       });
-      writeFileSync(authorityFileOf(clusterDir), caCert, { mode: 0o644 });
+      writeFileSync(caCertPath(clusterDir), caCert, { mode: 0o644 });
       const options = { certificate: serverCert, handle, port: this.#proxyPort };
-      this.#publicProxy = await startPublicDiscovery(options);
+      this.#publicProxy = await startDiscoveryProxy(options);
       this.#proxyPort = this.#publicProxy.port;
     }
   }

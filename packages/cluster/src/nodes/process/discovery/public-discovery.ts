@@ -10,14 +10,14 @@ import type { Duplex } from 'node:stream';
 import type { Certificate } from '@corral/kit';
 import { publicHost } from '../../../model/plan/discovery-url.js';
 
-export type PublicDiscovery = { readonly port: number; close(): Promise<void> };
+export type DiscoveryProxy = { readonly port: number; close(): Promise<void> };
 
-export async function startPublicDiscovery(options: {
+export async function startDiscoveryProxy(options: {
   readonly certificate: Certificate;
   readonly handle: RequestListener;
   /** The port to listen on, or 0 to pick a free one. */
   readonly port: number;
-}): Promise<PublicDiscovery> {
+}): Promise<DiscoveryProxy> {
   const { certificate, handle } = options;
   const tlsServer = createTlsServer({ cert: certificate.cert, key: certificate.key }, handle);
   const sockets = new Set<Socket>();

@@ -8,10 +8,10 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Hint } from '@corral/kit';
 import { UnitError, resolveInRoot } from '@corral/units';
-import type { OwnPrograms } from '../../../model/programs/installation.js';
+import type { ProgramPaths } from '../../../model/programs/installation.js';
 import { nameFlag } from '../../../model/status/missing.js';
-import { mapUrls } from '../../../model/store-settings/store-urls.js';
-import { findWayOut, pathHere } from './node-paths.js';
+import { mapLocalHosts } from '../../../model/store-settings/store-urls.js';
+import { findEscapingLink, toHostPath } from './node-paths.js';
 
 const urlVariables = new Set([
   'ETCD_LISTEN_CLIENT_URLS',
@@ -30,7 +30,7 @@ type NodeLocation = {
   readonly address: string;
   readonly root: string;
   /** The address of the client proxy, which the member advertises to clients. (plan/doors.ts) */
-  readonly door?: string | undefined;
+  readonly proxyAddress?: string | undefined;
 };
 
 /**
@@ -39,13 +39,16 @@ type NodeLocation = {
  */
 export function mapEnvironment(
   environment: Readonly<Record<string, string>>,
-  { address, root, door: proxyAddress }: NodeLocation,
+  { address, root, proxyAddress }: NodeLocation,
   cwd = root,
 ): Record<string, string> {
-  const mapped = tellDoor(mapAddresses(environment, address), { address, door: proxyAddress });
+  const mapped = advertiseClientProxy(mapAddresses(environment, address), {
+    address,
+    proxyAddress,
+  });
   for (const [name, value] of Object.entries(mapped)) {
     if (!pathVariables.test(name) || hostPathVariables.has(name) || value === '') continue;
-    const path = pathHere(root, cwd, value);
+    const path = toHostPath(root, cwd, value);
     if (name.endsWith('_DIR')) rejectEscapingLinks(root, resolve(cwd, path));
     mapped[name] = path;
   }
@@ -57,7 +60,7 @@ export function mapEnvironment(
  * directory, but Corral's servers open its contents directly on the host.
  */
 function rejectEscapingLinks(root: string, dir: string): void {
-  const escape = findWayOut(root, dir);
+  const escape = findEscapingLink(root, dir);
   if (escape === undefined) return;
   const { link, to: target } = escape;
   throw new UnitError(
@@ -72,7 +75,7 @@ function rejectEscapingLinks(root: string, dir: string): void {
  * options come from the unit. Other variables come from `base`, because a unit's NODE_OPTIONS, for
  * example, would affect the host.
  */
-export function ownEnvironment(
+export function builtinEnvironment(
   environment: Readonly<Record<string, string>>,
   base: Readonly<Record<string, string>>,
 ): Record<string, string> {
@@ -92,7 +95,7 @@ export function mapAddresses(
   const mapped = { ...environment };
   for (const name of urlVariables) {
     const value = mapped[name];
-    if (value !== undefined) mapped[name] = mapUrls(value, address);
+    if (value !== undefined) mapped[name] = mapLocalHosts(value, address);
   }
   return mapped;
 }
@@ -101,9 +104,9 @@ export function mapAddresses(
  * Makes a member advertise its client proxy, so that a client that reads the member list cannot
  * bypass client faults. https URLs are unchanged, because the certificate names the node itself.
  */
-export function tellDoor(
+export function advertiseClientProxy(
   environment: Readonly<Record<string, string>>,
-  { address, door: proxyAddress }: Pick<NodeLocation, 'address' | 'door'>,
+  { address, proxyAddress }: Pick<NodeLocation, 'address' | 'proxyAddress'>,
 ): Record<string, string> {
   const name = 'ETCD_ADVERTISE_CLIENT_URLS';
   // With discovery the variable is optional, and a member advertises its listen URLs by default.
@@ -143,7 +146,7 @@ export function mapFlags(
  * These are the data directory, whose name may be a path or a symlink, and the store's localhost
  * URLs.
  */
-export function withDefaults(
+export function withDefaultFlags(
   args: readonly string[],
   path: string,
   environment: Readonly<Record<string, string>>,
@@ -185,7 +188,7 @@ export function withDefaults(
  * programs. That code runs on the host, so the directory is outside the node's root, where no
  * cloud-config or unit can write.
  */
-export function devFolderOf(root: string): string {
+export function nodeDevDir(root: string): string {
   return join(dirname(root), 'dev');
 }
 
@@ -193,9 +196,9 @@ export function devFolderOf(root: string): string {
  * Returns a warning for each program in the node's /usr/lib/corral/dev, which only container nodes
  * use. A cloud-config, a unit or an older Corral may have put it there.
  */
-export function codeNotRun(
+export function ignoredCodeWarnings(
   root: string,
-  programs: OwnPrograms,
+  programs: ProgramPaths,
   cluster: string,
 ): readonly string[] {
   return Object.keys(programs)
@@ -213,28 +216,32 @@ const serverNames = new Set(['etcd2', 'discovery-service']);
  * Whether the command is one of Corral's servers. They hold a pipe to the daemon, so they run on
  * the host. `etcd2 backup` does not count.
  */
-export function isServer(
+export function isBuiltinServer(
   path: string,
   root: string,
-  programs: OwnPrograms,
+  programs: ProgramPaths,
   args: readonly string[] = [],
 ): boolean {
-  return serverNames.has(basename(path)) && args[0] !== 'backup' && isOwn(path, root, programs);
+  return (
+    serverNames.has(basename(path)) &&
+    args[0] !== 'backup' &&
+    isBuiltinProgram(path, root, programs)
+  );
 }
 
 /** Whether `path` names one of Corral's programs that the node has not replaced with its own file. */
-export function isOwn(path: string, root: string, programs: OwnPrograms): boolean {
+export function isBuiltinProgram(path: string, root: string, programs: ProgramPaths): boolean {
   return programs[basename(path)] !== undefined && !existsSync(resolveInRoot(root, path));
 }
 
 export function resolveExecutable(
   path: string,
   root: string,
-  programs: OwnPrograms,
+  programs: ProgramPaths,
   nodeBinary: string,
 ): { readonly file: string; readonly words: readonly string[] } | undefined {
   const builtinFile = programs[basename(path)];
-  const devFile = join(devFolderOf(root), `${basename(path)}.mjs`);
+  const devFile = join(nodeDevDir(root), `${basename(path)}.mjs`);
   if (builtinFile !== undefined && existsSync(devFile))
     return { file: nodeBinary, words: [devFile] };
   const nodeFile = resolveInRoot(root, path);

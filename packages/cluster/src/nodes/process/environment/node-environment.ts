@@ -3,18 +3,18 @@ import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { dialVariable, withMarkerVariables } from '@corral/kit';
 import { defaultControlSocketPath } from '@corral/units';
-import { lockVariables } from '../../../model/store-settings/fleet-and-locksmith.js';
+import { locksmithVariables } from '../../../model/store-settings/fleet-and-locksmith.js';
 import { nodeUrls } from '../../../model/store-settings/store-urls.js';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
 
 /** The environment variable that marks every process of a node, so that leftovers can be found. */
-export const markVariable = 'CORRAL_NODE';
+export const nodeMarkerVariable = 'CORRAL_NODE';
 
 /**
  * Returns the host path of the socket through which programs manage the units of the node at
  * `root`. Units see it at `defaultControlSocketPath`.
  */
-export function controlSocketOf(root: string): string {
+export function controlSocketPath(root: string): string {
   return join(
     dirname(root),
     'inside',
@@ -25,27 +25,27 @@ export function controlSocketOf(root: string): string {
 }
 
 /** Returns the path of the cluster's CA certificate, which the nodes trust. */
-export function authorityFileOf(clusterDir: string): string {
+export function caCertPath(clusterDir: string): string {
   return join(clusterDir, 'ca.pem');
 }
 
 export function nodeEnvironment(options: {
   readonly plan: ClusterPlan;
   readonly node: NodePlan;
-  readonly clusterFolder: string;
+  readonly clusterDir: string;
 }): Record<string, string> {
-  const { plan, node, clusterFolder: clusterDir } = options;
+  const { plan, node, clusterDir } = options;
   const [storeUrl] = nodeUrls(node).client;
   return {
     [dialVariable]: `${plan.number}.${node.number}`,
-    SSL_CERT_FILE: authorityFileOf(clusterDir),
+    SSL_CERT_FILE: caCertPath(clusterDir),
     ...(storeUrl === undefined
       ? {}
       : {
           ...withMarkerVariables({ ETCDCTL_ENDPOINTS: storeUrl }),
           FLANNELD_ETCD_ENDPOINTS: storeUrl,
         }),
-    ...lockVariables(node),
+    ...locksmithVariables(node),
   };
 }
 

@@ -8,14 +8,14 @@ import { pathExists, resolveInRoot } from '@corral/units';
  * Returns the host path with which a program in `cwd` opens the node's `path`. A relative path that
  * already resolves to that file is returned unchanged.
  */
-export function pathHere(root: string, cwd: string, path: string): string {
+export function toHostPath(root: string, cwd: string, path: string): string {
   const nodePath = path.startsWith('/') ? path : `/${relative(root, cwd)}/${path}`;
   const hostPath = resolveInRoot(root, nodePath);
   return resolve(cwd, path) === hostPath ? path : hostPath;
 }
 
 /** Whether the host resolves the symlink to a different file than the node would. */
-export function leadsOut(root: string, link: string): boolean {
+export function escapesRoot(root: string, link: string): boolean {
   const target = resolveInRoot(root, `/${relative(root, link)}`);
   return resolveInRoot('/', link) !== resolveInRoot('/', target);
 }
@@ -24,7 +24,7 @@ export function leadsOut(root: string, link: string): boolean {
  * Returns the first symlink at or under `hostPath` that the host resolves differently than the
  * node, with its target.
  */
-export function findWayOut(
+export function findEscapingLink(
   root: string,
   hostPath: string,
   seen = new Set<string>(),
@@ -34,12 +34,12 @@ export function findWayOut(
   const stats = lstatSync(hostPath);
   if (stats.isSymbolicLink()) {
     const link = `/${relative(root, hostPath)}`;
-    if (leadsOut(root, hostPath)) return { link, to: readlinkSync(hostPath) };
-    return findWayOut(root, resolveInRoot(root, link), seen);
+    if (escapesRoot(root, hostPath)) return { link, to: readlinkSync(hostPath) };
+    return findEscapingLink(root, resolveInRoot(root, link), seen);
   }
   if (!stats.isDirectory()) return undefined;
   for (const name of readdirSync(hostPath)) {
-    const escape = findWayOut(root, join(hostPath, name), seen);
+    const escape = findEscapingLink(root, join(hostPath, name), seen);
     if (escape !== undefined) return escape;
   }
   return undefined;

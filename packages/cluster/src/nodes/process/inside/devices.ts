@@ -13,7 +13,7 @@ import { randomUUID } from 'node:crypto';
 import { pathExists } from '@corral/units';
 import type { Mount } from '../../../model/home/mounts.js';
 import type { RootMounts } from './node-root.js';
-import { link, makeFolder, share, show, touch } from './places.js';
+import { ensureSymlink, ensureDirInRoot, bindReadWrite, bindReadOnly, touch } from './places.js';
 
 /** On most hosts these are symlinks into /usr. */
 const systemDirs = ['bin', 'sbin', 'lib', 'lib32', 'lib64', 'libx32', 'nix', 'gnu'];
@@ -25,14 +25,14 @@ const safeDevices = ['null', 'zero', 'full', 'random', 'urandom', 'tty'];
 const sysfsDirs = ['block', 'bus', 'class', 'dev', 'devices'];
 
 /** Returns the mounts for units, which see only the node's processes and terminals. */
-export function unitDevices(nodeDir: string, hasFullIdRange: boolean): RootMounts {
+export function unitDeviceMounts(nodeDir: string, hasFullIdRange: boolean): RootMounts {
   const root = join(nodeDir, 'root');
   const sandboxDir = join(nodeDir, 'inside');
-  const dev = makeFolder(root, '/dev');
-  const proc = makeFolder(root, '/proc');
-  const sys = makeFolder(root, '/sys');
+  const dev = ensureDirInRoot(root, '/dev');
+  const proc = ensureDirInRoot(root, '/proc');
+  const sys = ensureDirInRoot(root, '/sys');
   const devDir = createDevDir(join(sandboxDir, 'dev'), ['pts', 'shm']);
-  link('pts/ptmx', join(devDir, 'ptmx'));
+  ensureSymlink('pts/ptmx', join(devDir, 'ptmx'));
   for (const name of sysfsDirs) mkdirSync(join(sandboxDir, 'sys', name), { recursive: true });
   // Mount /proc read-only for the host's root, who could otherwise change kernel settings from any
   // namespace. With a single UID it must be writable, because switching users writes an ID mapping
@@ -41,18 +41,18 @@ export function unitDevices(nodeDir: string, hasFullIdRange: boolean): RootMount
   const procSettings = ['sys', 'sysrq-trigger'].filter((name) => existsSync(`/proc/${name}`));
   const ptsOptions = 'newinstance,ptmxmode=0666,mode=0620,nosuid,noexec';
   return {
-    needed: [
+    required: [
       ...systemDirs.flatMap((name) => mountSystemDir(root, name)),
-      show(devDir, dev),
-      ...safeDevices.map((name) => show(`/dev/${name}`, join(dev, name))),
+      bindReadOnly(devDir, dev),
+      ...safeDevices.map((name) => bindReadOnly(`/dev/${name}`, join(dev, name))),
       { kind: 'tmpfs', to: join(dev, 'shm'), options: 'mode=1777,nosuid,nodev' },
       { kind: 'proc', to: proc, options: `${access},nosuid,nodev,noexec` },
-      ...procSettings.map((name) => show(join(proc, name), join(proc, name))),
+      ...procSettings.map((name) => bindReadOnly(join(proc, name), join(proc, name))),
     ],
-    wanted: [
+    optional: [
       { kind: 'devpts', to: join(dev, 'pts'), options: ptsOptions },
-      show(join(sandboxDir, 'sys'), sys),
-      ...sysfsDirs.map((name) => show(`/sys/${name}`, join(sys, name))),
+      bindReadOnly(join(sandboxDir, 'sys'), sys),
+      ...sysfsDirs.map((name) => bindReadOnly(`/sys/${name}`, join(sys, name))),
       bootIdMount(nodeDir, proc),
     ],
   };
@@ -62,19 +62,19 @@ export function unitDevices(nodeDir: string, hasFullIdRange: boolean): RootMount
  * Returns the mounts for a user's command, which sees the host's processes and terminals, and has
  * read-only access to its kernel settings.
  */
-export function personDevices(nodeDir: string): RootMounts {
+export function sessionDeviceMounts(nodeDir: string): RootMounts {
   const terminalDir = join(nodeDir, 'inside', 'terminal');
   const subdirs = ['pts', 'shm', 'mqueue'].filter((name) => existsSync(`/dev/${name}`));
   const devDir = createDevDir(terminalDir, subdirs);
   touch(join(devDir, 'ptmx'));
   return {
-    needed: [
-      ...safeDevices.map((name) => show(`/dev/${name}`, join(devDir, name))),
-      ...['ptmx', ...subdirs].map((name) => share(`/dev/${name}`, join(devDir, name))),
-      share(devDir, '/dev'),
+    required: [
+      ...safeDevices.map((name) => bindReadOnly(`/dev/${name}`, join(devDir, name))),
+      ...['ptmx', ...subdirs].map((name) => bindReadWrite(`/dev/${name}`, join(devDir, name))),
+      bindReadWrite(devDir, '/dev'),
     ],
-    wanted: [
-      ...['/proc/sys', '/proc/sysrq-trigger', '/sys'].map((path) => show(path, path, true)),
+    optional: [
+      ...['/proc/sys', '/proc/sysrq-trigger', '/sys'].map((path) => bindReadOnly(path, path, true)),
       bootIdMount(nodeDir, '/proc'),
     ],
   };
@@ -83,9 +83,9 @@ export function personDevices(nodeDir: string): RootMounts {
 function createDevDir(dir: string, subdirs: readonly string[]): string {
   for (const name of safeDevices) touch(join(dir, name));
   for (const name of subdirs) mkdirSync(join(dir, name), { recursive: true });
-  link('/proc/self/fd', join(dir, 'fd'));
+  ensureSymlink('/proc/self/fd', join(dir, 'fd'));
   for (const [fd, name] of ['stdin', 'stdout', 'stderr'].entries()) {
-    link(`/proc/self/fd/${fd}`, join(dir, name));
+    ensureSymlink(`/proc/self/fd/${fd}`, join(dir, name));
   }
   return dir;
 }
@@ -99,7 +99,7 @@ function mountSystemDir(root: string, name: string): readonly Mount[] {
     if (!pathExists(to)) symlinkSync(readlinkSync(from), to);
     if (lstatSync(to).isSymbolicLink()) return [];
   }
-  return [show(from, makeFolder(root, from), true)];
+  return [bindReadOnly(from, ensureDirInRoot(root, from), true)];
 }
 
 /** The boot ID file under /proc. Like a real machine, a process node gets a new ID at each boot. */
@@ -119,5 +119,5 @@ export function newBootId(root: string): string {
 /** Returns the mount that puts the node's boot ID in `proc`, the /proc that its programs see. */
 function bootIdMount(nodeDir: string, proc: string): Mount {
   touch(bootIdFile(nodeDir));
-  return show(bootIdFile(nodeDir), join(proc, bootIdProcPath));
+  return bindReadOnly(bootIdFile(nodeDir), join(proc, bootIdProcPath));
 }

@@ -5,28 +5,28 @@ import { basename } from 'node:path';
 import { programNamesIn } from '@corral/kit';
 import { resolveInRoot } from '@corral/units';
 import type { ExecLine, ChrootMapping } from '@corral/units';
-import { isOwn, isServer } from '../environment/mapping.js';
-import type { OwnPrograms } from '../../../model/programs/installation.js';
-import type { NodeHolder } from './node-holder.js';
-import { ownPlace } from './places.js';
+import { isBuiltinProgram, isBuiltinServer } from '../environment/mapping.js';
+import type { ProgramPaths } from '../../../model/programs/installation.js';
+import type { NodeSandbox } from './node-holder.js';
+import { runtimeDir } from './places.js';
 
 /** The PATH of systemd on CoreOS, with the runtime's programs first. */
-export const nodePath = `${ownPlace}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/bin`;
+export const sandboxPath = `${runtimeDir}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/bin`;
 
 export type ChrootMappingOptions = {
   readonly root: string;
-  readonly programs: OwnPrograms;
-  readonly holder: NodeHolder;
+  readonly programs: ProgramPaths;
+  readonly sandbox: NodeSandbox;
   /** Environment variables whose host value (`from`) is replaced by another value (`to`) in the sandbox. */
-  readonly translate: Readonly<Record<string, { readonly from: string; readonly to: string }>>;
+  readonly substitutions: Readonly<Record<string, { readonly from: string; readonly to: string }>>;
   /** Maps the URLs in an environment to the node's address. */
   mapUrls(environment: Readonly<Record<string, string>>): Record<string, string>;
 };
 
-export function insideMapping(options: ChrootMappingOptions): ChrootMapping {
-  const { root, programs, holder: sandbox, translate: substitutions } = options;
+export function createChrootMapping(options: ChrootMappingOptions): ChrootMapping {
+  const { root, programs, sandbox, substitutions } = options;
   const runsOnHost = (path: string, args: readonly string[]): boolean =>
-    isServer(path, root, programs, args) ||
+    isBuiltinServer(path, root, programs, args) ||
     (sandbox.problem !== undefined && mayRunUnsandboxed(path, args, root, programs));
   const findProblem = (path: string, args: readonly string[]): string | undefined =>
     sandbox.problem === undefined || runsOnHost(path, args)
@@ -39,7 +39,7 @@ export function insideMapping(options: ChrootMappingOptions): ChrootMapping {
       // If the first argument is a variable or specifier, it may expand to a subcommand that is not
       // a server.
       const isCertainlyServer = ({ path, words: args }: ExecLine): boolean =>
-        isServer(path, root, programs, args) && !/^[$%]/.test(args[0] ?? '');
+        isBuiltinServer(path, root, programs, args) && !/^[$%]/.test(args[0] ?? '');
       const sandboxedLines = lines.filter((line) => !isCertainlyServer(line));
       if (sandboxedLines.length === 0) return undefined;
       await sandbox.prepare();
@@ -66,10 +66,11 @@ function mayRunUnsandboxed(
   path: string,
   args: readonly string[],
   root: string,
-  programs: OwnPrograms,
+  programs: ProgramPaths,
 ): boolean {
   const hostPath = resolveInRoot(root, path);
-  if (!existsSync(hostPath)) return isOwn(path, root, programs) && isSafeClient(path, args);
+  if (!existsSync(hostPath))
+    return isBuiltinProgram(path, root, programs) && isSafeClient(path, args);
   return isElfBinary(hostPath);
 }
 

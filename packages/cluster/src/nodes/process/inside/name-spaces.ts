@@ -8,7 +8,7 @@ import { delimiter } from 'node:path';
 import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
-import { specOf, upCommand } from '../../../model/make-plan/up-command.js';
+import { planToSpec, formatUpCommand } from '../../../model/make-plan/up-command.js';
 
 /** The PATH for helper programs. The user's PATH must not take precedence over the system's tools. */
 export const systemPath = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'].join(delimiter);
@@ -21,20 +21,20 @@ export type NamespaceOptions = {
    * has them, write `ready` when its setup is done, and then wait for EOF on stdin.
    */
   readonly script: string;
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   /** The environment of the namespace process. Programs that enter the namespaces have their own. */
   readonly environment: Readonly<Record<string, string>>;
 };
 
-export type Holder = {
+export type NamespaceProcess = {
   /** The host PID of a process that is in all the namespaces. */
   readonly pid: number;
   /** The nsenter command line. Append the command to run. */
-  readonly enter: readonly string[];
+  readonly enterCommand: readonly string[];
   readonly isAlive: () => boolean;
   /** Sends SIGKILL to the namespace process, which also kills everything in its PID namespace. */
   readonly kill: () => void;
-  readonly ended: Promise<void>;
+  readonly exited: Promise<void>;
 };
 
 const unshareFlags = {
@@ -45,7 +45,7 @@ const unshareFlags = {
 /** Thrown if the host does not allow namespaces. The message gives the reason and the fix. */
 export class NoNameSpaces extends ClusterError {
   constructor(cause: unknown) {
-    super('E_FAILED', whyRefused(errorMessage(cause)), { cause });
+    super('E_FAILED', explainNamespaceError(errorMessage(cause)), { cause });
   }
 }
 
@@ -53,8 +53,8 @@ export class NoNameSpaces extends ClusterError {
  * Creates the namespaces and runs the script in them. Rejects with `NoNameSpaces` if they are not
  * allowed, or with the script's error if it fails later.
  */
-export async function hold(options: NamespaceOptions): Promise<Holder> {
-  const { kind, script, words: args, environment } = options;
+export async function createNamespaces(options: NamespaceOptions): Promise<NamespaceProcess> {
+  const { kind, script, args, environment } = options;
   // Wait for the ID mapping between the two unshare calls. Only then is the shell root, which may
   // create the other namespaces.
   const bootstrap = `echo mapped >&3; read -r go; exec unshare ${unshareFlags[kind].join(' ')} sh "$@"`;
@@ -76,18 +76,18 @@ export async function hold(options: NamespaceOptions): Promise<Holder> {
     throw progress.text.includes('given') ? error : new NoNameSpaces(error);
   }
   const unsharePid = child.pid ?? 0;
-  const pid = kind === 'unit' ? (childOf(unsharePid) ?? unsharePid) : unsharePid;
+  const pid = kind === 'unit' ? (findFirstChild(unsharePid) ?? unsharePid) : unsharePid;
   child.unref();
   return {
     pid,
-    enter: ['nsenter', `--target=${pid}`, '--preserve-credentials', ...nsenterFlags(kind)],
+    enterCommand: ['nsenter', `--target=${pid}`, '--preserve-credentials', ...nsenterFlags(kind)],
     isAlive: () => child.exitCode === null && child.signalCode === null,
     kill() {
       trySignal(pid, 'SIGKILL');
       // unshare exits after the processes in the namespaces, but not while it is stopped, so resume it.
       trySignal(unsharePid, 'SIGCONT');
     },
-    ended: exited,
+    exited,
   };
 }
 
@@ -133,7 +133,7 @@ function waitUntilReady(child: ChildProcess, progress: { text: string }): Promis
 function mapIds(pid: number): void {
   const identityMap = (file: string): string =>
     readFileSync(`/proc/self/${file}`, 'utf8').replace(/^ *(\d+) +\d+ +(\d+)$/gm, '$1 $1 $2');
-  if (hasManyIds()) {
+  if (hasFullIdRange()) {
     writeFileSync(`/proc/${pid}/uid_map`, identityMap('uid_map'));
     writeFileSync(`/proc/${pid}/gid_map`, identityMap('gid_map'));
     return;
@@ -147,14 +147,14 @@ function mapIds(pid: number): void {
  * Whether this process is root with a full range of UIDs, as on a host or in a container. False for
  * root in a single-user namespace.
  */
-export function hasManyIds(): boolean {
+export function hasFullIdRange(): boolean {
   if (process.geteuid?.() !== 0) return false;
   const lines = readFileSync('/proc/self/uid_map', 'utf8').trim().split('\n');
   return lines.some((line) => Number(line.trim().split(/\s+/)[2]) > 65_000);
 }
 
 /** Returns the first child of a process. Without CONFIG_PROC_CHILDREN it has to scan all processes. (proc(5)) */
-export function childOf(pid: number): number | undefined {
+export function findFirstChild(pid: number): number | undefined {
   try {
     const [firstPid] = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ');
     return firstPid === undefined || firstPid === '' ? undefined : Number(firstPid);
@@ -188,18 +188,18 @@ const probeScript = 'echo given >&3; mount -t proc proc /proc; echo ready >&3; e
  * Checks that namespaces are available. A real etcd needs them to see its node's host names and
  * files. Throws ClusterError E_UNSUPPORTED_SYSTEM with a hint on how to allow them.
  */
-export async function requireNameSpaces(plan: ClusterPlan): Promise<void> {
+export async function requireNamespaces(plan: ClusterPlan): Promise<void> {
   try {
-    const namespaces = await hold({
+    const namespaces = await createNamespaces({
       kind: 'unit',
       script: '-c',
-      words: [probeScript],
+      args: [probeScript],
       environment: {},
     });
     namespaces.kill();
   } catch (error) {
     if (!(error instanceof NoNameSpaces)) throw error;
-    const fallbackCommand = upCommand({ ...specOf(plan), store: undefined });
+    const fallbackCommand = formatUpCommand({ ...planToSpec(plan), store: undefined });
     const message = `a real etcd must run in the namespaces of its node, but ${error.message}`;
     throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
       cause: error,
@@ -215,24 +215,24 @@ type ReadSetting = (path: string) => string | undefined;
 const blockingSysctls = [
   {
     file: '/proc/sys/kernel/apparmor_restrict_unprivileged_userns',
-    refuses: '1',
+    blockingValue: '1',
     name: 'kernel.apparmor_restrict_unprivileged_userns',
-    allows: '0',
-    spares: 'root',
+    allowingValue: '0',
+    exempt: 'root',
   },
   {
     file: '/proc/sys/kernel/unprivileged_userns_clone',
-    refuses: '0',
+    blockingValue: '0',
     name: 'kernel.unprivileged_userns_clone',
-    allows: '1',
-    spares: 'root',
+    allowingValue: '1',
+    exempt: 'root',
   },
   {
     file: '/proc/sys/user/max_user_namespaces',
-    refuses: '0',
+    blockingValue: '0',
     name: 'user.max_user_namespaces',
-    allows: '15000',
-    spares: 'nobody',
+    allowingValue: '15000',
+    exempt: 'nobody',
   },
 ] as const;
 
@@ -240,7 +240,7 @@ const blockingSysctls = [
  * Explains in one line why the kernel, a security policy or a container denies namespaces, and how
  * to allow them. `errorText` is the output of the failed attempt.
  */
-export function whyRefused(
+export function explainNamespaceError(
   errorText: string,
   read: ReadSetting = readSetting,
   isRoot = process.geteuid?.() === 0,
@@ -251,11 +251,11 @@ export function whyRefused(
     return `${missingTool[1]} was not found on this machine: install util-linux`;
   }
   const sysctl = blockingSysctls.find(
-    ({ file, refuses: blockingValue, spares: exempt }) =>
+    ({ file, blockingValue, exempt }) =>
       read(file) === blockingValue && !(isRoot && exempt === 'root'),
   );
   if (sysctl !== undefined) {
-    const { name, refuses: blockingValue, allows: allowingValue } = sysctl;
+    const { name, blockingValue, allowingValue } = sysctl;
     return `this machine does not allow namespaces (${name}=${blockingValue}): sudo sysctl -w ${name}=${allowingValue}` satisfies Hint;
   }
   const firstLine = errorText.split('\n').at(0) ?? '';

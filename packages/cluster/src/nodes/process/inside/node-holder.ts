@@ -3,13 +3,13 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
-import { unitDevices } from './devices.js';
-import { fstab, readMountTable } from '../../../model/home/mounts.js';
-import { hold, hasManyIds, NoNameSpaces } from './name-spaces.js';
-import type { Holder } from './name-spaces.js';
+import { unitDeviceMounts } from './devices.js';
+import { formatFstab, readMountTable } from '../../../model/home/mounts.js';
+import { createNamespaces, hasFullIdRange, NoNameSpaces } from './name-spaces.js';
+import type { NamespaceProcess } from './name-spaces.js';
 import { prepareRoot, systemMounts } from './node-root.js';
 import type { RootPlan } from './node-root.js';
-import { refusedCalls, takeRefusal } from './refused-calls.js';
+import { prepareRejectionsMount, takeRejection } from './refused-calls.js';
 
 /**
  * The script that runs as PID 1 of the node. It builds the root file system and detaches the
@@ -60,7 +60,7 @@ export type NodeSandboxOptions = {
   /** Marks the sandbox's processes, so that leftovers can be found. */
   readonly environment: Readonly<Record<string, string>>;
   /** Shared by all nodes of a daemon, because a kernel that denies namespaces to one node denies them to all. */
-  readonly refusals: Refusals;
+  readonly namespaceSupport: NamespaceSupport;
   /**
    * False forces the fallback for kernels without overlay file systems, which is otherwise detected
    * automatically.
@@ -69,14 +69,14 @@ export type NodeSandboxOptions = {
 };
 
 /** Remembers why the host does not allow namespaces, once an attempt has failed. */
-export class Refusals {
-  reason: string | undefined;
+export class NamespaceSupport {
+  deniedReason: string | undefined;
 }
 
-export class NodeHolder {
+export class NodeSandbox {
   readonly #options: NodeSandboxOptions;
-  #starting: Promise<Holder | undefined> | undefined;
-  #namespaces: Holder | undefined;
+  #starting: Promise<NamespaceProcess | undefined> | undefined;
+  #namespaces: NamespaceProcess | undefined;
   /** The reason why this node's root file system could not be created. */
   #setupProblem: string | undefined;
 
@@ -85,19 +85,20 @@ export class NodeHolder {
   }
 
   /** The namespace process, or undefined if none is running. */
-  get current(): Holder | undefined {
+  get current(): NamespaceProcess | undefined {
     return this.#namespaces?.isAlive() === true ? this.#namespaces : undefined;
   }
 
   /** The reason why programs cannot run in the sandbox, if one is known. */
   get problem(): string | undefined {
     if (this.current !== undefined) return undefined;
-    return this.#options.refusals.reason ?? this.#setupProblem;
+    return this.#options.namespaceSupport.deniedReason ?? this.#setupProblem;
   }
 
   /** Creates the sandbox if it does not exist. If that fails, `problem` says why. */
   async prepare(): Promise<void> {
-    if (this.current !== undefined || this.#options.refusals.reason !== undefined) return;
+    if (this.current !== undefined || this.#options.namespaceSupport.deniedReason !== undefined)
+      return;
     this.#starting ??= this.#start().finally(() => {
       this.#starting = undefined;
     });
@@ -105,43 +106,47 @@ export class NodeHolder {
   }
 
   /** Returns and clears the reason why a shim rejected a call during this invocation of a unit. */
-  takeRefusal(invocationId: string): string | undefined {
-    return takeRefusal(this.#options.plan().nodeFolder, invocationId);
+  takeRejection(invocationId: string): string | undefined {
+    return takeRejection(this.#options.plan().nodeDir, invocationId);
   }
 
   /** Kills all processes in the sandbox. The next program creates a new one. */
-  async end(): Promise<void> {
+  async destroy(): Promise<void> {
     const namespaces = this.#namespaces ?? (await this.#starting);
     this.#namespaces = undefined;
     namespaces?.kill();
-    await namespaces?.ended;
+    await namespaces?.exited;
   }
 
-  async #start(): Promise<Holder | undefined> {
-    const { plan, environment, refusals: namespaceSupport, overlays = true } = this.#options;
+  async #start(): Promise<NamespaceProcess | undefined> {
+    const { plan, environment, namespaceSupport, overlays = true } = this.#options;
     const rootPlan = plan();
     try {
       const rootMounts = prepareRoot(rootPlan);
-      const devices = unitDevices(rootPlan.nodeFolder, hasManyIds());
+      const devices = unitDeviceMounts(rootPlan.nodeDir, hasFullIdRange());
       const mountTable = readMountTable();
-      const sandboxDir = join(rootPlan.nodeFolder, 'inside');
+      const sandboxDir = join(rootPlan.nodeDir, 'inside');
       const fstabs = {
-        system: systemMounts(rootPlan.nodeFolder),
-        needed: [...devices.needed, ...rootMounts.needed, refusedCalls(rootPlan.nodeFolder)],
-        wanted: [...devices.wanted, ...rootMounts.wanted],
+        system: systemMounts(rootPlan.nodeDir),
+        needed: [
+          ...devices.required,
+          ...rootMounts.required,
+          prepareRejectionsMount(rootPlan.nodeDir),
+        ],
+        wanted: [...devices.optional, ...rootMounts.optional],
       };
       for (const [name, mounts] of Object.entries(fstabs)) {
-        writeFileSync(join(sandboxDir, name), fstab(mounts, mountTable));
+        writeFileSync(join(sandboxDir, name), formatFstab(mounts, mountTable));
       }
       const initFile = join(sandboxDir, 'init');
       writeFileSync(initFile, initScript);
-      this.#namespaces = await hold({
+      this.#namespaces = await createNamespaces({
         kind: 'unit',
         script: initFile,
-        words: [
-          rootPlan.nodeFolder,
+        args: [
+          rootPlan.nodeDir,
           rootPlan.hostname,
-          hasManyIds() ? 'root' : 'user',
+          hasFullIdRange() ? 'root' : 'user',
           overlays ? 'overlay' : 'binds',
         ],
         environment,
@@ -149,7 +154,7 @@ export class NodeHolder {
       this.#setupProblem = undefined;
       return this.#namespaces;
     } catch (error) {
-      if (error instanceof NoNameSpaces) namespaceSupport.reason = error.message;
+      if (error instanceof NoNameSpaces) namespaceSupport.deniedReason = error.message;
       else
         this.#setupProblem = `cannot create the root file system of this node (${errorMessage(error)})`;
       return undefined;

@@ -13,34 +13,34 @@ import {
 } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { pathExists, resolveInRoot } from '@corral/units';
-import type { OwnPrograms } from '../../../model/programs/installation.js';
-import { devFolderOf } from '../environment/mapping.js';
-import { etcdInside } from '../../../model/store-settings/etcd-plan.js';
-import type { Host } from '../../../model/store-settings/etcd-plan.js';
+import type { ProgramPaths } from '../../../model/programs/installation.js';
+import { nodeDevDir } from '../environment/mapping.js';
+import { etcdPathOnNode } from '../../../model/store-settings/etcd-plan.js';
+import type { HostsEntry } from '../../../model/store-settings/etcd-plan.js';
 import type { Mount } from '../../../model/home/mounts.js';
-import { link, makeFolder, ownPlace, show, touch } from './places.js';
-import { insidePrograms, writeChanged, writePrograms } from './programs.js';
+import { ensureSymlink, ensureDirInRoot, runtimeDir, bindReadOnly, touch } from './places.js';
+import { sandboxPrograms, writeIfChanged, writePrograms } from './programs.js';
 
 export type RootPlan = {
   /** Contains `root` (the node's files) and `inside` (the runtime's files for the sandbox). */
-  readonly nodeFolder: string;
+  readonly nodeDir: string;
   readonly hostname: string;
   readonly address: string;
   /** The entries of the node's /etc/hosts. */
-  readonly hosts: readonly Host[];
+  readonly hosts: readonly HostsEntry[];
   /** The host path of the etcd binary, if the node runs real etcd. */
   readonly etcd?: string | undefined;
-  readonly programs: OwnPrograms;
+  readonly programs: ProgramPaths;
   readonly nodeBinary: string;
   /** The path of the cluster's CA certificate. */
-  readonly authorityFile: string;
+  readonly caCertFile: string;
 };
 
 export type RootMounts = {
   /** Mounts that must succeed for the root file system to work. */
-  readonly needed: readonly Mount[];
+  readonly required: readonly Mount[];
   /** Mounts that may fail, because some hosts do not support them. */
-  readonly wanted: readonly Mount[];
+  readonly optional: readonly Mount[];
 };
 
 const nodeDirs = '/usr /var/log /tmp /home /opt/bin /root /srv /run /mnt /media'.split(' ');
@@ -58,62 +58,65 @@ const generatedHeader = '# Written by Corral; without this line the file stays a
  * units. Such a caller may be another installation of Corral, whose code is at other paths.
  */
 export function prepareRoot(plan: RootPlan, programsSubdir = '.'): RootMounts {
-  const root = join(plan.nodeFolder, 'root');
-  const sandboxDir = join(plan.nodeFolder, 'inside');
-  const ensureDir = (path: string): string => makeFolder(root, path);
+  const root = join(plan.nodeDir, 'root');
+  const sandboxDir = join(plan.nodeDir, 'inside');
+  const ensureDir = (path: string): string => ensureDirInRoot(root, path);
   for (const path of nodeDirs) ensureDir(path);
   chmodSync(ensureDir('/tmp'), 0o1777);
   writeEtcFiles(root, plan);
-  const { code: programPaths, mounts: codeMounts } = prepareCodeMounts(
+  const { programPaths, mounts: codeMounts } = prepareCodeMounts(
     plan,
-    ensureDir(ownPlace),
+    ensureDir(runtimeDir),
     sandboxDir,
   );
   mkdirSync(join(sandboxDir, 'own', 'bin'), { recursive: true });
-  installPrograms(join(sandboxDir, programsSubdir), insidePrograms(programPaths));
-  writeChanged(join(sandboxDir, 'own', 'address'), `${plan.address}\n`);
-  if (existsSync(plan.authorityFile)) {
-    writeChanged(join(sandboxDir, 'own', 'ca.pem'), readFileSync(plan.authorityFile, 'utf8'));
+  installPrograms(join(sandboxDir, programsSubdir), sandboxPrograms(programPaths));
+  writeIfChanged(join(sandboxDir, 'own', 'address'), `${plan.address}\n`);
+  if (existsSync(plan.caCertFile)) {
+    writeIfChanged(join(sandboxDir, 'own', 'ca.pem'), readFileSync(plan.caCertFile, 'utf8'));
   }
-  const runtimeMount = show(join(sandboxDir, 'own'), ensureDir(ownPlace));
-  const devDir = devFolderOf(root);
+  const runtimeMount = bindReadOnly(join(sandboxDir, 'own'), ensureDir(runtimeDir));
+  const devDir = nodeDevDir(root);
   mkdirSync(devDir, { recursive: true });
   return {
-    needed: [
+    required: [
       runtimeMount,
-      show(join(sandboxDir, programsSubdir, 'usr', 'bin'), join(ensureDir(ownPlace), 'bin')),
-      show(devDir, join(ensureDir(ownPlace), 'dev')),
+      bindReadOnly(
+        join(sandboxDir, programsSubdir, 'usr', 'bin'),
+        join(ensureDir(runtimeDir), 'bin'),
+      ),
+      bindReadOnly(devDir, join(ensureDir(runtimeDir), 'dev')),
       ...codeMounts,
       ...prepareEtcdMount(plan, sandboxDir, root),
     ],
-    wanted: hostEtcFiles.flatMap((path) => mountHostEtcFile(root, path)),
+    optional: hostEtcFiles.flatMap((path) => mountHostEtcFile(root, path)),
   };
 }
 
 function writeEtcFiles(root: string, plan: RootPlan): void {
   writeHosts(root, plan.hosts);
-  writeOwn(root, '/etc/nsswitch.conf', 'passwd: files\ngroup: files\nhosts: files dns\n');
+  writeManagedFile(root, '/etc/nsswitch.conf', 'passwd: files\ngroup: files\nhosts: files dns\n');
   if (existsSync('/etc/resolv.conf')) {
-    writeOwn(root, '/etc/resolv.conf', readFileSync('/etc/resolv.conf', 'utf8'));
+    writeManagedFile(root, '/etc/resolv.conf', readFileSync('/etc/resolv.conf', 'utf8'));
   }
-  link('../run', resolveInRoot(root, '/var/run', { followLast: false }));
+  ensureSymlink('../run', resolveInRoot(root, '/var/run', { followLast: false }));
 }
 
 /** Writes the node's /etc/hosts. Running programs pick up the change. */
-export function writeHosts(root: string, hosts: readonly Host[]): void {
+export function writeHosts(root: string, hosts: readonly HostsEntry[]): void {
   const entries = hosts.map(({ name, address }) => `${address} ${name}\n`).join('');
-  writeOwn(root, '/etc/hosts', `127.0.0.1 localhost\n::1 localhost\n${entries}`);
+  writeManagedFile(root, '/etc/hosts', `127.0.0.1 localhost\n::1 localhost\n${entries}`);
 }
 
 /**
  * Writes a file with `generatedHeader`. An existing file without that header belongs to the user,
  * and is not overwritten.
  */
-export function writeOwn(root: string, path: string, text: string): void {
+export function writeManagedFile(root: string, path: string, text: string): void {
   const hostPath = resolveInRoot(root, path);
   mkdirSync(dirname(hostPath), { recursive: true });
   if (existsSync(hostPath) && !readFileSync(hostPath, 'utf8').startsWith(generatedHeader)) return;
-  writeChanged(hostPath, generatedHeader + text);
+  writeIfChanged(hostPath, generatedHeader + text);
 }
 
 /** Returns a mount for a file or directory of the host's /etc, unless the node has its own. */
@@ -132,7 +135,7 @@ function mountHostEtcFile(root: string, path: string): readonly Mount[] {
   }
   if (isDirectory) mkdirSync(to, { recursive: true });
   else touch(to);
-  return [show(from, to)];
+  return [bindReadOnly(from, to)];
 }
 
 function isEmpty(path: string): boolean {
@@ -150,7 +153,7 @@ function installPrograms(dir: string, programs: Readonly<Record<string, string>>
   if (!pathExists('/usr/sbin') || lstatSync('/usr/sbin').isSymbolicLink()) return;
   mkdirSync(join(dir, 'usr', 'sbin'), { recursive: true });
   for (const name of Object.keys(programs)) {
-    link(`../bin/${name}`, join(dir, 'usr', 'sbin', name));
+    ensureSymlink(`../bin/${name}`, join(dir, 'usr', 'sbin', name));
   }
 }
 
@@ -162,8 +165,8 @@ export function systemMounts(nodeDir: string): readonly Mount[] {
     .flatMap((dir) => readdirSync(sandboxDir + dir).map((name) => `${dir}/${name}`))
     .filter((path) => existsSync(path));
   return [
-    show('/usr', join(root, 'usr'), true),
-    ...programs.map((path) => show(sandboxDir + path, root + path)),
+    bindReadOnly('/usr', join(root, 'usr'), true),
+    ...programs.map((path) => bindReadOnly(sandboxDir + path, root + path)),
   ];
 }
 
@@ -175,7 +178,7 @@ function prepareCodeMounts(
   { programs, nodeBinary }: RootPlan,
   runtimeDirPath: string,
   sandboxDir: string,
-): { readonly code: OwnPrograms; readonly mounts: readonly Mount[] } {
+): { readonly programPaths: ProgramPaths; readonly mounts: readonly Mount[] } {
   const programPaths: Record<string, string> = {};
   const sourcesByPart = new Map<string, string>();
   for (const [name, file] of Object.entries(programs)) {
@@ -186,17 +189,17 @@ function prepareCodeMounts(
     for (const part of modulesRoot === undefined ? [topDir] : new Set(['node_modules', topDir])) {
       sourcesByPart.set(join('code', part), join(base, part));
     }
-    programPaths[name] = join(ownPlace, 'code', relative(base, file));
+    programPaths[name] = join(runtimeDir, 'code', relative(base, file));
   }
   for (const part of [...sourcesByPart.keys(), 'dev']) {
     mkdirSync(join(sandboxDir, 'own', part), { recursive: true });
   }
   touch(join(sandboxDir, 'own', 'node'));
   return {
-    code: programPaths,
+    programPaths,
     mounts: [
-      show(nodeBinary, join(runtimeDirPath, 'node')),
-      ...[...sourcesByPart].map(([part, from]) => show(from, join(runtimeDirPath, part))),
+      bindReadOnly(nodeBinary, join(runtimeDirPath, 'node')),
+      ...[...sourcesByPart].map(([part, from]) => bindReadOnly(from, join(runtimeDirPath, part))),
     ],
   };
 }
@@ -204,8 +207,8 @@ function prepareCodeMounts(
 /** Mounts the etcd binary at a fixed path, because it can be anywhere on the host. */
 function prepareEtcdMount({ etcd }: RootPlan, sandboxDir: string, root: string): readonly Mount[] {
   if (etcd === undefined) return [];
-  touch(join(sandboxDir, 'own', relative(ownPlace, etcdInside.process)));
-  return [show(etcd, join(root, etcdInside.process))];
+  touch(join(sandboxDir, 'own', relative(runtimeDir, etcdPathOnNode.process)));
+  return [bindReadOnly(etcd, join(root, etcdPathOnNode.process))];
 }
 
 function findModulesRoot(file: string): string | undefined {

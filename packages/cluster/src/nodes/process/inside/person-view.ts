@@ -4,13 +4,13 @@ import { accessSync, constants, existsSync, rmSync, statSync, writeFileSync } fr
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { resolveInRoot } from '@corral/units';
 import type { Environment } from '../../../model/runtime/provider.js';
-import { personDevices } from './devices.js';
-import { fstab, readMountTable } from '../../../model/home/mounts.js';
+import { sessionDeviceMounts } from './devices.js';
+import { formatFstab, readMountTable } from '../../../model/home/mounts.js';
 import type { Mount } from '../../../model/home/mounts.js';
-import { hold } from './name-spaces.js';
-import type { Holder } from './name-spaces.js';
+import { createNamespaces } from './name-spaces.js';
+import type { NamespaceProcess } from './name-spaces.js';
 import { prepareRoot } from './node-root.js';
-import { makeFolder, share } from './places.js';
+import { ensureDirInRoot, bindReadWrite } from './places.js';
 import type { RootPlan } from './node-root.js';
 
 /** The directories that the node replaces. All others come from the host, as does the process list. */
@@ -40,14 +40,14 @@ exec cat >/dev/null
 export type UserContext = {
   readonly environment: Environment;
   /** Host directories that the program always needs, whatever the user's environment is. */
-  readonly folders: readonly string[];
+  readonly directories: readonly string[];
 };
 
 /**
  * Whether `program` can be found in the session's sandbox. A program that is only on the host, or
  * missing, is run without the sandbox.
  */
-export function isInView(program: string, nodeDir: string, user: UserContext): boolean {
+export function isVisibleInSession(program: string, nodeDir: string, user: UserContext): boolean {
   const root = join(nodeDir, 'root');
   const userDirs = findUserDirs(user);
   const isVisible = (path: string): boolean =>
@@ -61,14 +61,17 @@ export function isInView(program: string, nodeDir: string, user: UserContext): b
 }
 
 /** Creates the namespaces for a user's command. Rejects if the host does not allow namespaces. */
-export async function showNode(plan: RootPlan, user: UserContext): Promise<Holder> {
-  const root = join(plan.nodeFolder, 'root');
+export async function createSessionSandbox(
+  plan: RootPlan,
+  user: UserContext,
+): Promise<NamespaceProcess> {
+  const root = join(plan.nodeDir, 'root');
   const rootMounts = prepareRoot(plan, programsSubdir);
-  const devices = personDevices(plan.nodeFolder);
-  const mounts: Mount[] = [...rootMounts.needed, ...devices.needed];
+  const devices = sessionDeviceMounts(plan.nodeDir);
+  const mounts: Mount[] = [...rootMounts.required, ...devices.required];
   const userDirs = findUserDirs(user);
   for (const dir of userDirs.filter((candidate) => !replacedDirs.includes(candidate))) {
-    mounts.push(share(dir, makeFolder(root, dir)));
+    mounts.push(bindReadWrite(dir, ensureDirInRoot(root, dir)));
   }
   // Mount the directory that contains the node's root last, because it hides the sources of the
   // other mounts.
@@ -78,27 +81,32 @@ export async function showNode(plan: RootPlan, user: UserContext): Promise<Holde
     ...topDirs.filter((candidate) => !nodeAncestors.includes(candidate)),
     ...nodeAncestors,
   ]) {
-    mounts.push(share(makeFolder(root, dir), dir));
+    mounts.push(bindReadWrite(ensureDirInRoot(root, dir), dir));
   }
   const mountTable = readMountTable();
-  const fstabFile = join(plan.nodeFolder, 'inside', `person-${process.pid}`);
+  const fstabFile = join(plan.nodeDir, 'inside', `person-${process.pid}`);
   const fstabs = {
     [fstabFile]: mounts,
-    [`${fstabFile}.wanted`]: [...rootMounts.wanted, ...devices.wanted],
+    [`${fstabFile}.wanted`]: [...rootMounts.optional, ...devices.optional],
   };
   for (const [path, entries] of Object.entries(fstabs))
-    writeFileSync(path, fstab(entries, mountTable));
+    writeFileSync(path, formatFstab(entries, mountTable));
   writeFileSync(`${fstabFile}.sh`, setupScript);
   try {
-    const args = [plan.nodeFolder, fstabFile, plan.hostname];
-    return await hold({ kind: 'person', script: `${fstabFile}.sh`, words: args, environment: {} });
+    const args = [plan.nodeDir, fstabFile, plan.hostname];
+    return await createNamespaces({
+      kind: 'person',
+      script: `${fstabFile}.sh`,
+      args,
+      environment: {},
+    });
   } finally {
     for (const path of [...Object.keys(fstabs), `${fstabFile}.sh`]) rmSync(path, { force: true });
   }
 }
 
 /** Returns the user's directories that must stay visible, omitting those inside another one. */
-function findUserDirs({ environment, folders: directories }: UserContext): readonly string[] {
+function findUserDirs({ environment, directories }: UserContext): readonly string[] {
   const { HOME = '', PWD = '', PATH = '' } = environment;
   const programDirs = PATH.split(':')
     // The node has its own programs in /opt/bin.

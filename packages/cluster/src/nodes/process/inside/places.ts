@@ -5,10 +5,10 @@ import { pathExists, resolveInRoot } from '@corral/units';
 import type { Mount } from '../../../model/home/mounts.js';
 
 /** The path of the runtime's files inside a node. Units cannot change them. */
-export const ownPlace = '/run/corral';
+export const runtimeDir = '/run/corral';
 
 /** Creates a directory in a node and returns its host path. Symlinks are resolved within `root`. */
-export function makeFolder(root: string, path: string): string {
+export function ensureDirInRoot(root: string, path: string): string {
   const hostPath = resolveInRoot(root, path);
   mkdirSync(hostPath, { recursive: true });
   return hostPath;
@@ -19,16 +19,16 @@ export function touch(path: string): void {
   if (!pathExists(path)) writeFileSync(path, '');
 }
 
-export function link(target: string, path: string): void {
+export function ensureSymlink(target: string, path: string): void {
   if (!pathExists(path)) symlinkSync(target, path);
 }
 
 /** A read-only bind mount. With `recursive` it includes the mounts under `from`. */
-export function show(from: string, to: string, recursive = false): Mount {
+export function bindReadOnly(from: string, to: string, recursive = false): Mount {
   return { kind: 'bind', from, to, readOnly: true, deep: recursive };
 }
 
 /** A writable bind mount that includes the mounts under `from`. */
-export function share(from: string, to: string): Mount {
+export function bindReadWrite(from: string, to: string): Mount {
   return { kind: 'bind', from, to, readOnly: false, deep: true };
 }

@@ -5,9 +5,9 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { shellQuote } from '@corral/kit';
 import { writeProgram } from '../../../model/programs/code-files.js';
-import type { OwnPrograms } from '../../../model/programs/installation.js';
-import { ownPlace } from './places.js';
-import { refuse } from './refused-calls.js';
+import type { ProgramPaths } from '../../../model/programs/installation.js';
+import { runtimeDir } from './places.js';
+import { rejectFunction } from './refused-calls.js';
 
 /** The unsupported programs, grouped by the reason. */
 const unsupportedPrograms: Readonly<Record<string, readonly string[]>> = {
@@ -43,11 +43,11 @@ case $1 in
   -s | --short) sed 's/[.].*//' /proc/sys/kernel/hostname ;;
   -f | --fqdn | --long | -A | --all-fqdns) cat /proc/sys/kernel/hostname ;;
   -d | --domain) sed -n 's/^[^.]*[.]//p' /proc/sys/kernel/hostname ;;
-  -i | --ip-address | -I | --all-ip-addresses) cat ${ownPlace}/address ;;
+  -i | --ip-address | -I | --all-ip-addresses) cat ${runtimeDir}/address ;;
   -F | --file) exec "$0" "$(sed '/^#/d;/^$/d;q' "$2")" ;;
   -*) echo "hostname: $1 is not supported on process nodes" >&2; exit 1 ;;
   *)
-    if ! { echo "$1" 1<>${ownPlace}/hostname; } 2>/dev/null; then
+    if ! { echo "$1" 1<>${runtimeDir}/hostname; } 2>/dev/null; then
       echo 'hostname: only root may change it' >&2
       exit 1
     fi
@@ -61,7 +61,7 @@ esac
 `;
 
 const hostnamectlShim = `#!/bin/sh
-${refuse}
+${rejectFunction}
 case $1 in
   set-hostname | hostname)
     if [ -n "$2" ]; then hostname "$2" && echo "$2" >/etc/hostname; else hostname; fi ;;
@@ -71,7 +71,7 @@ esac
 `;
 
 const timedatectlShim = `#!/bin/sh
-${refuse}
+${rejectFunction}
 zones=/usr/share/zoneinfo
 case $1 in
   set-timezone)
@@ -113,11 +113,11 @@ send($socket, join("\\n", @notes), 0, pack_sockaddr_un($path)) or die "systemd-n
 `;
 
 /** Provides `nodeShim`, as container nodes do. On the host it may be in a user's home directory. */
-const nodeShim = `#!/bin/sh\nexec ${ownPlace}/node "$@"\n`;
+const nodeShim = `#!/bin/sh\nexec ${runtimeDir}/node "$@"\n`;
 
 function unsupportedShim(name: string, reason: string): string {
   const text = `${name}: process nodes have ${reason}; use --runtime docker`;
-  return `#!/bin/sh\n${refuse}\nrefuse '${text}'\n`;
+  return `#!/bin/sh\n${rejectFunction}\nrefuse '${text}'\n`;
 }
 
 /**
@@ -126,14 +126,14 @@ function unsupportedShim(name: string, reason: string): string {
  */
 function builtinWrapper(name: string, file: string): string {
   return `#!/bin/sh
-code=${ownPlace}/dev/${name}.mjs
+code=${runtimeDir}/dev/${name}.mjs
 [ -e "$code" ] || code='${file.replaceAll("'", `'\\''`)}'
-exec ${ownPlace}/node "$code" "$@"
+exec ${runtimeDir}/node "$code" "$@"
 `;
 }
 
 /** Returns the sandbox's scripts by name. `builtins` holds the paths of Corral's programs inside the sandbox. */
-export function insidePrograms(builtins: OwnPrograms): Readonly<Record<string, string>> {
+export function sandboxPrograms(builtins: ProgramPaths): Readonly<Record<string, string>> {
   const programs: Record<string, string> = {
     hostname: hostnameShim,
     hostnamectl: hostnamectlShim,
@@ -151,7 +151,7 @@ export function insidePrograms(builtins: OwnPrograms): Readonly<Record<string, s
 }
 
 /** Writes a file only if its contents differ, so that concurrent readers are not disturbed needlessly. */
-export function writeChanged(
+export function writeIfChanged(
   path: string,
   text: string,
   write: (path: string, text: string) => void = writeFileSync,
@@ -162,7 +162,7 @@ export function writeChanged(
 export function writePrograms(dir: string, programs: Readonly<Record<string, string>>): void {
   mkdirSync(dir, { recursive: true });
   for (const [name, text] of Object.entries(programs)) {
-    writeChanged(join(dir, name), text, writeProgram);
+    writeIfChanged(join(dir, name), text, writeProgram);
   }
 }
 

@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import type { Mount } from '../../../model/home/mounts.js';
-import { makeFolder, ownPlace, share } from './places.js';
+import { ensureDirInRoot, runtimeDir, bindReadWrite } from './places.js';
 
 const dirName = 'refused';
 const bytesMax = 400;
@@ -21,9 +21,9 @@ const bytesMax = 400;
  * A shell function that prints a reason, records it for the supervisor, and exits with 1. A user's
  * call has no invocation ID, so it is not recorded.
  */
-export const refuse = `refuse() {
+export const rejectFunction = `refuse() {
   echo "$1" >&2
-  { echo "$1" >"${ownPlace}/${dirName}/$INVOCATION_ID"; } 2>/dev/null
+  { echo "$1" >"${runtimeDir}/${dirName}/$INVOCATION_ID"; } 2>/dev/null
   exit 1
 }`;
 
@@ -31,20 +31,20 @@ export const refuse = `refuse() {
  * Creates the directory for rejections and returns its mount. Every user of the node may write to
  * it, but only the supervisor may list it.
  */
-export function refusedCalls(nodeDir: string): Mount {
+export function prepareRejectionsMount(nodeDir: string): Mount {
   const dir = join(nodeDir, 'inside', dirName);
   rmSync(dir, { recursive: true, force: true });
   mkdirSync(dir, { recursive: true });
   chmodSync(dir, 0o1733);
   mkdirSync(join(nodeDir, 'inside', 'own', dirName), { recursive: true });
-  return share(dir, join(makeFolder(join(nodeDir, 'root'), ownPlace), dirName));
+  return bindReadWrite(dir, join(ensureDirInRoot(join(nodeDir, 'root'), runtimeDir), dirName));
 }
 
 /**
  * Reads and removes the rejection of an invocation. The file is untrusted, because a unit can put
  * anything there, including a symlink.
  */
-export function takeRefusal(nodeDir: string, invocationId: string): string | undefined {
+export function takeRejection(nodeDir: string, invocationId: string): string | undefined {
   if (invocationId === '') return undefined;
   const path = join(nodeDir, 'inside', dirName, invocationId);
   let fd: number;

@@ -19,9 +19,9 @@ import type {
   NamespacedPid,
   StartedProcess,
 } from '@corral/units';
-import { childOf, hasManyIds, systemPath } from './name-spaces.js';
-import type { NodeHolder } from './node-holder.js';
-import { ownPlace } from './places.js';
+import { findFirstChild, hasFullIdRange, systemPath } from './name-spaces.js';
+import type { NodeSandbox } from './node-holder.js';
+import { runtimeDir } from './places.js';
 
 /** Docker's default capabilities, which only affect the node's own files and processes. */
 const capabilities = (
@@ -39,16 +39,16 @@ const bootstrapScript = (pipe: number): string =>
 type SandboxedProcess = {
   program: NamespacedPid | undefined;
   /** Signals that arrived before the program's PID was known. */
-  readonly early: NodeJS.Signals[];
+  readonly pendingSignals: NodeJS.Signals[];
 };
 
 export class UnitProcesses implements ProcessManager {
-  readonly #sandbox: NodeHolder;
+  readonly #sandbox: NodeSandbox;
   readonly #environment: Readonly<Record<string, string>>;
   readonly #sandboxed = new Map<number, SandboxedProcess>();
 
   /** `environment` is for the waiting wrapper process, and marks it as belonging to the node. */
-  constructor(sandbox: NodeHolder, environment: Readonly<Record<string, string>>) {
+  constructor(sandbox: NodeSandbox, environment: Readonly<Record<string, string>>) {
     this.#sandbox = sandbox;
     this.#environment = environment;
   }
@@ -67,7 +67,7 @@ export class UnitProcesses implements ProcessManager {
       };
     }
     const [file, ...args] = [
-      ...namespaces.enter,
+      ...namespaces.enterCommand,
       'unshare',
       '--fork',
       ...switchUserCommand(account),
@@ -76,7 +76,7 @@ export class UnitProcesses implements ProcessManager {
       '-c',
       bootstrapScript(controlPipeFd(request)),
     ];
-    const sandboxed: SandboxedProcess = { program: undefined, early: [] };
+    const sandboxed: SandboxedProcess = { program: undefined, pendingSignals: [] };
     const startup = { problem: '' };
     let markStarted = (): void => undefined;
     const programStarted = new Promise<void>((resolve) => {
@@ -94,7 +94,7 @@ export class UnitProcesses implements ProcessManager {
       },
       (pipe) => {
         runHandshake(pipe, commandScript(request, setup), {
-          onNumber: (namespacePid) => this.#attach(child.pid ?? 0, sandboxed, namespacePid),
+          onPid: (namespacePid) => this.#attach(child.pid ?? 0, sandboxed, namespacePid),
           onProblem: (problem) => (startup.problem = problem),
           onRun: markStarted,
         });
@@ -103,7 +103,7 @@ export class UnitProcesses implements ProcessManager {
     if (child.pid !== undefined) this.#sandboxed.set(child.pid, sandboxed);
     const exited = child.exited.then((exit): ProcessExit => {
       if (startup.problem !== '') return { ...exit, problem: startup.problem };
-      const rejection = this.#sandbox.takeRefusal(request.environment['INVOCATION_ID'] ?? '');
+      const rejection = this.#sandbox.takeRejection(request.environment['INVOCATION_ID'] ?? '');
       return rejection === undefined ? exit : { ...exit, refusal: rejection };
     });
     return { pid: child.pid, exited, begun: programStarted };
@@ -149,15 +149,15 @@ export class UnitProcesses implements ProcessManager {
   #send(pid: number, signal: NodeJS.Signals, send: (targetPid: number) => void): void {
     const sandboxed = this.#sandboxed.get(pid);
     if (sandboxed === undefined) send(pid);
-    else if (sandboxed.program === undefined) sandboxed.early.push(signal);
+    else if (sandboxed.program === undefined) sandboxed.pendingSignals.push(signal);
     else send(sandboxed.program.pid);
   }
 
   #attach(wrapperPid: number, sandboxed: SandboxedProcess, namespacePid: number): void {
-    const pid = childOf(wrapperPid);
+    const pid = findFirstChild(wrapperPid);
     if (pid === undefined) return;
     sandboxed.program = { pid, inside: namespacePid };
-    for (const signal of sandboxed.early) hostProcessManager.signalGroup(pid, signal);
+    for (const signal of sandboxed.pendingSignals) hostProcessManager.signalGroup(pid, signal);
   }
 }
 
@@ -165,7 +165,7 @@ export class UnitProcesses implements ProcessManager {
 function switchUserCommand({ name, uid, gid }: Account): readonly string[] {
   const boundingSet = ['-all', ...capabilities.map((capability) => `+${capability}`)].join(',');
   const dropCapabilities = ['setpriv', `--bounding-set=${boundingSet}`];
-  if (hasManyIds()) {
+  if (hasFullIdRange()) {
     const groups = name === String(uid) ? '--clear-groups' : '--init-groups';
     return [...dropCapabilities, `--reuid=${uid}`, `--regid=${gid}`, groups];
   }
@@ -215,7 +215,9 @@ function commandScript(request: ProcessRequest, setup = ''): string {
   ];
   // Without overlay file systems, Corral's programs and shims may exist only in the runtime's own
   // bin directory.
-  const fallbackFile = /^\/(usr\/)?s?bin\//.test(file) ? `${ownPlace}/bin/${basename(file)}` : file;
+  const fallbackFile = /^\/(usr\/)?s?bin\//.test(file)
+    ? `${runtimeDir}/bin/${basename(file)}`
+    : file;
   const argv0Wrapper = `bash -c 'exec -a "$0" "$@"' ${quote(argv0 ?? '')}`;
   return `fail() { echo "problem $1" >&${pipe}; exit "$2"; }
 cd ${quote(workingDirectory)} || fail ${quote(`${workingDirectory} cannot be entered`)} 200
@@ -238,7 +240,7 @@ function runHandshake(
   pipe: Duplex,
   script: string,
   handlers: {
-    readonly onNumber: (namespacePid: number) => void;
+    readonly onPid: (namespacePid: number) => void;
     readonly onProblem: (problem: string) => void;
     readonly onRun: () => void;
   },
@@ -254,7 +256,7 @@ function runHandshake(
       if (keyword === 'run') handlers.onRun();
       if (keyword === 'problem') handlers.onProblem(rest.join(' '));
       if (keyword !== 'pid') continue;
-      handlers.onNumber(Number(rest[0]));
+      handlers.onPid(Number(rest[0]));
       pipe.end(script);
     }
   });

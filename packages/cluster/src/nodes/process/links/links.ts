@@ -1,7 +1,7 @@
 // The directed links of a process cluster. It keeps a relay for each service that one node connects
 // to on another, and the rules for the bytes in each direction.
 import type { Clock, Prng } from '@corral/kit';
-import type { LinkName } from '@corral/trials';
+import type { DirectedLink } from '@corral/trials';
 import { linkAddress } from '../../../model/plan/addresses.js';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
 import { nodeUrls, portsOf } from '../../../model/store-settings/store-urls.js';
@@ -11,10 +11,10 @@ import { fleetReportsPort } from '../environment/node-environment.js';
 import { LinkRelay } from './relay.js';
 
 /** The services that nodes connect to. Each has its own relays, because one can be up while the other is down. */
-export type Dialled = 'store' | 'fleet';
-const linkedServices = ['store', 'fleet'] as const satisfies readonly Dialled[];
+export type LinkedService = 'store' | 'fleet';
+const linkedServices = ['store', 'fleet'] as const satisfies readonly LinkedService[];
 
-export class Links {
+export class ProcessLinks {
   readonly #clock: Clock;
   readonly #prng: Prng;
   readonly #relays = new Map<string, LinkRelay>();
@@ -38,7 +38,7 @@ export class Links {
   }
 
   /** Makes the relays to a node's store or fleetd accept connections while it is up, and refuse them otherwise. */
-  async setUp(node: string, service: Dialled, isUp: boolean): Promise<void> {
+  async setServing(node: string, service: LinkedService, isUp: boolean): Promise<void> {
     const endpoint = endpointKey(node, service);
     if (isUp) {
       this.#upEndpoints.add(endpoint);
@@ -46,11 +46,11 @@ export class Links {
       return;
     }
     this.#upEndpoints.delete(endpoint);
-    for (const relay of this.#relaysTo(endpoint)) relay.shut();
+    for (const relay of this.#relaysTo(endpoint)) relay.markDown();
   }
 
   /** Sets the rule for the bytes that flow from `from` to `to`, whichever side opened the connection. */
-  async setRule(link: LinkName, rule: LinkRule): Promise<void> {
+  async setRule(link: DirectedLink, rule: LinkRule): Promise<void> {
     if (rule === passRule) this.#rules.delete(linkKey(link));
     else this.#rules.set(linkKey(link), rule);
     await this.#applyRules(link);
@@ -58,7 +58,7 @@ export class Links {
   }
 
   /** Resets all connections between the two nodes, whichever side opened them. */
-  reset({ from, to }: LinkName): void {
+  reset({ from, to }: DirectedLink): void {
     const relays = [
       ...this.#relaysOnLink({ from, to }),
       ...this.#relaysOnLink({ from: to, to: from }),
@@ -70,7 +70,7 @@ export class Links {
    * Probes a link by connecting to the store at its destination. If there is no relay to that
    * store, connects in the opposite direction.
    */
-  async probe({ from, to }: LinkName): Promise<LinkProbe> {
+  async probe({ from, to }: DirectedLink): Promise<LinkProbe> {
     const forwardRelay = this.#relays.get(relayKey({ from, to }, 'store'));
     const relay = forwardRelay ?? this.#relays.get(relayKey({ from: to, to: from }, 'store'));
     return (await relay?.probe()) ?? 'refused';
@@ -81,8 +81,8 @@ export class Links {
   }
 
   /** Creates the missing relays and closes those of removed nodes. Returns the links of the new relays. */
-  #syncRelays(): LinkName[] {
-    const newLinks: LinkName[] = [];
+  #syncRelays(): DirectedLink[] {
+    const newLinks: DirectedLink[] = [];
     const requiredKeys = new Set<string>();
     for (const [source, target, service] of this.#listRoutes()) {
       const link = { from: source.name, to: target.name };
@@ -104,7 +104,7 @@ export class Links {
   }
 
   /** Lists each source, target and service that needs a relay. No node connects to a worker's store. */
-  #listRoutes(): (readonly [source: NodePlan, target: NodePlan, what: Dialled])[] {
+  #listRoutes(): (readonly [source: NodePlan, target: NodePlan, what: LinkedService])[] {
     const { nodes } = this.#plan;
     return nodes.flatMap((target) =>
       linkedServices
@@ -117,7 +117,7 @@ export class Links {
     );
   }
 
-  #relaysOnLink(link: LinkName): LinkRelay[] {
+  #relaysOnLink(link: DirectedLink): LinkRelay[] {
     return linkedServices.flatMap((service) => this.#relays.get(relayKey(link, service)) ?? []);
   }
 
@@ -128,10 +128,10 @@ export class Links {
   }
 
   async #openRelaysTo(endpoint: string): Promise<void> {
-    await Promise.all(this.#relaysTo(endpoint).map((relay) => relay.open()));
+    await Promise.all(this.#relaysTo(endpoint).map((relay) => relay.markUp()));
   }
 
-  async #applyRules({ from, to }: LinkName): Promise<void> {
+  async #applyRules({ from, to }: DirectedLink): Promise<void> {
     const forward = this.#rules.get(linkKey({ from, to })) ?? passRule;
     const backward = this.#rules.get(linkKey({ from: to, to: from })) ?? passRule;
     await Promise.all(
@@ -150,14 +150,14 @@ export class Links {
   }
 }
 
-function linkKey({ from, to }: LinkName): string {
+function linkKey({ from, to }: DirectedLink): string {
   return `${from}>${to}`;
 }
 
-function endpointKey(node: string, service: Dialled): string {
+function endpointKey(node: string, service: LinkedService): string {
   return `${node} ${service}`;
 }
 
-function relayKey({ from, to }: LinkName, service: Dialled): string {
+function relayKey({ from, to }: DirectedLink, service: LinkedService): string {
   return `${from}>${endpointKey(to, service)}`;
 }

@@ -8,7 +8,7 @@ import { resetConnection, setPauseAwareTimer, systemErrorCode } from '@corral/ki
 import type { Clock, Prng, Timer } from '@corral/kit';
 import { passRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
-import { RelayedPair } from '../../relay/relayed-pair.js';
+import { RelayedConnection } from '../../relay/relayed-pair.js';
 
 /** The minimum wait for a probe's response. A store on the same host responds within a few milliseconds. */
 const probeTimeoutMinMs = 150;
@@ -30,7 +30,7 @@ export type RelayOptions = {
 
 export class LinkRelay {
   readonly #options: RelayOptions;
-  readonly #connections = new Set<RelayedPair>();
+  readonly #connections = new Set<RelayedConnection>();
   /** Connections that were accepted during a cut. They receive nothing, and are reset when the cut heals. */
   readonly #stalledSockets = new Set<Socket>();
   #servers: Server[] = [];
@@ -48,13 +48,13 @@ export class LinkRelay {
   }
 
   /** Marks the target as up. Connections are then accepted, unless a rule refuses them. */
-  async open(): Promise<void> {
+  async markUp(): Promise<void> {
     this.#isTargetUp = true;
     await this.#listen();
   }
 
   /** Marks the target as down. Connections are then refused, as they would be without a relay. */
-  shut(): void {
+  markDown(): void {
     this.#isTargetUp = false;
     this.#closeServers();
   }
@@ -119,7 +119,7 @@ export class LinkRelay {
   }
 
   close(): void {
-    this.shut();
+    this.markDown();
     for (const connection of this.#connections) connection.destroy();
     for (const socket of this.#stalledSockets) socket.destroy();
   }
@@ -177,7 +177,7 @@ export class LinkRelay {
         target.once('connect', () => {
           target.removeAllListeners('error');
           accepted.removeAllListeners('error');
-          const connection = new RelayedPair({ accepted, target, clock, prng }, () =>
+          const connection = new RelayedConnection({ accepted, target, clock, prng }, () =>
             this.#connections.delete(connection),
           );
           this.#connections.add(connection);

@@ -5,17 +5,17 @@ import { connect } from 'node:net';
 import { unbracketHost } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { UnitState } from '@corral/units';
-import { listenersAt } from '../../machine/socket-holder.js';
+import { findListeningInodes } from '../../machine/socket-holder.js';
 
 const pollIntervalMs = 20;
 
 export type StoreReachabilityOptions = {
   readonly urls: readonly string[];
   readonly clock: Clock;
-  readonly tell: (isReachable: boolean) => Promise<void>;
+  readonly onChange: (isReachable: boolean) => Promise<void>;
 };
 
-export class StoreReach {
+export class StoreReachability {
   readonly #options: StoreReachabilityOptions;
   #generation = 0;
 
@@ -27,15 +27,15 @@ export class StoreReach {
    * Handles a new state of the store's unit. Resolves once `onChange` has handled that state,
    * without waiting for the store to listen.
    */
-  follow(state: UnitState['state']): Promise<void> {
+  update(state: UnitState['state']): Promise<void> {
     this.#generation += 1;
-    const notified = this.#options.tell(state === 'active');
+    const notified = this.#options.onChange(state === 'active');
     if (state === 'activating') void this.#notifyWhenListening(this.#generation);
     return notified;
   }
 
   async #notifyWhenListening(generation: number): Promise<void> {
-    const { urls, clock, tell: onChange } = this.#options;
+    const { urls, clock, onChange } = this.#options;
     for (const url of urls) {
       while (!(await isListening(url))) {
         await clock.sleep(pollIntervalMs);
@@ -54,7 +54,7 @@ export class StoreReach {
 function isListening(url: string): boolean | Promise<boolean> {
   const { protocol, hostname, port } = new URL(url);
   const [host, portNumber] = [unbracketHost(hostname), Number(port)];
-  if (protocol === 'https:') return listenersAt(host, portNumber).size > 0;
+  if (protocol === 'https:') return findListeningInodes(host, portNumber).size > 0;
   return new Promise((resolve) => {
     const socket = connect({ host, port: portNumber });
     socket.on('error', () => resolve(false));

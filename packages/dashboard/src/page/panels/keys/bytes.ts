@@ -4,12 +4,12 @@ import type { Bytes } from './v3-store.js';
 
 const hexDumpBytesMax = 4_096;
 
-export function bytesOf(text: string): Bytes {
+export function encodeText(text: string): Bytes {
   return Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join('');
 }
 
 /** Decodes UTF-8. Returns undefined for binary data, which is invalid UTF-8 or contains a NUL byte. */
-export function textOf(bytes: Bytes): string | undefined {
+export function decodeText(bytes: Bytes): string | undefined {
   if (bytes.includes('\0')) return undefined;
   const array = Uint8Array.from(bytes, (char) => char.charCodeAt(0));
   try {
@@ -20,8 +20,8 @@ export function textOf(bytes: Bytes): string | undefined {
 }
 
 /** Formats bytes on one line. Binary data is escaped in the form `\x00`. */
-export function nameOf(bytes: Bytes): string {
-  const text = textOf(bytes);
+export function formatBytes(bytes: Bytes): string {
+  const text = decodeText(bytes);
   if (text !== undefined) return escapeControls(text);
   return bytes.replace(
     /[^ -[\]-~]/g,
@@ -33,7 +33,7 @@ export function nameOf(bytes: Bytes): string {
  * Formats a hex dump with 16 bytes per line and an ASCII column. A long value is truncated to
  * `hexDumpBytesMax`.
  */
-export function hexLines(bytes: Bytes): string {
+export function hexDump(bytes: Bytes): string {
   const lines = bytes.slice(0, hexDumpBytesMax).match(/[^]{1,16}/g) ?? [];
   return lines
     .map((line, index) => {

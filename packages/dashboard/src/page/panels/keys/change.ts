@@ -33,7 +33,7 @@ export type ChangeRequest = {
 /** A longer value is not useful on a command line, and the OS rejects arguments of 128 KiB or more. */
 const inlineValueLengthMax = 2_000;
 
-export function requestOf(change: Change): ChangeRequest {
+export function toChangeRequest(change: Change): ChangeRequest {
   const { kind, path } = change;
   const put = (fields: ChangeRequest['fields']): ChangeRequest => {
     const ttl = 'ttl' in change ? { ttl: String(change.ttl) } : {};
@@ -54,7 +54,7 @@ export function requestOf(change: Change): ChangeRequest {
 }
 
 /** Returns the arguments of `corral etcdctl` that make the change. */
-export function wordsOf(change: Change): string {
+export function formatEtcdctlArgs(change: Change): string {
   const { kind, path } = change;
   const ttl = 'ttl' in change ? ` --ttl ${change.ttl}` : '';
   const key = shellQuote(path);

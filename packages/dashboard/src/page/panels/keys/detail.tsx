@@ -3,17 +3,23 @@ import { escapeControls } from '@corral/kit/page';
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { Button, ErrorLine } from '../../common/pieces.js';
-import { Fact } from '../fact.js';
+import { Property } from '../fact.js';
 import type { Change } from './change.js';
 import { EditKey } from './edit-key.js';
 import type { Key } from './key-tree.js';
-import { Rest, focusTree } from './tree-view.js';
-import { formattedJson, shownMax, shownValue, sizeOf, whyNotEdited } from './value-text.js';
+import { Countdown, focusTree } from './tree-view.js';
+import {
+  prettyPrintJson,
+  displayLengthMax,
+  formatValue,
+  formatValueSize,
+  findReadOnlyReason,
+} from './value-text.js';
 
 type KeyDetailProps = {
   readonly item: Key;
   /** Whether the key no longer exists. `item` is then its last known state. */
-  readonly isGone: boolean;
+  readonly isDeleted: boolean;
   /** The number of keys in the directory, or undefined if it has not been loaded. */
   readonly count: number | undefined;
   /** Applies the change. Rejects with the store's error. */
@@ -28,7 +34,7 @@ const focusSelectors = {
   delete: '.question .button:last-child',
 } as const;
 
-export function Detail({ item, isGone: isDeleted, count, onChange, onNew }: KeyDetailProps) {
+export function KeyDetail({ item, isDeleted, count, onChange, onNew }: KeyDetailProps) {
   const mode = useSignal<'read' | 'edit' | 'delete'>('read');
   const container = useRef<HTMLElement>(null);
   const isFirstRender = useRef(true);
@@ -39,8 +45,8 @@ export function Detail({ item, isGone: isDeleted, count, onChange, onNew }: KeyD
     else if (focusTarget === null || focusTarget === undefined) focusTree();
     else focusTarget.focus();
   }, [mode.value]);
-  const { path, isFolder: isDirectory, created, modified, endsAt: expiresAt, value } = item;
-  const readOnlyReason = isDirectory ? undefined : whyNotEdited(value);
+  const { path, isDirectory, createdIndex, modifiedIndex, expiresAt, value } = item;
+  const readOnlyReason = isDirectory ? undefined : findReadOnlyReason(value);
   const showReadMode = (): void => {
     mode.value = 'read';
   };
@@ -49,18 +55,18 @@ export function Detail({ item, isGone: isDeleted, count, onChange, onNew }: KeyD
       <h2>{escapeControls(path)}</h2>
       {isDeleted && <p class="notice">This key was deleted or has expired.</p>}
       <dl class="facts">
-        <Fact name="Created index">{created}</Fact>
-        <Fact name="Modified index">{modified}</Fact>
+        <Property name="Created index">{createdIndex}</Property>
+        <Property name="Modified index">{modifiedIndex}</Property>
         {expiresAt !== undefined && !isDeleted && (
-          <Fact name="Expires in">
-            <Rest endsAt={expiresAt} />
-          </Fact>
+          <Property name="Expires in">
+            <Countdown expiresAt={expiresAt} />
+          </Property>
         )}
-        {!isDirectory && <Fact name="Size">{sizeOf(value)}</Fact>}
-        {count !== undefined && <Fact name="Keys">{count}</Fact>}
+        {!isDirectory && <Property name="Size">{formatValueSize(value)}</Property>}
+        {count !== undefined && <Property name="Keys">{count}</Property>}
       </dl>
       {mode.value === 'edit' ? (
-        <EditKey item={item} isGone={isDeleted} onChange={onChange} onDone={showReadMode} />
+        <EditKey item={item} isDeleted={isDeleted} onChange={onChange} onDone={showReadMode} />
       ) : (
         !isDirectory && <Value value={value} />
       )}
@@ -76,7 +82,7 @@ export function Detail({ item, isGone: isDeleted, count, onChange, onNew }: KeyD
               Edit
             </Button>
           )}
-          <Button look="danger" onPress={() => (mode.value = 'delete')}>
+          <Button variant="danger" onPress={() => (mode.value = 'delete')}>
             Delete
           </Button>
           {readOnlyReason !== undefined && <p class="aside">{readOnlyReason}</p>}
@@ -88,13 +94,13 @@ export function Detail({ item, isGone: isDeleted, count, onChange, onNew }: KeyD
 
 export function Value({ value }: { readonly value: string }) {
   const isFormatted = useSignal(false);
-  const formatted = formattedJson(value);
+  const formatted = prettyPrintJson(value);
   const text = isFormatted.value && formatted !== undefined ? formatted : value;
   return (
     <div class="value">
       {formatted !== undefined && (
         <Button
-          look="quiet"
+          variant="quiet"
           pressed={isFormatted.value}
           onPress={() => (isFormatted.value = !isFormatted.value)}
         >
@@ -102,11 +108,13 @@ export function Value({ value }: { readonly value: string }) {
         </Button>
       )}
       <pre tabIndex={0} role="region" aria-label="Value">
-        {shownValue(text)}
+        {formatValue(text)}
       </pre>
       {text === '' && <p class="aside">The value is empty.</p>}
-      {text.length > shownMax && (
-        <p class="aside">Showing the first {sizeOf(text.slice(0, shownMax))} of the value.</p>
+      {text.length > displayLengthMax && (
+        <p class="aside">
+          Showing the first {formatValueSize(text.slice(0, displayLengthMax))} of the value.
+        </p>
       )}
     </div>
   );
@@ -118,7 +126,7 @@ type DeleteConfirmationProps = Pick<KeyDetailProps, 'item' | 'onChange'> & {
 
 function DeleteConfirmation({ item, onChange, onDone }: DeleteConfirmationProps) {
   const error = useSignal<unknown>(undefined);
-  const { path, isFolder: isDirectory, modified: index } = item;
+  const { path, isDirectory, modifiedIndex: index } = item;
   const remove = async (): Promise<void> => {
     await onChange(isDirectory ? { kind: 'delete-folder', path } : { kind: 'delete', path, index });
     onDone();
@@ -127,7 +135,7 @@ function DeleteConfirmation({ item, onChange, onDone }: DeleteConfirmationProps)
     <div class="question" role="group" aria-label="Delete">
       <p>{isDirectory ? 'Delete the directory and everything in it?' : 'Delete the key?'}</p>
       <div class="actions">
-        <Button look="danger" onPress={remove} onError={(reason) => (error.value = reason)}>
+        <Button variant="danger" onPress={remove} onError={(reason) => (error.value = reason)}>
           {isDirectory ? 'Delete all' : 'Delete'}
         </Button>
         <Button onPress={onDone}>Cancel</Button>

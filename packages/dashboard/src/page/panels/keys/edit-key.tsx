@@ -2,23 +2,23 @@
 // the conflict instead of overwriting the change.
 import { useSignal } from '@preact/signals';
 import { Button, ErrorLine } from '../../common/pieces.js';
-import { pageClock } from '../../common/clock.js';
+import { browserClock } from '../../common/clock.js';
 import type { Change } from './change.js';
 import { Form, TtlField, ValueField } from './fields.js';
 import type { Key } from './key-tree.js';
-import { previewOf, withLineEndsOf } from './value-text.js';
+import { formatPreview, restoreLineEndings } from './value-text.js';
 
 type EditKeyProps = {
   /** The key's current state. */
   readonly item: Key;
   /** Whether the key no longer exists. */
-  readonly isGone: boolean;
+  readonly isDeleted: boolean;
   /** Applies the change. Rejects with the store's error. */
   readonly onChange: (change: Change) => Promise<void>;
   readonly onDone: () => void;
 };
 
-export function EditKey({ item, isGone: isDeleted, onChange, onDone }: EditKeyProps) {
+export function EditKey({ item, isDeleted, onChange, onDone }: EditKeyProps) {
   /** The version of the key that the edit is based on. */
   const baseKey = useSignal(item);
   const text = useSignal(item.value);
@@ -26,11 +26,11 @@ export function EditKey({ item, isGone: isDeleted, onChange, onDone }: EditKeyPr
   const ttl = useSignal<string | undefined>(undefined);
   const error = useSignal<unknown>(undefined);
   const save = async (): Promise<void> => {
-    const { value: baseValue, modified: index } = baseKey.value;
+    const { value: baseValue, modifiedIndex: index } = baseKey.value;
     const seconds = ttl.value ?? remainingTtl(baseKey.value);
     const content = {
       path: item.path,
-      value: withLineEndsOf(baseValue, text.value),
+      value: restoreLineEndings(baseValue, text.value),
       ...(seconds === '' ? {} : { ttl: Number(seconds) }),
     };
     error.value = undefined;
@@ -48,11 +48,11 @@ export function EditKey({ item, isGone: isDeleted, onChange, onDone }: EditKeyPr
     text.value = value;
     error.value = undefined;
   };
-  const hasChanged = !isDeleted && item.modified !== baseKey.value.modified;
+  const hasChanged = !isDeleted && item.modifiedIndex !== baseKey.value.modifiedIndex;
   return (
     <Form
       label="Edit the key"
-      saveWord={isDeleted ? 'Create it again' : 'Save'}
+      submitLabel={isDeleted ? 'Create it again' : 'Save'}
       onSave={save}
       onCancel={onDone}
     >
@@ -65,7 +65,7 @@ export function EditKey({ item, isGone: isDeleted, onChange, onDone }: EditKeyPr
         <div class="notice" role="alert">
           <p>
             Another client changed this key while you were editing. Its value is now{' '}
-            {item.value === '' ? 'empty' : <code>{previewOf(item.value)}</code>}
+            {item.value === '' ? 'empty' : <code>{formatPreview(item.value)}</code>}
           </p>
           <div class="actions">
             <Button onPress={() => rebase(item.value)}>Use that value</Button>
@@ -79,8 +79,8 @@ export function EditKey({ item, isGone: isDeleted, onChange, onDone }: EditKeyPr
   );
 }
 
-function remainingTtl({ endsAt: expiresAt }: Key): string {
+function remainingTtl({ expiresAt }: Key): string {
   return expiresAt === undefined
     ? ''
-    : String(Math.max(1, Math.ceil((expiresAt - pageClock.wallTime()) / 1_000)));
+    : String(Math.max(1, Math.ceil((expiresAt - browserClock.wallTime()) / 1_000)));
 }

@@ -5,12 +5,12 @@ import { Button } from '../../common/pieces.js';
 type FormProps = {
   readonly label: string;
   readonly children: ComponentChildren;
-  readonly saveWord: string;
+  readonly submitLabel: string;
   readonly onSave: () => Promise<void>;
   readonly onCancel: () => void;
 };
 
-export function Form({ label, children, saveWord: submitLabel, onSave, onCancel }: FormProps) {
+export function Form({ label, children, submitLabel, onSave, onCancel }: FormProps) {
   return (
     <form
       class="key-form"

@@ -20,20 +20,20 @@ export type StoreEvent = { readonly action: string; readonly node: StoreNode };
 export type Key = {
   /** An absolute path such as `/a/b`. The root is `/`. */
   readonly path: string;
-  readonly isFolder: boolean;
+  readonly isDirectory: boolean;
   readonly value: string;
-  readonly created: number;
-  readonly modified: number;
+  readonly createdIndex: number;
+  readonly modifiedIndex: number;
   /**
    * When the TTL expires, on the same clock as the `now` arguments of `KeyTree`. Undefined for a
    * key without a TTL.
    */
-  readonly endsAt?: number;
+  readonly expiresAt?: number;
 };
 
 type Directory = {
   /** The store's index when the directory was listed. */
-  readonly readAt: number;
+  readonly listedIndex: number;
   readonly names: Set<string>;
   /** `names` in sorted order. Reset to undefined when a name is added or removed. */
   sorted: readonly string[] | undefined;
@@ -48,12 +48,12 @@ export class KeyTree {
   /** Recent events, replayed on top of a directory listing that was in flight when they arrived. */
   #recentEvents: StoreEvent[] = [];
 
-  keyAt(path: string): Key | undefined {
+  getKey(path: string): Key | undefined {
     return this.#keys.get(path);
   }
 
   /** Returns the sorted names of a directory's children, or undefined if the directory has not been loaded. */
-  namesIn(path: string): readonly string[] | undefined {
+  listNames(path: string): readonly string[] | undefined {
     const directory = this.#directories.get(path);
     if (directory === undefined) return undefined;
     directory.sorted ??= [...directory.names].sort((a, b) => (a < b ? -1 : 1));
@@ -61,7 +61,7 @@ export class KeyTree {
   }
 
   /** The paths of all loaded directories, parents first. */
-  get folders(): readonly string[] {
+  get directories(): readonly string[] {
     return [...this.#directories.keys()];
   }
 
@@ -69,19 +69,19 @@ export class KeyTree {
    * Stores a node that was read at store index `index`. Known hidden keys are kept, because the
    * store never lists them. Returns false if the key has been deleted meanwhile.
    */
-  read(node: StoreNode, index: number, now: number): boolean {
+  load(node: StoreNode, index: number, now: number): boolean {
     const path = node.key ?? '/';
-    const parent = this.#directories.get(parentOf(path));
-    const name = nameOf(path);
+    const parent = this.#directories.get(dirname(path));
+    const name = basename(path);
     if (path !== '/' && parent?.names.has(name) === false && !name.startsWith('_')) return false;
     this.#put(node, now);
     if (node.dir !== true) return true;
-    const names = new Set((node.nodes ?? []).map(({ key = '' }) => nameOf(key)));
+    const names = new Set((node.nodes ?? []).map(({ key = '' }) => basename(key)));
     for (const childName of this.#directories.get(path)?.names ?? []) {
       if (childName.startsWith('_')) names.add(childName);
-      else if (!names.has(childName)) this.#deleteSubtree(join(path, childName));
+      else if (!names.has(childName)) this.#deleteSubtree(joinPath(path, childName));
     }
-    this.#directories.set(path, { readAt: index, names, sorted: undefined });
+    this.#directories.set(path, { listedIndex: index, names, sorted: undefined });
     for (const child of node.nodes ?? []) this.#put(child, now);
     for (const event of this.#recentEvents) {
       if (this.#findLoadedAncestor(event.node.key ?? '/') === path) this.#applyEvent(event, now);
@@ -104,17 +104,15 @@ export class KeyTree {
    * Returns the directories that contain a key whose TTL has run out without an expire event. That
    * can happen because a TTL refresh does not notify watchers.
    */
-  overdue(now: number): readonly string[] {
-    const keys = [...this.#keys.values()].filter(
-      ({ endsAt: expiresAt = Infinity }) => expiresAt < now,
-    );
-    return [...new Set(keys.map(({ path }) => parentOf(path)))];
+  findOverdueDirectories(now: number): readonly string[] {
+    const keys = [...this.#keys.values()].filter(({ expiresAt = Infinity }) => expiresAt < now);
+    return [...new Set(keys.map(({ path }) => dirname(path)))];
   }
 
   /** Removes a key and its subtree, for example when a read shows that it no longer exists. */
   remove(path: string): void {
-    const parent = this.#directories.get(parentOf(path));
-    if (parent?.names.delete(nameOf(path)) === true) parent.sorted = undefined;
+    const parent = this.#directories.get(dirname(path));
+    if (parent?.names.delete(basename(path)) === true) parent.sorted = undefined;
     this.#deleteSubtree(path);
   }
 
@@ -122,14 +120,15 @@ export class KeyTree {
     const { key: path = '/', dir = false, modifiedIndex = 0 } = event.node;
     const ancestor = this.#findLoadedAncestor(path);
     const directory = this.#directories.get(ancestor);
-    const isStale = modifiedIndex < (this.#keys.get(path)?.modified ?? 0);
-    if (directory === undefined || modifiedIndex <= directory.readAt || isStale) return ancestor;
+    const isStale = modifiedIndex < (this.#keys.get(path)?.modifiedIndex ?? 0);
+    if (directory === undefined || modifiedIndex <= directory.listedIndex || isStale)
+      return ancestor;
     if (isRemoval(event)) {
       this.remove(path);
       return ancestor;
     }
     const name = path.slice(ancestor === '/' ? 1 : ancestor.length + 1).replace(/\/.*/s, '');
-    const childPath = join(ancestor, name);
+    const childPath = joinPath(ancestor, name);
     if (!directory.names.has(name)) {
       directory.names.add(name);
       directory.sorted = undefined;
@@ -153,32 +152,25 @@ export class KeyTree {
 
   /** Returns the nearest ancestor of `path` that has been loaded, or the root. */
   #findLoadedAncestor(path: string): string {
-    let directory = parentOf(path);
-    while (directory !== '/' && !this.#directories.has(directory)) directory = parentOf(directory);
+    let directory = dirname(path);
+    while (directory !== '/' && !this.#directories.has(directory)) directory = dirname(directory);
     return directory;
   }
 
   #put(node: StoreNode, now: number): void {
     const { key: path = '/', dir = false, value = '', ttl } = node;
     const { createdIndex = 0, modifiedIndex = 0 } = node;
-    const expiry = ttl === undefined ? {} : { endsAt: now + ttl * 1_000 };
-    this.#keys.set(path, {
-      path,
-      isFolder: dir,
-      value,
-      created: createdIndex,
-      modified: modifiedIndex,
-      ...expiry,
-    });
-    const parent = path === '/' ? undefined : this.#directories.get(parentOf(path));
-    if (parent === undefined || parent.names.has(nameOf(path))) return;
-    parent.names.add(nameOf(path));
+    const expiry = ttl === undefined ? {} : { expiresAt: now + ttl * 1_000 };
+    this.#keys.set(path, { path, isDirectory: dir, value, createdIndex, modifiedIndex, ...expiry });
+    const parent = path === '/' ? undefined : this.#directories.get(dirname(path));
+    if (parent === undefined || parent.names.has(basename(path))) return;
+    parent.names.add(basename(path));
     parent.sorted = undefined;
   }
 
   #deleteSubtree(path: string): void {
     for (const name of this.#directories.get(path)?.names ?? [])
-      this.#deleteSubtree(join(path, name));
+      this.#deleteSubtree(joinPath(path, name));
     this.#directories.delete(path);
     this.#keys.delete(path);
   }
@@ -188,14 +180,14 @@ export function isRemoval({ action }: StoreEvent): boolean {
   return ['delete', 'expire', 'compareAndDelete'].includes(action);
 }
 
-export function join(directory: string, name: string): string {
+export function joinPath(directory: string, name: string): string {
   return directory === '/' ? `/${name}` : `${directory}/${name}`;
 }
 
-export function parentOf(path: string): string {
+export function dirname(path: string): string {
   return path.slice(0, path.lastIndexOf('/')) || '/';
 }
 
-export function nameOf(path: string): string {
+export function basename(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1);
 }

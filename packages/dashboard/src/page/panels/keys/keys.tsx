@@ -1,24 +1,24 @@
 // The v2 key browser: the endpoint, the key tree, and the details of the selected key.
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { whileSeen } from '../../common/follow.js';
-import { Button, Command, Empty, ErrorLine, Waiting } from '../../common/pieces.js';
-import { standing } from '../../common/state.js';
-import { pageClock } from '../../common/clock.js';
-import { corral } from '../corral.js';
-import { Fact } from '../fact.js';
-import { requestOf, wordsOf } from './change.js';
+import { whileVisible } from '../../common/follow.js';
+import { Button, CopyableCommand, EmptyState, ErrorLine, Loading } from '../../common/pieces.js';
+import { clusterState } from '../../common/state.js';
+import { browserClock } from '../../common/clock.js';
+import { formatCorralCommand } from '../corral.js';
+import { Property } from '../fact.js';
+import { toChangeRequest, formatEtcdctlArgs } from './change.js';
 import type { Change } from './change.js';
-import { Detail } from './detail.js';
-import { parentOf } from './key-tree.js';
+import { KeyDetail } from './detail.js';
+import { dirname } from './key-tree.js';
 import type { Key } from './key-tree.js';
-import { KeysModel } from './model.js';
+import { V2KeysModel } from './model.js';
 import { NewKey } from './new-key.js';
-import { StoreRefused, sendChange, storeCodes } from './store.js';
+import { StoreError, sendChange, storeErrorCodes } from './store.js';
 import { TreeView, focusTree } from './tree-view.js';
 
 /** The model is module-level, so that directories stay expanded while the user visits another view. */
-const model = new KeysModel(pageClock);
+const model = new V2KeysModel(browserClock);
 
 /** The user's last change, and its equivalent command. */
 type AppliedChange = { readonly path: string; readonly command: string };
@@ -28,11 +28,11 @@ export function V2Keys() {
   const isCreating = useSignal(false);
   const lastChange = useSignal<AppliedChange | undefined>(undefined);
   const lastSelectedKey = useRef<Key | undefined>(undefined);
-  useEffect(() => whileSeen(() => model.start()), []);
+  useEffect(() => whileVisible(() => model.start()), []);
 
-  const { selected, revision, problem: watchError } = model;
+  const { selected, revision, watchError } = model;
   const path = selected.value;
-  const currentKey = revision.value === 0 ? undefined : model.keyAt(path);
+  const currentKey = revision.value === 0 ? undefined : model.getKey(path);
   // A deleted key stays on display until another key is selected.
   if (currentKey !== undefined) lastSelectedKey.current = currentKey;
   const item =
@@ -44,29 +44,34 @@ export function V2Keys() {
   const applyChange = async (change: Change): Promise<void> => {
     lastChange.value = undefined;
     try {
-      model.take(await sendChange(requestOf(change)));
+      model.applyResponse(await sendChange(toChangeRequest(change)));
     } catch (reason) {
       throw await translateError(reason, change.path);
     }
-    lastChange.value = { path: change.path, command: corral('etcdctl', wordsOf(change)) };
+    lastChange.value = {
+      path: change.path,
+      command: formatCorralCommand('etcdctl', formatEtcdctlArgs(change)),
+    };
     if (change.kind === 'create' || change.kind === 'create-folder') await model.goTo(change.path);
   };
   return (
     <div class="panel">
       <ConnectionInfo />
       <Toolbar onError={showError} onNew={() => (isCreating.value = true)} />
-      {model.tree.namesIn('/') === undefined ? (
-        <Waiting error={error.value ?? watchError.value} />
+      {model.tree.listNames('/') === undefined ? (
+        <Loading error={error.value ?? watchError.value} />
       ) : (
         <ErrorLine error={error.value ?? watchError.value} />
       )}
-      {model.tree.namesIn('/')?.length === 0 && <p class="aside">The store has no keys yet.</p>}
+      {model.tree.listNames('/')?.length === 0 && <p class="aside">The store has no keys yet.</p>}
       <div class="split">
         <TreeView model={model} onError={showError} />
         <div class="card stack">
           {isCreating.value ? (
             <NewKey
-              folder={item === undefined ? '/' : item.isFolder ? item.path : parentOf(item.path)}
+              directory={
+                item === undefined ? '/' : item.isDirectory ? item.path : dirname(item.path)
+              }
               onChange={applyChange}
               onDone={() => {
                 isCreating.value = false;
@@ -74,19 +79,19 @@ export function V2Keys() {
               }}
             />
           ) : item === undefined ? (
-            <Empty>Select a key to see its value.</Empty>
+            <EmptyState>Select a key to see its value.</EmptyState>
           ) : (
-            <Detail
+            <KeyDetail
               key={item.path}
               item={item}
-              isGone={currentKey === undefined}
-              count={model.tree.namesIn(item.path)?.length}
+              isDeleted={currentKey === undefined}
+              count={model.tree.listNames(item.path)?.length}
               onChange={applyChange}
               onNew={() => (isCreating.value = true)}
             />
           )}
           {lastChange.value !== undefined && lastChange.value.path === path && (
-            <Command title="Equivalent command" text={lastChange.value.command} />
+            <CopyableCommand title="Equivalent command" text={lastChange.value.command} />
           )}
         </div>
       </div>
@@ -96,17 +101,17 @@ export function V2Keys() {
 
 /** Shows which store the browser is connected to. Keys that seem to be missing are usually in a different store. */
 function ConnectionInfo() {
-  const status = standing.value?.status;
+  const status = clusterState.value?.status;
   const endpointNode = status?.nodes.find(({ name }) => name === status.leader) ?? status?.nodes[0];
-  const { problem: watchError, storeIndex } = model;
+  const { watchError, storeIndex } = model;
   return (
     <dl class="facts">
-      <Fact name="Endpoint">{endpointNode?.clientUrls[0] ?? 'unknown'}</Fact>
-      <Fact name="API">v2</Fact>
-      <Fact name="Index">{storeIndex}</Fact>
-      <Fact name="Updates">
+      <Property name="Endpoint">{endpointNode?.clientUrls[0] ?? 'unknown'}</Property>
+      <Property name="API">v2</Property>
+      <Property name="Index">{storeIndex}</Property>
+      <Property name="Updates">
         {watchError.value === null ? 'live' : watchError.value === undefined ? '…' : 'disconnected'}
-      </Fact>
+      </Property>
     </dl>
   );
 }
@@ -124,14 +129,14 @@ function Toolbar({ onError, onNew }: ToolbarProps) {
         <label class="switch">
           <input
             type="checkbox"
-            checked={model.withHidden.value}
+            checked={model.includeHidden.value}
             onChange={(event) => void model.showHidden(event.currentTarget.checked).catch(onError)}
           />
           Hidden keys
         </label>
         <Button onPress={onNew}>New key</Button>
       </div>
-      {model.withHidden.value && (
+      {model.includeHidden.value && (
         <p class="aside">
           Hidden keys have names that start with “_”, and etcd never lists them. This view shows
           fleet’s hidden keys and any hidden key that you open by its path.
@@ -176,13 +181,13 @@ function GoToPathForm({ onError }: { readonly onError: (error: unknown) => void 
 
 /** Replaces a store error with a message for the user. After a failed compare, it also reloads the key. */
 async function translateError(error: unknown, path: string): Promise<unknown> {
-  if (!(error instanceof StoreRefused)) return error;
+  if (!(error instanceof StoreError)) return error;
   switch (error.code) {
-    case storeCodes.noKey:
+    case storeErrorCodes.keyNotFound:
       return new Error(`Key not found: ${path}`);
-    case storeCodes.exists:
+    case storeErrorCodes.nodeExists:
       return new Error(`${path} already exists: select it to edit it`);
-    case storeCodes.compareFailed:
+    case storeErrorCodes.compareFailed:
       await model.refresh(path);
       return new Error(`Nothing was changed: another client modified ${path} after it was loaded`);
     default:

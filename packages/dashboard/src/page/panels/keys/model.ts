@@ -1,10 +1,10 @@
 // The state of the v2 key browser: the loaded keys, the expanded directories, the selection, and
 // the watches that keep the keys up to date.
 import { batch, signal } from '@preact/signals';
-import type { PageClock } from '../../common/clock.js';
+import type { BrowserClock } from '../../common/clock.js';
 import { KeyTree } from './key-tree.js';
 import type { Key, StoreEvent } from './key-tree.js';
-import { StoreRefused, nextEvent, readKey, storeCodes } from './store.js';
+import { StoreError, nextEvent, readKey, storeErrorCodes } from './store.js';
 
 /** fleet's hidden directory. It is requested by name, because the store does not list hidden keys. */
 const wellKnownHiddenPaths = ['/_coreos.com'];
@@ -13,30 +13,30 @@ const watchesMax = 3;
 const retryMs = 1_000;
 const overdueMs = 2_000;
 
-export class KeysModel {
+export class V2KeysModel {
   readonly tree = new KeyTree();
   /** Incremented on every change to `tree`. */
   readonly revision = signal(0);
-  readonly open = signal<ReadonlySet<string>>(new Set());
+  readonly expanded = signal<ReadonlySet<string>>(new Set());
   readonly selected = signal<string | undefined>(undefined);
-  readonly withHidden = signal(false);
+  readonly includeHidden = signal(false);
   /** The highest store index seen so far. */
   readonly storeIndex = signal(0);
   /**
    * The error that interrupted a watch, which means that the tree may be stale. Null while the
    * watch works, and undefined before the first response.
    */
-  readonly problem = signal<unknown>(undefined);
+  readonly watchError = signal<unknown>(undefined);
   /** The time of the last change to each recently changed path. */
-  readonly changes = new Map<string, number>();
+  readonly changeTimes = new Map<string, number>();
   /** For each watched path, the index at which its watch resumes. */
   readonly #nextIndexes = new Map<string, number>();
   readonly #watches = new Map<string, AbortController>();
   #pendingEvents: StoreEvent[] = [];
   #isRunning = false;
-  readonly #clock: PageClock;
+  readonly #clock: BrowserClock;
 
-  constructor(clock: PageClock) {
+  constructor(clock: BrowserClock) {
     this.#clock = clock;
   }
 
@@ -55,13 +55,13 @@ export class KeysModel {
   }
 
   /** Expands a directory and loads it if necessary. Rejects with the store's error. */
-  async openFolder(path: string): Promise<void> {
-    this.open.value = new Set([...this.open.value, path]);
-    if (this.tree.namesIn(path) === undefined) await this.#read(path);
+  async expand(path: string): Promise<void> {
+    this.expanded.value = new Set([...this.expanded.value, path]);
+    if (this.tree.listNames(path) === undefined) await this.#read(path);
   }
 
-  closeFolder(path: string): void {
-    this.open.value = new Set([...this.open.value].filter((openPath) => openPath !== path));
+  collapse(path: string): void {
+    this.expanded.value = new Set([...this.expanded.value].filter((openPath) => openPath !== path));
   }
 
   /** Selects a key and expands its ancestors. Rejects if the key does not exist. */
@@ -70,17 +70,17 @@ export class KeysModel {
     const paths = names.map((_, index) => `/${names.slice(0, index + 1).join('/')}`);
     const lastPath = paths.at(-1);
     if (lastPath === undefined) return;
-    if (names.some((name) => name.startsWith('_'))) this.withHidden.value = true;
+    if (names.some((name) => name.startsWith('_'))) this.includeHidden.value = true;
     for (const path of paths) {
-      if (this.tree.keyAt(path) === undefined) await this.#read(path);
-      if (path !== lastPath && this.tree.keyAt(path)?.isFolder === true)
-        await this.openFolder(path);
+      if (this.tree.getKey(path) === undefined) await this.#read(path);
+      if (path !== lastPath && this.tree.getKey(path)?.isDirectory === true)
+        await this.expand(path);
     }
     this.selected.value = lastPath;
   }
 
   async showHidden(isShown: boolean): Promise<void> {
-    this.withHidden.value = isShown;
+    this.includeHidden.value = isShown;
     if (!isShown) return;
     for (const path of wellKnownHiddenPaths) {
       await this.#read(path).catch((error: unknown) => {
@@ -95,13 +95,13 @@ export class KeysModel {
   }
 
   /** Applies the response to the user's own change, without waiting for the watch to report it. */
-  take(event: StoreEvent): void {
+  applyResponse(event: StoreEvent): void {
     this.#pendingEvents.push(event);
     this.#flushEvents();
   }
 
-  keyAt(path: string | undefined): Key | undefined {
-    return path === undefined ? undefined : this.tree.keyAt(path);
+  getKey(path: string | undefined): Key | undefined {
+    return path === undefined ? undefined : this.tree.getKey(path);
   }
 
   /** Loads a key or directory into the tree, and returns the store index of the read. */
@@ -115,7 +115,7 @@ export class KeysModel {
     }
     const { node, index } = result;
     batch(() => {
-      this.tree.read(node, index, this.#clock.wallTime());
+      this.tree.load(node, index, this.#clock.wallTime());
       this.#advanceIndex(index);
       this.revision.value += 1;
     });
@@ -143,8 +143,8 @@ export class KeysModel {
     this.#nextIndexes.delete(oldest);
     this.#watches.get(oldest)?.abort();
     this.#watches.delete(oldest);
-    this.open.value = new Set(
-      [...this.open.value].filter((path) => findWatchRoot(path) !== oldest),
+    this.expanded.value = new Set(
+      [...this.expanded.value].filter((path) => findWatchRoot(path) !== oldest),
     );
     this.tree.remove(oldest);
   }
@@ -159,15 +159,15 @@ export class KeysModel {
           if (event === undefined) await this.#waitBeforeRetry(signal);
           else this.#enqueueEvent(root, event);
         }
-        this.problem.value = null;
+        this.watchError.value = null;
       } catch (error) {
         if (this.#watches.get(root)?.signal !== signal) return;
-        if (error instanceof StoreRefused && error.code === storeCodes.eventsGone) {
+        if (error instanceof StoreError && error.code === storeErrorCodes.eventIndexCleared) {
           // The store's event history no longer reaches back to our index, so reload everything
           // under this root.
           this.#nextIndexes.set(root, 0);
         } else {
-          this.problem.value = error;
+          this.watchError.value = error;
           await this.#waitBeforeRetry(signal);
         }
       }
@@ -180,9 +180,9 @@ export class KeysModel {
    */
   async #reload(root: string): Promise<number> {
     const indexes: number[] = [];
-    const directories = this.tree.folders.filter((path) => findWatchRoot(path) === root);
+    const directories = this.tree.directories.filter((path) => findWatchRoot(path) === root);
     for (const path of new Set([root, ...directories])) {
-      if (path !== root && this.tree.namesIn(path) === undefined) continue;
+      if (path !== root && this.tree.listNames(path) === undefined) continue;
       try {
         indexes.push(await this.#read(path));
       } catch (error) {
@@ -205,11 +205,11 @@ export class KeysModel {
     this.#pendingEvents = [];
     batch(() => {
       // Only recent changes are highlighted in the tree.
-      for (const [path, changedAt] of this.changes)
-        if (changedAt < now - overdueMs) this.changes.delete(path);
+      for (const [path, changedAt] of this.changeTimes)
+        if (changedAt < now - overdueMs) this.changeTimes.delete(path);
       for (const event of events) {
         const changedPath = this.tree.apply(event, now);
-        this.changes.set(changedPath, now);
+        this.changeTimes.set(changedPath, now);
         this.#advanceIndex(event.node.modifiedIndex ?? 0);
       }
       if (events.length > 0) this.revision.value += 1;
@@ -231,7 +231,7 @@ export class KeysModel {
   }
 
   async #readOverdue(): Promise<void> {
-    const [path] = this.tree.overdue(this.#clock.wallTime() - overdueMs);
+    const [path] = this.tree.findOverdueDirectories(this.#clock.wallTime() - overdueMs);
     // Ignore errors here. If the store does not respond, the watch reports it.
     if (path !== undefined) await this.#read(path).catch(() => undefined);
   }
@@ -245,5 +245,5 @@ export function findWatchRoot(path: string): string {
 }
 
 function isKeyNotFound(error: unknown): boolean {
-  return error instanceof StoreRefused && error.code === storeCodes.noKey;
+  return error instanceof StoreError && error.code === storeErrorCodes.keyNotFound;
 }

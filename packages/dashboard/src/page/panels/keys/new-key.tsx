@@ -6,13 +6,13 @@ import { Form, TtlField, ValueField } from './fields.js';
 
 type NewKeyProps = {
   /** The directory that the path field starts with. */
-  readonly folder: string;
+  readonly directory: string;
   /** Applies the change. Rejects with the store's error. */
   readonly onChange: (change: Change) => Promise<void>;
   readonly onDone: () => void;
 };
 
-export function NewKey({ folder: directory, onChange, onDone }: NewKeyProps) {
+export function NewKey({ directory, onChange, onDone }: NewKeyProps) {
   const path = useSignal(directory === '/' ? '/' : `${directory}/`);
   const isDirectory = useSignal(false);
   const value = useSignal('');
@@ -39,7 +39,7 @@ export function NewKey({ folder: directory, onChange, onDone }: NewKeyProps) {
   return (
     <section class="key-detail" aria-label="New key">
       <h2>New key</h2>
-      <Form label="New key" saveWord="Create" onSave={save} onCancel={onDone}>
+      <Form label="New key" submitLabel="Create" onSave={save} onCancel={onDone}>
         <label>
           Path
           <input

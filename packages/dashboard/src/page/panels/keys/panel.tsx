@@ -1,7 +1,7 @@
 // The keys panel. A store that serves both the v2 and the v3 API has a separate keyspace for each.
 import { signal } from '@preact/signals';
 import { Button } from '../../common/pieces.js';
-import { standing } from '../../common/state.js';
+import { clusterState } from '../../common/state.js';
 import { V2Keys } from './keys.js';
 import { V3Keys } from './v3-keys.js';
 
@@ -11,8 +11,8 @@ import { V3Keys } from './v3-keys.js';
  */
 const selectedApi = signal<'v2' | 'v3' | undefined>(undefined);
 
-export function Keys() {
-  const status = standing.value?.status;
+export function KeysPanel() {
+  const status = clusterState.value?.status;
   if (status?.v3 !== true) return <V2Keys />;
   const api = selectedApi.value ?? (status.etcd === undefined ? 'v2' : 'v3');
   return (

@@ -1,5 +1,5 @@
 // Flattens the key tree into rows, and implements keyboard navigation between them. Pure.
-import { join, nameOf, parentOf } from './key-tree.js';
+import { joinPath, basename, dirname } from './key-tree.js';
 import type { Key, KeyTree } from './key-tree.js';
 
 export type Row = {
@@ -8,28 +8,28 @@ export type Row = {
   readonly level: number;
   /** The position among the key's siblings, starting at 1. */
   readonly position: number;
-  readonly count: number;
+  readonly siblingCount: number;
   /** Whether the directory is expanded. Undefined for a key that is not a directory. */
-  readonly isOpen?: boolean;
+  readonly isExpanded?: boolean;
 };
 
-export function rowsOf(
+export function flattenTree(
   tree: KeyTree,
   expanded: ReadonlySet<string>,
   includeHidden: boolean,
 ): readonly Row[] {
   const rows: Row[] = [];
   const addRows = (directory: string, level: number): void => {
-    const allNames = tree.namesIn(directory) ?? [];
+    const allNames = tree.listNames(directory) ?? [];
     const names = includeHidden ? allNames : allNames.filter((name) => !name.startsWith('_'));
     for (const [index, name] of names.entries()) {
-      const key = tree.keyAt(join(directory, name));
+      const key = tree.getKey(joinPath(directory, name));
       if (key === undefined) continue;
-      const row = { key, level, position: index + 1, count: names.length };
-      if (!key.isFolder) rows.push(row);
+      const row = { key, level, position: index + 1, siblingCount: names.length };
+      if (!key.isDirectory) rows.push(row);
       else {
         const isExpanded = expanded.has(key.path);
-        rows.push({ ...row, isOpen: isExpanded });
+        rows.push({ ...row, isExpanded });
         if (isExpanded) addRows(key.path, level + 1);
       }
     }
@@ -45,7 +45,7 @@ export type Navigation =
   | { readonly close: string }
   | undefined;
 
-export function stepFor(
+export function resolveKeyPress(
   keyName: string,
   rows: readonly Row[],
   selected: string | undefined,
@@ -71,15 +71,15 @@ export function stepFor(
     case 'End':
       return moveTo(rows.length - 1);
     case 'ArrowRight':
-      if (row?.isOpen === undefined) return undefined;
-      if (!row.isOpen) return { open: row.key.path };
+      if (row?.isExpanded === undefined) return undefined;
+      if (!row.isExpanded) return { open: row.key.path };
       return (rows[selectedIndex + 1]?.level ?? 0) > row.level
         ? moveTo(selectedIndex + 1)
         : undefined;
     case 'ArrowLeft':
       if (row === undefined) return undefined;
-      if (row.isOpen === true) return { close: row.key.path };
-      return row.level > 1 ? { go: parentOf(row.key.path) } : undefined;
+      if (row.isExpanded === true) return { close: row.key.path };
+      return row.level > 1 ? { go: dirname(row.key.path) } : undefined;
     default:
       return undefined;
   }
@@ -89,7 +89,7 @@ export function stepFor(
  * Type-ahead search. Returns the path of the next row whose name starts with `prefix`, searching
  * from the selected row and wrapping around.
  */
-export function findTyped(
+export function findByPrefix(
   prefix: string,
   rows: readonly Row[],
   selected: string | undefined,
@@ -101,6 +101,6 @@ export function findTyped(
   // A single letter skips the selected row, so that repeating it cycles through the matches.
   const startIndex = prefix.length === 1 ? selectedIndex + 1 : selectedIndex;
   const matches = ({ key }: Row): boolean =>
-    nameOf(key.path).toLowerCase().startsWith(prefix.toLowerCase());
+    basename(key.path).toLowerCase().startsWith(prefix.toLowerCase());
   return (rows.slice(startIndex).find(matches) ?? rows.find(matches))?.key.path;
 }

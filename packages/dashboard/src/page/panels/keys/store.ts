@@ -1,6 +1,6 @@
 // The key browser's v2 API client. The dashboard server proxies its requests to a member.
-import { Refused, gone } from '../../common/ask.js';
-import type { Refusal } from '../../../server/wire.js';
+import { ApiError, clusterGoneError } from '../../common/ask.js';
+import type { ErrorResponse } from '../../../server/wire.js';
 import type { ChangeRequest } from './change.js';
 import type { StoreEvent, StoreNode } from './key-tree.js';
 
@@ -11,7 +11,7 @@ export type ReadResult = {
 };
 
 /** An error response from the store itself, as opposed to the dashboard server. */
-export class StoreRefused extends Error {
+export class StoreError extends Error {
   readonly code: number;
   readonly index: number;
 
@@ -23,7 +23,12 @@ export class StoreRefused extends Error {
 }
 
 /** Error codes of the v2 API. */
-export const storeCodes = { noKey: 100, compareFailed: 101, exists: 105, eventsGone: 401 } as const;
+export const storeErrorCodes = {
+  keyNotFound: 100,
+  compareFailed: 101,
+  nodeExists: 105,
+  eventIndexCleared: 401,
+} as const;
 
 const noV2ApiMessage =
   'this cluster does not serve the v2 API, which this view needs: use etcdctl with ETCDCTL_API=3 to read its keys';
@@ -79,14 +84,14 @@ async function sendRequest(
     text = await response.text();
   } catch {
     init.signal?.throwIfAborted();
-    throw gone();
+    throw clusterGoneError();
   }
   // An etcd without the v2 API responds with plain text instead of JSON.
   if (!response.ok && !text.startsWith('{')) throw new Error(noV2ApiMessage);
   const body = text.trim() === '' ? undefined : (JSON.parse(text) as unknown);
   if (!response.ok) {
-    const errorBody = body as Refusal | StoreErrorBody;
-    throw 'errorCode' in errorBody ? new StoreRefused(errorBody) : new Refused(errorBody);
+    const errorBody = body as ErrorResponse | StoreErrorBody;
+    throw 'errorCode' in errorBody ? new StoreError(errorBody) : new ApiError(errorBody);
   }
   return { body, index: Number(response.headers.get('x-etcd-index') ?? 0) };
 }

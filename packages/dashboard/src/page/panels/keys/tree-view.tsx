@@ -6,13 +6,13 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { escapeControls } from '@corral/kit/page';
 import { useSize } from '../../common/pieces.js';
 import { now } from '../../common/state.js';
-import { restOf } from '../../words/time.js';
-import { pageClock } from '../../common/clock.js';
-import { nameOf } from './key-tree.js';
-import type { KeysModel } from './model.js';
-import { findTyped, rowsOf, stepFor } from './rows.js';
+import { formatRemaining } from '../../words/time.js';
+import { browserClock } from '../../common/clock.js';
+import { basename } from './key-tree.js';
+import type { V2KeysModel } from './model.js';
+import { findByPrefix, flattenTree, resolveKeyPress } from './rows.js';
 import type { Row } from './rows.js';
-import { previewOf } from './value-text.js';
+import { formatPreview } from './value-text.js';
 
 /** Must match keys.css. */
 const rowHeight = 28;
@@ -22,7 +22,7 @@ const overscanRows = 10;
 const typeAheadTimeoutMs = 700;
 
 type TreeViewProps = {
-  readonly model: KeysModel;
+  readonly model: V2KeysModel;
   readonly onError: (error: unknown) => void;
 };
 
@@ -30,10 +30,10 @@ export function TreeView({ model, onError }: TreeViewProps) {
   const container = useRef<HTMLDivElement>(null);
   const scrollTop = useSignal(0);
   const height = useSize(container, 'clientHeight', 600);
-  const { selected, open: expanded, withHidden: includeHidden } = model;
+  const { selected, expanded, includeHidden } = model;
   // Memoized, so that scrolling does not rebuild the rows.
   const rows = useComputed(() =>
-    model.revision.value === 0 ? [] : rowsOf(model.tree, expanded.value, includeHidden.value),
+    model.revision.value === 0 ? [] : flattenTree(model.tree, expanded.value, includeHidden.value),
   ).value;
 
   useLayoutEffect(() => {
@@ -44,11 +44,11 @@ export function TreeView({ model, onError }: TreeViewProps) {
   }, [selected.value]);
 
   const toggle = (path: string, isExpanded: boolean): void => {
-    if (isExpanded) model.closeFolder(path);
-    else model.openFolder(path).catch(onError);
+    if (isExpanded) model.collapse(path);
+    else model.expand(path).catch(onError);
   };
   const rowsPerPage = Math.max(1, Math.floor(height.value / rowHeight) - 1);
-  const onKeyDown = useKeyboardNavigation({ rows, selected, toggle, perPage: rowsPerPage });
+  const onKeyDown = useKeyboardNavigation({ rows, selected, toggle, rowsPerPage });
 
   const firstIndex = Math.max(0, Math.floor(scrollTop.value / rowHeight) - overscanRows);
   const endIndex = Math.ceil((scrollTop.value + height.value) / rowHeight) + overscanRows;
@@ -71,13 +71,13 @@ export function TreeView({ model, onError }: TreeViewProps) {
         <div role="presentation" style={{ transform: `translateY(${firstIndex * rowHeight}px)` }}>
           {visibleRows.map((row) => (
             <TreeRow
-              key={`${row.key.path} ${model.changes.get(row.key.path) ?? ''}`}
+              key={`${row.key.path} ${model.changeTimes.get(row.key.path) ?? ''}`}
               row={row}
               isSelected={row === activeRow}
-              changedAt={model.changes.get(row.key.path)}
-              onChoose={() => {
+              changedAt={model.changeTimes.get(row.key.path)}
+              onSelect={() => {
                 selected.value = row.key.path;
-                if (row.isOpen !== undefined) toggle(row.key.path, row.isOpen);
+                if (row.isExpanded !== undefined) toggle(row.key.path, row.isExpanded);
               }}
             />
           ))}
@@ -89,9 +89,9 @@ export function TreeView({ model, onError }: TreeViewProps) {
 
 type NavigationOptions = {
   readonly rows: readonly Row[];
-  readonly selected: KeysModel['selected'];
+  readonly selected: V2KeysModel['selected'];
   readonly toggle: (path: string, isExpanded: boolean) => void;
-  readonly perPage: number;
+  readonly rowsPerPage: number;
 };
 
 /**
@@ -102,27 +102,27 @@ function useKeyboardNavigation({
   rows,
   selected,
   toggle,
-  perPage: rowsPerPage,
+  rowsPerPage,
 }: NavigationOptions): (event: KeyboardEvent) => void {
-  const typeAhead = useRef({ text: '', at: 0 });
+  const typeAhead = useRef({ text: '', typedAt: 0 });
   return (event) => {
     if (event.ctrlKey || event.metaKey || event.altKey) return;
     const row = rows.find(({ key }) => key.path === selected.value);
-    const navigation = stepFor(event.key, rows, selected.value, rowsPerPage);
+    const navigation = resolveKeyPress(event.key, rows, selected.value, rowsPerPage);
     if (navigation !== undefined) {
       if ('go' in navigation) selected.value = navigation.go;
       else if ('open' in navigation) toggle(navigation.open, false);
       else toggle(navigation.close, true);
-    } else if (event.key === 'Enter' && row?.isOpen !== undefined) {
-      toggle(row.key.path, row.isOpen);
+    } else if (event.key === 'Enter' && row?.isExpanded !== undefined) {
+      toggle(row.key.path, row.isExpanded);
     } else if (event.key.length === 1 && event.key !== ' ') {
-      const { text, at: typedAt } = typeAhead.current;
+      const { text, typedAt } = typeAhead.current;
       const isContinuation = event.timeStamp - typedAt < typeAheadTimeoutMs && text !== event.key;
       typeAhead.current = {
         text: isContinuation ? text + event.key : event.key,
-        at: event.timeStamp,
+        typedAt: event.timeStamp,
       };
-      selected.value = findTyped(typeAhead.current.text, rows, selected.value) ?? selected.value;
+      selected.value = findByPrefix(typeAhead.current.text, rows, selected.value) ?? selected.value;
     } else return;
     event.preventDefault();
   };
@@ -132,13 +132,13 @@ type RowProps = {
   readonly row: Row;
   readonly isSelected: boolean;
   readonly changedAt: number | undefined;
-  readonly onChoose: () => void;
+  readonly onSelect: () => void;
 };
 
-function TreeRow({ row, isSelected, changedAt = 0, onChoose: onSelect }: RowProps) {
-  const { key, level, position, count: siblingCount, isOpen: isExpanded } = row;
-  const name = escapeControls(nameOf(key.path));
-  const isRecentlyChanged = pageClock.wallTime() - changedAt < flashMs;
+function TreeRow({ row, isSelected, changedAt = 0, onSelect }: RowProps) {
+  const { key, level, position, siblingCount, isExpanded } = row;
+  const name = escapeControls(basename(key.path));
+  const isRecentlyChanged = browserClock.wallTime() - changedAt < flashMs;
   return (
     <div
       id={rowElementId(row)}
@@ -156,14 +156,14 @@ function TreeRow({ row, isSelected, changedAt = 0, onChoose: onSelect }: RowProp
         {isExpanded === undefined ? '' : isExpanded ? '▾' : '▸'}
       </span>
       <span class="name">{name}</span>
-      {!key.isFolder && (
+      {!key.isDirectory && (
         <span class="preview" aria-hidden="true">
-          {previewOf(key.value)}
+          {formatPreview(key.value)}
         </span>
       )}
-      {key.endsAt !== undefined && (
+      {key.expiresAt !== undefined && (
         <span class="rest" aria-hidden="true">
-          <Rest endsAt={key.endsAt} />
+          <Countdown expiresAt={key.expiresAt} />
         </span>
       )}
     </div>
@@ -176,8 +176,8 @@ export function focusTree(): void {
 }
 
 /** The time until a key expires. A separate component, so that only this text is rendered again every second. */
-export function Rest({ endsAt: expiresAt }: { readonly endsAt: number }) {
-  return <>{restOf(expiresAt, now.value)}</>;
+export function Countdown({ expiresAt }: { readonly expiresAt: number }) {
+  return <>{formatRemaining(expiresAt, now.value)}</>;
 }
 
 function rowElementId({ key }: Row): string {

@@ -2,32 +2,32 @@
 import { shellQuote } from '@corral/kit/page';
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { pageClock } from '../../common/clock.js';
-import { whileSeen } from '../../common/follow.js';
-import { Command, Empty, ErrorLine, Waiting } from '../../common/pieces.js';
-import { corral } from '../corral.js';
-import { Fact } from '../fact.js';
-import { bytesOf, hexLines, nameOf, textOf } from './bytes.js';
+import { browserClock } from '../../common/clock.js';
+import { whileVisible } from '../../common/follow.js';
+import { CopyableCommand, EmptyState, ErrorLine, Loading } from '../../common/pieces.js';
+import { formatCorralCommand } from '../corral.js';
+import { Property } from '../fact.js';
+import { encodeText, hexDump, formatBytes, decodeText } from './bytes.js';
 import { Value } from './detail.js';
-import { V3Model, listedMax } from './v3-model.js';
+import { V3KeysModel, listedKeysMax } from './v3-model.js';
 import type { V3Key } from './v3-store.js';
-import { sizeOfBytes } from './value-text.js';
+import { formatByteCount } from './value-text.js';
 
-const model = new V3Model(pageClock);
+const model = new V3KeysModel(browserClock);
 
 export function V3Keys() {
   const error = useSignal<unknown>(undefined);
-  useEffect(() => whileSeen(() => model.start()), []);
-  const { keys, chosen: selected, problem: watchError, prefix } = model;
+  useEffect(() => whileVisible(() => model.start()), []);
+  const { keys, selected, watchError, prefix } = model;
   const selectKey = async (key: string): Promise<void> => {
     error.value = undefined;
-    await model.choose(key).catch((reason: unknown) => (error.value = reason));
+    await model.select(key).catch((reason: unknown) => (error.value = reason));
   };
   return (
     <div class="panel">
       <dl class="facts">
-        <Fact name="Revision">{model.revision}</Fact>
-        <Fact name="Updates">{watchError.value === null ? 'live' : 'disconnected'}</Fact>
+        <Property name="Revision">{model.revision}</Property>
+        <Property name="Updates">{watchError.value === null ? 'live' : 'disconnected'}</Property>
       </dl>
       <div class="tools">
         <label class="go-to">
@@ -36,13 +36,13 @@ export function V3Keys() {
             placeholder="all"
             spellcheck={false}
             autocomplete="off"
-            value={textOf(prefix.value) ?? ''}
-            onInput={(event) => model.show(bytesOf(event.currentTarget.value))}
+            value={decodeText(prefix.value) ?? ''}
+            onInput={(event) => model.setPrefix(encodeText(event.currentTarget.value))}
           />
         </label>
       </div>
       {keys.value === undefined ? (
-        <Waiting error={error.value ?? watchError.value} />
+        <Loading error={error.value ?? watchError.value} />
       ) : (
         <ErrorLine error={error.value ?? watchError.value} />
       )}
@@ -53,7 +53,7 @@ export function V3Keys() {
       )}
       {model.hasMore.value && (
         <p class="aside">
-          Showing the first {listedMax} keys. Enter a longer prefix to see others.
+          Showing the first {listedKeysMax} keys. Enter a longer prefix to see others.
         </p>
       )}
       <div class="split">
@@ -66,15 +66,15 @@ export function V3Keys() {
         >
           {keys.value?.map(({ key }) => (
             <option key={key} value={key}>
-              {nameOf(key)}
+              {formatBytes(key)}
             </option>
           ))}
         </select>
         <div class="card stack">
           {selected.value === undefined ? (
-            <Empty>Select a key to see its value.</Empty>
+            <EmptyState>Select a key to see its value.</EmptyState>
           ) : (
-            <V3KeyDetail item={selected.value} isGone={model.isGone.value} />
+            <V3KeyDetail item={selected.value} isDeleted={model.isSelectedDeleted.value} />
           )}
         </div>
       </div>
@@ -82,40 +82,34 @@ export function V3Keys() {
   );
 }
 
-function V3KeyDetail({
-  item,
-  isGone: isDeleted,
-}: {
-  readonly item: V3Key;
-  readonly isGone: boolean;
-}) {
-  const { key, value, created: createRevision, modified: modRevision, version, lease } = item;
-  const text = textOf(value ?? '');
-  const name = textOf(key);
+function V3KeyDetail({ item, isDeleted }: { readonly item: V3Key; readonly isDeleted: boolean }) {
+  const { key, value, createRevision, modRevision, version, lease } = item;
+  const text = decodeText(value ?? '');
+  const name = decodeText(key);
   return (
     <section class="key-detail" aria-label="Selected key">
-      <h2>{nameOf(key)}</h2>
+      <h2>{formatBytes(key)}</h2>
       {isDeleted && <p class="notice">This key was deleted, or its lease has expired.</p>}
       <dl class="facts">
-        <Fact name="Create revision">{createRevision}</Fact>
-        <Fact name="Mod revision">{modRevision}</Fact>
-        <Fact name="Version">{version}</Fact>
-        {lease !== undefined && <Fact name="Lease">{lease}</Fact>}
-        {value !== undefined && <Fact name="Size">{sizeOfBytes(value.length)}</Fact>}
+        <Property name="Create revision">{createRevision}</Property>
+        <Property name="Mod revision">{modRevision}</Property>
+        <Property name="Version">{version}</Property>
+        {lease !== undefined && <Property name="Lease">{lease}</Property>}
+        {value !== undefined && <Property name="Size">{formatByteCount(value.length)}</Property>}
       </dl>
       {value !== undefined && text !== undefined && <Value value={text} />}
       {value !== undefined && text === undefined && (
         <div class="value">
           <p class="aside">The value is binary. These are its first bytes:</p>
           <pre tabIndex={0} role="region" aria-label="Value">
-            {hexLines(value)}
+            {hexDump(value)}
           </pre>
         </div>
       )}
       {name !== undefined && (
-        <Command
+        <CopyableCommand
           title="Equivalent command"
-          text={`ETCDCTL_API=3 ${corral('etcdctl', `get ${shellQuote(name)}`)}`}
+          text={`ETCDCTL_API=3 ${formatCorralCommand('etcdctl', `get ${shellQuote(name)}`)}`}
         />
       )}
     </section>

@@ -1,27 +1,27 @@
 // The state of the v3 key browser: the keys with a given prefix, kept up to date by a watch.
 import { batch, signal } from '@preact/signals';
-import type { PageClock } from '../../common/clock.js';
-import { readNames, readV3Key, watchKeys } from './v3-store.js';
+import type { BrowserClock } from '../../common/clock.js';
+import { listKeys, readV3Key, watchKeys } from './v3-store.js';
 import type { Bytes, V3Change, V3Key } from './v3-store.js';
 
-export const listedMax = 1_000;
+export const listedKeysMax = 1_000;
 const retryMs = 1_000;
 
-export class V3Model {
+export class V3KeysModel {
   readonly prefix = signal<Bytes>('');
   /** The listed keys without their values, in the store's order. Undefined before the first response. */
   readonly keys = signal<readonly V3Key[] | undefined>(undefined);
   /** Whether more keys match than are listed. */
   readonly hasMore = signal(false);
-  readonly chosen = signal<V3Key | undefined>(undefined);
-  readonly isGone = signal(false);
+  readonly selected = signal<V3Key | undefined>(undefined);
+  readonly isSelectedDeleted = signal(false);
   readonly revision = signal(0);
   /** The error that interrupted the watch, which means that the list may be stale. Null while the watch works. */
-  readonly problem = signal<unknown>(undefined);
-  readonly #clock: PageClock;
+  readonly watchError = signal<unknown>(undefined);
+  readonly #clock: BrowserClock;
   #watch: AbortController | undefined;
 
-  constructor(clock: PageClock) {
+  constructor(clock: BrowserClock) {
     this.#clock = clock;
   }
 
@@ -34,16 +34,16 @@ export class V3Model {
     };
   }
 
-  show(prefix: Bytes): void {
+  setPrefix(prefix: Bytes): void {
     this.prefix.value = prefix;
     this.#restart();
   }
 
-  async choose(key: Bytes): Promise<void> {
+  async select(key: Bytes): Promise<void> {
     const item = await readV3Key(key);
     batch(() => {
-      this.isGone.value = item === undefined;
-      this.chosen.value = item ?? this.keys.value?.find((entry) => entry.key === key);
+      this.isSelectedDeleted.value = item === undefined;
+      this.selected.value = item ?? this.keys.value?.find((entry) => entry.key === key);
     });
   }
 
@@ -56,17 +56,17 @@ export class V3Model {
   async #runWatch(abortSignal: AbortSignal): Promise<void> {
     while (!abortSignal.aborted) {
       try {
-        const { keys, count, revision } = await readNames(this.prefix.value, listedMax);
+        const { keys, count, revision } = await listKeys(this.prefix.value, listedKeysMax);
         if (this.#watch?.signal !== abortSignal) return;
         batch(() => {
           this.keys.value = keys;
           this.hasMore.value = count > keys.length;
           this.revision.value = revision;
-          this.problem.value = null;
+          this.watchError.value = null;
         });
         // Reload the selected key, which may have changed while no watch was running.
-        const { chosen: selected } = this;
-        if (selected.value !== undefined) await this.choose(selected.value.key);
+        const { selected } = this;
+        if (selected.value !== undefined) await this.select(selected.value.key);
         for await (const changes of watchKeys(this.prefix.value, revision + 1, abortSignal)) {
           this.#apply(changes);
           // Wait for the next frame, so that changes that arrive meanwhile cause a single render.
@@ -74,7 +74,7 @@ export class V3Model {
         }
       } catch (error) {
         if (this.#watch?.signal !== abortSignal) return;
-        this.problem.value = error;
+        this.watchError.value = error;
       }
       await new Promise<void>((resolve) => this.#clock.setTimer(retryMs, resolve));
     }
@@ -89,25 +89,20 @@ export class V3Model {
         if (isDeleted) keysByName.delete(item.key);
         else if (!this.hasMore.value || item.key <= lastListedKey)
           keysByName.set(item.key, withoutValue(item));
-        this.revision.value = Math.max(this.revision.value, item.modified);
-        if (item.key !== this.chosen.value?.key) continue;
-        this.isGone.value = isDeleted;
+        this.revision.value = Math.max(this.revision.value, item.modRevision);
+        if (item.key !== this.selected.value?.key) continue;
+        this.isSelectedDeleted.value = isDeleted;
         // A deleted key stays on display with its last value.
-        if (!isDeleted) this.chosen.value = item;
+        if (!isDeleted) this.selected.value = item;
       }
       const sorted = [...keysByName.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
-      this.hasMore.value ||= sorted.length > listedMax;
-      this.keys.value = sorted.slice(0, listedMax);
+      this.hasMore.value ||= sorted.length > listedKeysMax;
+      this.keys.value = sorted.slice(0, listedKeysMax);
     });
   }
 }
 
 /** Drops the value, which is kept in memory only for the selected key. */
-function withoutValue({
-  key,
-  created: createRevision,
-  modified: modRevision,
-  version,
-}: V3Key): V3Key {
-  return { key, created: createRevision, modified: modRevision, version };
+function withoutValue({ key, createRevision, modRevision, version }: V3Key): V3Key {
+  return { key, createRevision, modRevision, version };
 }

@@ -1,7 +1,7 @@
 // The key browser's v3 API client. It sends JSON with base64 keys and values, which the dashboard
 // server proxies to a member.
-import type { Refusal } from '../../../server/wire.js';
-import { Refused, gone } from '../../common/ask.js';
+import type { ErrorResponse } from '../../../server/wire.js';
+import { ApiError, clusterGoneError } from '../../common/ask.js';
 
 /** A binary string with one character per byte, so that it compares and sorts like a key in the store. */
 export type Bytes = string;
@@ -10,8 +10,8 @@ export type V3Key = {
   readonly key: Bytes;
   /** Undefined if only keys were requested. */
   readonly value?: Bytes;
-  readonly created: number;
-  readonly modified: number;
+  readonly createRevision: number;
+  readonly modRevision: number;
   /** The number of writes since the key was created. */
   readonly version: number;
   /** The lease ID in hexadecimal, as etcdctl prints it. */
@@ -46,7 +46,7 @@ type KeyValue = {
 };
 
 /** Lists the first `limit` keys with `prefix`, without their values, in the store's order. */
-export function readNames(prefix: Bytes, limit: number): Promise<RangeResult> {
+export function listKeys(prefix: Bytes, limit: number): Promise<RangeResult> {
   return range({ ...toPrefixRange(prefix), keys_only: true, limit });
 }
 
@@ -105,20 +105,20 @@ async function post(path: string, body: object, signal?: AbortSignal): Promise<R
     response = await fetch(`api/v1/v3/${path}`, init);
   } catch {
     signal?.throwIfAborted();
-    throw gone();
+    throw clusterGoneError();
   }
   if (response.ok) return response;
   const text = await response.text();
   if (!text.startsWith('{')) throw new Error('this cluster does not serve the v3 API');
-  const errorBody = JSON.parse(text) as Refusal | { readonly message: string };
-  throw 'remedies' in errorBody ? new Refused(errorBody) : new Error(errorBody.message);
+  const errorBody = JSON.parse(text) as ErrorResponse | { readonly message: string };
+  throw 'remedies' in errorBody ? new ApiError(errorBody) : new Error(errorBody.message);
 }
 
 function toV3Key({ key, create_revision, mod_revision, version, lease = '0' }: KeyValue): V3Key {
   return {
     key: atob(key),
-    created: Number(create_revision ?? 0),
-    modified: Number(mod_revision ?? 0),
+    createRevision: Number(create_revision ?? 0),
+    modRevision: Number(mod_revision ?? 0),
     version: Number(version ?? 0),
     ...(lease === '0' ? {} : { lease: BigInt(lease).toString(16) }),
   };

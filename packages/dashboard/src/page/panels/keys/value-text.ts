@@ -2,19 +2,19 @@
 import { escapeControls } from '@corral/kit/page';
 
 /** Browsers are slow to lay out more text than this in one element. */
-export const shownMax = 64 * 1024;
+export const displayLengthMax = 64 * 1024;
 /** Longer values are too large to edit in the browser. */
-export const editedMax = 256 * 1024;
+export const editableLengthMax = 256 * 1024;
 
 /** Formats the start of a value as one line, for a row of the tree. */
-export function previewOf(value: string): string {
+export function formatPreview(value: string): string {
   const [firstLine = ''] = value.slice(0, 200).split('\n', 1);
   return escapeControls(firstLine) + (firstLine.length < value.length ? ' …' : '');
 }
 
 /** Formats a value for a `<pre>` element. Newlines and tabs are kept, and other control characters are escaped. */
-export function shownValue(value: string): string {
-  const lines = value.slice(0, shownMax).split('\n');
+export function formatValue(value: string): string {
+  const lines = value.slice(0, displayLengthMax).split('\n');
   return lines.map(escapeControls).join('\n');
 }
 
@@ -22,8 +22,8 @@ export function shownValue(value: string): string {
  * Indents a JSON object or array. Returns undefined for other or very large values, and if
  * reformatting could change a number.
  */
-export function formattedJson(value: string): string | undefined {
-  if (!/^\s*[[{]/.test(value) || value.length > editedMax) return undefined;
+export function prettyPrintJson(value: string): string | undefined {
+  if (!/^\s*[[{]/.test(value) || value.length > editableLengthMax) return undefined;
   try {
     const parsed: unknown = JSON.parse(value);
     // JavaScript numbers cannot represent all 64-bit integers, so give up on 16 or more digits
@@ -36,25 +36,25 @@ export function formattedJson(value: string): string | undefined {
 }
 
 /** Explains why a value cannot be edited safely in a text field. Returns undefined if it can. */
-export function whyNotEdited(value: string): string | undefined {
+export function findReadOnlyReason(value: string): string | undefined {
   if (value.includes('\uFFFD')) return 'The value contains binary data and cannot be edited here.';
   if (/(?![\t\n])[\u0000-\u001f]/.test(value.replaceAll('\r\n', '\n'))) {
     return 'The value contains control characters, which a text field would drop.';
   }
-  return value.length > editedMax ? 'The value is too large to edit here.' : undefined;
+  return value.length > editableLengthMax ? 'The value is too large to edit here.' : undefined;
 }
 
 /** Text fields normalize line endings to LF. Converts them back if the original value used only CRLF. */
-export function withLineEndsOf(original: string, edited: string): string {
+export function restoreLineEndings(original: string, edited: string): string {
   const hasBareNewline = /(^|[^\r])\n/.test(original);
   return original.includes('\r\n') && !hasBareNewline ? edited.replaceAll('\n', '\r\n') : edited;
 }
 
-export function sizeOf(value: string): string {
-  return sizeOfBytes(new TextEncoder().encode(value).length);
+export function formatValueSize(value: string): string {
+  return formatByteCount(new TextEncoder().encode(value).length);
 }
 
-export function sizeOfBytes(bytes: number): string {
+export function formatByteCount(bytes: number): string {
   if (bytes < 1024) return bytes === 1 ? '1 byte' : `${bytes} bytes`;
   const [size, unit] = bytes < 1024 * 1024 ? [bytes / 1024, 'KiB'] : [bytes / 1024 / 1024, 'MiB'];
   return `${size.toFixed(size < 10 ? 1 : 0)} ${unit}`;

@@ -3,10 +3,10 @@ import type { LogLine } from '@corral/cluster';
 import { useSignal } from '@preact/signals';
 import type { ReadonlySignal, Signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { pageClock } from '../../common/clock.js';
-import { follow } from '../../common/follow.js';
-import { keptMax, noLines, withLines } from './lines.js';
-import type { Lines } from './lines.js';
+import { browserClock } from '../../common/clock.js';
+import { subscribe } from '../../common/follow.js';
+import { bufferedLinesMax, emptyLogBuffer, appendLines } from './lines.js';
+import type { LogBuffer } from './lines.js';
 
 /** Parsing more lines than this in one frame would block the browser. */
 const linesPerFrame = 500;
@@ -19,11 +19,11 @@ export type LogSelection = {
 };
 
 export type LogStream = {
-  readonly lines: ReadonlySignal<Lines>;
+  readonly lines: ReadonlySignal<LogBuffer>;
   /** The number of lines that arrived during a pause and are not shown yet. */
-  readonly waiting: ReadonlySignal<number>;
+  readonly pendingCount: ReadonlySignal<number>;
   /** The reason why the stream is down. Null while it is connected, and undefined before the first response. */
-  readonly problem: ReadonlySignal<unknown>;
+  readonly streamError: ReadonlySignal<unknown>;
 };
 
 /**
@@ -31,23 +31,23 @@ export type LogStream = {
  * and ends a pause.
  */
 export function useLogs({ nodes, unit }: LogSelection, isPaused: Signal<boolean>): LogStream {
-  const lines = useSignal(noLines);
+  const lines = useSignal(emptyLogBuffer);
   const pendingCount = useSignal(0);
   const streamError = useSignal<unknown>(undefined);
   const nodeList = nodes.join(' ');
   useEffect(() => {
     let pending: LogLine[] = [];
-    let nextLines = noLines;
+    let nextLines = emptyLogBuffer;
     let frameId = 0;
     isPaused.value = false;
-    lines.value = noLines;
+    lines.value = emptyLogBuffer;
     streamError.value = undefined;
     const flush = (): void => {
       frameId = 0;
-      pending = pending.slice(-keptMax);
+      pending = pending.slice(-bufferedLinesMax);
       pendingCount.value = isPaused.peek() ? pending.length : 0;
       if (isPaused.peek()) return;
-      nextLines = withLines(nextLines, pending.slice(0, linesPerFrame));
+      nextLines = appendLines(nextLines, pending.slice(0, linesPerFrame));
       pending = pending.slice(linesPerFrame);
       // Render only after the backlog is parsed, since only its last lines are visible anyway.
       if (pending.length > 0) scheduleFlush();
@@ -64,12 +64,17 @@ export function useLogs({ nodes, unit }: LogSelection, isPaused: Signal<boolean>
     const latestTimes = new Map<string, string>();
     let resumeAfter: ReadonlyMap<string, string> = new Map();
     const getPath = (): string => {
-      const since = new Date(pageClock.wallTime() - historyMs).toISOString();
-      const query = new URLSearchParams({ unit, since, tail: String(keptMax), follow: '1' });
+      const since = new Date(browserClock.wallTime() - historyMs).toISOString();
+      const query = new URLSearchParams({
+        unit,
+        since,
+        tail: String(bufferedLinesMax),
+        follow: '1',
+      });
       for (const name of nodeList.split(' ')) if (name !== '') query.append('node', name);
       return `api/v1/logs?${query.toString()}`;
     };
-    const stop = follow(getPath, {
+    const stop = subscribe(getPath, {
       onOpen() {
         streamError.value = null;
         resumeAfter = new Map(latestTimes);
@@ -82,7 +87,7 @@ export function useLogs({ nodes, unit }: LogSelection, isPaused: Signal<boolean>
         pending.push(line);
         scheduleFlush();
       },
-      onLost: (reason) => (streamError.value = reason),
+      onDisconnect: (reason) => (streamError.value = reason),
     });
     return () => {
       stop();
@@ -90,5 +95,5 @@ export function useLogs({ nodes, unit }: LogSelection, isPaused: Signal<boolean>
       cancelAnimationFrame(frameId);
     };
   }, [nodeList, unit]);
-  return { lines, waiting: pendingCount, problem: streamError };
+  return { lines, pendingCount, streamError };
 }

@@ -3,16 +3,16 @@
 import { useSignal } from '@preact/signals';
 import type { ReadonlySignal } from '@preact/signals';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
-import { Button, Empty } from '../../common/pieces.js';
-import { standing } from '../../common/state.js';
-import { fits, lastOf, wordsOf } from './lines.js';
-import type { Lines, ShownLine } from './lines.js';
+import { Button, EmptyState } from '../../common/pieces.js';
+import { clusterState } from '../../common/state.js';
+import { matchesFilter, lastMatchingBlocks, parseFilter } from './lines.js';
+import type { LogBuffer, DisplayLine } from './lines.js';
 
 type LineListProps = {
-  readonly lines: ReadonlySignal<Lines>;
+  readonly lines: ReadonlySignal<LogBuffer>;
   readonly filter: ReadonlySignal<string>;
   /** Whether the log stream is connected. */
-  readonly isOpen: boolean;
+  readonly isConnected: boolean;
 };
 
 const nodeColorCount = 6;
@@ -21,13 +21,13 @@ const bottomTolerancePx = 24;
 /** The number of lines rendered at first. As many are added each time the user scrolls near the top. */
 const linesPerPage = 400;
 
-export function LineList({ lines, filter, isOpen: isConnected }: LineListProps) {
+export function LineList({ lines, filter, isConnected }: LineListProps) {
   const container = useRef<HTMLDivElement>(null);
   const isAtEnd = useSignal(true);
   const lineCount = useSignal(linesPerPage);
   const lastScrollTop = useRef(0);
-  const terms = wordsOf(filter.value);
-  const blocks = lastOf(lines.value, terms, lineCount.value);
+  const terms = parseFilter(filter.value);
+  const blocks = lastMatchingBlocks(lines.value, terms, lineCount.value);
   const onScroll = ({ currentTarget }: { readonly currentTarget: HTMLElement }): void => {
     const { scrollTop, clientHeight, scrollHeight } = currentTarget;
     // New lines may arrive between a scroll and its event, so only an upward scroll stops following.
@@ -45,7 +45,7 @@ export function LineList({ lines, filter, isOpen: isConnected }: LineListProps) 
   useLayoutEffect(() => {
     if (isAtEnd.peek()) scrollToEnd();
   }, [lines.value, filter.value]);
-  const names = (standing.value?.status.nodes ?? []).map(({ name }) => name);
+  const names = (clusterState.value?.status.nodes ?? []).map(({ name }) => name);
   const nodeOrder = names.join(' ');
   return (
     <div class="log-frame">
@@ -59,10 +59,10 @@ export function LineList({ lines, filter, isOpen: isConnected }: LineListProps) 
         onScroll={onScroll}
       >
         {blocks.length === 0 ? (
-          <Empty>{getEmptyMessage()}</Empty>
+          <EmptyState>{getEmptyMessage()}</EmptyState>
         ) : (
           blocks.map((block) => (
-            <Block key={block[0]?.id} lines={block} filter={filter.value} order={nodeOrder} />
+            <Block key={block[0]?.id} lines={block} filter={filter.value} nodeOrder={nodeOrder} />
           ))
         )}
       </div>
@@ -83,30 +83,34 @@ export function LineList({ lines, filter, isOpen: isConnected }: LineListProps) 
 }
 
 type BlockProps = {
-  readonly lines: readonly ShownLine[];
+  readonly lines: readonly DisplayLine[];
   readonly filter: string;
   /** The names of all nodes, separated by spaces. A node's position determines its color. */
-  readonly order: string;
+  readonly nodeOrder: string;
 };
 
 /** A block of lines, memoized so that it is rendered again only when its props change. */
-function Block({ lines, filter, order: nodeOrder }: BlockProps) {
+function Block({ lines, filter, nodeOrder }: BlockProps) {
   return useMemo(() => {
-    const terms = wordsOf(filter);
+    const terms = parseFilter(filter);
     const names = nodeOrder.split(' ');
     return (
       <div class="log-block">
         {lines
-          .filter((line) => fits(line, terms))
+          .filter((line) => matchesFilter(line, terms))
           .map((line) => (
-            <Line key={line.id} line={line} colour={names.indexOf(line.node) % nodeColorCount} />
+            <Line
+              key={line.id}
+              line={line}
+              colorIndex={names.indexOf(line.node) % nodeColorCount}
+            />
           ))}
       </div>
     );
   }, [lines, filter, nodeOrder]);
 }
 
-function Line({ line, colour: colorIndex }: { readonly line: ShownLine; readonly colour: number }) {
+function Line({ line, colorIndex }: { readonly line: DisplayLine; readonly colorIndex: number }) {
   const { node, clock, level, message, facts: fields } = line;
   return (
     <p class={`log-line ${level}`}>

@@ -3,7 +3,7 @@
 import type { LogLine } from '@corral/cluster';
 import { escapeControls, splitLogLine } from '@corral/kit/page';
 
-export type ShownLine = {
+export type DisplayLine = {
   /** A sequence number that increases with every line. */
   readonly id: number;
   readonly node: string;
@@ -15,18 +15,18 @@ export type ShownLine = {
   readonly facts: string;
 };
 
-export type Lines = {
+export type LogBuffer = {
   /** The blocks of lines, oldest first. */
-  readonly blocks: readonly (readonly ShownLine[])[];
+  readonly blocks: readonly (readonly DisplayLine[])[];
   /** The total number of lines ever added, including dropped ones. */
   readonly count: number;
 };
 
-export const noLines: Lines = { blocks: [], count: 0 };
-export const keptMax = 3_000;
+export const emptyLogBuffer: LogBuffer = { blocks: [], count: 0 };
+export const bufferedLinesMax = 3_000;
 const blockSize = 100;
 
-export function withLines({ blocks, count }: Lines, added: readonly LogLine[]): Lines {
+export function appendLines({ blocks, count }: LogBuffer, added: readonly LogLine[]): LogBuffer {
   const newLines = added.map((line, index) => toDisplayLine(line, count + index + 1));
   const lastBlock = blocks.at(-1) ?? [];
   const fullBlocks = lastBlock.length === blockSize ? blocks : blocks.slice(0, -1);
@@ -35,7 +35,7 @@ export function withLines({ blocks, count }: Lines, added: readonly LogLine[]): 
     tail.slice(index * blockSize, (index + 1) * blockSize),
   );
   return {
-    blocks: [...fullBlocks, ...newBlocks].slice(-keptMax / blockSize),
+    blocks: [...fullBlocks, ...newBlocks].slice(-bufferedLinesMax / blockSize),
     count: count + added.length,
   };
 }
@@ -44,17 +44,17 @@ export function withLines({ blocks, count }: Lines, added: readonly LogLine[]): 
  * Returns the blocks that hold the last `count` lines that match `terms`. The first block may hold
  * further matches.
  */
-export function lastOf(
-  { blocks }: Lines,
+export function lastMatchingBlocks(
+  { blocks }: LogBuffer,
   terms: readonly string[],
   count: number,
-): readonly (readonly ShownLine[])[] {
-  const result: (readonly ShownLine[])[] = [];
+): readonly (readonly DisplayLine[])[] {
+  const result: (readonly DisplayLine[])[] = [];
   let remaining = count;
   for (const block of blocks.toReversed()) {
     if (remaining <= 0) break;
     const matchCount =
-      terms.length === 0 ? block.length : block.filter((line) => fits(line, terms)).length;
+      terms.length === 0 ? block.length : block.filter((line) => matchesFilter(line, terms)).length;
     if (matchCount > 0) result.unshift(block);
     remaining -= matchCount;
   }
@@ -62,8 +62,8 @@ export function lastOf(
 }
 
 /** Whether the line contains every term, ignoring case. An empty filter matches all lines. */
-export function fits(
-  { node, message, facts: fields, level }: ShownLine,
+export function matchesFilter(
+  { node, message, facts: fields, level }: DisplayLine,
   terms: readonly string[],
 ): boolean {
   if (terms.length === 0) return true;
@@ -71,14 +71,14 @@ export function fits(
   return terms.every((term) => text.includes(term));
 }
 
-export function wordsOf(filter: string): readonly string[] {
+export function parseFilter(filter: string): readonly string[] {
   return filter
     .toLowerCase()
     .split(/\s+/)
     .filter((term) => term !== '');
 }
 
-function toDisplayLine({ node, text, time }: LogLine, id: number): ShownLine {
+function toDisplayLine({ node, text, time }: LogLine, id: number): DisplayLine {
   const parts = splitLogLine(text);
   if (parts !== undefined) return { id, node, ...parts };
   const clock = time.replace(/^.*T|Z$/g, '');

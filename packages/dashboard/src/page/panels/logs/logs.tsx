@@ -2,29 +2,32 @@
 import { useSignal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { Button, ErrorLine } from '../../common/pieces.js';
-import { standing } from '../../common/state.js';
+import { clusterState } from '../../common/state.js';
 import { useLogs } from './follow-logs.js';
 import { LineList } from './line-list.js';
 
 const etcdUnit = 'etcd2.service';
 
-export function Logs() {
+export function LogsPanel() {
   const nodes = useSignal<readonly string[]>([]);
   const unit = useSignal(etcdUnit);
   const filter = useSignal('');
   const isPaused = useSignal(false);
-  const allNodes = standing.value?.status.nodes.map(({ name }) => name) ?? [];
+  const allNodes = clusterState.value?.status.nodes.map(({ name }) => name) ?? [];
   // Ignore selected nodes that have since been removed from the cluster.
   const selected = nodes.value.filter((name) => allNodes.includes(name));
-  const {
-    lines,
-    waiting: pendingCount,
-    problem: streamError,
-  } = useLogs({ nodes: selected, unit: unit.value }, isPaused);
+  const { lines, pendingCount, streamError } = useLogs(
+    { nodes: selected, unit: unit.value },
+    isPaused,
+  );
   return (
     <div class="panel">
       <div class="tools">
-        <NodeFilter all={allNodes} chosen={selected} onChange={(names) => (nodes.value = names)} />
+        <NodeFilter
+          allNodes={allNodes}
+          selected={selected}
+          onChange={(names) => (nodes.value = names)}
+        />
         <UnitSelect unit={unit} />
         <input
           type="search"
@@ -39,19 +42,19 @@ export function Logs() {
         </Button>
       </div>
       <ErrorLine error={streamError.value} />
-      <LineList lines={lines} filter={filter} isOpen={streamError.value === null} />
+      <LineList lines={lines} filter={filter} isConnected={streamError.value === null} />
     </div>
   );
 }
 
 type NodeFilterProps = {
-  readonly all: readonly string[];
+  readonly allNodes: readonly string[];
   /** The selected nodes. Empty means all nodes. */
-  readonly chosen: readonly string[];
+  readonly selected: readonly string[];
   readonly onChange: (selected: readonly string[]) => void;
 };
 
-function NodeFilter({ all: allNodes, chosen: selected, onChange }: NodeFilterProps) {
+function NodeFilter({ allNodes, selected, onChange }: NodeFilterProps) {
   return (
     <div class="choice" role="group" aria-label="Nodes">
       <Button pressed={selected.length === 0} onPress={() => onChange([])}>
@@ -75,7 +78,7 @@ function NodeFilter({ all: allNodes, chosen: selected, onChange }: NodeFilterPro
 }
 
 function UnitSelect({ unit }: { readonly unit: Signal<string> }) {
-  const nodes = standing.value?.status.nodes ?? [];
+  const nodes = clusterState.value?.status.nodes ?? [];
   const names = nodes.flatMap(({ units }) => units.map(({ name }) => name));
   const unitNames = [...new Set([etcdUnit, unit.value, ...names.sort()])];
   return (

@@ -6,50 +6,50 @@ import type { FleetStatus, FleetUnit } from '@corral/cluster';
  * A unit's health, which is also its CSS class. `good` is running as desired, `off` is not meant to
  * run, `busy` is changing state, and `bad` is anything else.
  */
-export type Look = 'good' | 'off' | 'busy' | 'bad';
+export type UnitHealth = 'good' | 'off' | 'busy' | 'bad';
 
 export type Cell = {
   /** systemd's active state and substate, such as `active (running)`. */
-  readonly words: string;
-  readonly look: Look;
+  readonly label: string;
+  readonly health: UnitHealth;
 };
 
 export type UnitRow = {
   readonly name: string;
-  readonly wanted: string;
-  readonly look: Look;
+  readonly desiredState: string;
+  readonly health: UnitHealth;
   /** The reason why the unit is not running on any machine. Undefined if the cells need no explanation. */
-  readonly why: string | undefined;
+  readonly reason: string | undefined;
   /** One cell per machine, in machine order. Undefined for a machine that does not have the unit. */
   readonly cells: readonly (Cell | undefined)[];
 };
 
 const desiredStateLabels = { inactive: 'stored', loaded: 'loaded', launched: 'running' } as const;
 /** Ordered from worst to best. */
-const healthBySeverity: readonly Look[] = ['bad', 'busy', 'good', 'off'];
+const healthBySeverity: readonly UnitHealth[] = ['bad', 'busy', 'good', 'off'];
 
-export function gridOf({ nodes, units }: FleetStatus): readonly UnitRow[] {
+export function buildUnitGrid({ nodes, units }: FleetStatus): readonly UnitRow[] {
   return units.map((unit) => {
     const cells = nodes.map((node) => {
       const placement = unit.places.find((candidate) => candidate.node === node);
       if (placement === undefined) return undefined;
       const { active, sub } = placement;
-      return { words: `${active} (${sub})`, look: classifyState(unit, active) };
+      return { label: `${active} (${sub})`, health: classifyState(unit, active) };
     });
     return {
       name: unit.name,
-      wanted: desiredStateLabels[unit.wanted],
-      look: findWorstHealth(unit, cells),
-      why: unit.why,
+      desiredState: desiredStateLabels[unit.wanted],
+      health: findWorstHealth(unit, cells),
+      reason: unit.why,
       cells,
     };
   });
 }
 
 /** Returns a summary such as `3 units: 1 not in the desired state, 2 in the desired state`. */
-export function summaryOf(rows: readonly UnitRow[]): string {
-  const describeCount = (health: Look, label: string): readonly string[] => {
-    const matchCount = rows.filter((row) => row.look === health).length;
+export function summarizeUnits(rows: readonly UnitRow[]): string {
+  const describeCount = (health: UnitHealth, label: string): readonly string[] => {
+    const matchCount = rows.filter((row) => row.health === health).length;
     return matchCount === 0 ? [] : [`${matchCount} ${label}`];
   };
   const parts = [
@@ -61,7 +61,7 @@ export function summaryOf(rows: readonly UnitRow[]): string {
   return `${rows.length} ${rows.length === 1 ? 'unit' : 'units'}: ${parts.join(', ')}`;
 }
 
-function classifyState({ wanted: desiredState }: FleetUnit, active: string): Look {
+function classifyState({ wanted: desiredState }: FleetUnit, active: string): UnitHealth {
   if (active === 'failed') return 'bad';
   if (['activating', 'deactivating', 'reloading'].includes(active)) return 'busy';
   const isActive = active === 'active';
@@ -72,8 +72,8 @@ function classifyState({ wanted: desiredState }: FleetUnit, active: string): Loo
 function findWorstHealth(
   { wanted: desiredState }: FleetUnit,
   cells: readonly (Cell | undefined)[],
-): Look {
-  const cellHealths = cells.flatMap((cell) => (cell === undefined ? [] : [cell.look]));
+): UnitHealth {
+  const cellHealths = cells.flatMap((cell) => (cell === undefined ? [] : [cell.health]));
   if (cellHealths.length === 0) return desiredState === 'inactive' ? 'off' : 'bad';
   return healthBySeverity.find((health) => cellHealths.includes(health)) ?? 'off';
 }

@@ -2,30 +2,35 @@
 import type { FleetStatus } from '@corral/cluster';
 import { shellQuote } from '@corral/kit/page';
 import { Fragment } from 'preact';
-import { Empty, ErrorLine, Waiting } from '../../common/pieces.js';
-import { corral } from '../corral.js';
-import { useAnswer } from '../use-answer.js';
-import { gridOf, summaryOf } from './grid.js';
-import type { Cell, Look, UnitRow } from './grid.js';
+import { EmptyState, ErrorLine, Loading } from '../../common/pieces.js';
+import { formatCorralCommand } from '../corral.js';
+import { usePolling } from '../use-answer.js';
+import { buildUnitGrid, summarizeUnits } from './grid.js';
+import type { Cell, UnitHealth, UnitRow } from './grid.js';
 
-const healthIcons: Readonly<Record<Look, string>> = { good: '●', off: '○', busy: '◐', bad: '✕' };
+const healthIcons: Readonly<Record<UnitHealth, string>> = {
+  good: '●',
+  off: '○',
+  busy: '◐',
+  bad: '✕',
+};
 
-export function Units() {
-  const { value: fleet, error } = useAnswer<FleetStatus | null>('api/v1/fleet');
-  if (fleet === undefined) return <Waiting error={error} />;
+export function UnitsPanel() {
+  const { value: fleet, error } = usePolling<FleetStatus | null>('api/v1/fleet');
+  if (fleet === undefined) return <Loading error={error} />;
   if (fleet === null || (fleet.nodes.length === 0 && fleet.units.length === 0)) return <NoFleet />;
-  const rows = gridOf(fleet);
+  const rows = buildUnitGrid(fleet);
   return (
     <div class="panel units">
       <ErrorLine error={error} />
       {rows.length === 0 ? (
-        <Empty>
+        <EmptyState>
           fleet runs on {fleet.nodes.join(', ')} and has no units yet. To start one:{' '}
-          <code>{corral('fleetctl', 'start web.service')}</code>
-        </Empty>
+          <code>{formatCorralCommand('fleetctl', 'start web.service')}</code>
+        </EmptyState>
       ) : (
         <>
-          <h2>{summaryOf(rows)}</h2>
+          <h2>{summarizeUnits(rows)}</h2>
           <Grid machines={fleet.nodes} rows={rows} />
         </>
       )}
@@ -35,11 +40,11 @@ export function Units() {
 
 function NoFleet() {
   return (
-    <Empty>
+    <EmptyState>
       No node runs fleet, the unit scheduler. To boot a cluster with fleet, run{' '}
       <code>corral up --preset production</code>, or use a cloud-config that starts{' '}
       <code>fleet.service</code>. See docs/fleet.md.
-    </Empty>
+    </EmptyState>
   );
 }
 
@@ -61,7 +66,7 @@ function Grid({ machines, rows }: GridProps) {
           </tr>
         </thead>
         <tbody>
-          {rows.map(({ name, wanted: desiredState, look: health, why: reason, cells }) => (
+          {rows.map(({ name, desiredState, health, reason, cells }) => (
             <Fragment key={name}>
               <tr class={reason === undefined ? undefined : 'explained'}>
                 <th scope="row">{name}</th>
@@ -74,8 +79,8 @@ function Grid({ machines, rows }: GridProps) {
                 <tr>
                   <td colSpan={machines.length + 2}>
                     <p class="why">
-                      <UnitState look={health} words="not running" />: {reason}.{' '}
-                      <code>{corral('fleetctl', `explain ${shellQuote(name)}`)}</code>
+                      <UnitState health={health} label="not running" />: {reason}.{' '}
+                      <code>{formatCorralCommand('fleetctl', `explain ${shellQuote(name)}`)}</code>
                     </p>
                   </td>
                 </tr>
@@ -88,7 +93,7 @@ function Grid({ machines, rows }: GridProps) {
   );
 }
 
-function UnitState({ look: health, words: label }: Cell) {
+function UnitState({ health, label }: Cell) {
   return (
     <span class={`state ${health}`}>
       <span aria-hidden="true">{healthIcons[health]}</span> {label}
