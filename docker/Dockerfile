@@ -1,13 +1,14 @@
-# The images of Corral, a target each. The build context is put together by `corral image build`:
-# this folder, and beside it
-#   programs/NAME.mjs   the programs of this target alone, and beside it what V8 makes of some
-#   program-names       those that a node has as commands
-#   entries/NAME        what starts one of them, or a cluster, where there is no shell
+# Corral's images, one build target each. `corral image build` assembles the build context from this
+# directory and these additions:
+#   programs/NAME.mjs   the bundled programs of this target only, some with a V8 code cache
+#   program-names       the programs that a node installs as commands
+#   entries/NAME        launchers for a program or a cluster, in images without a shell
 #   node-binary/        usr/bin/node
-#   libs/               the libraries it needs, and the few files of any system: for BASE=scratch
-#   units/              the unit files and files that every node ships
-#   installation/       this clone as it runs: compiled packages and their libraries
-# BASE is an image with Node, or nothing; ROOT a Debian: minimal for cli, with packages.txt for node.
+#   libs/               Node's shared libraries and a few basic system files, for BASE=scratch
+#   units/              the unit files and other files that every node ships
+#   installation/       a runnable copy of this clone: the compiled packages and their libraries
+# BASE is an image with Node, or scratch. ROOT is a Debian image: a minimal one for `cli`, and one with
+# the packages in packages.txt for `node`.
 ARG BASE=scratch
 ARG ROOT=scratch
 
@@ -69,7 +70,7 @@ FROM ${BASE} AS cluster
 COPY libs/ node-binary/ cluster/ /
 COPY installation/ /opt/corral/
 COPY entries/corral-cluster /
-# Last comes what takes the place of programs that the image may lack.
+# The shims come last on PATH, so they are used only if the image lacks the real program.
 ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/usr/lib/corral/stand-ins
 EXPOSE 2379 22379 32379 8080
 HEALTHCHECK --interval=2s --timeout=10s --start-period=300s CMD ["/usr/bin/node", "/usr/lib/corral/cluster-health.mjs"]
@@ -82,7 +83,7 @@ RUN /tmp/setup-node && rm /tmp/setup-node /tmp/program-names
 COPY node-binary/ /
 COPY programs/ /usr/lib/corral/
 ENV container=docker
-# A container of it says on its output when it has booted.
+# This label tells Corral that the container prints a boot report when it has booted.
 LABEL io.corral.tells-boot=yes
 STOPSIGNAL SIGRTMIN+3
 ENTRYPOINT ["/usr/lib/corral/node-init"]

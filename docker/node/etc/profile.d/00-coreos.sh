@@ -1,2 +1,2 @@
-# As on CoreOS: programs of the machine's own in /opt/bin, those of the system for everyone.
+# As on CoreOS, every user's PATH has the sbin directories, and /opt/bin for locally installed programs.
 PATH=$PATH:/usr/sbin:/sbin:/opt/bin

@@ -1,12 +1,13 @@
-// The health check of a container that is a whole cluster: exit 0 when it is well, 1 otherwise. Port 8080 answers once
-// a write was proven. From then on a member has to say that it can write. It runs every other second, and node:http
-// loads sooner than fetch().
+// The health check of the single-container cluster image. Exits with 0 if the cluster is healthy, and
+// with 1 otherwise. Port 8080 responds only after a test write has succeeded. From then on, at least
+// one member must report that it can commit writes. The check runs every two seconds, so it uses
+// node:http, which loads faster than fetch().
 import { get } from 'node:http';
 
 const ports = [2379, 22379, 32379];
 const timeout = 5_000;
 
-/** Resolves with the body of any answer. */
+/** Resolves to the response body, whatever the status code. */
 function ask(path, port) {
   return new Promise((resolve, reject) => {
     const asked = get({ host: '127.0.0.1', port, path, timeout }, (answer) => {
@@ -31,5 +32,5 @@ try {
   console.error(error.errors?.join('\n') ?? error.message);
   process.exitCode = 1;
 }
-// Answers that are still on their way hold nothing up.
+// Exit without waiting for the responses of the other members.
 process.exit();

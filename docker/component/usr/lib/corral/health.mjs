@@ -1,6 +1,10 @@
-// The health check of the component images: node health.mjs etcd2|etcd-proxy|discovery-service [PATH]. It finds out
-// from the first process where that listens, and asks there. Exit 0 when it is well, 1 otherwise. A member
-// is well at /health when it can write, and at /debug/member as soon as it answers. A proxy forwards both to a member.
+// The health check of the component images. Exits with 0 if the service is healthy, and with 1 otherwise.
+//
+//   node health.mjs etcd2|etcd-proxy|discovery-service [PATH]
+//
+// It reads the listen address from the flags and environment of PID 1, and requests PATH there. A member
+// passes at /health if it can commit writes, and at /debug/member as soon as it responds. A proxy
+// forwards both paths to a member.
 import { readFileSync } from 'node:fs';
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
@@ -35,7 +39,10 @@ function addressOf() {
 const url = new URL(process.argv[3] ?? '/health', addressOf());
 if (['0.0.0.0', '[::]'].includes(url.hostname)) url.hostname = '127.0.0.1';
 
-/** A member that wants certificates of its clients takes its own, unless that is for servers alone. */
+/**
+ * Loads the server's own certificate to use as the client certificate. A member that requires client
+ * certificates accepts it, unless it is restricted to server authentication.
+ */
 function ownCertificate() {
   const cert = option(['cert-file'], 'ETCD_CERT_FILE', '');
   const key = option(['key-file'], 'ETCD_KEY_FILE', '');
@@ -44,7 +51,8 @@ function ownCertificate() {
 
 const isSecure = url.protocol === 'https:';
 const ask = isSecure ? httpsRequest : httpRequest;
-// Who serves is known; whether its certificate is good says nothing here.
+// Skip certificate verification: the server is in this container, and its certificate is not under
+// test.
 const options = {
   timeout: timeoutMs,
   rejectUnauthorized: false,
@@ -52,12 +60,12 @@ const options = {
 };
 const asked = ask(url, options, (answer) => {
   answer.resume();
-  // A proxy that has no /health of its own passes the question on; any answer but 5xx is life.
+  // A proxy without its own /health forwards the request. Any status below 500 counts as healthy.
   process.exitCode = answer.statusCode < 500 ? 0 : 1;
 });
 asked.on('timeout', () => asked.destroy(new Error(`no response within ${timeoutMs / 1000} s`)));
 asked.on('error', (error) => {
-  // Only a server that lives refuses a certificate.
+  // A TLS alert, such as a rejected client certificate, shows that the server is running.
   if (/_ALERT_/.test(error.code)) return;
   console.error(`${url.href}: ${error.message}`);
   process.exitCode = 1;
