@@ -8,23 +8,23 @@ const ports = [2379, 22379, 32379];
 const timeout = 5_000;
 
 /** Resolves to the response body, whatever the status code. */
-function ask(path, port) {
+function fetchBody(path, port) {
   return new Promise((resolve, reject) => {
-    const asked = get({ host: '127.0.0.1', port, path, timeout }, (answer) => {
+    const request = get({ host: '127.0.0.1', port, path, timeout }, (response) => {
       let body = '';
-      answer.setEncoding('utf8').on('data', (text) => (body += text));
-      answer.on('end', () => resolve(body));
+      response.setEncoding('utf8').on('data', (chunk) => (body += chunk));
+      response.on('end', () => resolve(body));
     });
-    asked.on('timeout', () => asked.destroy(new Error(`no response on port ${port}`)));
-    asked.on('error', reject);
+    request.on('timeout', () => request.destroy(new Error(`no response on port ${port}`)));
+    request.on('error', reject);
   });
 }
 
 try {
-  await ask('/', 8080);
+  await fetchBody('/', 8080);
   await Promise.any(
     ports.map(async (port) => {
-      const { health } = JSON.parse(await ask('/health', port));
+      const { health } = JSON.parse(await fetchBody('/health', port));
       if (health !== 'true') throw new Error(`the member on port ${port} cannot commit writes`);
     }),
   );

@@ -10,64 +10,64 @@ import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 
 const timeoutMs = 5_000;
-const words = readFileSync('/proc/1/cmdline', 'utf8').split('\0');
-const variables = new Map(
+const args = readFileSync('/proc/1/cmdline', 'utf8').split('\0');
+const environment = new Map(
   readFileSync('/proc/1/environ', 'utf8')
     .split('\0')
     .map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]),
 );
 
-function option(names, variable, otherwise) {
-  for (const [i, word] of words.entries()) {
-    const [, name, value] = /^--?([a-z-]+)(?:=(.*))?$/.exec(word) ?? [];
-    if (names.includes(name)) return value ?? words[i + 1];
+function readOption(names, variable, fallback) {
+  for (const [i, arg] of args.entries()) {
+    const [, name, value] = /^--?([a-z-]+)(?:=(.*))?$/.exec(arg) ?? [];
+    if (names.includes(name)) return value ?? args[i + 1];
   }
-  return variables.get(variable) ?? otherwise;
+  return environment.get(variable) ?? fallback;
 }
 
-function addressOf() {
+function findListenUrl() {
   if (process.argv[2] !== 'discovery-service') {
     const names = ['listen-client-urls'];
-    const all = option(names, 'ETCD_LISTEN_CLIENT_URLS', 'http://localhost:2379');
-    return all.split(',')[0];
+    const urls = readOption(names, 'ETCD_LISTEN_CLIENT_URLS', 'http://localhost:2379');
+    return urls.split(',')[0];
   }
-  const addr = option(['addr', 'a'], 'DISC_ADDR', ':8087');
-  const scheme = option(['cert-file'], '', '') === '' ? 'http' : 'https';
+  const addr = readOption(['addr', 'a'], 'DISC_ADDR', ':8087');
+  const scheme = readOption(['cert-file'], '', '') === '' ? 'http' : 'https';
   return `${scheme}://${addr.startsWith(':') ? `127.0.0.1${addr}` : addr}`;
 }
 
-const url = new URL(process.argv[3] ?? '/health', addressOf());
+const url = new URL(process.argv[3] ?? '/health', findListenUrl());
 if (['0.0.0.0', '[::]'].includes(url.hostname)) url.hostname = '127.0.0.1';
 
 /**
  * Loads the server's own certificate to use as the client certificate. A member that requires client
  * certificates accepts it, unless it is restricted to server authentication.
  */
-function ownCertificate() {
-  const cert = option(['cert-file'], 'ETCD_CERT_FILE', '');
-  const key = option(['key-file'], 'ETCD_KEY_FILE', '');
+function loadServerCertificate() {
+  const cert = readOption(['cert-file'], 'ETCD_CERT_FILE', '');
+  const key = readOption(['key-file'], 'ETCD_KEY_FILE', '');
   return cert === '' || key === '' ? {} : { cert: readFileSync(cert), key: readFileSync(key) };
 }
 
 const isSecure = url.protocol === 'https:';
-const ask = isSecure ? httpsRequest : httpRequest;
+const sendRequest = isSecure ? httpsRequest : httpRequest;
 // Skip certificate verification: the server is in this container, and its certificate is not under
 // test.
 const options = {
   timeout: timeoutMs,
   rejectUnauthorized: false,
-  ...(isSecure && ownCertificate()),
+  ...(isSecure && loadServerCertificate()),
 };
-const asked = ask(url, options, (answer) => {
-  answer.resume();
+const request = sendRequest(url, options, (response) => {
+  response.resume();
   // A proxy without its own /health forwards the request. Any status below 500 counts as healthy.
-  process.exitCode = answer.statusCode < 500 ? 0 : 1;
+  process.exitCode = response.statusCode < 500 ? 0 : 1;
 });
-asked.on('timeout', () => asked.destroy(new Error(`no response within ${timeoutMs / 1000} s`)));
-asked.on('error', (error) => {
+request.on('timeout', () => request.destroy(new Error(`no response within ${timeoutMs / 1000} s`)));
+request.on('error', (error) => {
   // A TLS alert, such as a rejected client certificate, shows that the server is running.
   if (/_ALERT_/.test(error.code)) return;
   console.error(`${url.href}: ${error.message}`);
   process.exitCode = 1;
 });
-asked.end();
+request.end();
