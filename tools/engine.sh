@@ -1,17 +1,18 @@
 #!/usr/bin/env bash
-# A Docker engine of one's own, on a machine where no service manager has one:
-#   engine.sh start     starts it and waits until it answers; its log goes to $CORRAL_ENGINE_LOG
-#   engine.sh stop      ends it as a service manager would, and waits until it is gone
-#   engine.sh restart   both
+# Runs a Docker daemon on a host where no service manager does:
+#   engine.sh start     starts it and waits until it responds; it logs to $CORRAL_ENGINE_LOG
+#   engine.sh stop      stops it as a service manager would, and waits until it has exited
+#   engine.sh restart   stops and starts it
 set -euo pipefail
 log=${CORRAL_ENGINE_LOG:-/tmp/corral-dockerd.log}
 pidfile=/var/run/docker.pid
 
 containerd=/var/run/docker/containerd/containerd.pid
 
-# runs PIDFILE PROGRAM: the pid may be that of another program by now; a zombie is gone, too.
+# is_running PIDFILE PROGRAM: also checks the process name, because the PID may have been reused. A
+# zombie does not count as running.
 runs() {
-  # Read once: a program that ends removes its file at any moment.
+  # Read the file only once, because an exiting program may remove it at any moment.
   local pid
   pid=$(cat "$1" 2>/dev/null) && [ "$(cat "/proc/$pid/comm" 2>/dev/null)" = "$2" ] &&
     grep -qs '^State:[[:space:]]*[^Z[:space:]]' "/proc/$pid/status"
@@ -22,8 +23,8 @@ await_end() {
 }
 
 start() {
-  # One that was killed leaves its file, beside which dockerd refuses to start, and its containerd,
-  # for which dockerd waits in vain.
+  # Clean up after a killed dockerd. Its PID file would keep a new dockerd from starting, and its
+  # containerd would leave the new one waiting in vain.
   await_end "$pidfile" dockerd
   rm -f "$pidfile"
   if runs "$containerd" containerd; then
@@ -32,7 +33,7 @@ start() {
   fi
   rm -f "$containerd"
   grep -q '^cgroup' /proc/mounts || cgroupfs-mount
-  # The engine outlives its caller, and so the caller's temporary folder.
+  # Unset TMPDIR, because the daemon outlives the caller and the caller's temporary directory.
   setsid env -u TMPDIR dockerd >>"$log" 2>&1 </dev/null &
   local engine=$!
   until docker version >/dev/null 2>&1; do

@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# Runs a command of this clone as root on Debian 12 with Node, for machines that have Docker and another system: what
-# .ci/run installs are packages of Debian. It has a Docker engine of its own in there, hence the privileges.
+# Runs a command in this clone as root, in a Debian 12 container with Node. Use it to run .ci/run, which
+# installs Debian packages, on another system that has Docker. The container is privileged because it
+# runs its own Docker daemon.
 #   in-debian.sh COMMAND...
 set -euo pipefail
 cd "$(dirname "$0")/.."
-# .ci/run installs Kubernetes with it.
+# .ci/run uses micromamba to install Kubernetes.
 micromamba=$(command -v micromamba || true)
-# The clone belongs to the user of the machine, which git would refuse.
+# Set safe.directory, because git rejects a clone that belongs to another user, here the host's.
 exec docker run --rm --init --privileged --cgroupns=host --volume /var/lib/docker \
   --volume "$PWD:$PWD" --workdir "$PWD" \
   ${micromamba:+--volume "$micromamba:/usr/local/bin/micromamba:ro"} --env CORRAL_CI_BASE --env GITHUB_ACTIONS \

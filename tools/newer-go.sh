@@ -12,7 +12,8 @@ fi
 "$(dirname "$0")/unpack-debian.sh" "$1" "${2:-forky}" 'golang-(go|[0-9.]+-(go|src)|.+-dev)' \
   golang-go golang-github-onsi-ginkgo-v2-dev
 directory=$(cd "$1" && pwd)
-# Fills the build cache, so that no test waits for it. The variables are those of packages/kit/src/testing/newer-go.ts.
+# Warm the build cache, so that no test has to wait for it. The variables match those in
+# packages/kit/src/testing/newer-go.ts.
 env -u GOROOT GO111MODULE=off GOPATH="$directory/usr/share/gocode" GOFLAGS= CGO_ENABLED=0 \
   "$directory/usr/bin/go" build github.com/onsi/ginkgo/v2 github.com/onsi/gomega testing/internal/testdeps
 "$directory/usr/bin/go" version

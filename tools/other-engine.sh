@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# A Docker engine of another kind than the machine's, for as long as a command runs, which finds it by DOCKER_HOST:
-#   other-engine.sh cgroup2 COMMAND...    with cgroup v2, and the image $CORRAL_ENGINE_IMAGE of the machine's engine, if
-#                                         that is set
-#   other-engine.sh rootless COMMAND...   of a user who is not root, without control groups and networks
-# Both, and the command, are in a network of their own: another engine would change the packet filter of the machine.
-# Where the machine lacks something for it, it says what, and ends with 77.
+# Runs a command against a temporary Docker daemon that is set up differently from the host's. The
+# command finds the daemon through DOCKER_HOST.
+#   other-engine.sh cgroup2 COMMAND...    a daemon with cgroup v2; if $CORRAL_ENGINE_IMAGE is set,
+#                                         that image is copied from the host's daemon
+#   other-engine.sh rootless COMMAND...   a rootless daemon, without cgroups and networks
+# The daemon and the command run in their own network namespace, because a second daemon would change
+# the host's firewall rules. If the host lacks a prerequisite, the script names it and exits with 77.
 set -euo pipefail
 kind=${1-}
 
@@ -19,7 +20,7 @@ need() {
   done
 }
 
-# await PID: the engine that DOCKER_HOST names answers; PID runs it.
+# wait_for_daemon PID: waits until the daemon at DOCKER_HOST responds. Gives up if process PID exits.
 await() {
   until docker version >/dev/null 2>&1; do
     if ! kill -0 "$1" 2>/dev/null; then
@@ -94,12 +95,12 @@ remove() {
   code=$?
   trap - EXIT
   userdel "$user" 2>/dev/null || true
-  # Nothing but what was made here.
+  # Remove the directory only if its path matches the one that this script created.
   case $folder in /tmp/corral-engine-??????) rm -rf --one-file-system "$folder" ;; esac
   exit "$code"
 }
 trap remove EXIT
-# With the user come the numbers that its containers use.
+# useradd also allocates the subordinate UIDs and GIDs that the user's containers need.
 [ "$kind" = cgroup2 ] ||
   useradd --home-dir "$folder" --no-create-home --shell /bin/sh "$user"
 unshare --mount --net "$0" inside "$kind" "$folder" "$user" "$@"

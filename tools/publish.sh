@@ -1,16 +1,18 @@
 #!/usr/bin/env bash
-# Publishes one part of a release. Runs of GitHub Actions for a tag such as v0.2.0 call it (.github/workflows/release.yml):
-#   publish.sh name       checks that npm will take the package, before anything is published
-#   publish.sh archives   makes them, and a release on GitHub that has them
-#   publish.sh image      makes the image of a cluster for this machine's processor, and pushes it to ghcr.io
-#   publish.sh images     joins those of all processors under one name
-#   publish.sh package    publishes the npm package, with its provenance
-# The owner calls it once, in a fresh clone and logged in to npm, which trusts no workflow with a package that is not there:
+# Publishes one part of a release. .github/workflows/release.yml calls it for a tag such as v0.2.0:
+#   publish.sh name       checks that npm will accept the package, before anything is published
+#   publish.sh archives   builds the archives, and creates a GitHub release with them
+#   publish.sh image      builds the cluster image for this host's architecture, and pushes it to ghcr.io
+#   publish.sh images     combines the images of all architectures under one tag
+#   publish.sh package    publishes the npm package with provenance
+# npm can trust a workflow only for a package that already exists. So the repository owner creates the
+# package once, from a fresh clone and logged in to npm:
 #   GITHUB_REPOSITORY=OWNER/NAME publish.sh first
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-# The name on npm, where `corral` is another project's. The command, tarballs and git URLs keep the name `corral`.
+# The package name on npm, where `corral` belongs to another project. The command, the tarballs and git
+# URLs still use the name `corral`.
 npm_name=corral-cluster
 
 version=$(sed -n 's/^  "version": "\(.*\)",$/\1/p' package.json)
@@ -40,7 +42,7 @@ check_name() {
 }
 
 name_package() {
-  # npm compares the repository with the place that the provenance names.
+  # npm checks that repository.url matches the repository in the provenance statement.
   npm pkg set "name=$npm_name" "repository.url=$repository"
   npm pkg delete private
 }

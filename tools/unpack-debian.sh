@@ -20,9 +20,9 @@ mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | gr
 keys=/usr/share/keyrings/debian-archive-keyring.gpg
 echo "deb [signed-by=$keys] ${mirror:-http://deb.debian.org/debian/} $suite main" >"$work/sources.list"
 mkdir -p "$work/lists/partial" "$work/cache/archives/partial" "$work/packages"
-# What this machine has installed satisfies no dependency.
+# Use an empty dpkg status file, so that packages installed on the host do not satisfy any dependency.
 touch "$work/status"
-# As root, apt fetches as a user of its own.
+# When it runs as root, apt downloads as an unprivileged user, which needs to read these files.
 chmod -R a+rX "$work"
 options=(-qq -o "Dir::Etc::sourcelist=$work/sources.list" -o Dir::Etc::sourceparts=- -o "Dir::State::status=$work/status"
   -o "Dir::State::lists=$work/lists" -o "Dir::Cache=$work/cache" -o APT::Sandbox::User=)

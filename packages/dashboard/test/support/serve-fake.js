@@ -1,5 +1,6 @@
-// Serves the page with a fake cluster, until Ctrl-C. `npm run build` first; the port is 8099 unless one is given.
-// A large cluster has 60 nodes and 10,000 events:
+// Serves the dashboard with a fake cluster until Ctrl-C. Run `npm run build` first. The default
+// port is 8099. With `large`, the cluster has 60 nodes and 10,000 events.
+//
 //   node packages/dashboard/test/support/serve-fake.js [PORT] [large]
 import { join } from 'node:path';
 import { defaultServerConditions, runnerImport } from 'vite';

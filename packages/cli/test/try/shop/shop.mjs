@@ -1,4 +1,4 @@
-// A library that knows one fixed port, and passes errors up. Only `lock` retries, and that is its bug.
+// A sample library with a fixed etcd port that propagates errors. Only `lock` retries, which is its bug.
 const url = `http://localhost:${process.env.SHOP_PORT ?? 2379}/v3/kv`;
 
 async function post(path, message) {

@@ -1,4 +1,4 @@
-// A suite with the shapes of those that projects have: a shared clean-up, a red test and a flaky one.
+// A sample test suite with typical traits: a shared cleanup hook, a failing test and a flaky test.
 import assert from 'node:assert/strict';
 import { appendFileSync, statSync } from 'node:fs';
 import { beforeEach, test } from 'node:test';
