@@ -9,71 +9,71 @@
 set -euo pipefail
 kind=${1-}
 
-lack() {
+skip() {
   echo "cannot run a $kind Docker daemon here: $1" >&2
   exit 77
 }
 
-need() {
+require_programs() {
   for program; do
-    command -v "$program" >/dev/null || lack "$program is not installed"
+    command -v "$program" >/dev/null || skip "$program is not installed"
   done
 }
 
 # wait_for_daemon PID: waits until the daemon at DOCKER_HOST responds. Gives up if process PID exits.
-await() {
+wait_for_daemon() {
   until docker version >/dev/null 2>&1; do
     if ! kill -0 "$1" 2>/dev/null; then
-      tail -n 5 "$folder/log" >&2
-      lack 'it failed to start (see the log above)'
+      tail -n 5 "$work_dir/log" >&2
+      skip 'it failed to start (see the log above)'
     fi
     sleep 0.1
   done
 }
 
-end() {
+stop_daemon() {
   code=$?
   trap - EXIT
-  [ -z "${engine-}" ] || { kill "$engine" 2>/dev/null && wait "$engine" || true; }
+  [ -z "${daemon_pid-}" ] || { kill "$daemon_pid" 2>/dev/null && wait "$daemon_pid" || true; }
   exit "$code"
 }
 
 with_cgroup2() {
-  trap end EXIT
-  machine=${DOCKER_HOST-unix:///var/run/docker.sock}
+  trap stop_daemon EXIT
+  host_daemon=${DOCKER_HOST-unix:///var/run/docker.sock}
   ip link set lo up
   umount --recursive /sys/fs/cgroup 2>/dev/null || mount -t tmpfs none /sys/fs/cgroup
-  mount -t cgroup2 none /sys/fs/cgroup || lack 'the kernel does not support cgroup v2'
-  export DOCKER_HOST=unix://$folder/docker.sock
-  dockerd --host "$DOCKER_HOST" --data-root "$folder/data" --exec-root "$folder/run" \
-    --pidfile "$folder/pid" --bridge none >"$folder/log" 2>&1 </dev/null &
-  engine=$!
-  await "$engine"
+  mount -t cgroup2 none /sys/fs/cgroup || skip 'the kernel does not support cgroup v2'
+  export DOCKER_HOST=unix://$work_dir/docker.sock
+  dockerd --host "$DOCKER_HOST" --data-root "$work_dir/data" --exec-root "$work_dir/run" \
+    --pidfile "$work_dir/pid" --bridge none >"$work_dir/log" 2>&1 </dev/null &
+  daemon_pid=$!
+  wait_for_daemon "$daemon_pid"
   [ -z "${CORRAL_ENGINE_IMAGE-}" ] ||
-    docker --host "$machine" save "$CORRAL_ENGINE_IMAGE" | docker load --quiet >/dev/null
+    docker --host "$host_daemon" save "$CORRAL_ENGINE_IMAGE" | docker load --quiet >/dev/null
   "$@"
 }
 
 with_rootless() {
-  trap end EXIT
+  trap stop_daemon EXIT
   PATH=$PATH:/usr/share/docker.io/contrib
-  need dockerd-rootless.sh rootlesskit newuidmap
+  require_programs dockerd-rootless.sh rootlesskit newuidmap
   ip link set lo up
-  mkdir "$folder/run"
-  chown -R "$user" "$folder"
-  export DOCKER_HOST=unix://$folder/run/docker.sock
+  mkdir "$work_dir/run"
+  chown -R "$user" "$work_dir"
+  export DOCKER_HOST=unix://$work_dir/run/docker.sock
   setpriv --reuid "$user" --regid "$(id -g "$user")" --clear-groups \
-    env HOME="$folder" XDG_RUNTIME_DIR="$folder/run" DOCKERD_ROOTLESS_ROOTLESSKIT_NET=host \
+    env HOME="$work_dir" XDG_RUNTIME_DIR="$work_dir/run" DOCKERD_ROOTLESS_ROOTLESSKIT_NET=host \
     DOCKERD_ROOTLESS_ROOTLESSKIT_PORT_DRIVER=none \
-    dockerd-rootless.sh --iptables=false --bridge none >"$folder/log" 2>&1 </dev/null &
-  engine=$!
-  await "$engine"
+    dockerd-rootless.sh --iptables=false --bridge none >"$work_dir/log" 2>&1 </dev/null &
+  daemon_pid=$!
+  wait_for_daemon "$daemon_pid"
   "$@"
 }
 
 if [ "$kind" = inside ]; then
   shift
-  kind=$1 folder=$2 user=$3
+  kind=$1 work_dir=$2 user=$3
   shift 3
   "with_$kind" "$@"
   exit
@@ -86,21 +86,21 @@ case $kind in
     ;;
 esac
 shift
-need docker dockerd unshare ip
-[ "$(id -u)" = 0 ] || lack 'starting it requires root'
-unshare --mount --net true 2>/dev/null || lack 'namespaces cannot be created'
-folder=$(mktemp -d /tmp/corral-engine-XXXXXX)
+require_programs docker dockerd unshare ip
+[ "$(id -u)" = 0 ] || skip 'starting it requires root'
+unshare --mount --net true 2>/dev/null || skip 'namespaces cannot be created'
+work_dir=$(mktemp -d /tmp/corral-engine-XXXXXX)
 user=corral-engine-$$
-remove() {
+clean_up() {
   code=$?
   trap - EXIT
   userdel "$user" 2>/dev/null || true
   # Remove the directory only if its path matches the one that this script created.
-  case $folder in /tmp/corral-engine-??????) rm -rf --one-file-system "$folder" ;; esac
+  case $work_dir in /tmp/corral-engine-??????) rm -rf --one-file-system "$work_dir" ;; esac
   exit "$code"
 }
-trap remove EXIT
+trap clean_up EXIT
 # useradd also allocates the subordinate UIDs and GIDs that the user's containers need.
 [ "$kind" = cgroup2 ] ||
-  useradd --home-dir "$folder" --no-create-home --shell /bin/sh "$user"
-unshare --mount --net "$0" inside "$kind" "$folder" "$user" "$@"
+  useradd --home-dir "$work_dir" --no-create-home --shell /bin/sh "$user"
+unshare --mount --net "$0" inside "$kind" "$work_dir" "$user" "$@"

@@ -30,18 +30,18 @@ fail() {
 }
 
 check_name() {
-  local answer versions
-  if ! answer=$(npm view "$npm_name" repository.url --loglevel=error 2>&1); then
-    [[ $answer == *E404* ]] || fail "$answer"
+  local output versions
+  if ! output=$(npm view "$npm_name" repository.url --loglevel=error 2>&1); then
+    [[ $output == *E404* ]] || fail "$output"
     fail "$npm_name does not exist on npm yet. Create it with \"tools/publish.sh first\" (docs/developing.md, Releases)"
   fi
-  [[ ${answer,,} == *"${repository,,}"* ]] ||
-    fail "$npm_name on npm belongs to another project (${answer:-no repository}). Change npm_name in tools/publish.sh"
+  [[ ${output,,} == *"${repository,,}"* ]] ||
+    fail "$npm_name on npm belongs to another project (${output:-no repository}). Change npm_name in tools/publish.sh"
   versions=$(npm view "$npm_name" versions --json)
   [[ $versions != *"\"$version\""* ]] || fail "version $version of $npm_name is already published on npm"
 }
 
-name_package() {
+prepare_manifest() {
   # npm checks that repository.url matches the repository in the provenance statement.
   npm pkg set "name=$npm_name" "repository.url=$repository"
   npm pkg delete private
@@ -71,11 +71,11 @@ case "${1-}" in
       "$image:$version-x86_64" "$image:$version-aarch64"
     ;;
   package)
-    name_package
+    prepare_manifest
     npm publish --provenance --access public
     ;;
   first)
-    name_package
+    prepare_manifest
     npm pkg set "version=$version-first"
     npm publish --tag first --access public
     ;;
