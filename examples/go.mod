@@ -1,4 +1,4 @@
-// Keeps these files out of `go test ./...` where Corral was cloned into another module.
+// Keeps these files out of `go test ./...` when Corral is cloned inside another module.
 module corral.example/examples
 
 go 1.19

@@ -1,4 +1,5 @@
-// Writes the time to etcd, ten times a second. When a member does not answer, the next one gets the next time.
+// Writes the current time to etcd ten times a second. If a member does not respond, the next write goes
+// to the next member.
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const endpoints = process.env['ETCD_ENDPOINTS'].split(',');

@@ -1,4 +1,5 @@
-// A service that saves notes in etcd: PUT /NAME. It answers 200 when etcd has the note, and 503 when nobody knows.
+// A service that saves notes in etcd. PUT /NAME responds with 200 once etcd has stored the note, and
+// with 503 if the outcome is unknown.
 import { createServer } from 'node:http';
 
 const endpoints = process.env['ETCD_ENDPOINTS'].split(',');
@@ -17,7 +18,7 @@ createServer(async (request, response) => {
     await put(`notes${request.url}`);
     response.writeHead(200);
   } catch {
-    // The next note goes to another member.
+    // Send the next note to another member.
     endpoints.push(endpoints.shift());
     response.writeHead(503);
   }

@@ -1,6 +1,6 @@
-"""Lets requests to etcd fail in your tests, and breaks its members.
+"""Test helpers that inject faults into etcd requests and members.
 
-Copy this file beside your tests, and run them with a cluster: corral run -- pytest
+Copy this file next to your tests, and run them against a cluster: corral run -- pytest
 """
 
 import json
@@ -12,46 +12,47 @@ import urllib.request
 
 
 def fail_next(name, kind, count=1):
-    """Lets the next request of this name fail; with a count of 3, the third one.
+    """Injects a fault into the next request with this name. With count=3, into the third one.
 
-    Names and kinds of failures are those of `corral try`; a star in a name stands for any text.
-    Use it as `with fail_next(...):`, which raises AssertionError when no such request came.
+    Request names and fault kinds are the same as in `corral try`. A "*" in a name matches any text.
+    Use it as `with fail_next(...):`, which raises AssertionError if no such request was sent.
     """
     direct = os.environ.get("CORRAL_DIRECT_ENDPOINTS")
     if direct and direct != os.environ.get("ETCD_ENDPOINTS"):
-        # `corral try` chooses itself what fails, and requests to these addresses never do.
+        # Do nothing under `corral try`. It chooses the faults itself, and never injects any at the
+        # direct endpoints.
         return _Failure({"hit": True})
     return _Failure(_ask("POST", "/fail-next", {"name": name, "kind": kind, "count": count}))
 
 
 def kill(member):
-    """Kills a member until `heal()`, or for a `with` block. "leader" is a name, too."""
+    """Kills a member until `heal()` or the end of a `with` block. Pass "leader" for the current leader."""
     return _Fault({"kind": "kill", "node": member})
 
 
 def pause(member):
-    """Stops all processes of a member, which keeps its connections."""
+    """Suspends all processes of a member. Its connections stay open."""
     return _Fault({"kind": "pause", "node": member})
 
 
 def partition(one, *others):
-    """Cuts the links between one member and others. "client" stands for your program."""
+    """Cuts the links between `member` and each of `others`. Pass "client" for your application."""
     links = [{"from": a, "to": b} for other in others for a, b in ((one, other), (other, one))]
     return _Fault({"kind": "cut", "links": links})
 
 
 def heal():
-    """Undoes all faults."""
+    """Heals all faults."""
     _ask("POST", "/heal", {})
 
 
 def wait_for_leader():
-    """Gives the name of the member that leads."""
+    """Waits until the cluster has a leader, and returns its name."""
     return _wait("a leader", lambda status: status["leader"])
 
 
 def wait_for_healthy():
-    """Returns when all members work."""
+    """Waits until all members are healthy."""
     _wait("healthy members", lambda status: status["state"] == "healthy")
 
 
@@ -60,7 +61,7 @@ class _Failure:
         self._answer = answer
 
     def wait(self, seconds=30):
-        """Returns when the request has come and failed."""
+        """Waits until the request was sent and the fault was injected."""
         if self._answer["hit"]:
             return
         path = "/fail-next/%d" % self._answer["id"]
@@ -79,12 +80,12 @@ class _Failure:
 
     def __exit__(self, error, *_):
         try:
-            # An error of the test itself says more.
+            # If the test itself raised an error, report that one, because it is more informative.
             if error is None:
                 self.wait(1)
         finally:
             if not self._answer["hit"]:
-                # It would hit the next test.
+                # Cancel the pending fault, or it would hit the next test.
                 _ask("DELETE", "/fail-next")
 
 
@@ -110,7 +111,7 @@ def _wait(what, find):
 
 
 def _ask(method, path, order=None):
-    """Asks the HTTP API of the cluster: docs/dashboard.md of Corral describes it."""
+    """Sends a request to the cluster's HTTP API, which is described in Corral's docs/dashboard.md."""
     api = os.environ.get("CORRAL_API_URL")
     if not api:
         raise unittest.SkipTest("this test needs a cluster: corral run -- pytest")

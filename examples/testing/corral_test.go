@@ -1,5 +1,5 @@
-// Helpers for tests that let requests to etcd fail, and break its members. Copy this file beside your tests, change the
-// name of the package to yours, and run them with a cluster:
+// Test helpers that inject faults into etcd requests and members. Copy this file next to your tests,
+// change the package name to yours, and run the tests against a cluster:
 //
 //	corral run -- go test ./...
 package yours
@@ -18,13 +18,16 @@ import (
 
 type corralFields map[string]interface{}
 
-// corralFailNext lets the next request of this name fail. Names and kinds of failures are those of `corral try`; a
-// star in a name stands for any text. With a count of 3 it is the third request that fails.
+// corralFailNext injects a fault into the next request with this name, or into the third one if count
+// is 3. Request names and fault kinds are the same as in `corral try`. A "*" in a name matches any
+// text.
 //
-// The test fails at its end when no such request came. The returned function waits for the request before that.
+// The test fails during cleanup if no such request was sent. Call the returned function to wait for the
+// request earlier.
 func corralFailNext(t testing.TB, name, kind string, count ...int) (wait func()) {
 	t.Helper()
-	// `corral try` chooses itself what fails, and requests to these addresses never do.
+	// Do nothing under `corral try`. It chooses the faults itself, and never injects any at the direct
+	// endpoints.
 	if direct := os.Getenv("CORRAL_DIRECT_ENDPOINTS"); direct != "" && direct != os.Getenv("ETCD_ENDPOINTS") {
 		return func() {}
 	}
@@ -52,7 +55,7 @@ func corralFailNext(t testing.TB, name, kind string, count ...int) (wait func())
 		if failure.Problem != "" {
 			t.Fatalf("%s: %s was not possible: %s", name, kind, failure.Problem)
 		}
-		// It would hit the next test.
+		// Cancel the pending fault, or it would hit the next test.
 		corralAsk(t, "DELETE", "/fail-next", nil, nil)
 		hint := "a star in the name stands for any text"
 		if failure.Unwatched > 0 {
@@ -64,19 +67,20 @@ func corralFailNext(t testing.TB, name, kind string, count ...int) (wait func())
 	return func() { t.Helper(); waitFor(30 * time.Second) }
 }
 
-// corralKill kills a member until the test ends, or until the returned function heals it. "leader" is a name, too.
+// corralKill kills a member until the test ends or the returned function is called. Pass "leader" for
+// the current leader.
 func corralKill(t testing.TB, member string) (heal func()) {
 	t.Helper()
 	return corralBreak(t, corralFields{"kind": "kill", "node": member})
 }
 
-// corralPause stops all processes of a member, which keeps its connections.
+// corralPause suspends all processes of a member. Its connections stay open.
 func corralPause(t testing.TB, member string) (heal func()) {
 	t.Helper()
 	return corralBreak(t, corralFields{"kind": "pause", "node": member})
 }
 
-// corralPartition cuts the links between one member and others. "client" stands for your program.
+// corralPartition cuts the links between member and each of others. Pass "client" for your application.
 func corralPartition(t testing.TB, one string, others ...string) (heal func()) {
 	t.Helper()
 	var links []corralFields
@@ -86,6 +90,7 @@ func corralPartition(t testing.TB, one string, others ...string) (heal func()) {
 	return corralBreak(t, corralFields{"kind": "cut", "links": links})
 }
 
+// corralBreak injects a node or link fault, and heals it when the test ends.
 func corralBreak(t testing.TB, spec corralFields) (heal func()) {
 	t.Helper()
 	var fault struct{ ID int }
@@ -98,13 +103,13 @@ func corralBreak(t testing.TB, spec corralFields) (heal func()) {
 	return heal
 }
 
-// corralWaitForLeader gives the name of the member that leads.
+// corralWaitForLeader waits until the cluster has a leader, and returns its name.
 func corralWaitForLeader(t testing.TB) string {
 	t.Helper()
 	return corralWait(t, "a leader", func(_, leader string) bool { return leader != "" })
 }
 
-// corralWaitForHealthy returns when all members work.
+// corralWaitForHealthy waits until all members are healthy.
 func corralWaitForHealthy(t testing.TB) {
 	t.Helper()
 	corralWait(t, "healthy members", func(state, _ string) bool { return state == "healthy" })
@@ -125,7 +130,7 @@ func corralWait(t testing.TB, what string, isThere func(state, leader string) bo
 	return ""
 }
 
-// corralAsk asks the HTTP API of the cluster: docs/dashboard.md of Corral describes it.
+// corralAsk sends a request to the cluster's HTTP API, which is described in Corral's docs/dashboard.md.
 func corralAsk(t testing.TB, method, path string, order, answer interface{}) {
 	t.Helper()
 	api := os.Getenv("CORRAL_API_URL")

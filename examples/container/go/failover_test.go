@@ -1,4 +1,4 @@
-// Package failover has a test that starts a cluster of etcd as one container, and kills its leader.
+// Package failover starts an etcd cluster in a single container, and kills its leader.
 package failover
 
 import (
@@ -41,7 +41,7 @@ func TestWritesGoOnWithoutTheLeader(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer etcd.Close()
-	// From now on it knows all members.
+	// Sync teaches the client the endpoints of all members.
 	if err := etcd.Sync(ctx); err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-// Starts a cluster of etcd as one container, by testcontainers, and kills its leader.
+// Starts an etcd cluster in a single container with testcontainers, and kills its leader.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Etcd3 } from 'etcd3';
@@ -30,7 +30,7 @@ test('writes go on without the leader', async () => {
   });
   assert.equal(answer.status, 200);
 
-  // A request that meets the gap fails, as with etcd.
+  // Retry, because requests can fail until a new leader is elected, as with the real etcd.
   let isWritten = false;
   while (!isWritten) {
     isWritten = await etcd

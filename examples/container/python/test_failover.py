@@ -1,4 +1,4 @@
-"""Starts a cluster of etcd as one container, and kills its leader."""
+"""Starts an etcd cluster in a single container, and kills its leader."""
 
 import json
 import subprocess
@@ -34,7 +34,7 @@ class FailoverTest(unittest.TestCase):
         self.assertEqual(self.put("greeting", "hello"), b"hello")
 
     def put(self, key, value):
-        """This client knows one address. One of three members is gone."""
+        """Tries the members in turn, because this client takes only one address and one member is down."""
         for port in PORTS * 10:
             try:
                 with etcd3.client(port=port, timeout=5) as etcd:

@@ -18,7 +18,7 @@ func connect(urls string) (*clientv3.Client, error) {
 	return clientv3.New(clientv3.Config{Endpoints: strings.Split(urls, ",")})
 }
 
-// repeated retries a request, because etcd can be temporarily unavailable.
+// retry repeats a failed request, because etcd can be temporarily unavailable.
 func repeated(request func(context.Context) error) (err error) {
 	for i := 0; i < 50; i++ {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)

@@ -1,5 +1,5 @@
-// Each config map with the label `backup` is an order for a backup. This controller starts one job for it,
-// and records the job's progress in the order.
+// Each ConfigMap with the label `backup` requests a backup. This controller starts one Job for it, and
+// records the Job's progress in the ConfigMap.
 import { inform, workQueue } from './kubernetes.js';
 
 export async function start(kube) {
