@@ -10,7 +10,7 @@ async function put(key) {
     body: JSON.stringify({ key: btoa(key), value: btoa('saved') }),
     signal: AbortSignal.timeout(3_000),
   });
-  if (!ok) throw new Error('etcd refused it');
+  if (!ok) throw new Error('etcd rejected the write');
 }
 
 createServer(async (request, response) => {

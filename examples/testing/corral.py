@@ -21,8 +21,8 @@ def fail_next(name, kind, count=1):
     if direct and direct != os.environ.get("ETCD_ENDPOINTS"):
         # Do nothing under `corral try`. It chooses the faults itself, and never injects any at the
         # direct endpoints.
-        return _Failure({"hit": True})
-    return _Failure(_ask("POST", "/fail-next", {"name": name, "kind": kind, "count": count}))
+        return _RequestFault({"hit": True})
+    return _RequestFault(_ask("POST", "/fail-next", {"name": name, "kind": kind, "count": count}))
 
 
 def kill(member):
@@ -35,9 +35,9 @@ def pause(member):
     return _Fault({"kind": "pause", "node": member})
 
 
-def partition(one, *others):
+def partition(member, *others):
     """Cuts the links between `member` and each of `others`. Pass "client" for your application."""
-    links = [{"from": a, "to": b} for other in others for a, b in ((one, other), (other, one))]
+    links = [{"from": a, "to": b} for other in others for a, b in ((member, other), (other, member))]
     return _Fault({"kind": "cut", "links": links})
 
 
@@ -56,23 +56,23 @@ def wait_for_healthy():
     _wait("healthy members", lambda status: status["state"] == "healthy")
 
 
-class _Failure:
-    def __init__(self, answer):
-        self._answer = answer
+class _RequestFault:
+    def __init__(self, state):
+        self._state = state
 
     def wait(self, seconds=30):
         """Waits until the request was sent and the fault was injected."""
-        if self._answer["hit"]:
+        if self._state["hit"]:
             return
-        path = "/fail-next/%d" % self._answer["id"]
-        self._answer = _ask("GET", "%s?waitMs=%d" % (path, seconds * 1000))
-        name, kind, problem = (self._answer[field] for field in ("name", "kind", "problem"))
+        path = "/fail-next/%d" % self._state["id"]
+        self._state = _ask("GET", "%s?waitMs=%d" % (path, seconds * 1000))
+        name, kind, problem = (self._state[field] for field in ("name", "kind", "problem"))
         if problem:
             raise AssertionError("%s: %s was not possible: %s" % (name, kind, problem))
-        if not self._answer["hit"]:
-            hint = "a star in the name stands for any text"
-            if self._answer["unwatched"]:
-                hint = "your program has to connect after the first fail_next to be hit"
+        if not self._state["hit"]:
+            hint = "a * in the name matches any text"
+            if self._state["unwatched"]:
+                hint = "faults apply only to connections that your application opens after the first call to fail_next"
             raise AssertionError("no request '%s' was sent, so the fault was not injected: %s" % (name, hint))
 
     def __enter__(self):
@@ -84,7 +84,7 @@ class _Failure:
             if error is None:
                 self.wait(1)
         finally:
-            if not self._answer["hit"]:
+            if not self._state["hit"]:
                 # Cancel the pending fault, or it would hit the next test.
                 _ask("DELETE", "/fail-next")
 
@@ -100,28 +100,28 @@ class _Fault:
         _ask("POST", "/heal", {"id": self._id})
 
 
-def _wait(what, find):
-    end = time.monotonic() + 60
-    while time.monotonic() < end:
-        found = find(_ask("GET", "/status")["status"])
-        if found:
-            return found
+def _wait(description, check):
+    deadline = time.monotonic() + 60
+    while time.monotonic() < deadline:
+        result = check(_ask("GET", "/status")["status"])
+        if result:
+            return result
         time.sleep(0.1)
-    raise AssertionError("waited a minute for %s: corral status tells more" % what)
+    raise AssertionError("waited a minute for %s: run `corral status` for details" % description)
 
 
-def _ask(method, path, order=None):
+def _ask(method, path, payload=None):
     """Sends a request to the cluster's HTTP API, which is described in Corral's docs/dashboard.md."""
     api = os.environ.get("CORRAL_API_URL")
     if not api:
         raise unittest.SkipTest("this test needs a cluster: corral run -- pytest")
-    body = None if order is None else json.dumps(order).encode()
-    headers = {} if order is None else {"Content-Type": "application/json"}
+    body = None if payload is None else json.dumps(payload).encode()
+    headers = {} if payload is None else {"Content-Type": "application/json"}
     request = urllib.request.Request(api + path, body, headers, method=method)
     try:
-        with urllib.request.urlopen(request) as answer:
-            return json.loads(answer.read() or "null")
+        with urllib.request.urlopen(request) as response:
+            return json.loads(response.read() or "null")
     except urllib.error.HTTPError as error:
-        refusal = json.load(error)
-        remedies = ", ".join(refusal["remedies"])
-        raise RuntimeError("%s %s: %s %s" % (method, path, refusal["message"], remedies)) from None
+        details = json.load(error)
+        remedies = ", ".join(details["remedies"])
+        raise RuntimeError("%s %s: %s %s" % (method, path, details["message"], remedies)) from None

@@ -31,35 +31,35 @@ func corralFailNext(t testing.TB, name, kind string, count ...int) (wait func())
 	if direct := os.Getenv("CORRAL_DIRECT_ENDPOINTS"); direct != "" && direct != os.Getenv("ETCD_ENDPOINTS") {
 		return func() {}
 	}
-	order := corralFields{"name": name, "kind": kind}
+	payload := corralFields{"name": name, "kind": kind}
 	if len(count) > 0 {
-		order["count"] = count[0]
+		payload["count"] = count[0]
 	}
-	var failure struct {
+	var fault struct {
 		ID, Unwatched int
 		Hit           *struct{ Request string }
 		Problem       string
 	}
-	corralAsk(t, "POST", "/fail-next", order, &failure)
-	isOver := false
-	waitFor := func(limit time.Duration) {
+	corralAsk(t, "POST", "/fail-next", payload, &fault)
+	hasWaited := false
+	waitFor := func(timeout time.Duration) {
 		t.Helper()
-		if isOver {
+		if hasWaited {
 			return
 		}
-		isOver = true
-		corralAsk(t, "GET", fmt.Sprintf("/fail-next/%d?waitMs=%d", failure.ID, limit.Milliseconds()), nil, &failure)
-		if failure.Hit != nil {
+		hasWaited = true
+		corralAsk(t, "GET", fmt.Sprintf("/fail-next/%d?waitMs=%d", fault.ID, timeout.Milliseconds()), nil, &fault)
+		if fault.Hit != nil {
 			return
 		}
-		if failure.Problem != "" {
-			t.Fatalf("%s: %s was not possible: %s", name, kind, failure.Problem)
+		if fault.Problem != "" {
+			t.Fatalf("%s: %s was not possible: %s", name, kind, fault.Problem)
 		}
 		// Cancel the pending fault, or it would hit the next test.
 		corralAsk(t, "DELETE", "/fail-next", nil, nil)
-		hint := "a star in the name stands for any text"
-		if failure.Unwatched > 0 {
-			hint = "your program has to connect after the first corralFailNext to be hit"
+		hint := "a * in the name matches any text"
+		if fault.Unwatched > 0 {
+			hint = "faults apply only to connections that your application opens after the first call to corralFailNext"
 		}
 		t.Fatalf("no request %q was sent, so the fault was not injected: %s", name, hint)
 	}
@@ -81,11 +81,11 @@ func corralPause(t testing.TB, member string) (heal func()) {
 }
 
 // corralPartition cuts the links between member and each of others. Pass "client" for your application.
-func corralPartition(t testing.TB, one string, others ...string) (heal func()) {
+func corralPartition(t testing.TB, member string, others ...string) (heal func()) {
 	t.Helper()
 	var links []corralFields
 	for _, other := range others {
-		links = append(links, corralFields{"from": one, "to": other}, corralFields{"from": other, "to": one})
+		links = append(links, corralFields{"from": member, "to": other}, corralFields{"from": other, "to": member})
 	}
 	return corralBreak(t, corralFields{"kind": "cut", "links": links})
 }
@@ -115,31 +115,31 @@ func corralWaitForHealthy(t testing.TB) {
 	corralWait(t, "healthy members", func(state, _ string) bool { return state == "healthy" })
 }
 
-func corralWait(t testing.TB, what string, isThere func(state, leader string) bool) (leader string) {
+func corralWait(t testing.TB, description string, condition func(state, leader string) bool) (leader string) {
 	t.Helper()
-	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
-		var standing struct {
+	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
+		var response struct {
 			Status struct{ State, Leader string }
 		}
-		corralAsk(t, "GET", "/status", nil, &standing)
-		if isThere(standing.Status.State, standing.Status.Leader) {
-			return standing.Status.Leader
+		corralAsk(t, "GET", "/status", nil, &response)
+		if condition(response.Status.State, response.Status.Leader) {
+			return response.Status.Leader
 		}
 	}
-	t.Fatalf("waited a minute for %s: corral status tells more", what)
+	t.Fatalf("waited a minute for %s: run `corral status` for details", description)
 	return ""
 }
 
 // corralAsk sends a request to the cluster's HTTP API, which is described in Corral's docs/dashboard.md.
-func corralAsk(t testing.TB, method, path string, order, answer interface{}) {
+func corralAsk(t testing.TB, method, path string, payload, result interface{}) {
 	t.Helper()
 	api := os.Getenv("CORRAL_API_URL")
 	if api == "" {
 		t.Skip("this test needs a cluster: corral run -- go test ./...")
 	}
 	var body bytes.Buffer
-	if order != nil {
-		if err := json.NewEncoder(&body).Encode(order); err != nil {
+	if payload != nil {
+		if err := json.NewEncoder(&body).Encode(payload); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -147,7 +147,7 @@ func corralAsk(t testing.TB, method, path string, order, answer interface{}) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if order != nil {
+	if payload != nil {
 		request.Header.Set("Content-Type", "application/json")
 	}
 	response, err := http.DefaultClient.Do(request)
@@ -156,16 +156,16 @@ func corralAsk(t testing.TB, method, path string, order, answer interface{}) {
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		var refusal struct {
+		var details struct {
 			Message  string
 			Remedies []string
 		}
-		_ = json.NewDecoder(response.Body).Decode(&refusal)
-		remedies := strings.Join(refusal.Remedies, ", ")
-		t.Fatalf("%s %s: %s: %s %s", method, path, response.Status, refusal.Message, remedies)
+		_ = json.NewDecoder(response.Body).Decode(&details)
+		remedies := strings.Join(details.Remedies, ", ")
+		t.Fatalf("%s %s: %s: %s %s", method, path, response.Status, details.Message, remedies)
 	}
-	if answer != nil {
-		if err := json.NewDecoder(response.Body).Decode(answer); err != nil {
+	if result != nil {
+		if err := json.NewDecoder(response.Body).Decode(result); err != nil {
 			t.Fatalf("%s %s: %v", method, path, err)
 		}
 	}

@@ -12,12 +12,12 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-const faults = "http://localhost:8080/secret/api/v1/faults"
+const faultsURL = "http://localhost:8080/secret/api/v1/faults"
 
-func docker(t *testing.T, words ...string) string {
-	output, err := exec.Command("docker", words...).Output()
+func docker(t *testing.T, args ...string) string {
+	output, err := exec.Command("docker", args...).Output()
 	if err != nil {
-		t.Fatalf("docker %s: %v", strings.Join(words, " "), err)
+		t.Fatalf("docker %s: %v", strings.Join(args, " "), err)
 	}
 	return strings.TrimSpace(string(output))
 }
@@ -32,7 +32,7 @@ func startCluster(t *testing.T) {
 	}
 }
 
-func TestWritesGoOnWithoutTheLeader(t *testing.T) {
+func TestWritesSucceedAfterLeaderIsKilled(t *testing.T) {
 	startCluster(t)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -46,10 +46,10 @@ func TestWritesGoOnWithoutTheLeader(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	order := strings.NewReader(`{"spec":{"kind":"kill","node":"leader"}}`)
-	answer, err := http.Post(faults, "application/json", order)
-	if err != nil || answer.StatusCode != http.StatusOK {
-		t.Fatal(answer, err)
+	body := strings.NewReader(`{"spec":{"kind":"kill","node":"leader"}}`)
+	response, err := http.Post(faultsURL, "application/json", body)
+	if err != nil || response.StatusCode != http.StatusOK {
+		t.Fatal(response, err)
 	}
 	for {
 		_, err = etcd.Put(ctx, "greeting", "hello")
@@ -59,6 +59,6 @@ func TestWritesGoOnWithoutTheLeader(t *testing.T) {
 	}
 
 	if err != nil {
-		t.Fatalf("%v asked, and no write succeeded: %v", etcd.Endpoints(), err)
+		t.Fatalf("no write to %v succeeded: %v", etcd.Endpoints(), err)
 	}
 }

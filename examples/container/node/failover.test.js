@@ -22,13 +22,13 @@ after(async () => {
   await container?.stop();
 });
 
-test('writes go on without the leader', async () => {
-  const answer = await fetch(`${url(8080)}/secret/api/v1/faults`, {
+test('writes succeed after the leader is killed', async () => {
+  const response = await fetch(`${url(8080)}/secret/api/v1/faults`, {
     method: 'POST',
     headers: { 'Content-Type': 'application/json' },
     body: JSON.stringify({ spec: { kind: 'kill', node: 'leader' } }),
   });
-  assert.equal(answer.status, 200);
+  assert.equal(response.status, 200);
 
   // Retry, because requests can fail until a new leader is elected, as with the real etcd.
   let isWritten = false;

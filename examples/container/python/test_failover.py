@@ -9,11 +9,11 @@ import urllib.request
 import etcd3
 
 PORTS = [2379, 22379, 32379]
-FAULTS = "http://localhost:8080/secret/api/v1/faults"
+FAULTS_URL = "http://localhost:8080/secret/api/v1/faults"
 
 
-def docker(*words):
-    return subprocess.check_output(["docker", *words], text=True).strip()
+def docker(*args):
+    return subprocess.check_output(["docker", *args], text=True).strip()
 
 
 class FailoverTest(unittest.TestCase):
@@ -26,10 +26,10 @@ class FailoverTest(unittest.TestCase):
         while docker("inspect", "--format={{.State.Health.Status}}", container) != "healthy":
             time.sleep(0.2)
 
-    def test_writes_go_on_without_the_leader(self):
-        order = json.dumps({"spec": {"kind": "kill", "node": "leader"}}).encode()
-        kind = {"Content-Type": "application/json"}
-        urllib.request.urlopen(urllib.request.Request(FAULTS, order, kind)).close()
+    def test_writes_succeed_after_leader_is_killed(self):
+        body = json.dumps({"spec": {"kind": "kill", "node": "leader"}}).encode()
+        headers = {"Content-Type": "application/json"}
+        urllib.request.urlopen(urllib.request.Request(FAULTS_URL, body, headers)).close()
 
         self.assertEqual(self.put("greeting", "hello"), b"hello")
 

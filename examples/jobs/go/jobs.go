@@ -19,7 +19,7 @@ func connect(urls string) (*clientv3.Client, error) {
 }
 
 // retry repeats a failed request, because etcd can be temporarily unavailable.
-func repeated(request func(context.Context) error) (err error) {
+func retry(request func(context.Context) error) (err error) {
 	for i := 0; i < 50; i++ {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		err = request(ctx)
@@ -33,11 +33,11 @@ func repeated(request func(context.Context) error) (err error) {
 }
 
 func take(etcd *clientv3.Client, key, worker string) (taken bool, err error) {
-	isThere := clientv3.Compare(clientv3.Version(key), ">", 0)
-	err = repeated(func(ctx context.Context) error {
-		answer, err := etcd.Txn(ctx).If(isThere).Then(clientv3.OpDelete(key)).Commit()
+	exists := clientv3.Compare(clientv3.Version(key), ">", 0)
+	err = retry(func(ctx context.Context) error {
+		response, err := etcd.Txn(ctx).If(exists).Then(clientv3.OpDelete(key)).Commit()
 		if err == nil {
-			taken = answer.Succeeded
+			taken = response.Succeeded
 		}
 		return err
 	})
@@ -52,7 +52,7 @@ func Work(worker string) (letters []string, err error) {
 	}
 	defer etcd.Close()
 	var jobs *clientv3.GetResponse
-	err = repeated(func(ctx context.Context) (err error) {
+	err = retry(func(ctx context.Context) (err error) {
 		jobs, err = etcd.Get(ctx, "jobs/", clientv3.WithPrefix())
 		return err
 	})

@@ -7,7 +7,7 @@ export function connect(urls = process.env.ETCD_ENDPOINTS) {
 }
 
 /** Retries, because etcd can be unavailable. After some errors the client sends nothing for 5 s. */
-async function repeated(request) {
+async function retry(request) {
   for (let i = 0; i < 100; i += 1) {
     try {
       return await request();
@@ -19,8 +19,8 @@ async function repeated(request) {
 }
 
 async function take(etcd, key, worker) {
-  const isThere = () => etcd.if(key, 'Version', '>', 0).then(etcd.delete().key(key)).commit();
-  const { succeeded } = await repeated(isThere);
+  const deleteJob = () => etcd.if(key, 'Version', '>', 0).then(etcd.delete().key(key)).commit();
+  const { succeeded } = await retry(deleteJob);
   return succeeded;
 }
 
@@ -28,7 +28,7 @@ async function take(etcd, key, worker) {
 export async function work(worker = 'w1') {
   const etcd = connect();
   const letters = [];
-  const jobs = await repeated(() => etcd.getAll().prefix('jobs/').sort('Key', 'Ascend').strings());
+  const jobs = await retry(() => etcd.getAll().prefix('jobs/').sort('Key', 'Ascend').strings());
   for (const [key, name] of Object.entries(jobs)) {
     if (await take(etcd, key, worker)) letters.push(`to ${name}`);
   }

@@ -13,7 +13,7 @@ def connect(urls=None):
     return [etcd3.client(host=m.hostname, port=m.port, timeout=5) for m in members]
 
 
-def repeated(members, request):
+def retry(members, request):
     """Retries on the next member, with new clients: an existing one may back off for 20 s before it reconnects."""
     for attempt in range(200):
         try:
@@ -27,11 +27,11 @@ def repeated(members, request):
 
 
 def take(members, key, worker):
-    def delete_if_there(etcd):
-        is_there = etcd.transactions.version(key) > 0
-        return etcd.transaction([is_there], [etcd.transactions.delete(key)], [])
+    def delete_if_exists(etcd):
+        exists = etcd.transactions.version(key) > 0
+        return etcd.transaction([exists], [etcd.transactions.delete(key)], [])
 
-    taken, _ = repeated(members, delete_if_there)
+    taken, _ = retry(members, delete_if_exists)
     return taken
 
 
@@ -39,7 +39,7 @@ def work(worker="w1"):
     """Returns the letters that were sent."""
     members = connect()
     letters = []
-    for name, meta in repeated(members, lambda etcd: list(etcd.get_prefix("jobs/"))):
+    for name, meta in retry(members, lambda etcd: list(etcd.get_prefix("jobs/"))):
         if take(members, meta.key.decode(), worker):
             letters.append("to " + name.decode())
     return letters

@@ -39,14 +39,14 @@ func TestMain(m *testing.M) {
 	must(err)
 	must((&OrderReconciler{manager.GetClient()}).SetupWithManager(manager))
 	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan error)
-	go func() { ended <- manager.Start(ctx) }()
+	stopped := make(chan error)
+	go func() { stopped <- manager.Start(ctx) }()
 
 	m.Run()
 
 	// Stop the manager first, or the API server would wait for its watches to close.
 	cancel()
-	must(<-ended)
+	must(<-stopped)
 }
 
 func TestOrderGetsOneInvoice(t *testing.T) {
@@ -60,10 +60,10 @@ func TestOrderGetsOneInvoice(t *testing.T) {
 	defer k8s.Delete(ctx, order)
 
 	// A controller whose first request fails waits 10 s before it retries.
-	for limit := time.Now().Add(15 * time.Second); order.Status.Invoice == ""; {
+	for deadline := time.Now().Add(15 * time.Second); order.Status.Invoice == ""; {
 		time.Sleep(50 * time.Millisecond)
 		err := k8s.Get(ctx, client.ObjectKeyFromObject(order), order)
-		if time.Now().After(limit) {
+		if time.Now().After(deadline) {
 			t.Fatalf("the order is not done in time (last error: %v)", err)
 		}
 	}

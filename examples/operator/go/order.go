@@ -30,17 +30,17 @@ type OrderList struct {
 }
 
 func (order *Order) DeepCopyObject() runtime.Object {
-	twin := *order
-	order.ObjectMeta.DeepCopyInto(&twin.ObjectMeta)
-	return &twin
+	clone := *order
+	order.ObjectMeta.DeepCopyInto(&clone.ObjectMeta)
+	return &clone
 }
 
 func (list *OrderList) DeepCopyObject() runtime.Object {
-	twin := &OrderList{TypeMeta: list.TypeMeta, ListMeta: *list.ListMeta.DeepCopy()}
+	clone := &OrderList{TypeMeta: list.TypeMeta, ListMeta: *list.ListMeta.DeepCopy()}
 	for _, order := range list.Items {
-		twin.Items = append(twin.Items, *order.DeepCopyObject().(*Order))
+		clone.Items = append(clone.Items, *order.DeepCopyObject().(*Order))
 	}
-	return twin
+	return clone
 }
 
 // AddToScheme registers the Order types with a scheme.

@@ -5,7 +5,7 @@ import { connect, eventually } from './kubernetes.js';
 
 // Corral injects no faults at this address, so the test's own requests use it.
 const kube = connect({ kubeconfig: process.env.CORRAL_DIRECT_KUBECONFIG });
-const orders = kube.resource('v1', 'ConfigMap');
+const backups = kube.resource('v1', 'ConfigMap');
 const jobs = kube.resource('batch/v1', 'Job');
 
 test('an order starts one job', async (t) => {
@@ -14,8 +14,8 @@ test('an order starts one job', async (t) => {
   await start(controller);
 
   const metadata = { name: 'nightly', labels: { backup: 'true' } };
-  await orders.create({ metadata, data: { database: 'shop' } });
+  await backups.create({ metadata, data: { database: 'shop' } });
 
-  await eventually(async () => assert.equal((await orders.get('nightly')).data.phase, 'Running'));
+  await eventually(async () => assert.equal((await backups.get('nightly')).data.phase, 'Running'));
   assert.equal((await jobs.list()).items.length, 1);
 });

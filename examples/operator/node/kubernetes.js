@@ -37,10 +37,10 @@ export function connect({
       const response = await send(method, path, body);
       const { statusCode: code, headers } = response;
       if (code < 300) return response;
-      const said = await text(response);
+      const errorBody = await text(response);
       if (headers['retry-after'] === undefined || attempt > 10) {
         const isStatus = headers['content-type']?.startsWith('application/json');
-        throw errorOf({ code, message: isStatus ? JSON.parse(said).message : said });
+        throw errorOf({ code, message: isStatus ? JSON.parse(errorBody).message : errorBody });
       }
       await sleep(headers['retry-after'] * 1000, undefined, { signal });
     }
@@ -61,25 +61,30 @@ export function connect({
 function resource({ open, signal }, { apiVersion, kind, namespace }) {
   const group = apiVersion === 'v1' ? '/api/v1' : `/apis/${apiVersion}`;
   const scope = namespace === null ? '' : `/namespaces/${namespace}`;
-  const all = `${group}${scope}/${kind.toLowerCase()}s`;
-  const ask = async (...words) => JSON.parse(await text(await open(...words)));
-  const whole = (object) => ({ apiVersion, kind, ...object });
+  const collectionPath = `${group}${scope}/${kind.toLowerCase()}s`;
+  const call = async (...args) => JSON.parse(await text(await open(...args)));
+  const withType = (object) => ({ apiVersion, kind, ...object });
   return {
     signal,
-    get: (name) => ask('GET', `${all}/${name}`),
-    list: (query) => ask('GET', query ? `${all}?${new URLSearchParams(query)}` : all),
-    create: (object) => ask('POST', all, whole(object)),
-    update: (object) => ask('PUT', `${all}/${object.metadata.name}`, whole(object)),
-    updateStatus: (object) => ask('PUT', `${all}/${object.metadata.name}/status`, whole(object)),
-    patch: (name, changes) => ask('PATCH', `${all}/${name}`, changes),
-    delete: (name) => ask('DELETE', `${all}/${name}`),
+    get: (name) => call('GET', `${collectionPath}/${name}`),
+    list: (query) =>
+      call('GET', query ? `${collectionPath}?${new URLSearchParams(query)}` : collectionPath),
+    create: (object) => call('POST', collectionPath, withType(object)),
+    update: (object) => call('PUT', `${collectionPath}/${object.metadata.name}`, withType(object)),
+    updateStatus: (object) =>
+      call('PUT', `${collectionPath}/${object.metadata.name}/status`, withType(object)),
+    patch: (name, changes) => call('PATCH', `${collectionPath}/${name}`, changes),
+    delete: (name) => call('DELETE', `${collectionPath}/${name}`),
     /** Yields the events after `query.resourceVersion`, until the server closes the watch. */
     async *watch(query) {
-      const response = await open('GET', `${all}?watch=true&${new URLSearchParams(query)}`);
-      let rest = '';
+      const response = await open(
+        'GET',
+        `${collectionPath}?watch=true&${new URLSearchParams(query)}`,
+      );
+      let partialLine = '';
       for await (const chunk of response.setEncoding('utf8')) {
-        const lines = (rest + chunk).split('\n');
-        rest = lines.pop();
+        const lines = (partialLine + chunk).split('\n');
+        partialLine = lines.pop();
         for (const event of lines.map((line) => JSON.parse(line))) {
           if (event.type === 'ERROR') throw errorOf(event.object);
           yield event;
@@ -106,27 +111,27 @@ export function ignore(code) {
  * was only noticed by listing again.
  */
 export function inform(objects, { query = {}, changed = () => {}, deleted = () => {} } = {}) {
-  const known = new Map();
+  const objectsByName = new Map();
   const cache = {
-    get: (name) => structuredClone(known.get(name)),
-    list: () => structuredClone([...known.values()]),
+    get: (name) => structuredClone(objectsByName.get(name)),
+    list: () => structuredClone([...objectsByName.values()]),
   };
   let resourceVersion;
 
-  function keep(object) {
-    const old = known.get(object.metadata.name);
-    known.set(object.metadata.name, object);
+  function upsert(object) {
+    const old = objectsByName.get(object.metadata.name);
+    objectsByName.set(object.metadata.name, object);
     changed(object, old);
   }
 
   async function list() {
     const { items, metadata } = await objects.list(query);
-    for (const [name, old] of known) {
+    for (const [name, old] of objectsByName) {
       if (items.some((item) => item.metadata.name === name)) continue;
-      known.delete(name);
+      objectsByName.delete(name);
       deleted({ finalStateUnknown: old });
     }
-    items.forEach(keep);
+    items.forEach(upsert);
     resourceVersion = metadata.resourceVersion;
   }
 
@@ -134,17 +139,17 @@ export function inform(objects, { query = {}, changed = () => {}, deleted = () =
     for await (const { type, object } of objects.watch({ ...query, resourceVersion })) {
       resourceVersion = object.metadata.resourceVersion;
       if (type === 'DELETED') {
-        known.delete(object.metadata.name);
+        objectsByName.delete(object.metadata.name);
         deleted(object);
-      } else keep(object);
+      } else upsert(object);
     }
   }
 
-  async function follow(filled) {
+  async function listAndWatch(onSynced) {
     for (let failures = 0; !objects.signal.aborted;) {
       try {
         if (resourceVersion === undefined) await list();
-        filled(cache);
+        onSynced(cache);
         await watch();
         failures = 0;
       } catch (error) {
@@ -155,7 +160,7 @@ export function inform(objects, { query = {}, changed = () => {}, deleted = () =
     }
   }
 
-  return new Promise((resolve) => void follow(resolve));
+  return new Promise((resolve) => void listAndWatch(resolve));
 }
 
 /**
@@ -163,29 +168,29 @@ export function inform(objects, { query = {}, changed = () => {}, deleted = () =
  * A name is requeued after an error, or if the result has `requeueAfterMs`.
  */
 export function workQueue({ signal }) {
-  const waiting = new Set();
+  const queued = new Set();
   const failures = new Map();
-  const later = new Map();
+  const scheduled = new Map();
   let wake = () => {};
 
   function add(name) {
-    waiting.add(name);
+    queued.add(name);
     wake();
   }
 
   /** If a name is scheduled twice, the earlier time wins. */
   function addAfter(name, ms) {
-    const at = performance.now() + ms;
-    if (later.get(name)?.at <= at) return;
-    clearTimeout(later.get(name)?.timer);
+    const dueAt = performance.now() + ms;
+    if (scheduled.get(name)?.dueAt <= dueAt) return;
+    clearTimeout(scheduled.get(name)?.timer);
     const timer = setTimeout(() => {
-      later.delete(name);
+      scheduled.delete(name);
       add(name);
     }, ms);
-    later.set(name, { at, timer: timer.unref() });
+    scheduled.set(name, { dueAt, timer: timer.unref() });
   }
 
-  async function turn(name, reconcile) {
+  async function processName(name, reconcile) {
     try {
       const result = await reconcile(name);
       failures.delete(name);
@@ -200,8 +205,8 @@ export function workQueue({ signal }) {
 
   async function work(reconcile) {
     while (!signal.aborted) {
-      const [name] = waiting;
-      if (waiting.delete(name)) await turn(name, reconcile);
+      const [name] = queued;
+      if (queued.delete(name)) await processName(name, reconcile);
       else await new Promise((resolve) => (wake = resolve));
     }
   }
@@ -215,12 +220,12 @@ function backoffMs(failures) {
 
 /** For tests: polls `check` until it stops throwing and returns its result, or rethrows after 6 s. */
 export async function eventually(check) {
-  const end = performance.now() + 6000;
+  const deadline = performance.now() + 6000;
   for (;;) {
     try {
       return await check();
     } catch (error) {
-      if (performance.now() > end) throw error;
+      if (performance.now() > deadline) throw error;
       await sleep(50);
     }
   }
