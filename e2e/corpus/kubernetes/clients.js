@@ -1,5 +1,6 @@
-// Uses the API server of `corral run --kubernetes` over WebSocket and with repeated headers, and prints what it saw.
-// It then runs its arguments as a command, whose watch of ConfigMaps is refused and then expires.
+// Uses the API server of `corral run --kubernetes` over WebSocket and with repeated headers, and prints
+// the results as JSON. If given a command as arguments, also runs it with two faults: its ConfigMap
+// watch is first rejected, and then expires.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -52,7 +53,7 @@ const { warnings, body: created } = await post(secrets, {
   two: 2,
 });
 const timedOut = await watch(secrets, 'timeoutSeconds=1');
-// The server caches no Events, so their history ends where etcd's does.
+// The API server does not cache Events, so compacting etcd also expires their watch history.
 const compaction = JSON.stringify({ revision: created.metadata.resourceVersion });
 await fetch(`${process.env.CORRAL_URL}/v3/kv/compaction`, { method: 'POST', body: compaction });
 const fromStart = 'resourceVersion=1&timeoutSeconds=20';

@@ -1,5 +1,6 @@
-// Starts etcd and an API server as controller-runtime's envtest does, with its flags, files and signals, so that tests
-// need no Go. It prints what it saw as JSON. With the word `leave` it ends without stopping them, as after a panic.
+// Starts etcd and an API server with the same flags, files and signals as controller-runtime's envtest,
+// so that tests need no Go. Prints the results as JSON. With the argument `leave`, it exits without
+// stopping the servers, as after a panic.
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync } from 'node:fs';

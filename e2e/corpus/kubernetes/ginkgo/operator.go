@@ -1,5 +1,5 @@
 // Package operator marks config maps as done. It needs only the standard library, so that it builds without a Go proxy.
-// Its bug: it records an error in the object, and does not remove that after a retry has succeeded.
+// Its bug: it records an error in the object, and does not clear it after a successful retry.
 package operator
 
 import (
@@ -80,7 +80,7 @@ func (c *Client) Send(method, path, body string) (object ConfigMap, err error) {
 	return object, err
 }
 
-// Run never returns. As client-go does, it pauses before it watches again.
+// Run never returns. Like client-go, it waits before it restarts a watch.
 func Run(c *Client) {
 	for ; ; time.Sleep(2 * time.Second) {
 		events, err := c.open("GET", configMaps+"?watch=true", "")

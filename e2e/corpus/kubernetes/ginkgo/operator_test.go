@@ -1,5 +1,5 @@
-// As most suites of operators: test and operator share a client, the test retries its own requests and does not wait
-// long, and the process listens on a fixed port.
+// A typical operator suite: the test and the operator share a client, the test retries its own requests
+// and has short timeouts, and the process listens on a fixed port.
 package operator
 
 import (

@@ -1,5 +1,5 @@
-// Each config map with the label `member` has a service account as long as it is there:
-// node accounts.js
+// Maintains a ServiceAccount for each ConfigMap with the label `member`, for as long as the
+// ConfigMap exists: node accounts.js
 import { connect, ignore, inform, workQueue } from './kubernetes.js';
 
 const kube = connect();

@@ -3,12 +3,12 @@ import { spawn } from 'node:child_process';
 import test from 'node:test';
 import { connect, eventually } from './kubernetes.js';
 
-// Test and controller have the same kubeconfig and the same User-Agent. Their processes differ.
+// The test and the controller share a kubeconfig and a User-Agent, but run in separate processes.
 const kube = connect({ userAgent: 'accounts.js' });
 const members = kube.resource('v1', 'ConfigMap');
 const accounts = kube.resource('v1', 'ServiceAccount');
 
-/** Starts it again when it dies, as a kubelet does. Gives what stops it. */
+/** Restarts the program whenever it exits, as a kubelet does. Returns a function that stops it. */
 function keepRunning(file) {
   let child;
   const start = () => (child = spawn('node', [file], { stdio: 'inherit' }).on('exit', start));

@@ -1,4 +1,4 @@
-// The config map `addresses` tells where each external service is.
+// Lists the address of each ExternalName Service in the ConfigMap `addresses`.
 import { inform, workQueue } from './kubernetes.js';
 
 export async function start(kube) {

@@ -1,5 +1,5 @@
-// Copies the secrets with the label `shared` into another namespace. It needs no cache, and so it
-// watches by itself.
+// Copies the Secrets with the label `shared` into another namespace. It needs no cache, so it runs
+// its own watch instead of an informer.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ignore, workQueue } from './kubernetes.js';
 
@@ -26,7 +26,7 @@ async function follow(secrets, changed) {
       items.forEach(changed);
       const { resourceVersion } = metadata;
       for await (const { object } of secrets.watch({ ...query, resourceVersion })) changed(object);
-      // Without an error, it was we who stopped.
+      // The watch ended without an error, so this controller must have closed it.
       return;
     } catch {
       await sleep(100);

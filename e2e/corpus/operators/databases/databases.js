@@ -1,4 +1,5 @@
-// Each config map with the label `database` gets a password. A finalizer keeps it until that is gone.
+// Creates a password Secret for each ConfigMap with the label `database`. A finalizer keeps the
+// ConfigMap until its Secret is deleted.
 import { randomUUID } from 'node:crypto';
 import { ignore, inform, workQueue } from './kubernetes.js';
 

@@ -1,5 +1,5 @@
-// Each config map with the label `game` gets a service. All share one address, so each needs a port
-// of its own.
+// Creates a Service for each ConfigMap with the label `game`. The Services share one IP address, so
+// each needs a different port.
 import { ignore, inform, workQueue } from './kubernetes.js';
 
 export async function start(kube, namespace) {

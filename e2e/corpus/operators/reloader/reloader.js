@@ -1,5 +1,5 @@
-// When a config map changes, the deployment of the same name gets new pods: their template has its
-// settings in an annotation.
+// Restarts the pods of a Deployment when the ConfigMap with the same name changes, by copying the
+// settings into an annotation of the pod template.
 import { ignore, inform, workQueue } from './kubernetes.js';
 
 export async function start(kube) {
@@ -16,7 +16,7 @@ export async function start(kube) {
     const { metadata } = deployment.spec.template;
     if (metadata.annotations?.settings === settings) return;
     metadata.annotations = { ...metadata.annotations, settings };
-    // No more "the object has been modified".
+    // Avoid "the object has been modified" errors.
     delete deployment.metadata.resourceVersion;
     await deployments.update(deployment);
   });

@@ -11,7 +11,7 @@ const deployments = kube.resource('apps/v1', 'Deployment');
 const labels = { app: 'web' };
 const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image: 'nginx' }] } };
 
-/** It takes a while to measure the load. */
+/** Simulates an autoscaler, which needs some time to measure the load. */
 async function autoscale(name, replicas) {
   await sleep(300);
   await deployments.patch(name, { spec: { replicas } });

@@ -1,4 +1,4 @@
-// Each config map with the label `build` gets one pod that runs it, and the name of that pod.
+// Creates one pod for each ConfigMap with the label `build`, and records the pod's name in the ConfigMap.
 import { ignore, inform, workQueue } from './kubernetes.js';
 
 export async function start(kube) {
@@ -11,7 +11,7 @@ export async function start(kube) {
   });
 
   queue.run(async (name) => {
-    // The cache may not know the runner yet.
+    // Read from the server, because the cache may not show the runner yet.
     const build = await builds.get(name).catch(ignore(404));
     if (build === undefined || build.data.runner !== undefined) return;
     const spec = { containers: [{ name: 'build', image: build.data.image }] };

@@ -3,7 +3,7 @@ import test from 'node:test';
 import { start } from './runners.js';
 import { connect, eventually } from './kubernetes.js';
 
-// Test and controller have the same kubeconfig and the same process. Their User-Agents differ.
+// The test and the controller share a kubeconfig and a process, but use different User-Agents.
 const kube = connect();
 const builds = kube.resource('v1', 'ConfigMap');
 const pods = kube.resource('v1', 'Pod');

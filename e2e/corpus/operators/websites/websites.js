@@ -1,11 +1,11 @@
-// The status of a website tells its address.
+// Writes each Website's URL to its status.
 import { ignore, inform, workQueue } from './kubernetes.js';
 
 export async function start(kube) {
   const websites = kube.resource('example.com/v1', 'Website');
   const queue = workQueue(kube);
   const cache = await inform(websites, {
-    // As GenerationChangedPredicate does: only a change of the spec is news.
+    // Like GenerationChangedPredicate, react only to changes of the spec.
     changed({ metadata }, old) {
       if (metadata.generation !== old?.metadata.generation) queue.add(metadata.name);
     },
@@ -16,7 +16,7 @@ export async function start(kube) {
     if (website === undefined) return;
     const { host, tls } = website.spec;
     website.status = { url: `${tls ? 'https' : 'http'}://${host}` };
-    // Whoever was faster has caused an event, which brings us here again.
+    // Ignore a conflict, because the other write causes an event that triggers another reconcile.
     await websites.updateStatus(website).catch(ignore(409));
   });
 }

@@ -1,4 +1,4 @@
-// Shows the messages of a chat as they come.
+// Shows chat messages as they arrive.
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,4 @@
-// Writes the digest of today's news. Several machines try it, and one of them does the work.
+// Writes today's news digest. Several machines run this, and the one that gets the lock does the work.
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
@@ -24,7 +24,7 @@ async function isWritten() {
     if ((await etcd.get('digest/today')) !== null) return true;
     if (await isMyTurn()) await write();
   } catch {
-    // Asks again.
+    // The caller retries.
   }
   return false;
 }

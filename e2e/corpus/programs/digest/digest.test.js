@@ -6,7 +6,7 @@ import { Etcd3 } from 'etcd3';
 
 const etcd = new Etcd3({ hosts: process.env.CORRAL_DIRECT_ENDPOINTS.split(',') });
 
-/** A machine starts it again until it ends well. */
+/** Simulates a machine that restarts digest.js until it exits with 0. */
 async function machine(signal) {
   for (let code; code !== 0;) {
     [code] = await once(spawn('node', ['digest.js'], { signal, stdio: 'inherit' }), 'exit');

@@ -1,4 +1,4 @@
-// Writes the configuration of a proxy anew when a host comes or goes.
+// Rewrites a proxy's configuration whenever a host is added or removed.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
 

@@ -15,7 +15,7 @@ test('a new host gets into the configuration', async () => {
     assert.equal(written, text);
   };
   await untilWritten('server 10.0.0.1;');
-  // Without a failure the watch has begun by then, also on a busy machine.
+  // Without a fault, this is enough time for the watch to start, even on a busy machine.
   await sleep(1000);
 
   await etcd.put('hosts/b').value('10.0.0.2');

@@ -1,4 +1,4 @@
-// Gives each order an invoice. Invoices are numbered without a gap.
+// Creates an invoice for each order. Invoice numbers must have no gaps.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
 
@@ -17,7 +17,7 @@ async function isTaken(number, order) {
   }
 }
 
-/** Gives the number. */
+/** Returns the number of the new invoice. */
 export async function invoiceFor(order) {
   let number = 1;
   while (await isTaken(number, order)) number += 1;

@@ -1,4 +1,4 @@
-// Package kitchen lets waiters know when a dish is ready.
+// Package kitchen notifies waiters when a dish is ready.
 package kitchen
 
 import (
@@ -9,7 +9,7 @@ import (
 	"go.etcd.io/etcd/clientv3"
 )
 
-// Serve says that the dish for a table is ready, again if need be.
+// Serve announces that a table's dish is ready. It retries until the write succeeds.
 func Serve(etcd *clientv3.Client, table, dish string) {
 	for {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
@@ -22,7 +22,7 @@ func Serve(etcd *clientv3.Client, table, dish string) {
 	}
 }
 
-// Await gives the dish for a table as soon as it is ready.
+// Await blocks until a table's dish is ready, and returns it.
 func Await(etcd *clientv3.Client, table string) string {
 	for {
 		if dish, err := await(etcd, "dishes/"+table); err == nil {

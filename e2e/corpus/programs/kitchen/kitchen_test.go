@@ -21,7 +21,7 @@ func connect(t *testing.T) *clientv3.Client {
 func TestTheWaiterHearsOfTheDish(t *testing.T) {
 	waiter, cook := connect(t), connect(t)
 	go func() {
-		// Soup takes its time: without a failure the waiter watches by then, also on a busy machine.
+		// Without a fault, this is enough time for the waiter's watch to start, even on a busy machine.
 		time.Sleep(1500 * time.Millisecond)
 		Serve(cook, "7", "soup")
 	}()

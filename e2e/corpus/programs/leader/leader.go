@@ -1,4 +1,4 @@
-// Package leader lets one of several schedulers lead. The others stand by.
+// Package leader elects one of several schedulers as the leader. The others are on standby.
 package leader
 
 import (
@@ -10,14 +10,14 @@ import (
 	"go.etcd.io/etcd/clientv3/concurrency"
 )
 
-// Scheduler starts jobs while it leads.
+// Scheduler starts jobs while it is the leader.
 type Scheduler struct {
 	Name  string
 	Etcd  *clientv3.Client
 	Leads atomic.Bool
 }
 
-// Run stands for election until the context ends.
+// Run campaigns for leadership until the context is canceled.
 func (s *Scheduler) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		if err := s.lead(ctx); err != nil {

@@ -23,7 +23,7 @@ func start(t *testing.T, name string) *Scheduler {
 
 func TestOneLeads(t *testing.T) {
 	a, b := start(t, "a"), start(t, "b")
-	// An election takes its time. Then one of them leads for a second and more.
+	// Allow time for the election, then expect exactly one leader for 1.5 s without interruption.
 	since := time.Now()
 	for end := since.Add(12 * time.Second); time.Since(since) < 1500*time.Millisecond; {
 		if time.Now().After(end) {

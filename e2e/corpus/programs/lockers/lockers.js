@@ -1,4 +1,4 @@
-// Gives an employee a locker: node lockers.js NAME
+// Assigns a locker to an employee: node lockers.js NAME
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
 
@@ -16,7 +16,7 @@ async function repeated(request) {
   }
 }
 
-/** Somebody else may take it first. */
+/** Tries to reserve a locker. Returns false if someone else took it first. */
 async function take(locker) {
   const key = `lockers/${locker}`;
   const put = etcd.put(key).value(name);

@@ -8,7 +8,7 @@ const etcd = new Etcd3({ hosts: process.env.CORRAL_DIRECT_ENDPOINTS.split(',') }
 
 test('an employee has one locker', async () => {
   let code;
-  // The office tries it until it works.
+  // Rerun the command until it succeeds, as a user would.
   while (code !== 0) {
     [code] = await once(spawn('node', ['lockers.js', 'ann'], { stdio: 'inherit' }), 'exit');
   }

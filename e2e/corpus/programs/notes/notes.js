@@ -1,4 +1,4 @@
-// Keeps notes.
+// Stores notes in etcd.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
 

@@ -1,4 +1,4 @@
-// Package pages keeps the pages of a wiki.
+// Package pages stores the pages of a wiki.
 package pages
 
 import (
@@ -8,7 +8,7 @@ import (
 	"go.etcd.io/etcd/clientv3"
 )
 
-// repeated asks until there is an answer.
+// retry repeats a request until it succeeds.
 func repeated(ask func(ctx context.Context) error) {
 	for {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
@@ -21,7 +21,7 @@ func repeated(ask func(ctx context.Context) error) {
 	}
 }
 
-// Rename gives a page another name. Without such a page there is nothing to do.
+// Rename moves a page to a new name. It does nothing if the page does not exist.
 func Rename(etcd *clientv3.Client, from, to string) {
 	var page *clientv3.GetResponse
 	repeated(func(ctx context.Context) (err error) {

@@ -10,7 +10,7 @@ import (
 	"go.etcd.io/etcd/clientv3"
 )
 
-// TestMain is the command, too: rename FROM TO
+// TestMain also lets the test binary act as the command: rename FROM TO
 func TestMain(m *testing.M) {
 	if len(os.Args) == 4 && os.Args[1] == "rename" {
 		Rename(connect("ETCD_ENDPOINTS"), os.Args[2], os.Args[3])
@@ -34,7 +34,7 @@ func TestTheTextStays(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// People try it again when it breaks off.
+	// Rerun the command until it succeeds, as a user would.
 	for exec.Command(os.Args[0], "rename", "tea", "green-tea").Run() != nil {
 	}
 

@@ -1,4 +1,4 @@
-"""Makes small pictures of the large ones that wait: python3 pictures.py WORKER"""
+"""Creates thumbnails for the pictures in a queue: python3 pictures.py WORKER"""
 import itertools
 import os
 import sys
@@ -22,7 +22,7 @@ class Worker:
         self.etcd = connect()
 
     def ask(self, request):
-        """Asks the next member when one does not answer."""
+        """Runs a request, and retries on the next member after an error."""
         while True:
             try:
                 return request(self.etcd)
@@ -45,7 +45,7 @@ class Worker:
     def work(self):
         for name in self.names("waiting/"):
             self.move(name, "waiting/", self.own)
-            # Another worker may have been quicker.
+            # Another worker may have claimed the picture first.
             if name in self.names(self.own):
                 self.shrink(name)
 

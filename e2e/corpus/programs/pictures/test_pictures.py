@@ -11,7 +11,7 @@ etcd = etcd3.client(host=url.hostname, port=url.port)
 
 
 def run(worker):
-    """Starts it again when it breaks off."""
+    """Restarts the worker until it exits with 0."""
     while subprocess.call([sys.executable, "pictures.py", worker]) != 0:
         pass
 

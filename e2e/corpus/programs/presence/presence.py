@@ -1,4 +1,4 @@
-"""Shows who is online. Each user has a key that goes away soon after them."""
+"""Tracks who is online. Each user has a key that expires soon after they disconnect."""
 import itertools
 import os
 import threading
@@ -12,7 +12,7 @@ urls = itertools.cycle(os.environ["ETCD_ENDPOINTS"].split(","))
 
 
 def enter(user):
-    """Gives the lease of the key."""
+    """Writes the user's key, and returns its lease."""
     while True:
         url = urlsplit(next(urls))
         etcd = etcd3.client(host=url.hostname, port=url.port, timeout=5)

@@ -1,4 +1,4 @@
-// Knows the prices of a shop without asking for each.
+// Keeps a local cache of a shop's prices up to date with a watch.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
 

@@ -1,4 +1,4 @@
-// Keeps a service in the list of those that run, for as long as it runs.
+// Keeps a service registered in etcd for as long as it runs.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
 

@@ -1,4 +1,4 @@
-// Collects the results of an election. Each polling station adds its own.
+// Collects the results of an election. Each polling station adds its vote count.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
 

@@ -7,7 +7,7 @@ import { report } from './results.js';
 const etcd = new Etcd3({ hosts: process.env.CORRAL_DIRECT_ENDPOINTS.split(',') });
 
 async function count(station, votes) {
-  // More votes take longer.
+  // A station with more votes takes longer to count them.
   await sleep(votes);
   await report(station, votes);
 }

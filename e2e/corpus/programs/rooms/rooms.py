@@ -20,7 +20,7 @@ class Calendar:
         self.etcd = connect()
 
     def ask(self, request):
-        """Asks the next member when one does not answer."""
+        """Runs a request, and retries on the next member after an error."""
         while True:
             try:
                 return request(self.etcd)
@@ -29,7 +29,7 @@ class Calendar:
                 self.etcd = connect()
 
     def book(self, room, hour, person):
-        """Says whether the person has the room now."""
+        """Tries to book the room, and returns whether the person now holds the booking."""
         key = "rooms/{}/{}".format(room, hour)
         booked = self.ask(lambda etcd: etcd.get(key)[0])
         if booked is not None:

@@ -6,7 +6,7 @@ import rooms
 
 
 def meet(person, asks_after):
-    """Gives the first hour from 9 on that is free."""
+    """Books the first free hour from 9 o'clock on, and returns it."""
     calendar = rooms.Calendar()
     time.sleep(asks_after)
     hour = 9

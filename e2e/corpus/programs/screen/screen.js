@@ -1,4 +1,4 @@
-// Knows who shows their screen in a meeting: whoever began last.
+// Tracks who is sharing their screen in a meeting. The last person to start sharing wins.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
 

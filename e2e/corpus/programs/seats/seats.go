@@ -1,4 +1,4 @@
-// Package seats gives each guest of a cinema a seat. One guest after the other chooses.
+// Package seats assigns a cinema seat to each guest. A lock lets only one guest choose at a time.
 package seats
 
 import (
@@ -12,7 +12,7 @@ import (
 
 var all = []string{"A1", "A2", "A3", "A4"}
 
-// Reserve lets the guest choose, again if need be.
+// Reserve lets the guest choose a seat, and retries after an error.
 func Reserve(etcd *clientv3.Client, guest string, choose func(free []string) string) (err error) {
 	for i := 0; i < 100; i++ {
 		if err = reserve(etcd, guest, choose); err == nil {

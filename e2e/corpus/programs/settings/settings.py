@@ -1,4 +1,4 @@
-"""Has the settings of a service at hand, as they are now."""
+"""Keeps a local copy of a service's settings up to date with a watch."""
 import itertools
 import os
 import time

@@ -1,4 +1,4 @@
-// Adds songs to a library: node songs.js GENRE TITLE... Those that it has stay as they are.
+// Adds songs to a library, and skips those that it already has: node songs.js GENRE TITLE...
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
 

@@ -9,7 +9,7 @@ const etcd = new Etcd3({ hosts: process.env.CORRAL_DIRECT_ENDPOINTS.split(',') }
 async function addSongs(...words) {
   const child = spawn('node', ['songs.js', ...words], { stdio: 'inherit' });
   const [code] = await once(child, 'exit');
-  // The rest of them.
+  // After a crash, run the command again to add the remaining songs.
   if (code !== 0) await addSongs(...words);
 }
 

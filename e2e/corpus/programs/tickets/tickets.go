@@ -1,4 +1,4 @@
-// Package tickets gives each visitor of an office a number, by which they are called.
+// Package tickets issues a queue number to each visitor of an office.
 package tickets
 
 import (
@@ -9,7 +9,7 @@ import (
 	"go.etcd.io/etcd/clientv3"
 )
 
-// Next gives the next number, again if need be.
+// Next issues the next number, and retries after an error.
 func Next(etcd *clientv3.Client) (number int, err error) {
 	for i := 0; i < 100; i++ {
 		if number, err = next(etcd); err == nil {

@@ -30,7 +30,7 @@ func TestEachVisitorHasANumber(t *testing.T) {
 				t.Errorf("%s and %s both gave the number %d", other, door, number)
 			}
 		}(door)
-		// Visitors come one after the other.
+		// Visitors arrive one at a time.
 		time.Sleep(200 * time.Millisecond)
 	}
 	visitors.Wait()

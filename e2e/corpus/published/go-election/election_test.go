@@ -1,4 +1,4 @@
-// Two candidates in an election of clientv3/concurrency: one leads at a time, and each gets its turn.
+// Two candidates use a clientv3/concurrency election. Each must get to lead, but never both at once.
 package election
 
 import (
@@ -34,7 +34,7 @@ func TestOneLeaderAtATime(t *testing.T) {
 					if atomic.AddInt32(&leaders, 1) > 1 {
 						t.Error("two leaders at a time")
 					}
-					// Long enough for the other candidate to stand again meanwhile.
+					// Long enough for the other candidate to campaign again meanwhile.
 					time.Sleep(500 * time.Millisecond)
 					atomic.AddInt32(&leaders, -1)
 				})
@@ -60,7 +60,7 @@ func lead(etcd *clientv3.Client, name string, work func()) error {
 		return err
 	}
 	work()
-	// Where this fails, the end of the session does the same.
+	// If this fails, closing the session has the same effect.
 	_ = election.Resign(context.Background())
 	return nil
 }

@@ -1,4 +1,4 @@
-// Two workers with one lock of clientv3/concurrency: never are both in the critical section.
+// Two workers share a clientv3/concurrency mutex. They must never both be in the critical section.
 package mutex
 
 import (
@@ -22,7 +22,7 @@ func TestOneWorkerAtATime(t *testing.T) {
 		if atomic.AddInt32(&inside, 1) > 1 {
 			t.Error("two workers are in the critical section")
 		}
-		// Long enough for the other worker to come in meanwhile, if it can.
+		// Long enough for the other worker to enter meanwhile, if the lock allows it.
 		time.Sleep(300 * time.Millisecond)
 		atomic.AddInt32(&inside, -1)
 	}
@@ -63,7 +63,7 @@ func locked(etcd *clientv3.Client, work func()) error {
 		return err
 	}
 	work()
-	// Where this fails, the end of the session does the same.
+	// If this fails, closing the session has the same effect.
 	_ = mutex.Unlock(context.Background())
 	return nil
 }

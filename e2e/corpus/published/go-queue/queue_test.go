@@ -1,4 +1,4 @@
-// The queue of contrib/recipes: each order that was put in comes out once.
+// Tests the queue in etcd's contrib/recipes. Each enqueued order must be dequeued exactly once.
 package queue
 
 import (

@@ -1,4 +1,4 @@
-// Two candidates in an election of npm's etcd3: one leads at a time, and each gets its turn.
+// Two candidates use an election from npm's etcd3. Each must get to lead, but never both at once.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -25,7 +25,7 @@ test('one leader at a time', async () => {
         if (error instanceof assert.AssertionError) throw error;
         await pause(100);
       }
-      // Where this fails, its lease ends by itself.
+      // If this fails, the campaign's lease expires on its own.
       await campaign.resign().catch(() => {});
     }
     etcd.close();

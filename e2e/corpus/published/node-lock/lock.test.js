@@ -1,4 +1,4 @@
-// Two workers with one lock of npm's etcd3: never are both in the critical section.
+// Two workers share a lock from npm's etcd3. They must never both be in the critical section.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -28,7 +28,7 @@ test('one worker at a time', async () => {
           });
       } catch (error) {
         if (error instanceof assert.AssertionError) throw error;
-        // The other one has it, or etcd did not answer.
+        // The other worker holds the lock, or etcd did not respond.
         await pause(30);
       }
       if (isDone) done += 1;

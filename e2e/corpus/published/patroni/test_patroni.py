@@ -1,4 +1,4 @@
-"""Two nodes of Patroni serve one PostgreSQL: one of them is the primary, and no order is lost."""
+"""Runs a two-node Patroni cluster. Exactly one node must be the primary, and no order may be lost."""
 import json
 import os
 import pwd
@@ -11,7 +11,7 @@ import urllib.request
 
 import psycopg2
 
-# "etcd" speaks the v2 API.
+# Set PATRONI_API=etcd to use the v2 API.
 API = os.environ.get("PATRONI_API", "etcd3")
 HOSTS = ",".join(url.split("//")[1] for url in os.environ["ETCD_ENDPOINTS"].split(","))
 PROGRAMS = "/usr/lib/postgresql"
@@ -21,7 +21,7 @@ USER = pwd.getpwnam("postgres") if os.getuid() == 0 else pwd.getpwuid(os.getuid(
 
 
 class Node:
-    """Has the usual ports, on an address that no other run has."""
+    """A Patroni node on the default ports, at a loopback address that is unique to this run."""
 
     def __init__(self, number, folder):
         self.name = f"pg{number}"
@@ -43,7 +43,7 @@ class Node:
             )
 
     def revive(self):
-        """Starts a Patroni again that was killed, as by `corral try --kill bin/patroni`."""
+        """Restarts Patroni if it was killed, for example by `corral try --kill bin/patroni`."""
         if self.patroni.poll() == -signal.SIGKILL:
             self.start()
 
@@ -78,7 +78,7 @@ class Node:
         }
 
     def ask(self, path):
-        """What the REST API answers; None where it says no."""
+        """Returns the response of Patroni's REST API, or None if the request fails."""
         try:
             with urllib.request.urlopen(f"http://{self.address}:8008{path}", timeout=2) as answer:
                 return json.load(answer)
@@ -114,7 +114,7 @@ class Node:
 
 class PatroniTest(unittest.TestCase):
     def setUp(self):
-        # A run that takes too long is ended, and leaves no PostgreSQL behind.
+        # A run that times out gets SIGTERM. Fail the test then, so that the cleanup stops PostgreSQL.
         signal.signal(signal.SIGTERM, lambda *_: self.give_up("told to end"))
         folder = tempfile.TemporaryDirectory(prefix="patroni-", ignore_cleanup_errors=True)
         self.addCleanup(folder.cleanup)
@@ -140,7 +140,7 @@ class PatroniTest(unittest.TestCase):
         self.fail("\n".join([why, *map(Node.last_words, self.nodes)]))
 
     def in_service(self):
-        """The primary and its replica, once data flows between them."""
+        """Returns the primary and its replica, or None until replication is running."""
         primaries = [node for node in self.nodes if node.ask("/primary")]
         replicas = [node for node in self.nodes if node.ask("/replica")]
         self.assertLess(len(primaries), 2, "two primaries")
@@ -149,7 +149,7 @@ class PatroniTest(unittest.TestCase):
         return primaries[0], replicas[0]
 
     def take(self, order):
-        """Sends it again until the primary of that moment has taken it, as a good client does."""
+        """Retries the insert until the current primary accepts it, as a well-behaved client does."""
 
         def attempt():
             for node in self.nodes:

@@ -1,4 +1,4 @@
-"""Two workers with one lock of python3-etcd3: never are both in the critical section."""
+"""Two workers share a python3-etcd3 lock. They must never both be in the critical section."""
 import os
 import time
 import unittest
@@ -27,7 +27,8 @@ class LockTest(unittest.TestCase):
             while done < TURNS:
                 lock = etcd.lock("report", ttl=5)
                 try:
-                    # With a wait it ends in a TypeError here: etcd3 0.12.0 does not fit to Debian's tenacity 8.2.1.
+                    # Poll, because waiting raises a TypeError: etcd3 0.12.0 is incompatible with
+                    # Debian's tenacity 8.2.1.
                     if not lock.acquire(timeout=0):
                         time.sleep(0.03)
                         continue

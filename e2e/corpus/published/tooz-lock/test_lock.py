@@ -1,4 +1,4 @@
-"""Two services with one lock of OpenStack's tooz: never are both in the critical section."""
+"""Two services share a lock from OpenStack's tooz. They must never both be in the critical section."""
 import os
 import time
 import unittest
@@ -19,7 +19,7 @@ def start(coordinator):
 
 
 def release(lock):
-    """Tries for 3 s: the heartbeat renews a lock that was not released."""
+    """Retries for 3 s, because the heartbeat keeps renewing a lock that was not released."""
     for _ in range(30):
         try:
             if lock.release():
@@ -41,7 +41,8 @@ class LockTest(unittest.TestCase):
 
         def service(name):
             address = urlparse(os.environ["ETCD_ENDPOINTS"].split(",")[0]).netloc
-            # Not etcd3+http://, which ends in a TypeError: tooz 3.1.0 does not fit to Debian's etcd3gw 2.0.0.
+            # Avoid etcd3+http://, which raises a TypeError: tooz 3.1.0 is incompatible with
+            # Debian's etcd3gw 2.0.0.
             url = f"etcd://{address}?lock_timeout=5"
             coordinator = coordination.get_coordinator(url, name.encode())
             start(coordinator)

@@ -60,7 +60,7 @@ public final class Client {
     http = HttpClient.newBuilder().sslContext(tls).version(HttpClient.Version.HTTP_1_1).build();
   }
 
-  /** The strings under that key, at any depth. The JDK has no JSON parser. */
+  /** Returns the string values of `key` at any depth. Uses a regex, because the JDK has no JSON parser. */
   public static List<String> values(String json, String key) {
     var pattern = Pattern.compile("\"" + key + "\":\\s*\"([^\"]*)\"");
     return pattern.matcher(json).results().map(match -> match.group(1)).toList();
@@ -80,7 +80,7 @@ public final class Client {
     });
   }
 
-  /** Returns when the watch has ended, properly or not. */
+  /** Blocks until the watch ends, whether cleanly or with an error. */
   public void watch(String path, Consumer<String> onEvent) throws Exception {
     var ended = new CompletableFuture<Void>();
     var listener = new WebSocket.Listener() {
@@ -130,7 +130,7 @@ public final class Client {
     }
   }
 
-  /** Any method is retried, silently, after a 429, a 5xx or an I/O error. */
+  /** Silently retries a request with any HTTP method after a 429, a 5xx or an I/O error. */
   private static <T> T withRetries(Callable<T> action) throws Exception {
     for (int retry = 0; ; retry++) {
       long delayMs = 100L << Math.min(retry, 5);

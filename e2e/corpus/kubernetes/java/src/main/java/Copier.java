@@ -1,4 +1,4 @@
-// A controller in the manner of the Java Operator SDK: each ConfigMap labelled role=source gets one copy.
+// A controller in the style of the Java Operator SDK: each ConfigMap labeled role=source gets one copy.
 // With -Dcopier.bug=true the copy has a generated name, so a retried create makes a second one.
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -11,7 +11,7 @@ public final class Copier implements AutoCloseable {
   private final Client client;
   private final Thread informer = new Thread(this::inform);
   private final ScheduledExecutorService worker = Executors.newSingleThreadScheduledExecutor();
-  /** Null when the next step is a list. */
+  /** The resource version to watch from. Null if the informer must list again. */
   private volatile String version;
 
   /** Returns after the first list, as Operator.start does. */
@@ -41,7 +41,7 @@ public final class Copier implements AutoCloseable {
         Thread.sleep(1000);
       }
     } catch (InterruptedException closed) {
-      // The controller stops.
+      // The controller is shutting down.
     } catch (Exception error) {
       System.err.println("ERROR Reflector - listSyncAndWatch failed for v1/configmaps, will stop\n" + error);
     }
@@ -58,7 +58,7 @@ public final class Copier implements AutoCloseable {
       try {
         reconcile(name);
       } catch (InterruptedException closed) {
-        // The controller stops.
+        // The controller is shutting down.
       } catch (Exception error) {
         System.err.println("WARN EventProcessor - Uncaught error during event processing " + name + "\n" + error);
         schedule(name, 2000);
