@@ -14,10 +14,16 @@ const { token } = users[0].user;
 const ca = atob(authority);
 const secrets = '/api/v1/namespaces/default/secrets';
 
-async function post(path, body, more = {}) {
-  const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json', ...more };
-  const sent = request(server + path, { method: 'POST', headers, ca }).end(JSON.stringify(body));
-  const [response] = await once(sent, 'response');
+async function post(path, body, extraHeaders = {}) {
+  const headers = {
+    authorization: `Bearer ${token}`,
+    'content-type': 'application/json',
+    ...extraHeaders,
+  };
+  const clientRequest = request(server + path, { method: 'POST', headers, ca }).end(
+    JSON.stringify(body),
+  );
+  const [response] = await once(clientRequest, 'response');
   return { warnings: response.headersDistinct.warning, body: await json(response) };
 }
 
@@ -70,9 +76,9 @@ if (command !== undefined) {
     await failNext('watch configmaps in default: added settings', 'watch-expired'),
   ];
   const [code] = await once(spawn(command, args, { stdio: ['ignore', 2, 2] }), 'exit');
-  const outcomeOf = async ({ id }) =>
+  const fetchOutcome = async ({ id }) =>
     (await fetch(`${process.env.CORRAL_API_URL}/fail-next/${id}`)).json();
-  const faults = await Promise.all(planned.map(outcomeOf));
+  const faults = await Promise.all(planned.map(fetchOutcome));
   operator = { code, faults };
 }
 

@@ -11,8 +11,8 @@ function enqueue(object) {
   queue.add((object.finalStateUnknown ?? object).metadata.name);
 }
 
-const interest = { query: { labelSelector: 'member' }, changed: enqueue, deleted: enqueue };
-await inform(members, interest);
+const informerOptions = { query: { labelSelector: 'member' }, changed: enqueue, deleted: enqueue };
+await inform(members, informerOptions);
 
 queue.run(async (name) => {
   const member = await members.get(name).catch(ignore(404));

@@ -16,7 +16,7 @@ function keepRunning(file) {
   return () => child.off('exit', start).kill();
 }
 
-test('an account comes and goes with its member', async (t) => {
+test('an account is created and deleted with its member', async (t) => {
   t.after(keepRunning('accounts.js'));
 
   await members.create({ metadata: { name: 'ann', labels: { member: 'true' } } });

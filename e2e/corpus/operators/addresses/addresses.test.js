@@ -7,11 +7,11 @@ const kube = connect({ kubeconfig: process.env.CORRAL_DIRECT_KUBECONFIG });
 const configMaps = kube.resource('v1', 'ConfigMap');
 const services = kube.resource('v1', 'Service');
 
-function hasAddresses(data) {
+function waitForAddresses(data) {
   return eventually(async () => assert.deepEqual((await configMaps.get('addresses')).data, data));
 }
 
-test('the addresses are those of the services that are there', async (t) => {
+test('the addresses match the existing services', async (t) => {
   await configMaps.create({ metadata: { name: 'addresses' } });
   for (const name of ['mail', 'news']) {
     const spec = { type: 'ExternalName', externalName: `${name}.example.com` };
@@ -21,8 +21,8 @@ test('the addresses are those of the services that are there', async (t) => {
   t.after(() => controller.close());
 
   await start(controller);
-  await hasAddresses({ mail: 'mail.example.com', news: 'news.example.com' });
+  await waitForAddresses({ mail: 'mail.example.com', news: 'news.example.com' });
 
   await services.delete('news');
-  await hasAddresses({ mail: 'mail.example.com' });
+  await waitForAddresses({ mail: 'mail.example.com' });
 });

@@ -8,7 +8,7 @@ const namespaces = kube.resource('v1', 'Namespace', null);
 const originals = kube.resource('v1', 'Secret');
 const copies = kube.resource('v1', 'Secret', 'team');
 
-function hasToken(name, token) {
+function waitForToken(name, token) {
   return eventually(async () => assert.equal(atob((await copies.get(name)).data.token), token));
 }
 
@@ -20,8 +20,8 @@ test('a copy follows its original', async (t) => {
 
   const metadata = { name: 'registry', labels: { shared: 'true' } };
   await originals.create({ metadata, stringData: { token: 'old' } });
-  await hasToken('registry', 'old');
+  await waitForToken('registry', 'old');
 
   await originals.patch('registry', { stringData: { token: 'new' } });
-  await hasToken('registry', 'new');
+  await waitForToken('registry', 'new');
 });

@@ -28,7 +28,7 @@ export async function start(kube) {
       await secrets.create({ metadata: { name }, stringData }).catch(ignore(409));
     } else if (finalizers.includes(finalizer)) {
       await secrets.delete(name);
-      database.metadata.finalizers = finalizers.filter((one) => one !== finalizer);
+      database.metadata.finalizers = finalizers.filter((other) => other !== finalizer);
       await databases.update(database);
     }
   });

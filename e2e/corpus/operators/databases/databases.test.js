@@ -7,7 +7,7 @@ const kube = connect({ kubeconfig: process.env.CORRAL_DIRECT_KUBECONFIG });
 const databases = kube.resource('v1', 'ConfigMap');
 const secrets = kube.resource('v1', 'Secret');
 
-test('a password comes and goes with its database', async (t) => {
+test('a password is created and deleted with its database', async (t) => {
   const controller = connect();
   t.after(() => controller.close());
   await start(controller);

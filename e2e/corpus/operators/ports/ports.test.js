@@ -6,7 +6,7 @@ import { connect, eventually } from './kubernetes.js';
 const kube = connect({ kubeconfig: process.env.CORRAL_DIRECT_KUBECONFIG });
 const namespaces = kube.resource('v1', 'Namespace', null);
 
-test('each game has a port of its own', async (t) => {
+test('each game gets a different port', async (t) => {
   const { metadata } = await namespaces.create({ metadata: { generateName: 'test-' } });
   const games = kube.resource('v1', 'ConfigMap', metadata.name);
   const services = kube.resource('v1', 'Service', metadata.name);

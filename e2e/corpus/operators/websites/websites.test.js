@@ -23,7 +23,7 @@ test.before(async () => {
   await eventually(() => websites.list());
 });
 
-function hasUrl(name, url) {
+function waitForUrl(name, url) {
   return eventually(async () => assert.equal((await websites.get(name)).status?.url, url));
 }
 
@@ -33,8 +33,8 @@ test('the status follows the spec', async (t) => {
   await start(controller);
 
   await websites.create({ metadata: { name: 'blog' }, spec: { host: 'blog.example.com' } });
-  await hasUrl('blog', 'http://blog.example.com');
+  await waitForUrl('blog', 'http://blog.example.com');
 
   await websites.patch('blog', { spec: { tls: true } });
-  await hasUrl('blog', 'https://blog.example.com');
+  await waitForUrl('blog', 'https://blog.example.com');
 });

@@ -7,17 +7,17 @@ import { Etcd3 } from 'etcd3';
 const etcd = new Etcd3({ hosts: process.env.CORRAL_DIRECT_ENDPOINTS.split(',') });
 
 /** Simulates a machine that restarts digest.js until it exits with 0. */
-async function machine(signal) {
+async function runMachine(signal) {
   for (let code; code !== 0;) {
     [code] = await once(spawn('node', ['digest.js'], { signal, stdio: 'inherit' }), 'exit');
   }
 }
 
-test('the digest has all news', { timeout: 20_000 }, async ({ signal }) => {
+test('the digest contains all news items', { timeout: 20_000 }, async ({ signal }) => {
   await etcd.put('news/1').value('Rain is coming.');
   await etcd.put('news/2').value('The museum is open again.');
 
-  await Promise.all([machine(signal), machine(signal)]);
+  await Promise.all([runMachine(signal), runMachine(signal)]);
 
   assert.equal(await etcd.get('digest/today'), 'Rain is coming. The museum is open again.');
 });

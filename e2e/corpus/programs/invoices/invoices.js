@@ -18,7 +18,7 @@ async function isTaken(number, order) {
 }
 
 /** Returns the number of the new invoice. */
-export async function invoiceFor(order) {
+export async function createInvoice(order) {
   let number = 1;
   while (await isTaken(number, order)) number += 1;
   return number;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { invoiceFor } from './invoices.js';
+import { createInvoice } from './invoices.js';
 
-test('invoices have no gap', async () => {
+test('invoice numbers have no gaps', async () => {
   const numbers = [];
-  for (const order of ['tea', 'rice', 'salt']) numbers.push(await invoiceFor(order));
+  for (const order of ['tea', 'rice', 'salt']) numbers.push(await createInvoice(order));
 
   assert.deepEqual(numbers, [1, 2, 3]);
 });

@@ -42,8 +42,8 @@ func await(etcd *clientv3.Client, key string) (string, error) {
 	for _, dish := range ready.Kvs {
 		return string(dish.Value), nil
 	}
-	for answer := range etcd.Watch(ctx, key) {
-		for _, event := range answer.Events {
+	for response := range etcd.Watch(ctx, key) {
+		for _, event := range response.Events {
 			return string(event.Kv.Value), nil
 		}
 	}

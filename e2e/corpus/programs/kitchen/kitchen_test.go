@@ -18,22 +18,22 @@ func connect(t *testing.T) *clientv3.Client {
 	return etcd
 }
 
-func TestTheWaiterHearsOfTheDish(t *testing.T) {
+func TestWaiterIsNotified(t *testing.T) {
 	waiter, cook := connect(t), connect(t)
 	go func() {
 		// Without a fault, this is enough time for the waiter's watch to start, even on a busy machine.
 		time.Sleep(1500 * time.Millisecond)
 		Serve(cook, "7", "soup")
 	}()
-	heard := make(chan string, 1)
-	go func() { heard <- Await(waiter, "7") }()
+	received := make(chan string, 1)
+	go func() { received <- Await(waiter, "7") }()
 
 	select {
-	case dish := <-heard:
+	case dish := <-received:
 		if dish != "soup" {
 			t.Errorf("the waiter got %s", dish)
 		}
 	case <-time.After(12 * time.Second):
-		t.Error("the waiter still waits")
+		t.Error("the waiter is still waiting")
 	}
 }

@@ -12,9 +12,9 @@ import (
 
 // Scheduler starts jobs while it is the leader.
 type Scheduler struct {
-	Name  string
-	Etcd  *clientv3.Client
-	Leads atomic.Bool
+	Name     string
+	Etcd     *clientv3.Client
+	IsLeader atomic.Bool
 }
 
 // Run campaigns for leadership until the context is canceled.
@@ -35,8 +35,8 @@ func (s *Scheduler) lead(ctx context.Context) error {
 	if err := concurrency.NewElection(session, "leader").Campaign(ctx, s.Name); err != nil {
 		return err
 	}
-	s.Leads.Store(true)
-	defer s.Leads.Store(false)
+	s.IsLeader.Store(true)
+	defer s.IsLeader.Store(false)
 	<-ctx.Done()
 	return nil
 }

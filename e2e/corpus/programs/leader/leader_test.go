@@ -21,15 +21,15 @@ func start(t *testing.T, name string) *Scheduler {
 	return scheduler
 }
 
-func TestOneLeads(t *testing.T) {
+func TestExactlyOneLeader(t *testing.T) {
 	a, b := start(t, "a"), start(t, "b")
 	// Allow time for the election, then expect exactly one leader for 1.5 s without interruption.
 	since := time.Now()
-	for end := since.Add(12 * time.Second); time.Since(since) < 1500*time.Millisecond; {
-		if time.Now().After(end) {
-			t.Fatalf("a leads: %v, b leads: %v", a.Leads.Load(), b.Leads.Load())
+	for deadline := since.Add(12 * time.Second); time.Since(since) < 1500*time.Millisecond; {
+		if time.Now().After(deadline) {
+			t.Fatalf("a leads: %v, b leads: %v", a.IsLeader.Load(), b.IsLeader.Load())
 		}
-		if a.Leads.Load() == b.Leads.Load() {
+		if a.IsLeader.Load() == b.IsLeader.Load() {
 			since = time.Now()
 		}
 		time.Sleep(20 * time.Millisecond)

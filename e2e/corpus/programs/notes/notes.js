@@ -5,7 +5,7 @@ import { Etcd3 } from 'etcd3';
 const [url] = process.env.ETCD_ENDPOINTS.split(',');
 const etcd = new Etcd3({ hosts: url });
 
-async function repeated(request) {
+async function retry(request) {
   for (let tries = 1; ; tries += 1) {
     try {
       return await request();
@@ -17,9 +17,9 @@ async function repeated(request) {
 }
 
 export async function save(name, text) {
-  await repeated(() => etcd.put(`notes/${name}`).value(text));
+  await retry(() => etcd.put(`notes/${name}`).value(text));
 }
 
 export function load(name) {
-  return repeated(() => etcd.get(`notes/${name}`).string());
+  return retry(() => etcd.get(`notes/${name}`).string());
 }

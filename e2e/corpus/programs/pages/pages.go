@@ -9,10 +9,10 @@ import (
 )
 
 // retry repeats a request until it succeeds.
-func repeated(ask func(ctx context.Context) error) {
+func retry(request func(ctx context.Context) error) {
 	for {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-		err := ask(ctx)
+		err := request(ctx)
 		cancel()
 		if err == nil {
 			return
@@ -24,17 +24,17 @@ func repeated(ask func(ctx context.Context) error) {
 // Rename moves a page to a new name. It does nothing if the page does not exist.
 func Rename(etcd *clientv3.Client, from, to string) {
 	var page *clientv3.GetResponse
-	repeated(func(ctx context.Context) (err error) {
+	retry(func(ctx context.Context) (err error) {
 		page, err = etcd.Get(ctx, "pages/"+from)
 		return err
 	})
-	for _, found := range page.Kvs {
-		repeated(func(ctx context.Context) error {
+	for _, kv := range page.Kvs {
+		retry(func(ctx context.Context) error {
 			_, err := etcd.Delete(ctx, "pages/"+from)
 			return err
 		})
-		repeated(func(ctx context.Context) error {
-			_, err := etcd.Put(ctx, "pages/"+to, string(found.Value))
+		retry(func(ctx context.Context) error {
+			_, err := etcd.Put(ctx, "pages/"+to, string(kv.Value))
 			return err
 		})
 	}

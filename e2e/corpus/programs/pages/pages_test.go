@@ -28,7 +28,7 @@ func connect(variable string) *clientv3.Client {
 	return etcd
 }
 
-func TestTheTextStays(t *testing.T) {
+func TestRenameKeepsThePage(t *testing.T) {
 	etcd := connect("CORRAL_DIRECT_ENDPOINTS")
 	if _, err := etcd.Put(context.Background(), "pages/tea", "Let it draw."); err != nil {
 		t.Fatal(err)

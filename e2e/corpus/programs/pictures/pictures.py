@@ -18,10 +18,10 @@ def connect():
 
 class Worker:
     def __init__(self, name):
-        self.own = "working/{}/".format(name)
+        self.claimed_prefix = "working/{}/".format(name)
         self.etcd = connect()
 
-    def ask(self, request):
+    def retry(self, request):
         """Runs a request, and retries on the next member after an error."""
         while True:
             try:
@@ -30,27 +30,27 @@ class Worker:
                 time.sleep(0.1)
                 self.etcd = connect()
 
-    def names(self, folder):
-        found = self.ask(lambda etcd: list(etcd.get_prefix(folder)))
-        return [meta.key.decode()[len(folder):] for _, meta in found]
+    def list_names(self, prefix):
+        entries = self.retry(lambda etcd: list(etcd.get_prefix(prefix)))
+        return [meta.key.decode()[len(prefix):] for _, meta in entries]
 
     def move(self, name, source, target):
         def change(etcd):
-            do = etcd.transactions
-            is_there = do.version(source + name) > 0
-            etcd.transaction([is_there], [do.delete(source + name), do.put(target + name, "")], [])
+            ops = etcd.transactions
+            exists = ops.version(source + name) > 0
+            etcd.transaction([exists], [ops.delete(source + name), ops.put(target + name, "")], [])
 
-        self.ask(change)
+        self.retry(change)
 
     def work(self):
-        for name in self.names("waiting/"):
-            self.move(name, "waiting/", self.own)
+        for name in self.list_names("waiting/"):
+            self.move(name, "waiting/", self.claimed_prefix)
             # Another worker may have claimed the picture first.
-            if name in self.names(self.own):
+            if name in self.list_names(self.claimed_prefix):
                 self.shrink(name)
 
     def shrink(self, name):
-        self.move(name, self.own, "small/")
+        self.move(name, self.claimed_prefix, "small/")
 
 
 if __name__ == "__main__":

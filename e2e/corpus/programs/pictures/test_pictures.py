@@ -17,7 +17,7 @@ def run(worker):
 
 
 class PicturesTest(unittest.TestCase):
-    def test_all_pictures_get_small(self):
+    def test_all_pictures_are_shrunk(self):
         etcd.put("waiting/cat.png", "")
         etcd.put("waiting/dog.png", "")
 

@@ -11,7 +11,7 @@ import grpc
 urls = itertools.cycle(os.environ["ETCD_ENDPOINTS"].split(","))
 
 
-def enter(user):
+def register(user):
     """Writes the user's key, and returns its lease."""
     while True:
         url = urlsplit(next(urls))
@@ -24,13 +24,13 @@ def enter(user):
             time.sleep(0.1)
 
 
-def stay(user):
-    lease = enter(user)
+def keep_alive(user):
+    lease = register(user)
     while True:
         time.sleep(0.5)
         if lease.refresh()[0].TTL == 0:
-            lease = enter(user)
+            lease = register(user)
 
 
 def come_online(user):
-    threading.Thread(target=stay, args=[user], daemon=True).start()
+    threading.Thread(target=keep_alive, args=[user], daemon=True).start()

@@ -6,7 +6,7 @@ import { followPrices, prices } from './prices.js';
 
 const etcd = new Etcd3({ hosts: process.env.CORRAL_DIRECT_ENDPOINTS.split(',') });
 
-test('what is sold out has no price', async () => {
+test('a deleted price is removed from the cache', async () => {
   await etcd.put('prices/rice').value('3');
   await etcd.put('prices/tea').value('5');
   void followPrices();

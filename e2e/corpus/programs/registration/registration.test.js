@@ -6,17 +6,17 @@ import { register } from './registration.js';
 
 const etcd = new Etcd3({ hosts: process.env.CORRAL_DIRECT_ENDPOINTS.split(',') });
 
-async function untilListed(name) {
+async function waitUntilRegistered(name) {
   for (let tries = 0; tries < 150; tries += 1) {
     if ((await etcd.get(`services/${name}`)) !== null) return;
     await sleep(100);
   }
-  assert.fail(`${name} is not in the list`);
+  assert.fail(`${name} is not registered`);
 }
 
-test('a service stays in the list', async () => {
+test('a running service stays registered', async () => {
   void register('mail', 'http://10.0.0.7:25');
-  await untilListed('mail');
+  await waitUntilRegistered('mail');
   await sleep(1500);
-  await untilListed('mail');
+  await waitUntilRegistered('mail');
 });

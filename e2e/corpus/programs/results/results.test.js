@@ -12,10 +12,10 @@ async function count(station, votes) {
   await report(station, votes);
 }
 
-test('the results of all stations are there', async () => {
+test('the results include every station', async () => {
   const votes = { harbour: 100, school: 700 };
 
-  await Promise.all(Object.entries(votes).map(([station, some]) => count(station, some)));
+  await Promise.all(Object.entries(votes).map(([station, total]) => count(station, total)));
 
   assert.deepEqual(JSON.parse(await etcd.get('results')), votes);
 });

@@ -19,7 +19,7 @@ class Calendar:
     def __init__(self):
         self.etcd = connect()
 
-    def ask(self, request):
+    def retry(self, request):
         """Runs a request, and retries on the next member after an error."""
         while True:
             try:
@@ -31,8 +31,8 @@ class Calendar:
     def book(self, room, hour, person):
         """Tries to book the room, and returns whether the person now holds the booking."""
         key = "rooms/{}/{}".format(room, hour)
-        booked = self.ask(lambda etcd: etcd.get(key)[0])
+        booked = self.retry(lambda etcd: etcd.get(key)[0])
         if booked is not None:
             return booked.decode() == person
-        self.ask(lambda etcd: etcd.put(key, person))
+        self.retry(lambda etcd: etcd.put(key, person))
         return True

@@ -5,10 +5,10 @@ from concurrent.futures import ThreadPoolExecutor
 import rooms
 
 
-def meet(person, asks_after):
+def book_first_free_hour(person, delay_seconds):
     """Books the first free hour from 9 o'clock on, and returns it."""
     calendar = rooms.Calendar()
-    time.sleep(asks_after)
+    time.sleep(delay_seconds)
     hour = 9
     while not calendar.book("attic", hour, person):
         hour += 1
@@ -18,5 +18,5 @@ def meet(person, asks_after):
 class RoomsTest(unittest.TestCase):
     def test_one_meeting_at_a_time(self):
         with ThreadPoolExecutor() as pool:
-            hours = pool.map(meet, ["ann", "bob"], [0, 0.3])
+            hours = pool.map(book_first_free_hour, ["ann", "bob"], [0, 0.3])
         self.assertEqual(sorted(hours), [9, 10])

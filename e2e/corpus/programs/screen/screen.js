@@ -4,7 +4,7 @@ import { Etcd3 } from 'etcd3';
 
 const etcd = new Etcd3({ hosts: process.env.ETCD_ENDPOINTS.split(',') });
 
-async function repeated(request) {
+async function retry(request) {
   for (;;) {
     try {
       return await request();
@@ -15,12 +15,12 @@ async function repeated(request) {
 }
 
 export async function share(meeting, person) {
-  await repeated(() => etcd.put(`screens/${meeting}`).value(person));
+  await retry(() => etcd.put(`screens/${meeting}`).value(person));
 }
 
 export async function stopSharing(meeting, person) {
   const key = `screens/${meeting}`;
-  await repeated(async () => {
+  await retry(async () => {
     if ((await etcd.get(key)) === person) await etcd.delete().key(key);
   });
 }

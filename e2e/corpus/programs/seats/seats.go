@@ -10,7 +10,7 @@ import (
 	"go.etcd.io/etcd/clientv3/concurrency"
 )
 
-var all = []string{"A1", "A2", "A3", "A4"}
+var allSeats = []string{"A1", "A2", "A3", "A4"}
 
 // Reserve lets the guest choose a seat, and retries after an error.
 func Reserve(etcd *clientv3.Client, guest string, choose func(free []string) string) (err error) {
@@ -47,7 +47,7 @@ func reserve(etcd *clientv3.Client, guest string, choose func(free []string) str
 		isTaken[strings.TrimPrefix(string(seat.Key), "seats/")] = true
 	}
 	var free []string
-	for _, seat := range all {
+	for _, seat := range allSeats {
 		if !isTaken[seat] {
 			free = append(free, seat)
 		}

@@ -15,17 +15,17 @@ def follow():
         url = urlsplit(next(urls))
         etcd = etcd3.client(host=url.hostname, port=url.port, timeout=5)
         try:
-            found = etcd.get_prefix_response("settings/")
+            response = etcd.get_prefix_response("settings/")
             settings.clear()
-            settings.update({one.key: one.value for one in found.kvs})
-            since = found.header.revision + 1
-            etcd.add_watch_prefix_callback("settings/", changed, start_revision=since)
+            settings.update({kv.key: kv.value for kv in response.kvs})
+            next_revision = response.header.revision + 1
+            etcd.add_watch_prefix_callback("settings/", on_change, start_revision=next_revision)
             return
         except etcd3.exceptions.Etcd3Exception:
             time.sleep(0.1)
 
 
-def changed(response):
+def on_change(response):
     for event in response.events:
         if isinstance(event, etcd3.events.PutEvent):
             settings[event.key] = event.value

@@ -12,7 +12,7 @@ etcd = etcd3.client(host=url.hostname, port=url.port)
 
 
 class SettingsTest(unittest.TestCase):
-    def test_a_change_is_known(self):
+    def test_a_change_reaches_the_cache(self):
         etcd.put("settings/colour", "green")
         settings.follow()
         self.assertEqual(settings.settings, {b"settings/colour": b"green"})

@@ -4,7 +4,7 @@ import { Etcd3 } from 'etcd3';
 
 const etcd = new Etcd3({ hosts: process.env.ETCD_ENDPOINTS.split(',') });
 
-async function repeated(request) {
+async function retry(request) {
   for (;;) {
     try {
       return await request();
@@ -16,9 +16,9 @@ async function repeated(request) {
 
 const [genre, ...titles] = process.argv.slice(2);
 for (const title of titles) {
-  const known = await repeated(() => etcd.get(`songs/${title}`));
-  if (known !== null) continue;
-  await repeated(() => etcd.put(`songs/${title}`).value(genre));
-  await repeated(() => etcd.put(`genres/${genre}/${title}`).value(''));
+  const existing = await retry(() => etcd.get(`songs/${title}`));
+  if (existing !== null) continue;
+  await retry(() => etcd.put(`songs/${title}`).value(genre));
+  await retry(() => etcd.put(`genres/${genre}/${title}`).value(''));
 }
 process.exit();

@@ -28,12 +28,12 @@ func next(etcd *clientv3.Client) (int, error) {
 		return 0, err
 	}
 	number := 1
-	for _, kept := range last.Kvs {
-		before, err := strconv.Atoi(string(kept.Value))
+	for _, kv := range last.Kvs {
+		previous, err := strconv.Atoi(string(kv.Value))
 		if err != nil {
 			return 0, err
 		}
-		number = before + 1
+		number = previous + 1
 	}
 	_, err = etcd.Put(ctx, "tickets/last", strconv.Itoa(number))
 	return number, err

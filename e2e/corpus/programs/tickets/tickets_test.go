@@ -14,22 +14,22 @@ func TestEachVisitorHasANumber(t *testing.T) {
 	urls := strings.Split(os.Getenv("ETCD_ENDPOINTS"), ",")
 	var visitors sync.WaitGroup
 	var numbers sync.Map
-	for _, door := range []string{"north", "south", "east"} {
+	for _, entrance := range []string{"north", "south", "east"} {
 		etcd, err := clientv3.New(clientv3.Config{Endpoints: urls})
 		if err != nil {
 			t.Fatal(err)
 		}
 		visitors.Add(1)
-		go func(door string) {
+		go func(entrance string) {
 			defer visitors.Done()
 			number, err := Next(etcd)
 			if err != nil {
-				t.Errorf("%s: %v", door, err)
+				t.Errorf("%s: %v", entrance, err)
 			}
-			if other, isTaken := numbers.LoadOrStore(number, door); isTaken {
-				t.Errorf("%s and %s both gave the number %d", other, door, number)
+			if other, isTaken := numbers.LoadOrStore(number, entrance); isTaken {
+				t.Errorf("%s and %s both issued the number %d", other, entrance, number)
 			}
-		}(door)
+		}(entrance)
 		// Visitors arrive one at a time.
 		time.Sleep(200 * time.Millisecond)
 	}

@@ -39,7 +39,7 @@ func TestOneLeaderAtATime(t *testing.T) {
 					atomic.AddInt32(&leaders, -1)
 				})
 				if err != nil {
-					t.Log(name, "stands again after:", err)
+					t.Log(name, "campaigns again after:", err)
 					time.Sleep(100 * time.Millisecond)
 				}
 				led = err == nil

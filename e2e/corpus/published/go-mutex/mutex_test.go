@@ -14,7 +14,7 @@ import (
 	"go.etcd.io/etcd/clientv3/concurrency"
 )
 
-const turns = 3
+const rounds = 3
 
 func TestOneWorkerAtATime(t *testing.T) {
 	var inside int32
@@ -39,9 +39,9 @@ func TestOneWorkerAtATime(t *testing.T) {
 		workers.Add(1)
 		go func() {
 			defer workers.Done()
-			for done := 0; done < turns; {
-				if err := locked(etcd, work); err != nil {
-					t.Log("once more after:", err)
+			for done := 0; done < rounds; {
+				if err := withLock(etcd, work); err != nil {
+					t.Log("retrying after:", err)
 					time.Sleep(100 * time.Millisecond)
 					continue
 				}
@@ -52,7 +52,7 @@ func TestOneWorkerAtATime(t *testing.T) {
 	workers.Wait()
 }
 
-func locked(etcd *clientv3.Client, work func()) error {
+func withLock(etcd *clientv3.Client, work func()) error {
 	session, err := concurrency.NewSession(etcd, concurrency.WithTTL(5))
 	if err != nil {
 		return err

@@ -13,7 +13,7 @@ import (
 	recipe "go.etcd.io/etcd/contrib/recipes"
 )
 
-func TestEachOrderComesOutOnce(t *testing.T) {
+func TestEachOrderIsDequeuedOnce(t *testing.T) {
 	etcd, err := clientv3.New(clientv3.Config{
 		Endpoints:   strings.Split(os.Getenv("ETCD_ENDPOINTS"), ","),
 		DialTimeout: 5 * time.Second,
@@ -42,13 +42,13 @@ func TestEachOrderComesOutOnce(t *testing.T) {
 		got = append(got, order)
 	}
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("came out: %q, want %q", got, want)
+		t.Errorf("dequeued %q, want %q", got, want)
 	}
 }
 
 func retry(t *testing.T, attempt func() error) {
 	for err := attempt(); err != nil; err = attempt() {
-		t.Log("once more after:", err)
+		t.Log("retrying after:", err)
 		time.Sleep(100 * time.Millisecond)
 	}
 }

@@ -1,7 +1,7 @@
 // Two candidates use an election from npm's etcd3. Each must get to lead, but never both at once.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
 
 test('one leader at a time', async () => {
@@ -9,7 +9,7 @@ test('one leader at a time', async () => {
   const work = async () => {
     leaders += 1;
     assert.equal(leaders, 1, 'two leaders at a time');
-    await pause(100);
+    await sleep(100);
     leaders -= 1;
   };
   const candidate = async (name) => {
@@ -23,7 +23,7 @@ test('one leader at a time', async () => {
         hasLed = true;
       } catch (error) {
         if (error instanceof assert.AssertionError) throw error;
-        await pause(100);
+        await sleep(100);
       }
       // If this fails, the campaign's lease expires on its own.
       await campaign.resign().catch(() => {});

@@ -23,10 +23,10 @@ USER = pwd.getpwnam("postgres") if os.getuid() == 0 else pwd.getpwuid(os.getuid(
 class Node:
     """A Patroni node on the default ports, at a loopback address that is unique to this run."""
 
-    def __init__(self, number, folder):
+    def __init__(self, number, directory):
         self.name = f"pg{number}"
         self.address = f"127.{120 + number}.{os.getpid() >> 8 & 255}.{os.getpid() & 255 or 1}"
-        self.path = f"{folder}/{self.name}"
+        self.path = f"{directory}/{self.name}"
         with open(f"{self.path}.json", "w") as file:
             json.dump(self.config(), file)
         self.start()
@@ -42,7 +42,7 @@ class Node:
                 group=USER.pw_gid,
             )
 
-    def revive(self):
+    def restart_if_killed(self):
         """Restarts Patroni if it was killed, for example by `corral try --kill bin/patroni`."""
         if self.patroni.poll() == -signal.SIGKILL:
             self.start()
@@ -77,11 +77,11 @@ class Node:
             },
         }
 
-    def ask(self, path):
+    def get(self, path):
         """Returns the response of Patroni's REST API, or None if the request fails."""
         try:
-            with urllib.request.urlopen(f"http://{self.address}:8008{path}", timeout=2) as answer:
-                return json.load(answer)
+            with urllib.request.urlopen(f"http://{self.address}:8008{path}", timeout=2) as response:
+                return json.load(response)
         except OSError:
             return None
 
@@ -98,7 +98,7 @@ class Node:
     def orders(self):
         return [order for (order,) in self.sql("select id from orders order by id")]
 
-    def last_words(self):
+    def last_log_line(self):
         with open(f"{self.path}.log") as log:
             return f"{self.name}: {(log.readlines() or ['nothing'])[-1].strip()}"
 
@@ -115,40 +115,40 @@ class Node:
 class PatroniTest(unittest.TestCase):
     def setUp(self):
         # A run that times out gets SIGTERM. Fail the test then, so that the cleanup stops PostgreSQL.
-        signal.signal(signal.SIGTERM, lambda *_: self.give_up("told to end"))
-        folder = tempfile.TemporaryDirectory(prefix="patroni-", ignore_cleanup_errors=True)
-        self.addCleanup(folder.cleanup)
-        os.chown(folder.name, USER.pw_uid, USER.pw_gid)
+        signal.signal(signal.SIGTERM, lambda *_: self.fail_with_logs("received SIGTERM"))
+        directory = tempfile.TemporaryDirectory(prefix="patroni-", ignore_cleanup_errors=True)
+        self.addCleanup(directory.cleanup)
+        os.chown(directory.name, USER.pw_uid, USER.pw_gid)
         self.nodes = []
         for number in (1, 2):
-            node = Node(number, folder.name)
+            node = Node(number, directory.name)
             self.addCleanup(node.kill)
             self.nodes.append(node)
 
-    def until(self, look, what):
-        end = time.monotonic() + 60
-        while time.monotonic() < end:
+    def wait_for(self, check, description):
+        deadline = time.monotonic() + 60
+        while time.monotonic() < deadline:
             for node in self.nodes:
-                node.revive()
-            found = look()
-            if found:
-                return found
+                node.restart_if_killed()
+            result = check()
+            if result:
+                return result
             time.sleep(0.1)
-        return self.give_up(f"{what}: not within 60 s")
+        return self.fail_with_logs(f"timed out after 60 s waiting for: {description}")
 
-    def give_up(self, why):
-        self.fail("\n".join([why, *map(Node.last_words, self.nodes)]))
+    def fail_with_logs(self, reason):
+        self.fail("\n".join([reason, *map(Node.last_log_line, self.nodes)]))
 
-    def in_service(self):
+    def find_primary_and_replica(self):
         """Returns the primary and its replica, or None until replication is running."""
-        primaries = [node for node in self.nodes if node.ask("/primary")]
-        replicas = [node for node in self.nodes if node.ask("/replica")]
+        primaries = [node for node in self.nodes if node.get("/primary")]
+        replicas = [node for node in self.nodes if node.get("/replica")]
         self.assertLess(len(primaries), 2, "two primaries")
-        if not primaries or not replicas or not primaries[0].ask("/patroni").get("replication"):
+        if not primaries or not replicas or not primaries[0].get("/patroni").get("replication"):
             return None
         return primaries[0], replicas[0]
 
-    def take(self, order):
+    def insert_order(self, order):
         """Retries the insert until the current primary accepts it, as a well-behaved client does."""
 
         def attempt():
@@ -161,22 +161,22 @@ class PatroniTest(unittest.TestCase):
                     pass
             return False
 
-        self.until(attempt, f"order {order} is taken")
+        self.wait_for(attempt, f"order {order} is inserted")
 
     def test_no_order_is_lost(self):
-        primary, _ = self.until(self.in_service, "a primary with a replica")
+        primary, _ = self.wait_for(self.find_primary_and_replica, "a primary with a replica")
         primary.sql("create table orders (id int primary key)")
         orders = list(range(20))
         for order in orders:
-            self.take(order)
+            self.insert_order(order)
             time.sleep(0.2)
-        primary, replica = self.until(self.in_service, "a primary with a replica, after the orders")
+        primary, replica = self.wait_for(self.find_primary_and_replica, "a primary with a replica, after the orders")
         self.assertEqual(primary.orders(), orders)
-        self.until(lambda: replica.orders() == orders, "all orders are on the replica")
-        listed = subprocess.check_output(
+        self.wait_for(lambda: replica.orders() == orders, "all orders are on the replica")
+        output = subprocess.check_output(
             ["patronictl", "-c", f"{primary.path}.json", "list", "-f", "json"]
         )
-        roles = {one["Member"]: one["Role"] for one in json.loads(listed)}
+        roles = {member["Member"]: member["Role"] for member in json.loads(output)}
         self.assertEqual(roles, {primary.name: "Leader", replica.name: "Replica"})
 
 

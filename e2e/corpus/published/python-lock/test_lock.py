@@ -7,7 +7,7 @@ from urllib.parse import urlparse
 
 import etcd3
 
-TURNS = 3
+ROUNDS = 3
 
 
 class LockTest(unittest.TestCase):
@@ -24,7 +24,7 @@ class LockTest(unittest.TestCase):
             address = urlparse(os.environ["ETCD_ENDPOINTS"].split(",")[0])
             etcd = etcd3.client(host=address.hostname, port=address.port)
             done = 0
-            while done < TURNS:
+            while done < ROUNDS:
                 lock = etcd.lock("report", ttl=5)
                 try:
                     # Poll, because waiting raises a TypeError: etcd3 0.12.0 is incompatible with

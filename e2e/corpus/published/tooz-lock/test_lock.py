@@ -7,7 +7,7 @@ from urllib.parse import urlparse
 
 from tooz import ToozError, coordination
 
-TURNS = 3
+ROUNDS = 3
 
 
 def start(coordinator):
@@ -47,7 +47,7 @@ class LockTest(unittest.TestCase):
             coordinator = coordination.get_coordinator(url, name.encode())
             start(coordinator)
             done = 0
-            while done < TURNS:
+            while done < ROUNDS:
                 lock = coordinator.get_lock(b"report")
                 try:
                     if not lock.acquire(blocking=10):

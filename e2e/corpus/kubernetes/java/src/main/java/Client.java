@@ -117,8 +117,8 @@ public final class Client {
             .buildAsync(URI.create(server.replace("https:", "wss:") + path), listener)
             .get();
       } catch (ExecutionException error) {
-        if (error.getCause() instanceof WebSocketHandshakeException refusal) {
-          throw new ApiException(refusal.getResponse());
+        if (error.getCause() instanceof WebSocketHandshakeException rejection) {
+          throw new ApiException(rejection.getResponse());
         }
         throw error.getCause() instanceof IOException cause ? cause : error;
       }
