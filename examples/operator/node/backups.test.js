@@ -8,7 +8,7 @@ const kube = connect({ kubeconfig: process.env.CORRAL_DIRECT_KUBECONFIG });
 const backups = kube.resource('v1', 'ConfigMap');
 const jobs = kube.resource('batch/v1', 'Job');
 
-test('an order starts one job', async (t) => {
+test('a backup request starts one job', async (t) => {
   const controller = connect();
   t.after(() => controller.close());
   await start(controller);
