@@ -85,7 +85,7 @@ describe.concurrent('corral try', () => {
     symlinkSync(join(repoRoot, 'node_modules'), join(home, 'node_modules'));
     if (isFixed) {
       const original = readFileSync(join(home, 'jobs.js'));
-      await run(home, 'git', 'apply', '-p0', 'mended.diff');
+      await run(home, 'git', 'apply', '-p0', 'fix.diff');
       expect(readFileSync(join(home, 'jobs.js'))).not.toEqual(original);
     }
     return run(

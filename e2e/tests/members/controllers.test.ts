@@ -79,7 +79,7 @@ it.runIf(hasKubernetes)(
   async () => {
     const dir = createTempDir();
     cpSync(join(repoRoot, 'examples/operator/node'), dir, { recursive: true });
-    execFileSync('patch', ['-p0', '-i', 'mended.diff'], { cwd: dir });
+    execFileSync('patch', ['-p0', '-i', 'fix.diff'], { cwd: dir });
     const testFile = join(dir, 'backups.test.js');
     writeFileSync(
       testFile,

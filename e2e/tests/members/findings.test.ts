@@ -30,7 +30,7 @@ const goPath = '/usr/share/gocode';
 function copyExample(language: string, isFixed: boolean): string {
   const dir = join(scratchDir, `${language}${isFixed ? '-fixed' : ''}`);
   cpSync(join(repoRoot, 'examples/jobs', language), dir, { recursive: true });
-  if (isFixed) execFileSync('patch', ['-p0', '-i', 'mended.diff'], { cwd: dir });
+  if (isFixed) execFileSync('patch', ['-p0', '-i', 'fix.diff'], { cwd: dir });
   return dir;
 }
 

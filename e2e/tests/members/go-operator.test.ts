@@ -54,7 +54,7 @@ describe.runIf(canRun)('the Go operator example', { timeout: timeoutMs }, () => 
       promisify(execFile)(program, args, { cwd: buildDir, env });
     await run('go', 'mod', 'tidy');
     await run('go', 'test', '-c', '-o', 'original.test');
-    await run('git', 'apply', '-p0', 'mended.diff');
+    await run('git', 'apply', '-p0', 'fix.diff');
     await run('go', 'test', '-c', '-o', 'fixed.test');
   }, timeoutMs);
 

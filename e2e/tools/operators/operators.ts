@@ -1,5 +1,5 @@
 // Sample Kubernetes controllers with the kinds of bugs that Sieve and Acto report. Each has a
-// directory with the controller, its test, a `mended.diff` that fixes only that bug, and a symlink
+// directory with the controller, its test, a `fix.diff` that fixes only that bug, and a symlink
 // to the client in examples/operator/node.
 import type { SampleProgram } from '../programs/programs.js';
 

@@ -1,6 +1,6 @@
 // The sample applications of `npm run trial:programs`. Each has a bug that is common in etcd
 // clients, and links to a report of that bug in a real project. Its directory contains the program,
-// its test, and a `mended.diff` that fixes only that bug.
+// its test, and a `fix.diff` that fixes only that bug.
 
 export type SampleProgram = {
   /** The name of the program's directory. */

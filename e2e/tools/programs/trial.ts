@@ -107,7 +107,7 @@ export async function tryProgram(
   const { language, testFile } = detectLanguage(programDir);
   const workDir = join(scratchDir, `${basename(programDir)}${isFixed ? '-fixed' : ''}`);
   cpSync(programDir, workDir, { recursive: true });
-  if (isFixed) execFileSync('patch', ['-p0', '-i', 'mended.diff'], { cwd: workDir });
+  if (isFixed) execFileSync('patch', ['-p0', '-i', 'fix.diff'], { cwd: workDir });
   writeFileSync(join(workDir, 'package.json'), '{ "type": "module" }');
   symlinkSync(join(repoRoot, 'node_modules'), join(workDir, 'node_modules'));
   const env = {

@@ -61,7 +61,7 @@ async function runTry(
   const dir = join(home, `${language}${isFixed ? '-fixed' : ''}`);
   mkdirSync(dir);
   cpSync(join(examples, language), dir, { recursive: true });
-  if (isFixed) execFileSync('patch', ['-p0', '-i', 'mended.diff'], { cwd: dir });
+  if (isFixed) execFileSync('patch', ['-p0', '-i', 'fix.diff'], { cwd: dir });
   prepare?.(dir);
   const env = { PATH: process.env['PATH'] ?? '', ...environment };
   const result = await runInProcess(
