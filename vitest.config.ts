@@ -10,7 +10,7 @@ import type { TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer } from 'vitest/node';
 import type { TestSpecification } from 'vitest/node';
 import { packageNames } from './packages/kit/src/bundle/package-names.js';
-import './tools/temporary-of-tests.js';
+import './tools/test-temp-dir.js';
 
 /** The group of tests that `tools/test.js` or nx requests: quick, others, e2e or all. */
 const testGroup = process.env['CORRAL_TESTS'] ?? 'all';
@@ -109,7 +109,7 @@ function project(
 const isolatedOptions = { isolate: true, exclude: excludedFromSearch };
 /** Adds the setup file that makes a quick test fail if it starts one of Corral's programs. */
 const quickTestOptions = { setupFiles: ['./tools/quick-tests.ts'] };
-const clusterTestOptions = { setupFiles: ['./e2e/support/end-shared.ts'] };
+const clusterTestOptions = { setupFiles: ['./e2e/support/destroy-shared-cluster.ts'] };
 const hasDocker = (): boolean => spawnSync('docker', ['version']).status === 0;
 
 /** The projects of `npm test`: the tests that need only the sources, and the `main-job` end-to-end tests. */
@@ -140,7 +140,7 @@ const slowProjects = (): TestProjectInlineConfiguration[] => [
   // alongside the others.
   project('members', 'e2e/tests', 'members/**/*.test.ts', clusterTestOptions),
   project('shipped', 'e2e/tests', 'shipped/**/*.test.ts', {
-    globalSetup: ['./e2e/tests/shipped/support/lay-out.ts'],
+    globalSetup: ['./e2e/tests/packaging/support/build-package.ts'],
   }),
   // These tests must not run concurrently with any other test.
   project('alone', 'e2e/tests', 'alone/**/*.test.ts', {
@@ -161,7 +161,7 @@ function selectProjects(): TestProjectInlineConfiguration[] {
 
 export default defineConfig({
   test: {
-    reporters: ['default', './tools/closing-line-reporter.js'],
+    reporters: ['default', './tools/summary-reporter.js'],
     // Compile each module once, even if many projects load it. The projects share the cache because
     // they have the same root.
     experimental: { fsModuleCache: true, fsModuleCachePath: moduleCache },

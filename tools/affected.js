@@ -4,7 +4,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { isSelected, packagesByTestFile } from './test-subjects.js';
+import { isSelected, packagesByTestFile } from './test-selection.js';
 
 /** @typedef {{ readonly commit: string, readonly source: string }} Base */
 

@@ -25,6 +25,7 @@ import {
   stubUnusedDockerModules,
 } from './bundle-plugins.js';
 import { isCurrent, listStampFiles } from './current-bundle.js';
+import { writeEntryPoints } from './entry-points.js';
 
 const packagesDir = join(import.meta.dirname, '../packages');
 const entryByProgram = Object.fromEntries(
@@ -54,7 +55,8 @@ if (values.out === undefined) {
   await bundleInPlace('etcd', 'kv-raft', 'etcd-main.js', 'etcd/bundle');
   await bundleInPlace('corral', 'cli', 'main.js');
   await bundleInPlace('coreos-cloudinit', 'cloudinit', 'main.js');
-  await bundleInPlace('keeper', 'cluster', 'keeper/keeper-main.js');
+  await bundleInPlace('daemon', 'cluster', 'daemon/main.js');
+  writeEntryPoints(packagesDir);
 } else for (const name of positionals) await bundleProgram(name, values.out);
 
 async function bundleProgram(name, outDir) {
@@ -69,8 +71,8 @@ async function bundleProgram(name, outDir) {
   // List no inputs for the staleness check, because the source modules are not shipped with this
   // bundle.
   await bundleWithCodeCache(name, join(outDir, name), join(packagesDir, entry), () => []);
-  await bundleModule('starter', file, { plugins: [launcherPlugin(`${name}/`)] });
-  await bundleModule('starter', join(outDir, name, 'start.cjs'), {
+  await bundleModule('launcher', file, { plugins: [launcherPlugin(`${name}/`)] });
+  await bundleModule('launcher', join(outDir, name, 'start.cjs'), {
     plugins: [launcherPlugin('./')],
   });
 }
@@ -85,9 +87,9 @@ function launcherPlugin(bundleDir) {
     requireNode();
     readBundle(new URL('${bundleDir}', import.meta.url)).run();`;
   return {
-    name: 'starter',
-    resolveId: (id) => (id === 'starter' ? '\0starter' : null),
-    load: (id) => (id === '\0starter' ? text : null),
+    name: 'launcher',
+    resolveId: (id) => (id === 'launcher' ? '\0launcher' : null),
+    load: (id) => (id === '\0launcher' ? text : null),
   };
 }
 

@@ -11,8 +11,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import v8 from 'node:v8';
 import { freePorts } from '../packages/kit/dist/testing/free-port.js';
-import { ClusterState } from '../packages/cluster/dist/model/home/state.js';
-import { makePlan } from '../packages/cluster/dist/model/make-plan/plan.js';
+import { ClusterState } from '../packages/cluster/dist/model/state/cluster-state.js';
+import { makePlan } from '../packages/cluster/dist/model/planner/plan.js';
 import { encodeCodeCache, readBundle } from '../packages/kit/dist/bundle/bundled.js';
 
 /**
@@ -25,7 +25,7 @@ const workloads = {
   'coreos-cloudinit': applyConfig,
   'discovery-service': runDiscoveryService,
   corral: listClusters,
-  keeper: runDaemon,
+  daemon: runDaemon,
 };
 
 /**

@@ -40,11 +40,11 @@ const libraryEntries = {
  */
 const internalEntries = {
   cli: 'cli/dist/main.js',
-  keeper: 'cluster/dist/keeper/keeper-main.js',
+  keeper: 'cluster/dist/daemon/main.js',
   page: 'dashboard/dist/main.js',
   container: 'dashboard/dist/container-main.js',
-  doors: 'cluster/dist/nodes/doors/doors.worker.js',
-  'stand-in': 'kubernetes/dist/envtest/stand-in-main.js',
+  doors: 'cluster/dist/nodes/client-proxy/client-proxies.worker.js',
+  'stand-in': 'kubernetes/dist/envtest/shim-main.js',
   'needed-node': 'kit/dist/machine/needed-node.js',
 };
 /** Users of corral/vitest install vitest themselves. */

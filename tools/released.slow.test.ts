@@ -2,7 +2,7 @@
 // contract must still exist. `node tools/record-release.js NAME` records a new release.
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { listResponseShapes } from './released/answers.js';
+import { listResponseShapes } from './released/responses.js';
 import { findBreakingChanges } from './released/compare.js';
 import { readContracts } from './released/contract.js';
 import type { Contract } from './released/contract.js';

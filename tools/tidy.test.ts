@@ -6,7 +6,7 @@ import { dirname, join, normalize } from 'node:path';
 import { packageNames } from '@corral/kit';
 import { nodeVersionMin } from '@corral/kit/needed-node';
 import { describe, expect, it } from 'vitest';
-import { findCycles, toDirectoryGraph, buildImportGraph } from './import-circles.js';
+import { findCycles, toDirectoryGraph, buildImportGraph } from './import-cycles.js';
 
 const root = join(import.meta.dirname, '..');
 const trackedFiles = execFileSync(
@@ -237,7 +237,7 @@ describe('code', () => {
   });
 
   it('imports only downward between the layers of the cluster package', () => {
-    const layers = ['client', 'keeper', 'nodes', 'model'];
+    const layers = ['client', 'daemon', 'nodes', 'model'];
     const layerIndex = (path: string): number => layers.indexOf(path.split('/')[3] ?? '');
     const files = productionFiles.filter((path) => layerIndex(path) >= 0);
     const upwardImports = [...buildImportGraph(files, read)].flatMap(([file, targets]) =>

@@ -18,10 +18,10 @@ import type { DataDirOptions } from '@corral/kv-raft/host';
 import type { Entry } from '@corral/raft';
 import { Store } from '@corral/store';
 import type { WriteCommand } from '@corral/store';
-import { waitUntilWritable } from './http.js';
-import { startStandaloneMember } from './lone-member.js';
-import { median, formatNumber } from './numbers.js';
-import { runWrk } from './wrk.js';
+import { waitUntilWritable } from './harness/http.js';
+import { startStandaloneMember } from './standalone-member.js';
+import { median, formatNumber } from './harness/statistics.js';
+import { runWrk } from './clients/wrk.js';
 
 type Component = {
   readonly description: string;

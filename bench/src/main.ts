@@ -4,21 +4,26 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { cpus, loadavg, release, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
-import { killAllChildren } from './children.js';
+import { killAllChildren } from './harness/child-processes.js';
 import { measureComponents } from './components.js';
-import { findRegressions, formatRegression } from './gate.js';
-import { explainSlowest } from './inside/slowest.js';
-import { showTrace } from './inside/trace.js';
+import { findRegressions, formatRegression } from './regressions.js';
+import { explainSlowest } from './probes/slowest.js';
+import { showTrace } from './probes/trace.js';
 import { parseOptions, usage, formatUsageError } from './options.js';
 import type { BenchOptions } from './options.js';
-import { buildCommit, resolveCommit } from './other-tree.js';
+import { buildCommit, resolveCommit } from './build-commit.js';
 import { parseResults, renderJson, renderMarkdown, renderChart, renderTable } from './report.js';
 import type { RunInfo, BenchmarkResult } from './report.js';
-import type { BenchContext, Metric, PerSide } from './row.js';
-import { allBenchmarks } from './rows.js';
-import { putCall } from './rows/v3.js';
-import { BenchCluster, createCorralSide, environment, findNewestEtcdSide } from './trio.js';
-import type { Api, Side } from './trio.js';
+import type { BenchContext, Metric, PerSide } from './harness/benchmark.js';
+import { allBenchmarks } from './benchmarks/all.js';
+import { putCall } from './benchmarks/v3.js';
+import {
+  BenchCluster,
+  createCorralSide,
+  environment,
+  findNewestEtcdSide,
+} from './harness/bench-cluster.js';
+import type { Api, Side } from './harness/bench-cluster.js';
 
 const { stdout, stderr } = process;
 const repoRoot = join(import.meta.dirname, '../..');

@@ -1,8 +1,8 @@
 // Parses the command line of `npm run bench`.
 import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage } from '@corral/kit';
-import type { Benchmark } from './row.js';
-import { allBenchmarks } from './rows.js';
+import type { Benchmark } from './harness/benchmark.js';
+import { allBenchmarks } from './benchmarks/all.js';
 
 export type BenchOptions = {
   readonly kind: 'rows' | 'components' | 'slowest' | 'trace';

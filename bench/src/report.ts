@@ -1,6 +1,6 @@
 // Formats benchmark results as a terminal table, as Markdown with a chart, and as JSON with all values.
-import { median, formatNumber } from './numbers.js';
-import type { Metric, Goal, PerSide } from './row.js';
+import { median, formatNumber } from './harness/statistics.js';
+import type { Metric, Goal, PerSide } from './harness/benchmark.js';
 
 /**
  * The result of one benchmark. The field names are those of results.json, where `what` is the

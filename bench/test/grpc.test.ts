@@ -5,8 +5,8 @@ import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
-import { frameMessage, encodeOpenCall } from '../src/grpc.js';
-import { parseSummary } from '../src/h2load.js';
+import { frameMessage, encodeOpenCall } from '../src/clients/grpc-encoding.js';
+import { parseSummary } from '../src/clients/h2load.js';
 
 it('encodes a call whose stream stays open after the first message', async () => {
   const server = createServer();

@@ -1,7 +1,7 @@
 // Tests the argument parsing of `npm run bench`.
 import { expect, it } from 'vitest';
 import { parseOptions, formatUsageError } from '../src/options.js';
-import { allBenchmarks } from '../src/rows.js';
+import { allBenchmarks } from '../src/benchmarks/all.js';
 
 const selectIds = (...args: string[]): readonly string[] => {
   const options = parseOptions(args);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { computeTimeShares } from '../src/rows/profile.js';
+import { computeTimeShares } from '../src/benchmarks/profile.js';
 
 const frame = (id: number, functionName: string, url = '', lineNumber = 0) => ({
   id,

@@ -1,6 +1,6 @@
 // Tests the statistics and the output formats of benchmark results.
 import { expect, it } from 'vitest';
-import { quantile, formatNumber } from '../src/numbers.js';
+import { quantile, formatNumber } from '../src/harness/statistics.js';
 import {
   isGoalMet,
   medianRatio,

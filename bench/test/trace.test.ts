@@ -1,6 +1,6 @@
 // Tests the formatting of the call chains that `--trace` prints.
 import { expect, it } from 'vitest';
-import { formatTrace } from '../src/inside/trace.js';
+import { formatTrace } from '../src/probes/trace.js';
 
 const commonSteps = [
   { name: '', file: 'host.ts', line: 1 },

@@ -1,6 +1,6 @@
 // Tests the Lua scripts that are generated for wrk.
 import { expect, it } from 'vitest';
-import { buildLuaScript } from '../src/wrk.js';
+import { buildLuaScript } from '../src/clients/wrk.js';
 
 it('gives each workload and URL its own key prefix in a growing store', () => {
   const keyPrefix = (name: string, urlIndex: number): string | undefined =>

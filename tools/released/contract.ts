@@ -2,8 +2,8 @@
 // once for each release, and all later builds are compared with it.
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { listResponseShapes } from './answers.js';
-import type { ResponseShapes } from './answers.js';
+import { listResponseShapes } from './responses.js';
+import type { ResponseShapes } from './responses.js';
 import { listExports } from './exports.js';
 import type { Exports } from './exports.js';
 import { listCommandFlags } from './programs.js';

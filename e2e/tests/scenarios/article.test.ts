@@ -4,7 +4,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { readArticleConfig } from '../../support/article.js';
-import { ClusterFixture } from '../../support/world.js';
+import { ClusterFixture } from '../../support/cluster-fixture.js';
 
 // containers.test.ts covers the same config on the Docker runtime.
 describe("the article's core-01.yaml on the process runtime", () => {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { Cluster, readCloudConfig } from '@corral/cluster';
 import type { CloudConfigFile } from '@corral/cluster';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { ClusterFixture, runtimes } from '../../support/world.js';
+import { ClusterFixture, runtimes } from '../../support/cluster-fixture.js';
 
 const urlSettings = [
   '    advertise-client-urls: http://$private_ipv4:2379',

@@ -1,8 +1,12 @@
 // Docker-only tests of link faults, which the kernel enforces. The effects are measured by programs
 // inside the nodes.
 import { expect, it } from 'vitest';
-import { killDaemon } from '../../support/on-engine.js';
-import { ClusterFixture, centralNodeNames, fastRestartOptions } from '../../support/world.js';
+import { killDaemon } from '../../support/docker.js';
+import {
+  ClusterFixture,
+  centralNodeNames,
+  fastRestartOptions,
+} from '../../support/cluster-fixture.js';
 
 /** With 50% packet loss, the chance of losing all of these datagrams or none is below one in a million. */
 const datagramCount = 100;

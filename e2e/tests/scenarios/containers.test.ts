@@ -10,9 +10,9 @@ import { join } from 'node:path';
 import { Cluster, collectGarbage, recoverClusters } from '@corral/cluster';
 import { errorMessage, poll, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { docker, findDaemonPid, killDaemon, listDockerResources } from '../../support/on-engine.js';
+import { docker, findDaemonPid, killDaemon, listDockerResources } from '../../support/docker.js';
 import { readArticleConfig } from '../../support/article.js';
-import { ClusterFixture, runtimes } from '../../support/world.js';
+import { ClusterFixture, runtimes } from '../../support/cluster-fixture.js';
 
 const runtime = 'docker';
 const corralBin = join(import.meta.dirname, '../../../packages/cli/bin/corral.js');

@@ -4,7 +4,7 @@ import { browserOptions, hasBrowserFor } from '@corral/kit/testing';
 import { chromium } from 'playwright-core';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ClusterFixture, runtimes } from '../../support/world.js';
+import { ClusterFixture, runtimes } from '../../support/cluster-fixture.js';
 
 describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboard', () => {
   let browser: Browser;

@@ -3,7 +3,7 @@
 // file.
 import { describe, expect, it } from 'vitest';
 import { readArticleConfig } from '../../support/article.js';
-import { ClusterFixture, runtimes } from '../../support/world.js';
+import { ClusterFixture, runtimes } from '../../support/cluster-fixture.js';
 
 const cloudConfigs = {
   central: readArticleConfig('central.yaml'),

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ClusterFixture, runtimes } from '../../support/world.js';
+import { ClusterFixture, runtimes } from '../../support/cluster-fixture.js';
 
 const file = 'examples/flannel/node.yaml';
 const text = readFileSync(join(import.meta.dirname, '../../..', file), 'utf8');

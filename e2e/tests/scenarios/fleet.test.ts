@@ -3,7 +3,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import { ClusterFixture, runtimes } from '../../support/world.js';
+import { ClusterFixture, runtimes } from '../../support/cluster-fixture.js';
 
 const makeCloudConfig = (metadata: string): string => `#cloud-config
 coreos:

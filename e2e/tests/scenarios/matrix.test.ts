@@ -2,15 +2,15 @@
 // the matrix detects violations.
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import { longestGapMs } from '../../tools/matrix/rows/latency.js';
+import { longestGapMs } from '../../tools/matrix/scenarios/latency.js';
 import { parseOptions, formatUsageError } from '../../tools/matrix/options.js';
-import type { Scenario } from '../../tools/matrix/rows/row.js';
-import { selectScenarios, allScenarios } from '../../tools/matrix/rows/all.js';
-import { runScenario } from '../../tools/matrix/runs/runner.js';
-import type { RunResult } from '../../tools/matrix/runs/runner.js';
-import { summarize } from '../../tools/matrix/runs/summary.js';
-import { renderMarkdown } from '../../tools/matrix/runs/table.js';
-import { isWithinLimits, scaleTimeLimit } from '../../tools/matrix/stage/figure.js';
+import type { Scenario } from '../../tools/matrix/scenarios/scenario.js';
+import { selectScenarios, allScenarios } from '../../tools/matrix/scenarios/all.js';
+import { runScenario } from '../../tools/matrix/runner/runner.js';
+import type { RunResult } from '../../tools/matrix/runner/runner.js';
+import { summarize } from '../../tools/matrix/runner/summary.js';
+import { renderMarkdown } from '../../tools/matrix/runner/table.js';
+import { isWithinLimits, scaleTimeLimit } from '../../tools/matrix/harness/metric.js';
 
 const seed = 1;
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findNewestEtcd } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
-import { compareObservations, formatTable } from '../../tools/outages/alike.js';
+import { compareObservations, formatTable } from '../../tools/outages/compare.js';
 import type { Outcome, Observations } from '../../tools/outages/outage.js';
 
 const timedOut: Outcome = { result: '14 etcdserver: request timed out', ms: 7_000 };

@@ -5,8 +5,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { docker } from '../../support/on-engine.js';
-import { ClusterFixture, runtimes } from '../../support/world.js';
+import { docker } from '../../support/docker.js';
+import { ClusterFixture, runtimes } from '../../support/cluster-fixture.js';
 
 const exampleDir = join(import.meta.dirname, '../../../examples/production');
 const readExample = (file: string): string => readFileSync(join(exampleDir, file), 'utf8');

@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { startMember, startServer } from '../../support/serve.js';
+import { startMember, startServer } from '../../support/servers.js';
 
 const repoRoot = join(import.meta.dirname, '../../..');
 const releases = ['697853d', '1d3751a6', 'd0acffe8', '745b3ee7', 'f94488f1'] as const;

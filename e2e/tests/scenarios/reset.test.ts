@@ -1,7 +1,7 @@
 // Tests `Cluster.reset()`, which removes a test's faults and data so that the next test can reuse
 // the cluster without a boot.
 import { describe, expect, it } from 'vitest';
-import { ClusterFixture, centralNodeNames, runtimes } from '../../support/world.js';
+import { ClusterFixture, centralNodeNames, runtimes } from '../../support/cluster-fixture.js';
 
 describe.each(runtimes)('reset on %s nodes', (runtime) => {
   it('heals all faults, deletes all data and keeps the addresses', async () => {

@@ -6,16 +6,16 @@ import { join } from 'node:path';
 import { buildComponent, findComponent } from '@corral/cluster/dev';
 import { EtcdClient } from '@corral/etcd-client';
 import { describe, expect, it } from 'vitest';
-import { deployStore, fetchVersions } from '../../support/other-code.js';
-import { startMember } from '../../support/serve.js';
+import { deployStore, fetchVersions } from '../../support/deploy-store.js';
+import { startMember } from '../../support/servers.js';
 import { TreeCopy } from '../../support/tree-copy.js';
 import {
   ClusterFixture,
   centralNodeNames,
   runtimes,
   fastRestartOptions,
-} from '../../support/world.js';
-import { defineContainerLifecycleTests } from './container-life.js';
+} from '../../support/cluster-fixture.js';
+import { defineContainerLifecycleTests } from './container-lifecycle.js';
 import { defineContainerLinkTests } from './container-links.js';
 
 describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {

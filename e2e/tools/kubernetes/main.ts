@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util';
 import { ClusterError, parseArgsErrorMessage, errorMessage } from '@corral/kit';
 import { findNewestEtcd } from '@corral/kit/testing';
-import { parseChoice, parsePositive } from '../../support/options.js';
+import { parseChoice, parsePositive } from '../../support/parse-options.js';
 import { outageKinds } from './outage.js';
 import { findBinaries } from '@corral/kubernetes';
 import { runTrial } from './trial.js';

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
-import { ClusterFixture } from '../../support/world.js';
+import { ClusterFixture } from '../../support/cluster-fixture.js';
 import type { KubernetesApi, KubernetesObject } from '@corral/kubernetes';
 import { ControlPlane } from '@corral/kubernetes';
 import { configMapsPath, writeDuringOutage } from './outage.js';

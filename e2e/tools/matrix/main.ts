@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { randomPrng } from '@corral/kit';
 import { parseOptions, usage, formatUsageError } from './options.js';
 import type { MatrixOptions } from './options.js';
-import { runScenario } from './runs/runner.js';
-import type { RunResult } from './runs/runner.js';
-import { summarize } from './runs/summary.js';
-import type { Summary } from './runs/summary.js';
-import { renderMarkdown, renderTable, formatRunLine } from './runs/table.js';
+import { runScenario } from './runner/runner.js';
+import type { RunResult } from './runner/runner.js';
+import { summarize } from './runner/summary.js';
+import type { Summary } from './runner/summary.js';
+import { renderMarkdown, renderTable, formatRunLine } from './runner/table.js';
 
 const { stdout, stderr } = process;
 

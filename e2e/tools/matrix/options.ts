@@ -3,10 +3,10 @@ import { parseArgs } from 'node:util';
 import type { RuntimeKind } from '@corral/cluster';
 import { apiNames } from '@corral/cluster';
 import { parseArgsErrorMessage } from '@corral/kit';
-import { parseChoice, parsePositive } from '../../support/options.js';
-import { selectScenarios, allScenarios } from './rows/all.js';
-import type { Scenario } from './rows/row.js';
-import type { Target } from './runs/runner.js';
+import { parseChoice, parsePositive } from '../../support/parse-options.js';
+import { selectScenarios, allScenarios } from './scenarios/all.js';
+import type { Scenario } from './scenarios/scenario.js';
+import type { Target } from './runner/runner.js';
 
 export type MatrixOptions = {
   readonly scenarios: readonly Scenario[];

@@ -4,9 +4,9 @@ import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage } from '@corral/kit';
 import { findNewestEtcd } from '@corral/kit/testing';
-import { parseChoice, parsePositive } from '../../support/options.js';
-import { ClusterFixture } from '../../support/world.js';
-import { compareObservations, formatTable } from './alike.js';
+import { parseChoice, parsePositive } from '../../support/parse-options.js';
+import { ClusterFixture } from '../../support/cluster-fixture.js';
+import { compareObservations, formatTable } from './compare.js';
 import { outageKinds, runOutage } from './outage.js';
 import type { Outcome, OutageKind, Observations } from './outage.js';
 

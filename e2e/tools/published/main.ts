@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage, errorMessage } from '@corral/kit';
 import { tryProgram } from '../programs/trial.js';
-import { parseChoice } from '../../support/options.js';
+import { parseChoice } from '../../support/parse-options.js';
 import { checkInstallation, publishedPrograms, findDeviations } from './published.js';
 import type { PublishedProgram } from './published.js';
 

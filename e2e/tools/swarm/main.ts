@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { removeTempDir } from '@corral/cluster';
 import { errorMessage, poll, systemClock } from '@corral/kit';
-import { ShellSession } from './steps.js';
+import { ShellSession } from './shell-session.js';
 
 /** The exit code of `corral check` when it finds a lost write or an incorrect response. */
 const violationExitCode = 9;

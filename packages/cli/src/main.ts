@@ -1,7 +1,7 @@
 // Connects the CLI to the Node process: its streams, terminal, signals and exit code.
 import { errorMessage, readRawArgs } from '@corral/kit';
 import { stateHome } from './context/context.js';
-import { InterruptHandler } from './context/endings.js';
+import { InterruptHandler } from './context/interrupt-handler.js';
 import { runCommand } from './program.js';
 import { describeTerminal, isCi } from './context/terminal.js';
 

@@ -5,25 +5,25 @@ import { ClusterError, systemErrorCode } from '@corral/kit';
 import { Command, CommanderError } from 'commander';
 import { printOut, printErr } from './context/context.js';
 import type { Context } from './context/context.js';
-import { withSuggestion } from './words/near.js';
+import { withSuggestion } from './args/suggestions.js';
 import type { ErrorStyle } from './render/error.js';
-import { addAccessCommands } from './tree/access.js';
-import { addCheckCommands } from './tree/check.js';
-import { addCloudConfigCommands } from './tree/cloud-config.js';
-import { addDevCommand } from './tree/dev.js';
-import { addRunCommand } from './tree/run.js';
-import { addTryCommand } from './tree/try.js';
-import { addUpgradeCommand } from './tree/upgrade.js';
-import { addExportCommand } from './tree/export.js';
-import { addFaultCommands } from './tree/fault.js';
-import { delimitChildArgs } from './words/foreign-words.js';
-import { addImageCommands } from './tree/image.js';
-import { addInspectCommands } from './tree/inspect.js';
-import { addLifecycleCommands } from './tree/lifecycle.js';
-import { addNodeCommands } from './tree/nodes.js';
-import { programDescription, helpFooter } from './tree/overview.js';
-import { wrapSshOptions } from './words/ssh-words.js';
-import { findSubcommand, normalizeArgs } from './words/typed-words.js';
+import { addAccessCommands } from './definitions/access.js';
+import { addCheckCommands } from './definitions/check.js';
+import { addCloudConfigCommands } from './definitions/cloud-config.js';
+import { addDevCommand } from './definitions/dev.js';
+import { addRunCommand } from './definitions/run.js';
+import { addTryCommand } from './definitions/try.js';
+import { addUpgradeCommand } from './definitions/upgrade.js';
+import { addExportCommand } from './definitions/export.js';
+import { addFaultCommands } from './definitions/fault.js';
+import { delimitChildArgs } from './args/child-args.js';
+import { addImageCommands } from './definitions/image.js';
+import { addInspectCommands } from './definitions/inspect.js';
+import { addLifecycleCommands } from './definitions/lifecycle.js';
+import { addNodeCommands } from './definitions/nodes.js';
+import { programDescription, helpFooter } from './definitions/overview.js';
+import { wrapSshOptions } from './args/ssh-args.js';
+import { findSubcommand, normalizeArgs } from './args/normalize.js';
 
 /** Runs one command line and returns the exit code. */
 export async function runCommand(rawArgs: readonly string[], context: Context): Promise<number> {
@@ -34,7 +34,7 @@ export async function runCommand(rawArgs: readonly string[], context: Context): 
     .description(programDescription)
     .enablePositionalOptions()
     .helpCommand(false)
-    // near.ts makes better suggestions than commander.
+    // suggestions.ts makes better suggestions than commander.
     .showSuggestionAfterError(false)
     .exitOverride()
     .configureOutput({
@@ -108,7 +108,7 @@ async function addClusterSuggestions(
   rawArgs: readonly string[],
 ): Promise<unknown> {
   if (!(error instanceof ClusterError) || error.code !== 'E_UNKNOWN_CLUSTER') return error;
-  const { withClusterSuggestions } = await import('./words/meant-cluster.js');
+  const { withClusterSuggestions } = await import('./args/cluster-suggestions.js');
   return withClusterSuggestions(error, path, rawArgs);
 }
 

@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
-import { subprocessEnv, launcher } from './run.js';
+import { subprocessEnv, launcher } from './run-cli.js';
 
 export const hasPtySupport = String(spawnSync('script', ['--version']).stdout).includes(
   'util-linux',

@@ -5,40 +5,40 @@ export {
   toSpawnError,
   runWithStdio,
   runOnHost,
-} from './nodes/access/run-here.js';
-export { chooseRuntime } from './nodes/choose.js';
-export type { ChosenRuntime } from './nodes/choose.js';
-export { waitForPendingShutdown } from './client/keeper-link.js';
-export { killAsLeader } from './keeper/controller/kill-as-leader.js';
-export { listMemberLinks } from './keeper/controller/leaderless.js';
-export { collectGarbage } from './client/leftovers.js';
-export type { Garbage } from './client/leftovers.js';
+} from './nodes/access/run-on-host.js';
+export { chooseRuntime } from './nodes/choose-runtime.js';
+export type { ChosenRuntime } from './nodes/choose-runtime.js';
+export { waitForPendingShutdown } from './client/daemon-client.js';
+export { killAsLeader } from './daemon/controller/kill-as-leader.js';
+export { listMemberLinks } from './daemon/controller/member-links.js';
+export { collectGarbage } from './client/garbage-collection.js';
+export type { Garbage } from './client/garbage-collection.js';
 export type { UnknownClusterDetails } from './client/unknown-cluster.js';
-export { removeAbandonedClusters } from './client/leftovers.js';
-export { mountPoints } from './model/home/mounts.js';
-export { explainDirError } from './model/home/unfit-folder.js';
+export { removeAbandonedClusters } from './client/garbage-collection.js';
+export { mountPoints } from './model/state/mounts.js';
+export { explainDirError } from './model/state/directory-errors.js';
 export { removeTempDir } from '@corral/kit/temporary';
-export { recoverClusters } from './client/leftovers.js';
+export { recoverClusters } from './client/garbage-collection.js';
 export type { RuntimeKind } from './model/plan/cluster-plan.js';
-export { supportedRequestFaultKinds } from './model/runtime/request-failures.js';
-export type { RequestFaultSpec, RequestFaultStatus } from './model/runtime/request-failures.js';
-export { createRequestFaultClient } from './client/next-requests.js';
-export { localPortError, requireLocalPorts, bindLocalPort } from './nodes/machine/local-port.js';
-export { findInstallation } from './model/programs/installation.js';
-export type { RequestFaultClient } from './client/next-requests.js';
-export type { PendingRequestFault, RequestFaultKind } from './client/witnessed.js';
+export { supportedRequestFaultKinds } from './model/runtime/request-faults.js';
+export type { RequestFaultSpec, RequestFaultStatus } from './model/runtime/request-faults.js';
+export { createRequestFaultClient } from './client/request-fault-client.js';
+export { localPortError, requireLocalPorts, bindLocalPort } from './nodes/host/local-port.js';
+export { findInstallation } from './model/installation/installation.js';
+export type { RequestFaultClient } from './client/request-fault-client.js';
+export type { PendingRequestFault, RequestFaultKind } from './client/fault-proxy.js';
 export type { FaultOptions } from './client/fault-shorthands.js';
 export type { Fleet, FleetWaitOptions } from './client/fleet/fleet.js';
 export type { FleetPlacement, FleetStatus, FleetUnit } from './client/fleet/units.js';
-export type { Progress } from './model/make-plan/up-options.js';
-export type { UpOptions } from './model/make-plan/up-options.js';
+export type { Progress } from './model/planner/up-options.js';
+export type { UpOptions } from './model/planner/up-options.js';
 export type { DevOptions } from './client/rollouts.js';
-export type { CodeRolloutReport } from './keeper/dev/roll-code.js';
-export type { RolloutNodeResult } from './keeper/rolling/roll.js';
-export type { RolloutEvent } from './keeper/rolling/world.js';
+export type { CodeRolloutReport } from './daemon/dev/code-rollout.js';
+export type { RolloutNodeResult } from './daemon/rollout/rollout.js';
+export type { RolloutEvent } from './daemon/rollout/environment.js';
 export type { UpgradeOptions } from './client/rollouts.js';
-export type { UpgradeReport } from './keeper/upgrade/upgrade-nodes.js';
-export type { PlannedNode, UpgradePlan } from './keeper/upgrade/upgrade-plan.js';
+export type { UpgradeReport } from './daemon/upgrade/upgrade-nodes.js';
+export type { PlannedNode, UpgradePlan } from './daemon/upgrade/upgrade-plan.js';
 export { readCloudConfig } from './model/plan/cloud-config.js';
 export { ClusterError, exitCodes } from './model/errors.js';
 export type { ClusterErrorCode } from './model/errors.js';
@@ -52,8 +52,8 @@ export type {
   Role,
 } from './model/plan/cluster-plan.js';
 export { describeData } from './model/plan/initial-data.js';
-export { clearStore } from './model/ask-stores/contents.js';
-export type { StoreContents } from './model/ask-stores/contents.js';
+export { clearStore } from './model/store-adapters/contents.js';
+export type { StoreContents } from './model/store-adapters/contents.js';
 export { urlsForClients } from './model/status/targets.js';
 export {
   hasQuorum,
@@ -70,11 +70,11 @@ export type {
   ClusterEventData,
   EventHistory,
   WriteRates,
-} from './model/news/news.js';
-export type { WatchOptions } from './client/news.js';
+} from './model/events/events.js';
+export type { WatchOptions } from './client/event-reader.js';
 export type { HealTarget, NodeAction } from './model/runtime/runtime.js';
-export { dashboardTokenVariable } from './model/home/page-address.js';
-export type { DashboardIdleMessage } from './keeper/page-listener.js';
+export { dashboardTokenVariable } from './model/state/dashboard-address.js';
+export type { DashboardIdleMessage } from './daemon/dashboard-listener.js';
 export { apiNames, linksBetween } from '@corral/trials';
 export {
   pointsToNodeEngine,
@@ -89,8 +89,8 @@ export {
   explainAbsent,
   explainMissing,
   nameFlag,
-} from './model/status/missing.js';
-export type { MissingNode, QuorumView } from './model/status/missing.js';
+} from './model/status/missing-nodes.js';
+export type { MissingNode, QuorumView } from './model/status/missing-nodes.js';
 export { describeVerdict, listSlowNodes, describeTolerance } from './model/status/verdict.js';
 export type { UnitStatus } from './model/status/unit-status.js';
 export type {
@@ -106,12 +106,12 @@ export { mergeByTime } from './nodes/access/log-lines.js';
 export type { LogLine } from './nodes/access/log-lines.js';
 export { UnitLogs } from './client/unit-logs.js';
 export type { UnitLogsOptions } from './client/unit-logs.js';
-export { createFileAccess } from './nodes/access/tar-here.js';
+export { createFileAccess } from './nodes/access/host-files.js';
 export { presetLayouts, constrainNodeCounts } from './model/plan/presets.js';
 export { presets } from './model/plan/presets.js';
 export type { Preset } from './model/plan/presets.js';
 export { hasKey } from './client/store-clients.js';
-export { checkServesV3, requireApi } from './model/ask-stores/require-api.js';
+export { checkServesV3, requireApi } from './model/store-adapters/require-api.js';
 export { storeUnit } from './model/store-settings/store-unit.js';
 export {
   requestedFailover,
@@ -122,8 +122,8 @@ export {
 export { alarmAdvice, clearAlarmCommands, describeAlarms } from './model/status/alarms.js';
 export type { Alarm } from './model/status/status.js';
 export { enableV3Command, isV3Requested, servesV3 } from './model/store-settings/v3-setting.js';
-export { requestedSettings } from './model/store-settings/asked-settings.js';
-export { formatUpCommand } from './model/make-plan/up-command.js';
+export { requestedSettings } from './model/store-settings/requested-settings.js';
+export { formatUpCommand } from './model/planner/up-command.js';
 export { Etcd3ApiError } from '@corral/etcd-client/v3';
 export type { Etcd3Client } from '@corral/etcd-client/v3';
 export type { ClientOptions, Etcd3ClientOptions } from './client/store-clients.js';
@@ -156,15 +156,15 @@ export {
   runWithStdio as runHere,
   /** @deprecated Use `runOnHost`. */
   runOnHost as runOnMachine,
-} from './nodes/access/run-here.js';
+} from './nodes/access/run-on-host.js';
 export {
   /** @deprecated Use `waitForPendingShutdown`. */
   waitForPendingShutdown as notEnding,
-} from './client/keeper-link.js';
+} from './client/daemon-client.js';
 export {
   /** @deprecated Use `listMemberLinks`. */
   listMemberLinks as linksOfMembers,
-} from './keeper/controller/leaderless.js';
+} from './daemon/controller/member-links.js';
 export type {
   /** @deprecated Use `UnknownClusterDetails`. */
   UnknownClusterDetails as MeantCluster,
@@ -172,11 +172,11 @@ export type {
 export {
   /** @deprecated Use `removeAbandonedClusters`. */
   removeAbandonedClusters as endAbandoned,
-} from './client/leftovers.js';
+} from './client/garbage-collection.js';
 export {
   /** @deprecated Use `explainDirError`. */
   explainDirError as asUnfitFolder,
-} from './model/home/unfit-folder.js';
+} from './model/state/directory-errors.js';
 export {
   /** @deprecated Use `supportedRequestFaultKinds`. */
   supportedRequestFaultKinds as requestFailureKinds,
@@ -184,23 +184,23 @@ export {
   type RequestFaultSpec as FailureOrder,
   /** @deprecated Use `RequestFaultStatus`. */
   type RequestFaultStatus as NextFailure,
-} from './model/runtime/request-failures.js';
+} from './model/runtime/request-faults.js';
 export {
   /** @deprecated Use `createRequestFaultClient`. */
   createRequestFaultClient as nextRequestsAt,
   /** @deprecated Use `RequestFaultClient`. */
   type RequestFaultClient as NextRequests,
-} from './client/next-requests.js';
+} from './client/request-fault-client.js';
 export {
   /** @deprecated Use `bindLocalPort`. */
   bindLocalPort as takeLocalPort,
-} from './nodes/machine/local-port.js';
+} from './nodes/host/local-port.js';
 export type {
   /** @deprecated Use `PendingRequestFault`. */
   PendingRequestFault as ComingRequest,
   /** @deprecated Use `RequestFaultKind`. */
   RequestFaultKind as FailureKind,
-} from './client/witnessed.js';
+} from './client/fault-proxy.js';
 export type {
   /** @deprecated Use `FleetPlacement`. */
   FleetPlacement as FleetPlace,
@@ -208,21 +208,21 @@ export type {
 export type {
   /** @deprecated Use `CodeRolloutReport`. */
   CodeRolloutReport as RollReport,
-} from './keeper/dev/roll-code.js';
+} from './daemon/dev/code-rollout.js';
 export type {
   /** @deprecated Use `RolloutNodeResult`. */
   RolloutNodeResult as RolledNode,
-} from './keeper/rolling/roll.js';
+} from './daemon/rollout/rollout.js';
 export type {
   /** @deprecated Use `RolloutEvent`. */
   RolloutEvent as RollEvent,
-} from './keeper/rolling/world.js';
+} from './daemon/rollout/environment.js';
 export {
   /** @deprecated Use `clearStore`. */
   clearStore as emptyStore,
   /** @deprecated Use `StoreContents`. */
   type StoreContents as Contents,
-} from './model/ask-stores/contents.js';
+} from './model/store-adapters/contents.js';
 export {
   /** @deprecated Use `servingMembers`. */
   servingMembers as servingOf,
@@ -238,15 +238,15 @@ export type {
   EventHistory as Past,
   /** @deprecated Use `WriteRates`. */
   WriteRates as Rates,
-} from './model/news/news.js';
+} from './model/events/events.js';
 export {
   /** @deprecated Use `dashboardTokenVariable`. */
   dashboardTokenVariable as pageTokenVariable,
-} from './model/home/page-address.js';
+} from './model/state/dashboard-address.js';
 export type {
   /** @deprecated Use `DashboardIdleMessage`. */
   DashboardIdleMessage as PageIdle,
-} from './keeper/page-listener.js';
+} from './daemon/dashboard-listener.js';
 export {
   /** @deprecated Use `pointsToNodeEngine`. */
   pointsToNodeEngine as leadsIntoNode,
@@ -254,7 +254,7 @@ export {
 export {
   /** @deprecated Use `formatAge`. */
   formatAge as age,
-} from './model/status/missing.js';
+} from './model/status/missing-nodes.js';
 export {
   /** @deprecated Use `listSlowNodes`. */
   listSlowNodes as slowOf,
@@ -272,7 +272,7 @@ export type {
 export {
   /** @deprecated Use `createFileAccess`. */
   createFileAccess as filesBelow,
-} from './nodes/access/tar-here.js';
+} from './nodes/access/host-files.js';
 export {
   /** @deprecated Use `presetLayouts`. */
   presetLayouts as architectures,
@@ -300,11 +300,11 @@ export {
 export {
   /** @deprecated Use `requestedSettings`. */
   requestedSettings as askedSet,
-} from './model/store-settings/asked-settings.js';
+} from './model/store-settings/requested-settings.js';
 export {
   /** @deprecated Use `formatUpCommand`. */
   formatUpCommand as upCommand,
-} from './model/make-plan/up-command.js';
+} from './model/planner/up-command.js';
 export type {
   /** @deprecated Use `OperationCounts`. */
   OperationCounts as Counts,

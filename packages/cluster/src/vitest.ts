@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { currentUserId } from '@corral/kit';
 import { test as base } from '@corral/trials/vitest';
-import { removeAbandonedClusters } from './client/leftovers.js';
+import { removeAbandonedClusters } from './client/garbage-collection.js';
 import { Cluster } from './client/cluster.js';
 import { presetLayouts } from './model/plan/presets.js';
 import type { ClusterSpec } from './model/plan/cluster-plan.js';

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { beforeAll, describe } from 'vitest';
 import { Cluster } from '../src/client/cluster.js';
-import { ClusterState } from '../src/model/home/state.js';
+import { ClusterState } from '../src/model/state/cluster-state.js';
 import { expect, sharedTest, test, testHome } from '../src/vitest.js';
 import { testPlan } from './support/plan.js';
 

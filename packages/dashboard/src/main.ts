@@ -14,7 +14,7 @@
 // The child exits as soon as the channel closes.
 import { Cluster, dashboardTokenVariable } from '@corral/cluster';
 import { errorMessage, systemClock } from '@corral/kit';
-import { serveParentConnections } from './server/handed-over.js';
+import { serveParentConnections } from './server/parent-connections.js';
 import { createDashboardServer } from './server/server.js';
 
 const idleMs = 60_000;

@@ -2,10 +2,10 @@
 // the store in a container, because current machines no longer ship etcd2.
 import { quoteUnitFileWord, shellQuote } from '@corral/kit';
 import { Scalar, YAMLMap, YAMLSeq, isMap, isSeq, parseAllDocuments } from 'yaml';
-import { copyKeysUsage, omitData } from './etcd-keys.js';
+import { copyKeysUsage, omitData } from './key-import.js';
 import type { ExportedCluster, ExportedNode, Omission, Writer } from './exported-cluster.js';
-import { rewriteDiscovery, omitPublicDiscovery } from './finding-members.js';
-import { formatHeader } from './heading.js';
+import { rewriteDiscovery, omitPublicDiscovery } from './discovery.js';
+import { formatHeader } from './header.js';
 import { copyCommand, machineDataDir, dataDirToMount, initialDataDir } from './initial-data.js';
 import { apiSettings, clientUrl, membersOf, proxiesOf } from './store-settings.js';
 

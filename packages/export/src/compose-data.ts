@@ -1,7 +1,7 @@
 // Provides the initial data to the members in a Compose file, either as a mount or as restore
 // commands for the user to run.
 import { shellQuote } from '@corral/kit';
-import { serviceName, formatValue } from './compose-text.js';
+import { serviceName, formatValue } from './compose-yaml.js';
 import type { ExportedCluster, ExportedNode } from './exported-cluster.js';
 import { dataDirToMount, initialDataDir, keepDirNotice, restoreCommand } from './initial-data.js';
 import { storeDataDir, initialCluster, membersOf, peerUrl } from './store-settings.js';

@@ -12,15 +12,15 @@ import {
   tlsUsage,
   formatValue,
   formatVolumes,
-} from './compose-text.js';
-import { importV2KeysUsage } from './etcd-keys.js';
+} from './compose-yaml.js';
+import { importV2KeysUsage } from './key-import.js';
 import type { ExportedCluster, ExportedNode, Writer } from './exported-cluster.js';
 import { healthCheckCommand } from './health-check.js';
-import { formatHeader, imageHint } from './heading.js';
+import { formatHeader, imageHint } from './header.js';
 import { dataDirToMount } from './initial-data.js';
 import { clientPort, clientUrl, loopbackHost, membersOf, volumeDir } from './store-settings.js';
 import type { Environment } from './store-settings.js';
-import { tlsDir, tlsFileNames } from './tls-names.js';
+import { tlsDir, tlsFileNames } from './tls-files.js';
 
 export const composeWriter: Writer = (cluster) => {
   const omissions = [...cluster.omissions, ...cluster.machineParts];

@@ -3,7 +3,7 @@
 import { memberProbePath } from '@corral/kit';
 import type { ExportedCluster } from './exported-cluster.js';
 import { clientPort, membersOf } from './store-settings.js';
-import { tlsDir, tlsFileNames } from './tls-names.js';
+import { tlsDir, tlsFileNames } from './tls-files.js';
 
 /**
  * Returns the health check command. The `quorum` check passes if the node can write. The `process`

@@ -1,6 +1,6 @@
 // The public API of the package.
 export { writers } from './writers.js';
-export { describeOmission } from './heading.js';
+export { describeOmission } from './header.js';
 export type {
   ExportedCluster,
   ExportedFile,

@@ -1,9 +1,9 @@
 // Exports a cluster as Kubernetes objects: a StatefulSet of members, the Services that route to
 // them, and a PodDisruptionBudget that protects their quorum.
 import { shellQuote } from '@corral/kit';
-import { copyKeysUsage, omitData } from './etcd-keys.js';
+import { copyKeysUsage, omitData } from './key-import.js';
 import type { ExportedCluster, ExportedNode, Omission, Writer } from './exported-cluster.js';
-import { formatHeader } from './heading.js';
+import { formatHeader } from './header.js';
 import { dataDirToMount, initialDataDir } from './initial-data.js';
 import {
   clientPort,
@@ -15,8 +15,8 @@ import {
   storeEnvironment,
   volumeDir,
 } from './store-settings.js';
-import { tlsDir, tlsFileNames } from './tls-names.js';
-import { formatScalar } from './yaml-text.js';
+import { tlsDir, tlsFileNames } from './tls-files.js';
+import { formatScalar } from './yaml-format.js';
 
 export const kubernetesWriter: Writer = (cluster) => {
   const members = membersOf(cluster);

@@ -2,7 +2,7 @@
 // host name. All container targets share them.
 import type { ExportedCluster, ExportedNode, TlsFiles } from './exported-cluster.js';
 import { dataDirToMount, initialDataDir } from './initial-data.js';
-import { tlsDir, tlsFileNames } from './tls-names.js';
+import { tlsDir, tlsFileNames } from './tls-files.js';
 
 export type Environment = Readonly<Record<string, string>>;
 

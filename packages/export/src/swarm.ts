@@ -15,11 +15,11 @@ import {
   formatValue,
   volumeName,
   formatVolumes,
-} from './compose-text.js';
-import { importV2KeysUsage } from './etcd-keys.js';
+} from './compose-yaml.js';
+import { importV2KeysUsage } from './key-import.js';
 import type { ExportedCluster, ExportedNode, Writer } from './exported-cluster.js';
 import { healthCheckCommand } from './health-check.js';
-import { formatHeader, imageHint } from './heading.js';
+import { formatHeader, imageHint } from './header.js';
 import {
   copyCommand,
   machineDataDir,
@@ -28,7 +28,7 @@ import {
   keepDirNotice,
 } from './initial-data.js';
 import { clientPort, clientUrl, membersOf, proxiesOf, volumeDir } from './store-settings.js';
-import { tlsDir, tlsFileNames } from './tls-names.js';
+import { tlsDir, tlsFileNames } from './tls-files.js';
 
 export const swarmWriter: Writer = (cluster) => {
   const omissions = [...cluster.omissions, ...cluster.machineParts];

@@ -4,9 +4,9 @@ import { pack as newPack } from './tar.js';
 import type { Pack } from './tar.js';
 import type { Engine } from './engine/engine.js';
 import { engineErrorMessage } from './engine/engine.js';
-import { followProgress } from './engine-lines.js';
-import { createBuildError } from './room.js';
-import { removeIfUntagged } from './stored.js';
+import { followProgress } from './progress-stream.js';
+import { createBuildError } from './disk-space.js';
+import { removeIfUntagged } from './local-images.js';
 
 export type EngineBuildOptions = {
   /** The Dockerfile stage to build. */

@@ -3,10 +3,10 @@
 import { systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import type { Engine } from './engine/engine.js';
-import { pullBaseImage, inspectBaseImage } from './base.js';
-import type { BaseImage } from './base.js';
-import { bundlePrograms, writeBuildContext } from './context.js';
-import type { Bundles } from './context.js';
+import { pullBaseImage, inspectBaseImage } from './base-image.js';
+import type { BaseImage } from './base-image.js';
+import { bundlePrograms, writeBuildContext } from './build-context.js';
+import type { Bundles } from './build-context.js';
 import { buildOnEngine } from './engine-build.js';
 import {
   baseLabel,
@@ -19,26 +19,26 @@ import {
   repositoryName,
 } from './names.js';
 import type { ImageTarget } from './names.js';
-import { needsRegistry } from './lacks-maker.js';
+import { needsRegistry } from './needs-registry.js';
 import { readNodeBinary } from './node-binary.js';
-import { checkDiskSpace } from './room.js';
+import { checkDiskSpace } from './disk-space.js';
 import {
   findBootstrapper,
   installPackagesOnBase,
   buildRootImage,
   baseRootImageReference,
   rootImageReference,
-} from './root-system.js';
+} from './root-image.js';
 import { contentHash, readDebianPackages, findInstallDir } from './sources.js';
-import { inspectCurrentImage, inspectImage, removeIfUntagged } from './stored.js';
+import { inspectCurrentImage, inspectImage, removeIfUntagged } from './local-images.js';
 import type { Environment } from './tool.js';
 
 export { connectEngine } from './engine/engine.js';
 export type { Engine } from './engine/engine.js';
 export { imageLabel, imageTargets } from './names.js';
 export type { ImageTarget } from './names.js';
-export { listImages, loadImage, removeImages } from './stored.js';
-export type { LoadedImage, RemovedImage, StoredImage } from './stored.js';
+export { listImages, loadImage, removeImages } from './local-images.js';
+export type { LoadedImage, RemovedImage, StoredImage } from './local-images.js';
 
 export type BuildStep = Step;
 

@@ -8,7 +8,7 @@ import { ClusterError, builtinPrograms, systemErrorCode } from '@corral/kit';
 import { shippedFiles, shippedUnits } from './shipped.js';
 import { includesInstallation, usesRootImage, listImagePrograms } from './names.js';
 import type { ImageTarget } from './names.js';
-import { pruneStages } from './stages.js';
+import { pruneStages } from './dockerfile-stages.js';
 
 /** A file in an image or a build context. `path` has no leading slash. */
 export type SourceFile = {

@@ -1,8 +1,8 @@
 // The package's public API.
 
 // Testing operators
-export { findBinaries } from './control-plane/programs.js';
-export type { KubernetesBinaries } from './control-plane/programs.js';
+export { findBinaries } from './control-plane/binaries.js';
+export type { KubernetesBinaries } from './control-plane/binaries.js';
 export { Testbed } from './testbed.js';
 // The control plane on its own
 export { ControlPlane } from './control-plane/control-plane.js';
@@ -15,7 +15,7 @@ export {
   findBinaries as findPrograms,
   /** @deprecated Use `KubernetesBinaries`. */
   type KubernetesBinaries as Programs,
-} from './control-plane/programs.js';
+} from './control-plane/binaries.js';
 export type {
   /** @deprecated Use `ApiWatchEvent`. */
   ApiWatchEvent as Change,

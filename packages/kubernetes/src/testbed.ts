@@ -6,14 +6,14 @@ import { systemClock } from '@corral/kit';
 import { KubernetesFaultProxy, findFreePort } from '@corral/witness/kubernetes';
 import type { ObjectChange } from '@corral/witness/kubernetes';
 import { ChangeLog } from './changes/change-log.js';
-import { jsonStorageFlags, mainServerPrefix } from './changes/stored.js';
+import { jsonStorageFlags, mainServerPrefix } from './changes/stored-objects.js';
 import { Baseline } from './control-plane/baseline.js';
 import { ControlPlane } from './control-plane/control-plane.js';
 import type { ControlPlaneOptions } from './control-plane/control-plane.js';
-import { ShimServer } from './envtest/stand-ins.js';
-import { EnvtestLauncher, envtestPrefix } from './envtest/starts.js';
-import type { ShimFiles } from './envtest/starts.js';
-import { ServerPool } from './kept/pool.js';
+import { ShimServer } from './envtest/shim-server.js';
+import { EnvtestLauncher, envtestPrefix } from './envtest/launcher.js';
+import type { ShimFiles } from './envtest/launcher.js';
+import { ServerPool } from './pool/server-pool.js';
 
 export type TestbedOptions = ControlPlaneOptions & {
   readonly files: ShimFiles;

@@ -1,7 +1,7 @@
 // Tests what admission controllers may have cached from the previous lease.
 import { systemClock } from '@corral/kit';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { waitForAdmission } from '../src/kept/caches.js';
+import { waitForAdmission } from '../src/pool/caches.js';
 
 it.each([
   ['create', 'limitranges', 'replaced'],

@@ -1,6 +1,6 @@
 // Tests which CRDs stay on a pooled server.
 import { expect, it } from 'vitest';
-import { findInstalledCrds } from '../src/kept/installed-crds.js';
+import { findInstalledCrds } from '../src/pool/installed-crds.js';
 
 it.each([
   [

@@ -1,7 +1,7 @@
 // Tests what a run's recording contains, and its limits.
 import type { WatchEvent } from '@corral/etcd-client/v3';
 import { expect, it } from 'vitest';
-import { crdKeyPrefix, mainServerPrefix } from '../src/changes/stored.js';
+import { crdKeyPrefix, mainServerPrefix } from '../src/changes/stored-objects.js';
 import { Recording } from '../src/changes/recording.js';
 
 const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } };

@@ -1,3 +1,3 @@
 // The package's public API.
-export { mutants } from './catalogue/index.js';
-export type { Mutant } from './catalogue/mutant.js';
+export { mutants } from './catalog/index.js';
+export type { Mutant } from './catalog/mutant.js';

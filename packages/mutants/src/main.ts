@@ -1,6 +1,6 @@
 // The entry point of corral-mutants. It parses the command line, runs the command and sets the exit
 // code.
-import { mutants } from './catalogue/index.js';
+import { mutants } from './catalog/index.js';
 import { parseCommand, usage } from './command/args.js';
 import { runCommand } from './command/command.js';
 

@@ -3,19 +3,19 @@
 // Client workloads
 export { Workload } from './workload/workload.js';
 export type { StoreAddress, WorkloadOptions } from './workload/options.js';
-export type { KeyCount, OperationMix, OperationKind } from './workload/draw.js';
+export type { KeyCount, OperationMix, OperationKind } from './workload/task-generator.js';
 export type { OperationCounts } from './workload/recorder.js';
 // Store APIs
 export { apiNames, storeApis } from './store/store-apis.js';
 export type { ApiName } from './store/store-apis.js';
 // Faults, timelines and waiting for a cluster
 export { linksAmong, linksBetween } from './faults.js';
-export { parseFault } from './read-fault.js';
+export { parseFault } from './parse-fault.js';
 export type { Fault, FaultKind, FaultRecord, FaultSpec, DirectedLink } from './faults.js';
 export { Timeline, describeFault } from './timeline.js';
 export type { TimelineEvent } from '@corral/checker';
-export { ClusterWaiter } from './waits.js';
-export { suggestQuickFailover } from './store/short-limits.js';
+export { ClusterWaiter } from './cluster-waiter.js';
+export { suggestQuickFailover } from './store/failover-advice.js';
 
 // Deprecated aliases for names that earlier releases exported.
 export type {
@@ -27,7 +27,7 @@ export type {
   OperationMix as Mix,
   /** @deprecated Use `OperationKind`. */
   OperationKind as WorkKind,
-} from './workload/draw.js';
+} from './workload/task-generator.js';
 export type {
   /** @deprecated Use `OperationCounts`. */
   OperationCounts as Counts,
@@ -35,7 +35,7 @@ export type {
 export {
   /** @deprecated Use `parseFault`. */
   parseFault as readFault,
-} from './read-fault.js';
+} from './parse-fault.js';
 export type {
   /** @deprecated Use `DirectedLink`. */
   DirectedLink as LinkName,
@@ -43,8 +43,8 @@ export type {
 export {
   /** @deprecated Use `ClusterWaiter`. */
   ClusterWaiter as Waits,
-} from './waits.js';
+} from './cluster-waiter.js';
 export {
   /** @deprecated Use `suggestQuickFailover`. */
   suggestQuickFailover as quickerWay,
-} from './store/short-limits.js';
+} from './store/failover-advice.js';

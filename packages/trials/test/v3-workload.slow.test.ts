@@ -19,7 +19,7 @@ import { createLockKey } from '../src/store/v3-lock.js';
 import { WatcherGroup } from '../src/workload/watchers.js';
 import { Workload } from '../src/workload/workload.js';
 import { FakeGateway } from './support/fake-gateway.js';
-import { progressTimeoutMs } from './support/lying.js';
+import { progressTimeoutMs } from './support/record-history.js';
 
 function createWorkload(url: string, name: (typeof workloadNames)[number]): Workload {
   const stores = (): Promise<{ name: string; url: string }[]> =>

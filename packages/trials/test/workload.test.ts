@@ -7,7 +7,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { Workload } from '../src/workload/workload.js';
 import type { WorkloadOptions } from '../src/workload/options.js';
 import { FakeStore } from './support/fake-store.js';
-import { progressTimeoutMs } from './support/lying.js';
+import { progressTimeoutMs } from './support/record-history.js';
 
 const allOperationsMix = {
   set: 4,

@@ -1,53 +1,57 @@
 // A proxy between an application and etcd that injects one fault into a chosen request.
-export { FaultProxy } from './etcd/witness.js';
-export { InlineFaultProxy } from './etcd/link-witness.js';
-export type { InMemorySocket } from './etcd/local-end.js';
-export { WitnessError } from './run/witness-error.js';
-export type { ProxyTlsOptions } from './etcd/links/member-proxy.js';
-export { PassThroughProxy, PassThroughProxy as SideDoor } from './etcd/faithful-proxy.js';
-export { findFreePort } from './machine/ports.js';
-export { learnVocabulary, applyVocabulary } from './names/vocabulary.js';
-export type { PendingFault } from './run/awaited-failures.js';
-export { outageMs } from './run/run.js';
-export type { KeyVocabulary } from './names/vocabulary.js';
-export { haveCommonKeys } from './names/key-ranges.js';
-export { selectFaults, selectRaceFaults, selectSimilarFaults } from './etcd/names/cases.js';
-export { conditionUnmet } from './etcd/names/seen.js';
-export type { EtcdRequestRecord } from './etcd/names/seen.js';
-export { getRequestClass, requestFaultKinds, injectedMark } from './names/seen.js';
+export { FaultProxy } from './etcd/fault-proxy.js';
+export { InlineFaultProxy } from './etcd/inline-fault-proxy.js';
+export type { InMemorySocket } from './etcd/in-memory-socket.js';
+export { WitnessError } from './injection/witness-error.js';
+export type { ProxyTlsOptions } from './etcd/connections/member-proxy.js';
+export { PassThroughProxy, PassThroughProxy as SideDoor } from './etcd/pass-through-proxy.js';
+export { findFreePort } from './host/ports.js';
+export { learnVocabulary, applyVocabulary } from './requests/vocabulary.js';
+export type { PendingFault } from './injection/pending-faults.js';
+export { outageMs } from './injection/run.js';
+export type { KeyVocabulary } from './requests/vocabulary.js';
+export { haveCommonKeys } from './requests/key-ranges.js';
+export {
+  selectFaults,
+  selectRaceFaults,
+  selectSimilarFaults,
+} from './etcd/requests/select-faults.js';
+export { conditionUnmet } from './etcd/requests/request-record.js';
+export type { EtcdRequestRecord } from './etcd/requests/request-record.js';
+export { getRequestClass, requestFaultKinds, injectedMark } from './requests/types.js';
 export type {
   RequestFault,
   RequestFaultKind,
   ProtocolName,
   RecordedRequest,
   RequestType,
-} from './names/seen.js';
+} from './requests/types.js';
 
 // Deprecated aliases for names that earlier releases exported.
 export {
   /** @deprecated Use `FaultProxy`. */
   FaultProxy as Witness,
-} from './etcd/witness.js';
+} from './etcd/fault-proxy.js';
 export {
   /** @deprecated Use `InlineFaultProxy`. */
   InlineFaultProxy as LinkWitness,
-} from './etcd/link-witness.js';
+} from './etcd/inline-fault-proxy.js';
 export type {
   /** @deprecated Use `InMemorySocket`. */
   InMemorySocket as LocalEnd,
-} from './etcd/local-end.js';
+} from './etcd/in-memory-socket.js';
 export type {
   /** @deprecated Use `ProxyTlsOptions`. */
   ProxyTlsOptions as Tls,
-} from './etcd/links/member-proxy.js';
+} from './etcd/connections/member-proxy.js';
 export {
   /** @deprecated Use `PassThroughProxy`. */
   PassThroughProxy as FaithfulProxy,
-} from './etcd/faithful-proxy.js';
+} from './etcd/pass-through-proxy.js';
 export {
   /** @deprecated Use `findFreePort`. */
   findFreePort as freePort,
-} from './machine/ports.js';
+} from './host/ports.js';
 export {
   /** @deprecated Use `learnVocabulary`. */
   learnVocabulary as learn,
@@ -55,11 +59,11 @@ export {
   applyVocabulary as namedBy,
   /** @deprecated Use `KeyVocabulary`. */
   type KeyVocabulary as Vocabulary,
-} from './names/vocabulary.js';
+} from './requests/vocabulary.js';
 export type {
   /** @deprecated Use `PendingFault`. */
   PendingFault as NextFailure,
-} from './run/awaited-failures.js';
+} from './injection/pending-faults.js';
 export {
   /** @deprecated Use `selectFaults`. */
   selectFaults as casesOf,
@@ -67,11 +71,11 @@ export {
   selectRaceFaults as racesOf,
   /** @deprecated Use `selectSimilarFaults`. */
   selectSimilarFaults as similarCasesOf,
-} from './etcd/names/cases.js';
+} from './etcd/requests/select-faults.js';
 export type {
   /** @deprecated Use `EtcdRequestRecord`. */
   EtcdRequestRecord as EtcdSeen,
-} from './etcd/names/seen.js';
+} from './etcd/requests/request-record.js';
 export {
   /** @deprecated Use `getRequestClass`. */
   getRequestClass as classOf,
@@ -85,4 +89,4 @@ export {
   type RecordedRequest as Seen,
   /** @deprecated Use `RequestType`. */
   type RequestType as Sort,
-} from './names/seen.js';
+} from './requests/types.js';

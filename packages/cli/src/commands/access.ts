@@ -2,8 +2,8 @@
 // Corral's terminal, and its exit code is passed through.
 import type { Cluster, NodeAccess } from '@corral/cluster';
 import type { Context } from '../context/context.js';
-import { withNoProxy } from '../context/proxies.js';
-import type { CommonOptions } from '../options/forms.js';
+import { withNoProxy } from '../context/no-proxy.js';
+import type { CommonOptions } from '../options/output-format.js';
 import { findNode, openCluster } from '../options/options.js';
 
 /** Runs a command on a node and returns its exit code. */

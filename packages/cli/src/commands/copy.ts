@@ -7,7 +7,7 @@ import type { Cluster } from '@corral/cluster';
 import type { Context } from '../context/context.js';
 import { printErr } from '../context/context.js';
 import { UsageError } from '../render/error.js';
-import type { CommonOptions } from '../options/forms.js';
+import type { CommonOptions } from '../options/output-format.js';
 import { findNode, openCluster } from '../options/options.js';
 
 type CopyOperand = { readonly node: string | undefined; readonly path: string };

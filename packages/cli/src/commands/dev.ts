@@ -19,9 +19,9 @@ import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
 import { UsageError, reportError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
-import { withTimeout } from '../options/bounded.js';
-import { readOutputFormat } from '../options/forms.js';
-import type { CommonOptions, ResultFormat } from '../options/forms.js';
+import { withTimeout } from '../options/timeout.js';
+import { readOutputFormat } from '../options/output-format.js';
+import type { CommonOptions, ResultFormat } from '../options/output-format.js';
 import { findNode, openCluster, createProgress, splitNodeList } from '../options/options.js';
 
 export type DevFlags = CommonOptions & {

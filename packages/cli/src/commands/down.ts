@@ -5,12 +5,12 @@ import { ClusterError, shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { printOut } from '../context/context.js';
-import { diskUsage } from '../context/disk.js';
+import { diskUsage } from '../context/disk-usage.js';
 import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
 import { pluralize, formatBytes } from '../render/table.js';
-import { readOutputFormat } from '../options/forms.js';
-import type { CommonOptions } from '../options/forms.js';
+import { readOutputFormat } from '../options/output-format.js';
+import type { CommonOptions } from '../options/output-format.js';
 import { resolveClusterName, openCluster, createProgress } from '../options/options.js';
 
 export type DownFlags = CommonOptions & {

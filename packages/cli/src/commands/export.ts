@@ -11,8 +11,8 @@ import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
 import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
-import { readOutputFormat } from '../options/forms.js';
-import type { CommonOptions } from '../options/forms.js';
+import { readOutputFormat } from '../options/output-format.js';
+import type { CommonOptions } from '../options/output-format.js';
 import { openCluster, readStore } from '../options/options.js';
 
 export type ExportFlags = CommonOptions & {

@@ -1,5 +1,5 @@
 // Implements `corral fault`, which injects, heals and lists faults. The commands are defined in
-// tree/fault.ts.
+// definitions/fault.ts.
 import { formatAge, listMemberLinks, nameFlag } from '@corral/cluster';
 import type { Cluster, ClusterStatus, FaultOptions } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
@@ -25,8 +25,8 @@ import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
 import { formatFaultExpiry, formatFaultTarget } from '../render/status.js';
 import { formatTable } from '../render/table.js';
-import { listFormats, readOutputFormat } from '../options/forms.js';
-import type { CommonOptions } from '../options/forms.js';
+import { listFormats, readOutputFormat } from '../options/output-format.js';
+import type { CommonOptions } from '../options/output-format.js';
 import {
   readDuration,
   findNode,
@@ -34,7 +34,7 @@ import {
   createProgress,
   readRate,
 } from '../options/options.js';
-import { reportAction, settleTimeoutMs, describeNewLeader } from '../view/report.js';
+import { reportAction, settleTimeoutMs, describeNewLeader } from '../status-view/report.js';
 
 export type FaultFlags = CommonOptions & {
   readonly for?: string;
@@ -145,7 +145,7 @@ export async function partition(
 
 /**
  * Warns that a client link fault misses the addresses that container nodes advertise. Process nodes
- * need no warning, because they advertise their client proxy's addresses (plan/doors.ts).
+ * need no warning, because they advertise their client proxy's addresses (plan/client-proxy-addresses.ts).
  */
 function warnOfUnaffectedAddresses(
   cluster: Cluster,

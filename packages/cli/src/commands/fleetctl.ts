@@ -12,10 +12,10 @@ import type { MachineRunner } from '@corral/fleet/client';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { UsageError } from '../render/error.js';
-import type { CommonOptions } from '../options/forms.js';
+import type { CommonOptions } from '../options/output-format.js';
 import { findNode, openCluster } from '../options/options.js';
 import { centralUrls, explainFailure, requireRunning } from './etcdctl/etcdctl.js';
-import { loadStatusView } from '../view/report.js';
+import { loadStatusView } from '../status-view/report.js';
 
 /** fleetctl flags that would select a different fleet. */
 const connectionFlags = ['endpoint', 'driver', 'tunnel', 'etcd-key-prefix', 'experimental-api'];

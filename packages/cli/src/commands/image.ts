@@ -19,8 +19,8 @@ import { printOut, printErr } from '../context/context.js';
 import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
 import { formatBytes, formatTable } from '../render/table.js';
-import { listFormats, readOutputFormat } from '../options/forms.js';
-import type { CommonOptions } from '../options/forms.js';
+import { listFormats, readOutputFormat } from '../options/output-format.js';
+import type { CommonOptions } from '../options/output-format.js';
 import { createProgress } from '../options/options.js';
 
 export type BuildFlags = CommonOptions & {

@@ -3,7 +3,7 @@ import { ClusterError } from '@corral/kit';
 import { openInBrowser } from '../context/browser.js';
 import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
-import type { CommonOptions } from '../options/forms.js';
+import type { CommonOptions } from '../options/output-format.js';
 import { openCluster } from '../options/options.js';
 
 /** Prints the dashboard's URL and, on a terminal, also opens it in a browser. Throws ClusterError. */

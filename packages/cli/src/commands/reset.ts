@@ -7,10 +7,10 @@ import type { Context } from '../context/context.js';
 import { printOut } from '../context/context.js';
 import { printObject } from '../render/objects.js';
 import { pluralize } from '../render/table.js';
-import { readOutputFormat } from '../options/forms.js';
+import { readOutputFormat } from '../options/output-format.js';
 import { openCluster, createProgress } from '../options/options.js';
-import { readRootCredentials } from '../options/user.js';
-import type { UserFlags } from '../options/user.js';
+import { readRootCredentials } from '../options/credentials.js';
+import type { UserFlags } from '../options/credentials.js';
 
 export async function runReset(
   name: string | undefined,

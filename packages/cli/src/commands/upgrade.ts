@@ -8,9 +8,9 @@ import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
 import { printObject } from '../render/objects.js';
 import { formatTable } from '../render/table.js';
-import { withTimeout } from '../options/bounded.js';
-import { readOutputFormat } from '../options/forms.js';
-import type { CommonOptions } from '../options/forms.js';
+import { withTimeout } from '../options/timeout.js';
+import { readOutputFormat } from '../options/output-format.js';
+import type { CommonOptions } from '../options/output-format.js';
 import { openCluster, createProgress } from '../options/options.js';
 
 export type UpgradeFlags = CommonOptions & {

@@ -16,15 +16,15 @@ import type { Context } from '../context/context.js';
 import { printOut } from '../context/context.js';
 import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
-import { readOutputFormat } from '../options/forms.js';
-import type { CommonOptions } from '../options/forms.js';
+import { readOutputFormat } from '../options/output-format.js';
+import type { CommonOptions } from '../options/output-format.js';
 import {
   extractClusterName,
   readDuration,
   openCluster,
   createProgress,
 } from '../options/options.js';
-import { loadStatusView } from '../view/report.js';
+import { loadStatusView } from '../status-view/report.js';
 
 export type WaitFlags = CommonOptions & { readonly for: string; readonly timeout: string };
 

@@ -8,7 +8,7 @@ import { printErr } from '../context/context.js';
 import { ProgressReporter } from '../render/progress.js';
 import type { ProgressOptions } from '../render/progress.js';
 import { UsageError } from '../render/error.js';
-import type { CommonOptions } from './forms.js';
+import type { CommonOptions } from './output-format.js';
 
 const nameVariable = 'CORRAL_NAME';
 

@@ -5,9 +5,9 @@ import { Cluster } from '@corral/cluster';
 import { ClusterError, findTool, shellQuote } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { printErr } from '../context/context.js';
-import { withUserPath } from '../context/users-path.js';
+import { withUserPath } from '../context/user-path.js';
 import { readEnvTemplates } from '../options/env-templates.js';
-import type { CommonOptions } from '../options/forms.js';
+import type { CommonOptions } from '../options/output-format.js';
 import {
   readFailover,
   createProgress,

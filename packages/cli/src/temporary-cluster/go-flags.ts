@@ -2,7 +2,7 @@
 // environment variables are unchanged.
 import { join } from 'node:path';
 import { readLimitedSync } from '@corral/kit';
-import type { Environment } from '../context/proxies.js';
+import type { Environment } from '../context/no-proxy.js';
 
 const fileBytesMax = 1024 * 1024;
 

@@ -4,8 +4,8 @@ import type { Protocol } from '@corral/search';
 import type { RequestFault } from '@corral/witness';
 import type { Context } from '../context/context.js';
 import type { BootFlags } from './boot.js';
-import type { TestEnvironment, TestEnvironmentOptions } from './stage.js';
-import type { RunHarness } from './surroundings.js';
+import type { TestEnvironment, TestEnvironmentOptions } from './test-environment.js';
+import type { RunHarness } from './run-harness.js';
 
 export type SearchFlags = BootFlags & {
   /** Selects the operator by a substring of its clients' names. */

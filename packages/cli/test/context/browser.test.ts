@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { openInBrowser } from '../../src/context/browser.js';
-import { createTempHome } from '../run.js';
+import { createTempHome } from '../run-cli.js';
 
 it.each([
   ['xdg-open', {}, false],

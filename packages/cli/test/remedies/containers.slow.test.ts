@@ -1,9 +1,9 @@
 // Tests that each command that an error suggests for container nodes fixes the state that caused
 // the error.
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { hasDocker, createTempHome } from '../run.js';
+import { hasDocker, createTempHome } from '../run-cli.js';
 import { bootCommand, containerCases } from './container-cases.js';
-import { runCommandLine, runRemedyCase } from './try-remedy.js';
+import { runCommandLine, runRemedyCase } from './run-remedy.js';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 

@@ -1,5 +1,5 @@
 // Test cases for the remedies that errors and hints suggest for process nodes.
-import { defineCases } from './known.js';
+import { defineCases } from './remedy-case.js';
 
 const storeConfig = [
   '#cloud-config',

@@ -3,10 +3,10 @@
 import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { createTempHome } from '../run.js';
-import { untestedRemedies } from './not-tried.js';
+import { createTempHome } from '../run-cli.js';
+import { untestedRemedies } from './untested-remedies.js';
 import { bootCommands, processCases } from './process-cases.js';
-import { runCommandLine, runRemedyCase } from './try-remedy.js';
+import { runCommandLine, runRemedyCase } from './run-remedy.js';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 

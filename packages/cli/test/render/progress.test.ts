@@ -4,7 +4,7 @@ import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { ProgressReporter } from '../../src/render/progress.js';
 import type { Terminal } from '../../src/context/terminal.js';
-import { nonInteractiveTerminal } from '../run.js';
+import { nonInteractiveTerminal } from '../run-cli.js';
 
 function createFixture(
   terminal: Partial<Terminal>,

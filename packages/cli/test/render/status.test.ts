@@ -11,7 +11,7 @@ import { describe, expect, it } from 'vitest';
 import type { Context } from '../../src/context/context.js';
 import { renderStatus } from '../../src/render/status.js';
 import type { StatusView } from '../../src/render/status.js';
-import { nonInteractiveTerminal } from '../run.js';
+import { nonInteractiveTerminal } from '../run-cli.js';
 
 const context: Context = {
   streams: { stdout: () => undefined, stderr: () => undefined },

@@ -3,7 +3,7 @@ import type { CheckResult } from '@corral/cluster/check';
 import { expect, it } from 'vitest';
 import type { Context } from '../../src/context/context.js';
 import { verdictExitCode, renderVerdict } from '../../src/render/verdict.js';
-import { nonInteractiveTerminal } from '../run.js';
+import { nonInteractiveTerminal } from '../run-cli.js';
 
 const passedResult: CheckResult = {
   verdict: 'passed',

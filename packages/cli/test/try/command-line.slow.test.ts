@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { runInProcess, createTempHome } from '../run.js';
+import { runInProcess, createTempHome } from '../run-cli.js';
 
 const home = createTempHome(afterAll);
 const environment = { PATH: process.env['PATH'] ?? '' };

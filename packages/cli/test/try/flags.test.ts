@@ -1,9 +1,9 @@
 // Tests the option aliases of `corral try` and the usage error of `--only`.
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { readTryOptions } from '../../src/commands/try/wishes.js';
+import { readTryOptions } from '../../src/commands/try/options.js';
 import type { Context } from '../../src/context/context.js';
-import { runInProcess, createTempHome } from '../run.js';
+import { runInProcess, createTempHome } from '../run-cli.js';
 
 const home = createTempHome(afterAll);
 

@@ -5,7 +5,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync
 import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, describe, expect, it } from 'vitest';
-import { runInProcess, createTempHome } from '../run.js';
+import { runInProcess, createTempHome } from '../run-cli.js';
 
 const examples = join(import.meta.dirname, '../../../../examples/jobs');
 const home = createTempHome(afterAll);

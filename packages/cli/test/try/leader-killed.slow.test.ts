@@ -4,7 +4,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, expect, it } from 'vitest';
-import { runInProcess, createTempHome } from '../run.js';
+import { runInProcess, createTempHome } from '../run-cli.js';
 
 const home = createTempHome(afterAll);
 const application = join(home, 'program.mjs');

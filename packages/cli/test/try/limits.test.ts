@@ -3,8 +3,8 @@ import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { readEtcdSettings } from '../../src/protocols/etcd/shim/settings.js';
-import { runCommandUnderTest } from '../../src/temporary-cluster/command-run.js';
-import { createTempHome } from '../run.js';
+import { runCommandUnderTest } from '../../src/temporary-cluster/run-command.js';
+import { createTempHome } from '../run-cli.js';
 
 const home = createTempHome(afterAll);
 

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { findFreePort } from '@corral/witness';
 import { afterAll, expect, it } from 'vitest';
-import { runInProcess, createTempHome } from '../run.js';
+import { runInProcess, createTempHome } from '../run-cli.js';
 
 const home = createTempHome(afterAll);
 const corral = join(import.meta.dirname, '../../bin/corral');

@@ -10,64 +10,64 @@ import { ClusterError, backoff, hasErrorCode, systemClock } from '@corral/kit';
 import { checkNodeVersion } from '@corral/kit/needed-node';
 import type { ExportedCluster } from '@corral/export';
 import type { Stdio, NodeAccess } from '../nodes/access/access.js';
-import { DataImport, seedEtcdDataDirs, requireOriginalMembers } from './brought-data.js';
+import { DataImport, seedEtcdDataDirs, requireOriginalMembers } from './data-import.js';
 import { Fleet } from './fleet/fleet.js';
-import { adjustRemediesAfterRollback } from '../model/status/boot-failure.js';
+import { adjustRemediesAfterRollback } from '../model/status/boot-errors.js';
 import type { HealTarget, NodeAction, InspectOptions } from '../model/runtime/runtime.js';
 import { deployCode, fetchUpgradePlan, runUpgrade } from './rollouts.js';
 import type { DevOptions, UpgradeOptions } from './rollouts.js';
-import type { CodeRolloutReport } from '../keeper/dev/roll-code.js';
-import type { UpgradePlan } from '../keeper/upgrade/upgrade-plan.js';
-import type { UpgradeReport } from '../keeper/upgrade/upgrade-nodes.js';
+import type { CodeRolloutReport } from '../daemon/dev/code-rollout.js';
+import type { UpgradePlan } from '../daemon/upgrade/upgrade-plan.js';
+import type { UpgradeReport } from '../daemon/upgrade/upgrade-nodes.js';
 import { describeForExport, withFaults } from './export/describe.js';
 import type { ExportOptions } from './export/describe.js';
 import type { ExportDataOptions, ExportedData } from './export/data.js';
-import { openAccess, createProvider, createProviderFromState } from '../nodes/choose.js';
-import { runOnHost } from '../nodes/access/run-here.js';
-import { requireLocalPorts } from '../nodes/machine/local-port.js';
-import { requireEtcd } from '../nodes/machine/real-etcd.js';
-import { getStoreAdapter } from '../model/ask-stores/adapters.js';
-import { readStoreContents } from '../model/ask-stores/contents.js';
-import type { StoreContents } from '../model/ask-stores/contents.js';
-import { getStoreInfo } from '../model/status/store-facts.js';
+import { openAccess, createProvider, createProviderFromState } from '../nodes/choose-runtime.js';
+import { runOnHost } from '../nodes/access/run-on-host.js';
+import { requireLocalPorts } from '../nodes/host/local-port.js';
+import { requireEtcd } from '../nodes/host/real-etcd.js';
+import { getStoreAdapter } from '../model/store-adapters/adapters.js';
+import { readStoreContents } from '../model/store-adapters/contents.js';
+import type { StoreContents } from '../model/store-adapters/contents.js';
+import { getStoreInfo } from '../model/status/store-info.js';
 import { connectV3, toConnectionOptions, listEndpoints } from './store-clients.js';
 import type { ClientOptions, Etcd3ClientOptions } from './store-clients.js';
 import { FaultShorthands } from './fault-shorthands.js';
 import type { FaultOptions } from './fault-shorthands.js';
 import { resolveTarget, listStoreAddresses } from '../model/status/targets.js';
-import { checkSpec } from '../model/make-plan/check-spec.js';
+import { checkSpec } from '../model/planner/check-spec.js';
 import {
   warnOfChangedFiles,
   listDifferences,
   clusterExistsError,
-} from '../model/make-plan/differences.js';
+} from '../model/planner/differences.js';
 import type { ClusterPlan, ClusterSpec, PlanWarning, Role } from '../model/plan/cluster-plan.js';
-import { checkPlan, preparePlan } from '../model/make-plan/prepare-plan.js';
+import { checkPlan, preparePlan } from '../model/planner/prepare-plan.js';
 import {
   dashboardUrl,
   readDashboardAddress,
   writeRedirectFile,
-} from '../model/home/page-address.js';
-import { checkHome } from '../model/home/unfit-folder.js';
-import { checkRemovable } from '../model/home/remove-tree.js';
-import { withCloudConfigs } from '../model/make-plan/renew.js';
-import { DaemonClient, waitForPreviousDaemon, waitForTeardown } from './keeper-link.js';
-import { LazyFaultProxy } from './witnessed.js';
-import type { PendingRequestFault, RequestFaultKind } from './witnessed.js';
-import { killAsLeader } from '../keeper/controller/kill-as-leader.js';
-import { RequestFaultClient } from './next-requests.js';
-import { startDaemon } from '../keeper/start-keeper.js';
-import type { ClusterUpdate, EventHistory } from '../model/news/news.js';
-import { EventReader, watchDaemon } from './news.js';
-import type { WatchOptions } from './news.js';
+} from '../model/state/dashboard-address.js';
+import { checkHome } from '../model/state/directory-errors.js';
+import { checkRemovable } from '../model/state/remove-tree.js';
+import { withCloudConfigs } from '../model/planner/reload.js';
+import { DaemonClient, waitForPreviousDaemon, waitForTeardown } from './daemon-client.js';
+import { LazyFaultProxy } from './fault-proxy.js';
+import type { PendingRequestFault, RequestFaultKind } from './fault-proxy.js';
+import { killAsLeader } from '../daemon/controller/kill-as-leader.js';
+import { RequestFaultClient } from './request-fault-client.js';
+import { startDaemon } from '../daemon/start-daemon.js';
+import type { ClusterUpdate, EventHistory } from '../model/events/events.js';
+import { EventReader, watchDaemon } from './event-reader.js';
+import type { WatchOptions } from './event-reader.js';
 import type { ClusterProvider, Environment } from '../model/runtime/provider.js';
-import { ClusterState, listClusters } from '../model/home/state.js';
+import { ClusterState, listClusters } from '../model/state/cluster-state.js';
 import { unknownClusterError } from './unknown-cluster.js';
 import { stoppedStatus, commitIndexOf, haveApplied, isSettled } from '../model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../model/status/status.js';
 import { canUseQuickFailover } from '../model/store-settings/failover-setting.js';
-import { formatUpCommand } from '../model/make-plan/up-command.js';
-import type { Progress, UpOptions } from '../model/make-plan/up-options.js';
+import { formatUpCommand } from '../model/planner/up-command.js';
+import type { Progress, UpOptions } from '../model/planner/up-options.js';
 
 // An outdated Node version cannot run a daemon, and would mistake a running daemon for a stopped one.
 const versionProblem = checkNodeVersion();

@@ -4,7 +4,7 @@ import { storeApis } from '@corral/trials';
 import type { ClusterPlan, Role } from '../model/plan/cluster-plan.js';
 import type { ClusterStatus } from '../model/status/status.js';
 import { urlsForClients } from '../model/status/targets.js';
-import { checkServesV3 } from '../model/ask-stores/require-api.js';
+import { checkServesV3 } from '../model/store-adapters/require-api.js';
 import { servesV3 } from '../model/store-settings/v3-setting.js';
 
 export type ClientOptions = {

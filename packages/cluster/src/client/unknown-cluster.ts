@@ -1,8 +1,8 @@
 // Builds the error for a cluster that does not exist, with suggestions for what the user meant.
 import { ClusterError, editDistance } from '@corral/kit';
-import { namePattern } from '../model/make-plan/check-spec.js';
+import { namePattern } from '../model/planner/check-spec.js';
 import { roleTargets } from '../model/status/targets.js';
-import { listClusters, readPlans } from '../model/home/state.js';
+import { listClusters, readPlans } from '../model/state/cluster-state.js';
 
 /** The `details` of an E_UNKNOWN_CLUSTER error. */
 export type UnknownClusterDetails = {

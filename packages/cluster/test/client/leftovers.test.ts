@@ -5,11 +5,11 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { collectGarbage } from '../../src/client/leftovers.js';
-import { sendControlCall, serveControlSocket } from '../../src/keeper/control.js';
-import { findLeftovers, killLeftovers } from '../../src/nodes/process/sweep.js';
-import { ClusterState, listClusters } from '../../src/model/home/state.js';
-import { createTempDir } from '../support/folder.js';
+import { collectGarbage } from '../../src/client/garbage-collection.js';
+import { sendControlCall, serveControlSocket } from '../../src/daemon/rpc/control-socket.js';
+import { findLeftovers, killLeftovers } from '../../src/nodes/process/leftovers.js';
+import { ClusterState, listClusters } from '../../src/model/state/cluster-state.js';
+import { createTempDir } from '../support/temp-dir.js';
 import { testPlan } from '../support/plan.js';
 
 async function spawnOrphan(dir: string): Promise<ChildProcess> {

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { detectContainerSupport } from './docker/engine-here.js';
+import { detectContainerSupport } from './docker/detect-containers.js';
 import { startDockerRuntime } from '../support/docker-runtime.js';
 import { MemoryRuntime } from '../support/memory-runtime.js';
 import { describeRuntime } from './runtime.contract.js';

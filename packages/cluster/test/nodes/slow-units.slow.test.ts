@@ -1,7 +1,7 @@
 // Tests units that take longer to stop than Docker's default timeout, such as a database that saves
 // its data.
 import { describe, expect, it } from 'vitest';
-import { detectContainerSupport } from './docker/engine-here.js';
+import { detectContainerSupport } from './docker/detect-containers.js';
 import { startDockerRuntime } from '../support/docker-runtime.js';
 import { singleMemberConfig } from '../support/plan.js';
 import { startProcessRuntime } from '../support/process-runtime.js';

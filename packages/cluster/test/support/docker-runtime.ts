@@ -8,7 +8,7 @@ import { RecordingLog } from '@corral/kit/testing';
 import { chooseDockerPlan } from '../../src/nodes/docker/choose-plan.js';
 import { toClusterKey } from '../../src/nodes/docker/engine/labels.js';
 import { DockerRuntime } from '../../src/nodes/docker/runtime.js';
-import { ClusterState } from '../../src/model/home/state.js';
+import { ClusterState } from '../../src/model/state/cluster-state.js';
 import type { ClusterPlan, ClusterSpec } from '../../src/model/plan/cluster-plan.js';
 
 export type StartedDockerRuntime = AsyncDisposable & {

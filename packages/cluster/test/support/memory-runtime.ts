@@ -19,7 +19,7 @@ import type {
   RequestFaultOutcome,
   KillLeader,
   RequestFaultInjector,
-} from '../../src/model/runtime/request-failures.js';
+} from '../../src/model/runtime/request-faults.js';
 import type { ClusterPlan, NodePlan } from '../../src/model/plan/cluster-plan.js';
 
 export class MemoryNode implements NodeHandle {

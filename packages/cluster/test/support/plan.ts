@@ -1,5 +1,5 @@
 // Builds cluster plans for tests that do not boot them.
-import { makePlan } from '../../src/model/make-plan/plan.js';
+import { makePlan } from '../../src/model/planner/plan.js';
 import type {
   CloudConfigFile,
   ClusterPlan,

@@ -7,12 +7,12 @@ import { poll, systemClock } from '@corral/kit';
 import { RecordingLog, uniqueProcessNumber } from '@corral/kit/testing';
 import { onTestFinished } from 'vitest';
 import type { ClusterPlan, NodePlan } from '../../src/model/plan/cluster-plan.js';
-import { findInstallation } from '../../src/model/programs/installation.js';
-import { NamespaceSupport } from '../../src/nodes/process/inside/node-holder.js';
+import { findInstallation } from '../../src/model/installation/installation.js';
+import { NamespaceSupport } from '../../src/nodes/process/sandbox/node-sandbox.js';
 import { caCertPath } from '../../src/nodes/process/environment/node-environment.js';
 import { ProcessNode } from '../../src/nodes/process/node.js';
 import type { NodeHandle, NodeUnitInfo } from '../../src/model/runtime/runtime.js';
-import { ClusterState } from '../../src/model/home/state.js';
+import { ClusterState } from '../../src/model/state/cluster-state.js';
 import { testPlan } from './plan.js';
 
 export type TestNode = {

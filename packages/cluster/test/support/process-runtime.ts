@@ -7,9 +7,9 @@ import { seededPrng, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import type { ClusterPlan, ClusterSpec } from '../../src/model/plan/cluster-plan.js';
 import { ProcessProvider } from '../../src/nodes/process/provider.js';
-import { findInstallation } from '../../src/model/programs/installation.js';
+import { findInstallation } from '../../src/model/installation/installation.js';
 import { ProcessRuntime } from '../../src/nodes/process/runtime.js';
-import { ClusterState } from '../../src/model/home/state.js';
+import { ClusterState } from '../../src/model/state/cluster-state.js';
 
 let count = 0;
 

@@ -3,11 +3,11 @@
 import type { ClusterUpdate } from '@corral/cluster';
 import { effect } from '@preact/signals';
 import { render } from 'preact';
-import type { StatusResponse } from '../server/wire.js';
-import { callApi } from './common/ask.js';
-import { subscribe } from './common/follow.js';
-import { Layout } from './frame.js';
-import { persistSteps } from './orders/steps.js';
+import type { StatusResponse } from '../server/api-types.js';
+import { callApi } from './common/api.js';
+import { subscribe } from './common/event-stream.js';
+import { Layout } from './layout.js';
+import { persistSteps } from './actions/steps.js';
 import { events, connectionError, now, applyUpdates } from './common/state.js';
 import { tabTitle } from './verdict/verdict.js';
 

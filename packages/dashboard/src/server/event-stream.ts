@@ -4,7 +4,7 @@
 import { Readable } from 'node:stream';
 import type { Clock } from '@corral/kit';
 import type { FastifyReply } from 'fastify';
-import { toErrorResponse } from './refusals.js';
+import { toErrorResponse } from './errors.js';
 
 export type StreamMessage = {
   readonly data: unknown;

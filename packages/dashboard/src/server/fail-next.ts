@@ -4,9 +4,9 @@ import { supportedRequestFaultKinds } from '@corral/cluster';
 import type { RequestFaultSpec } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
 import type { FastifyInstance } from 'fastify';
-import { requireCount, requireObject } from './orders.js';
-import { sendUsageError } from './refusals.js';
-import type { ClusterSource } from './source.js';
+import { requireCount, requireObject } from './actions.js';
+import { sendUsageError } from './errors.js';
+import type { ClusterSource } from './cluster-source.js';
 
 type FaultKinds = readonly RequestFaultSpec['kind'][];
 

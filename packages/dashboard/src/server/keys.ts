@@ -3,7 +3,7 @@ import { request as httpRequest } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { ClusterSource } from './source.js';
+import type { ClusterSource } from './cluster-source.js';
 
 /** The only request headers that a member needs. */
 const forwardedHeaders = [

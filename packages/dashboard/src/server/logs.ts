@@ -6,7 +6,7 @@ import type { Clock } from '@corral/kit';
 import type { FastifyInstance } from 'fastify';
 import { sendEvents } from './event-stream.js';
 import type { StreamMessage } from './event-stream.js';
-import type { ClusterSource } from './source.js';
+import type { ClusterSource } from './cluster-source.js';
 
 type LogContext = {
   readonly source: ClusterSource;

@@ -4,7 +4,7 @@ import type { NodeStatus } from '@corral/cluster';
 import { highestEventId } from '@corral/cluster/words';
 import { DurationHistogram, exponentialBuckets, renderMetricFamily } from '@corral/kit';
 import type { FastifyInstance } from 'fastify';
-import type { ClusterSource } from './source.js';
+import type { ClusterSource } from './cluster-source.js';
 
 const requestTimeoutMs = 1_000;
 

@@ -1,4 +1,4 @@
-// JSON Schemas for the HTTP API, mirroring the types in wire.ts. They allow additional fields,
+// JSON Schemas for the HTTP API, mirroring the types in api-types.ts. They allow additional fields,
 // which later versions may add.
 import { supportedRequestFaultKinds } from '@corral/cluster';
 import {

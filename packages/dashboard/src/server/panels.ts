@@ -5,8 +5,8 @@ import { ClusterError, errorMessage, randomPrng } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { LocksmithError, RebootLock, listLockGroups } from '@corral/locksmith';
 import type { FastifyInstance } from 'fastify';
-import type { Discovery, Locks } from './wire.js';
-import type { ClusterSource } from './source.js';
+import type { Discovery, Locks } from './api-types.js';
+import type { ClusterSource } from './cluster-source.js';
 
 const requestTimeoutMs = 1_000;
 

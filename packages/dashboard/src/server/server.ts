@@ -8,16 +8,16 @@ import fastify from 'fastify';
 import type { FastifyInstance, RouteOptions } from 'fastify';
 import { page } from '#page';
 import { failNextRoutes } from './fail-next.js';
-import { addAccessControl, allowEmptyBodies } from './guard.js';
+import { addAccessControl, allowEmptyBodies } from './access-control.js';
 import { keyRoutes } from './keys.js';
 import { logRoutes } from './logs.js';
 import { metricRoutes } from './metrics.js';
-import { statusRoutes } from './news.js';
+import { statusRoutes } from './status.js';
 import { openapiRoutes } from './openapi.js';
-import { actionRoutes } from './orders.js';
+import { actionRoutes } from './actions.js';
 import { panelRoutes } from './panels.js';
-import { bodyBytesMax } from './refusals.js';
-import type { ClusterSource } from './source.js';
+import { bodyBytesMax } from './errors.js';
+import type { ClusterSource } from './cluster-source.js';
 
 export type DashboardOptions = {
   readonly source: ClusterSource;

@@ -8,7 +8,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { startDashboard } from '../../src/index.js';
 import type { RunningDashboard } from '../../src/index.js';
 import { FakeSource } from '../support/fake-source.js';
-import { addLongHistory, longHistoryLastTerm } from '../support/long-past.js';
+import { addLongHistory, longHistoryLastTerm } from '../support/long-history.js';
 
 describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () => {
   let browser: Browser;

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { linksBetween } from '@corral/trials';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { formatCommand } from '../../src/page/orders/command.js';
-import type { UserAction } from '../../src/page/orders/order.js';
+import { formatCommand } from '../../src/page/actions/command.js';
+import type { UserAction } from '../../src/page/actions/user-action.js';
 
 const link = { from: 'n1', to: 'n3' };
 const cases: readonly (readonly [UserAction, string])[] = [

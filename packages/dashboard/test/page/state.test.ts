@@ -1,7 +1,7 @@
 // Tests how updates change the dashboard's state, and how samples become chart data.
 import type { ClusterEvent, ClusterUpdate } from '@corral/cluster';
 import { beforeEach, expect, it } from 'vitest';
-import { toSeries, computeTimeRange } from '../../src/page/figures/series.js';
+import { toSeries, computeTimeRange } from '../../src/page/metrics/series.js';
 import { events, rates, applyUpdates } from '../../src/page/common/state.js';
 
 beforeEach(() => {

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { linksBetween } from '@corral/trials';
 import { expect, it, onTestFinished } from 'vitest';
-import type { StepContext, Step } from '../../src/page/orders/steps.js';
-import { testFileName, generateTestFile } from '../../src/page/record/test-file.js';
+import type { StepContext, Step } from '../../src/page/actions/steps.js';
+import { testFileName, generateTestFile } from '../../src/page/recorder/test-file.js';
 import { createStatus } from './support/status.js';
 
 it('generates a test that passes on a real cluster', { timeout: 120_000 }, () => {

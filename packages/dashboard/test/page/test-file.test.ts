@@ -1,9 +1,9 @@
 // Tests the source code that is generated from recorded actions.
 import { linksBetween } from '@corral/trials';
 import { expect, it } from 'vitest';
-import type { UserAction } from '../../src/page/orders/order.js';
-import type { StepContext, Step } from '../../src/page/orders/steps.js';
-import { generateTestFile } from '../../src/page/record/test-file.js';
+import type { UserAction } from '../../src/page/actions/user-action.js';
+import type { StepContext, Step } from '../../src/page/actions/steps.js';
+import { generateTestFile } from '../../src/page/recorder/test-file.js';
 import { createStatus } from './support/status.js';
 
 const n1Leads: StepContext = { leader: 'n1', state: 'healthy' };

@@ -1,6 +1,6 @@
 // Tests the formatting of durations.
 import { expect, it } from 'vitest';
-import { formatDuration, formatRemaining } from '../../src/page/words/time.js';
+import { formatDuration, formatRemaining } from '../../src/page/format/time.js';
 
 it.each([
   [33.4, '33 ms'],

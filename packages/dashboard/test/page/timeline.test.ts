@@ -3,7 +3,7 @@ import type { ClusterEvent, ClusterEventData } from '@corral/cluster';
 import { describe, expect, it } from 'vitest';
 import { layOutBoxes, buildLanes, addElectionLanes } from '../../src/page/timeline/lanes.js';
 import type { LaneItem } from '../../src/page/timeline/lanes.js';
-import { panRange, computeTicks, zoomRange } from '../../src/page/timeline/stretch.js';
+import { panRange, computeTicks, zoomRange } from '../../src/page/timeline/time-range.js';
 
 let events: ClusterEvent[] = [];
 const addEvent = (timestamp: number, eventData: ClusterEventData): void => {

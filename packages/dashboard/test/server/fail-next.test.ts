@@ -3,7 +3,7 @@ import { rawFetch } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { startDashboard } from '../../src/index.js';
 import type { RunningDashboard } from '../../src/index.js';
-import { startFailNextServer } from '../../src/server/fail-next-front.js';
+import { startFailNextServer } from '../../src/server/fail-next-server.js';
 import { FakeSource } from '../support/fake-source.js';
 
 const source = new FakeSource();

@@ -4,7 +4,7 @@ import { RebootLock } from '@corral/locksmith';
 import { startDashboard } from '../../src/index.js';
 import { FakeSource } from './fake-source.js';
 import { addStore } from './fake-store.js';
-import { addLongHistory } from './long-past.js';
+import { addLongHistory } from './long-history.js';
 
 /**
  * Starts the dashboard and returns its URL. The cluster emits a metrics sample and a log line every

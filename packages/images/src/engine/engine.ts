@@ -12,11 +12,11 @@ import {
   systemErrorCode,
   unbracketHost,
 } from '@corral/kit';
-import { readDockerCliFile } from './docker-files.js';
+import { readDockerCliFile } from './docker-cli-files.js';
 import { queryMinApiVersion, queryVersions } from './engine-version.js';
 import type { EngineVersions } from './engine-version.js';
-import { candidateEndpoints } from './places.js';
-import type { EngineEndpoint, EngineSettings } from './places.js';
+import { candidateEndpoints } from './endpoints.js';
+import type { EngineEndpoint, EngineSettings } from './endpoints.js';
 
 export type Engine = {
   readonly docker: Docker;
@@ -105,7 +105,7 @@ async function connectTo({ address, settings }: EngineEndpoint): Promise<Engine>
   if (address.startsWith('unix://')) {
     accessSync(address.slice('unix://'.length), constants.R_OK | constants.W_OK);
   }
-  const { loadDockerode } = await import('./client.js');
+  const { loadDockerode } = await import('./load-dockerode.js');
   const DockerClient = loadDockerode();
   // Only the first request has a timeout. Later ones may take as long as they need.
   const connection = connectionOptions(address, settings);

@@ -12,7 +12,7 @@ import { issueCertificates } from '@corral/kit';
 import { connectionRefusedUrl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { connectEngine } from '../../src/engine/engine.js';
-import { candidateEndpoints } from '../../src/engine/places.js';
+import { candidateEndpoints } from '../../src/engine/endpoints.js';
 
 function createTempDir(): string {
   const dir = mkdtempSync(join(tmpdir(), 'corral-engine-'));

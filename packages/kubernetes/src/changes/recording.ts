@@ -9,8 +9,8 @@ import {
   isWrittenByServer,
   tryParseObject,
   parseStoredObject,
-} from './stored.js';
-import type { StoredObject } from './stored.js';
+} from './stored-objects.js';
+import type { StoredObject } from './stored-objects.js';
 
 const [changesMax, bytesMax] = [20_000, 64 * 1024 * 1024];
 /** The keys under which the server allocates IP addresses and ports for services. */

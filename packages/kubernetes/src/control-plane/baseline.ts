@@ -4,7 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Etcd3Client, Operation } from '@corral/etcd-client/v3';
 import { ClusterError } from '@corral/kit';
-import { isHeartbeatLease, mainServerPrefix } from '../changes/stored.js';
+import { isHeartbeatLease, mainServerPrefix } from '../changes/stored-objects.js';
 
 /**
  * The limits for one batch: etcd's maximum number of operations per transaction, and far less than

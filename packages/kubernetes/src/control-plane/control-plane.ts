@@ -9,9 +9,9 @@ import { findFreePort } from '@corral/witness/kubernetes';
 import { KubernetesApi } from './api.js';
 import { areControllersReady } from './controllers-ready.js';
 import type { ListedObject } from './controllers-ready.js';
-import { spawnGuarded } from './guarded.js';
-import { runFakeNodes } from './nodes.js';
-import type { KubernetesBinaries } from './programs.js';
+import { spawnGuarded } from './spawn-guarded.js';
+import { runFakeNodes } from './fake-nodes.js';
+import type { KubernetesBinaries } from './binaries.js';
 import { Secrets } from './secrets.js';
 
 /** Generous, because the first start creates all of a cluster's default objects. */

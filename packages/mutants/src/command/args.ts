@@ -1,7 +1,7 @@
 // Parses the command line into a `Command`. An invalid argument is an error, never silently ignored.
 import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage } from '@corral/kit';
-import type { Mutant } from '../catalogue/mutant.js';
+import type { Mutant } from '../catalog/mutant.js';
 
 export type Command = {
   readonly selected: readonly Mutant[];

@@ -1,11 +1,11 @@
 // Runs the selected planted bugs, and prints one line for each and a summary.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { mutants } from '../catalogue/index.js';
-import type { Mutant } from '../catalogue/mutant.js';
+import { mutants } from '../catalog/index.js';
+import type { Mutant } from '../catalog/mutant.js';
 import { PlantError, assertPlantable, repository } from '../trial/plant.js';
-import { runSeeds, runTests, runMutant } from '../trial/trial.js';
-import type { RunOptions, Verdict } from '../trial/trial.js';
+import { runSeeds, runTests, runMutant } from '../trial/run-mutant.js';
+import type { RunOptions, Verdict } from '../trial/run-mutant.js';
 import type { Command } from './args.js';
 import { median, updateTable } from './table.js';
 

@@ -1,7 +1,7 @@
 // Maintains the table of results in the README. The rows of mutants that were not run stay unchanged.
 import { format } from 'oxfmt';
-import type { Mutant } from '../catalogue/mutant.js';
-import type { Verdict } from '../trial/trial.js';
+import type { Mutant } from '../catalog/mutant.js';
+import type { Verdict } from '../trial/run-mutant.js';
 
 const [startMarker, endMarker] = [
   '<!-- kills: written by corral-mutants --update -->',

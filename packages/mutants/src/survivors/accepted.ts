@@ -2,7 +2,7 @@
 // to be harmless. It has the format in which the command prints survivors, so you can paste one in
 // and add the reason.
 import { readFileSync } from 'node:fs';
-import type { FileMutation } from './survey.js';
+import type { FileMutation } from './run-mutation-tests.js';
 
 /** Identifies a mutation independently of its ID and line number. */
 export type MutationIdentity = Pick<FileMutation, 'file' | 'lineText' | 'from' | 'to'>;

@@ -6,8 +6,8 @@ import { parseArgs } from 'node:util';
 import { repository } from '../trial/plant.js';
 import { mutationKey, readAccepted, formatMutation } from './accepted.js';
 import type { AcceptedSurvivor } from './accepted.js';
-import { runMutationTests } from './survey.js';
-import type { FileMutation, MutationReport, MutationOptions } from './survey.js';
+import { runMutationTests } from './run-mutation-tests.js';
+import type { FileMutation, MutationReport, MutationOptions } from './run-mutation-tests.js';
 
 const acceptedFile = 'packages/mutants/accepted-survivors.txt';
 

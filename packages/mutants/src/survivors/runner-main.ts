@@ -7,7 +7,7 @@ import { TestRunner } from 'vitest';
 import type { RunnerTestCase } from 'vitest';
 import { processExitReason, longTestSteps } from './plan.js';
 import type { Kill, RunPlan, TestCoverage } from './plan.js';
-import { MutationSwitch } from './switch.js';
+import { MutationSwitch } from './mutation-switch.js';
 
 // Keep references to the real functions, because tests mock the `fs` module.
 const { appendFileSync, readFileSync, writeFileSync } = fs;

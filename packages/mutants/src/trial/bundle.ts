@@ -2,12 +2,12 @@
 // the sources directly, so it needs no build and cannot be out of date.
 import { join } from 'node:path';
 import { rolldown } from 'rolldown';
-import type { Edit } from '../catalogue/mutant.js';
+import type { Edit } from '../catalog/mutant.js';
 import { applyEdits, repository } from './plant.js';
 
-/** The entry module of each checker. Each exports `failureOf` (see hunt.ts). */
+/** The entry module of each checker. Each exports `failureOf` (see run-seeds.ts). */
 const checkerModules = {
-  cluster: 'packages/sim/test/judge-of-mutants.ts',
+  cluster: 'packages/sim/test/mutant-checker.ts',
   core: 'packages/raft/test/simulation/mutant-checker.ts',
 };
 
@@ -20,7 +20,7 @@ export async function bundleChecker(
 ): Promise<void> {
   const importPath = (path: string): string => JSON.stringify(join(repository, path));
   const program =
-    `import { runUntilFailure } from ${importPath('packages/mutants/src/trial/hunt.ts')};\n` +
+    `import { runUntilFailure } from ${importPath('packages/mutants/src/trial/run-seeds.ts')};\n` +
     `import { failureOf } from ${importPath(checkerModules[checker])};\n` +
     'await runUntilFailure(process.argv.slice(2), failureOf);\n';
   const bundle = await rolldown({

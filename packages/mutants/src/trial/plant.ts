@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { CodedError } from '@corral/kit';
-import type { Edit, Mutant } from '../catalogue/mutant.js';
+import type { Edit, Mutant } from '../catalog/mutant.js';
 
 /** The text to replace is missing from the source file, or occurs more than once. */
 export class PlantError extends CodedError<'E_MUTANT_TEXT'> {}
@@ -33,7 +33,7 @@ export function assertPlantable(mutant: Mutant): void {
     throw new PlantError(
       'E_MUTANT_TEXT',
       `cannot apply mutant "${mutant.name}": its snippet occurs ${occurrences} times in packages/${file}; expected once. ` +
-        'The source has changed, so update the mutant in packages/mutants/src/catalogue',
+        'The source has changed, so update the mutant in packages/mutants/src/catalog',
     );
   }
 }

@@ -4,7 +4,7 @@
 // tests. Prints a `TestResult` as one line of JSON.
 import { defaultServerConditions } from 'vite';
 import { startVitest } from 'vitest/node';
-import type { Edit } from '../catalogue/mutant.js';
+import type { Edit } from '../catalog/mutant.js';
 import { applyEdits } from './plant.js';
 
 export type TestResult = { readonly failed: readonly string[]; readonly cpuMs: number };

@@ -2,11 +2,11 @@
 // recorded for the history checker.
 import type { Action, Operation, Outcome, KeyVersion } from '@corral/checker';
 import type { Prng } from '@corral/kit';
-import type { ClientChecker } from '../judges/client-judge.js';
+import type { ClientChecker } from '../checkers/client-checker.js';
 import type { SimContext, Machine } from '../machine/machine.js';
 import { request } from '../network/http.js';
 import { toStoreCommand, toOutcome, parseHttpOutcome, toHttpRequest } from './actions.js';
-import { roundTrip } from './reach.js';
+import { roundTrip } from './round-trip.js';
 
 const noResponseOutcomes = { nobody: { kind: 'not-taken' }, lost: { kind: 'unknown' } } as const;
 

@@ -4,7 +4,7 @@ import type { Prng } from '@corral/kit';
 import type { SimContext } from '../machine/machine.js';
 import { request } from '../network/http.js';
 import type { HttpRequest } from '../network/http.js';
-import { roundTrip } from './reach.js';
+import { roundTrip } from './round-trip.js';
 
 const keyCount = 600;
 const valueLength = 2_048;

@@ -1,10 +1,10 @@
 // A v2 client that watches all keys, reconnecting to any member as needed. It must receive every
 // event once and in order, which is checked against the event sequence that all members share.
 import type { Prng } from '@corral/kit';
-import type { StoreChecker } from '../judges/store-judge.js';
+import type { StoreChecker } from '../checkers/store-checker.js';
 import type { SimContext } from '../machine/machine.js';
 import type { HttpResponseHead } from '../network/http.js';
-import { streamForever } from './listen.js';
+import { streamForever } from './stream.js';
 
 type WatchEvent = {
   readonly action: string;

@@ -27,17 +27,17 @@ import { RaftNode } from '@corral/raft';
 import type { Message, NodeId, Ready } from '@corral/raft';
 import type { RaftChecker, CheckResults, MemberView } from '@corral/raft/testing';
 import { SimDisk } from '../disk/disk.js';
-import { DurabilityTracker, checkRecoveredTail } from '../judges/durable.js';
-import type { LogTail } from '../judges/durable.js';
-import type { StoreChecker } from '../judges/store-judge.js';
-import type { V3Checker } from '../judges/v3-judge.js';
+import { DurabilityTracker, checkRecoveredTail } from '../checkers/durability-tracker.js';
+import type { LogTail } from '../checkers/durability-tracker.js';
+import type { StoreChecker } from '../checkers/store-checker.js';
+import type { V3Checker } from '../checkers/v3-checker.js';
 import type { Network } from '../network/network.js';
 import { electionTimeoutMs } from '../options/options.js';
 import type { SimOptions } from '../options/options.js';
-import type { EventLoop } from '../time/loop.js';
+import type { EventLoop } from '../time/event-loop.js';
 import { randomClock } from '../time/process.js';
 import type { ClockState, SimProcess } from '../time/process.js';
-import { ElectionLog } from './election-story.js';
+import { ElectionLog } from './election-log.js';
 import { SimTransport } from './transport.js';
 
 /** How long a stopping member may take to finish its in-flight requests. */

@@ -3,7 +3,7 @@
 // shows up as a delay.
 import { crc32 } from 'node:zlib';
 import type { Prng } from '@corral/kit';
-import type { EventLoop } from '../time/loop.js';
+import type { EventLoop } from '../time/event-loop.js';
 import type { SimProcess } from '../time/process.js';
 
 export type LinkTimes = {

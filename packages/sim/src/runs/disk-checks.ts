@@ -6,12 +6,12 @@ import { seededPrng, silentLogger } from '@corral/kit';
 import { DiskError, openMember } from '@corral/kv-raft/parts';
 import { damageKinds } from '../disk/disk-tree.js';
 import type { SimDisk } from '../disk/disk.js';
-import { DurabilityTracker, checkRecoveredTail } from '../judges/durable.js';
-import type { LogTail } from '../judges/durable.js';
+import { DurabilityTracker, checkRecoveredTail } from '../checkers/durability-tracker.js';
+import type { LogTail } from '../checkers/durability-tracker.js';
 import { profile } from '../options/profiles.js';
-import { EventLoop } from '../time/loop.js';
+import { EventLoop } from '../time/event-loop.js';
 import { SimProcess } from '../time/process.js';
-import { Simulation } from '../world/world.js';
+import { Simulation } from '../simulation/simulation.js';
 
 export type DiskCheckResult = {
   /** The number of disk operations or corruptions tested. */

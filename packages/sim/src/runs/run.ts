@@ -2,8 +2,8 @@
 // preceded it.
 import { Violation } from '@corral/raft/testing';
 import type { SimOptions } from '../options/options.js';
-import { Simulation } from '../world/world.js';
-import type { SimulationOptions } from '../world/world.js';
+import { Simulation } from '../simulation/simulation.js';
+import type { SimulationOptions } from '../simulation/simulation.js';
 
 export type Failure = {
   readonly seed: number;

@@ -3,7 +3,7 @@
 import { defaultConfig } from '@corral/raft';
 import type { ResponseRecord } from '../fleet/exchange.js';
 import type { FleetOptions, SimOptions } from '../options/options.js';
-import { Simulation } from '../world/world.js';
+import { Simulation } from '../simulation/simulation.js';
 
 export type ScaleOptions = {
   readonly workers: number;

@@ -1,7 +1,7 @@
 // A simulated process with its own clock and event loop, which can be paused, resumed and killed.
 import { everyUsingTimer, sleepUsingTimer } from '@corral/kit';
 import type { Clock, Prng, Timer } from '@corral/kit';
-import type { EventKind, EventLoop, EventOwner, SimEvent } from './loop.js';
+import type { EventKind, EventLoop, EventOwner, SimEvent } from './event-loop.js';
 
 /** The state of a machine's clock. */
 export type ClockState = {

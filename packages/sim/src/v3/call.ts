@@ -1,8 +1,8 @@
 // Makes a v3 API call as a client would, sending JSON over the simulated network.
 import { readJson, writeJson } from '@corral/etcd3';
 import type { Rpc, Sparse } from '@corral/etcd3';
-import { roundTrip } from '../clients/reach.js';
-import type { NoResponse } from '../clients/reach.js';
+import { roundTrip } from '../clients/round-trip.js';
+import type { NoResponse } from '../clients/round-trip.js';
 import type { SimContext, Machine } from '../machine/machine.js';
 import { request } from '../network/http.js';
 

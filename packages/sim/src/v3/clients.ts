@@ -2,7 +2,7 @@
 // verifies every response.
 import type { Prng } from '@corral/kit';
 import { rpcs } from '@corral/etcd3';
-import type { AnyRequest, V3Checker } from '../judges/v3-judge.js';
+import type { AnyRequest, V3Checker } from '../checkers/v3-checker.js';
 import type { SimContext } from '../machine/machine.js';
 import { callV3 } from './call.js';
 

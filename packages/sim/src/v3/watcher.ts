@@ -3,8 +3,8 @@
 import { readJson, rpcs, writeJson } from '@corral/etcd3';
 import type { Prng } from '@corral/kit';
 import type { KeyValue } from '@corral/mvcc';
-import { streamForever } from '../clients/listen.js';
-import type { V3Checker } from '../judges/v3-judge.js';
+import { streamForever } from '../clients/stream.js';
+import type { V3Checker } from '../checkers/v3-checker.js';
 import type { SimContext } from '../machine/machine.js';
 import { clientKeyRange } from './clients.js';
 

@@ -2,7 +2,7 @@
 import { seededPrng } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { Network } from '../../src/network/network.js';
-import { EventLoop } from '../../src/time/loop.js';
+import { EventLoop } from '../../src/time/event-loop.js';
 import { SimProcess } from '../../src/time/process.js';
 
 const clockState = { rate: 1, offsetMs: 0 };

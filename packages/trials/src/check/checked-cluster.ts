@@ -1,7 +1,7 @@
 // The part of a cluster's interface that a check needs.
 import type { FaultSpec } from '../faults.js';
-import type { ClusterView } from '../view.js';
-import type { ClusterWaiter } from '../waits.js';
+import type { ClusterView } from '../cluster-view.js';
+import type { ClusterWaiter } from '../cluster-waiter.js';
 import type { WorkloadOptions } from '../workload/options.js';
 import type { Workload } from '../workload/workload.js';
 

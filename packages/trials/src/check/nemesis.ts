@@ -2,9 +2,9 @@
 import { seededPrng, systemClock } from '@corral/kit';
 import type { BreakableCluster } from './checked-cluster.js';
 import type { CheckOptions } from './options.js';
-import { runFaultCycle } from './strike-once.js';
-import { generateRandomFaults, planInitialFaults, holdMsMin } from './strikes.js';
-import type { PlannedFault } from './strikes.js';
+import { runFaultCycle } from './fault-cycle.js';
+import { generateRandomFaults, planInitialFaults, holdMsMin } from './fault-schedule.js';
+import type { PlannedFault } from './fault-schedule.js';
 
 /** The faults of a check, and how to inject them. */
 export type NemesisPlan = {

@@ -2,8 +2,8 @@
 import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import type { ApiName } from '../store/store-apis.js';
-import { checkFaultKinds } from './strikes.js';
-import type { CheckFaultKind } from './strikes.js';
+import { checkFaultKinds } from './fault-schedule.js';
+import type { CheckFaultKind } from './fault-schedule.js';
 import type { WorkloadName } from './workloads.js';
 
 export type CheckOptions = {

@@ -8,7 +8,7 @@ import { shiftToZero } from './histories.js';
 import { joinHistories } from './histories.js';
 import { Nemesis } from './nemesis.js';
 import type { NemesisPlan } from './nemesis.js';
-import { recoveryTimeoutMs } from './strike-once.js';
+import { recoveryTimeoutMs } from './fault-cycle.js';
 import { workloads } from './workloads.js';
 import type { WorkloadName } from './workloads.js';
 import type { CheckOptions } from './options.js';

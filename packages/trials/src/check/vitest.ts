@@ -7,10 +7,10 @@ import type { History } from '@corral/checker';
 import { ClusterError, toMilliseconds } from '@corral/kit';
 import type { Duration } from '@corral/kit';
 import { expect, test as base } from 'vitest';
-import { writeResults } from './folder.js';
+import { writeResults } from './results-dir.js';
 import { shiftToZero } from './histories.js';
-import { lostWriteMsMax, suggestQuickFailover } from '../store/short-limits.js';
-import type { WorkloadHistory } from '../store/short-limits.js';
+import { lostWriteMsMax, suggestQuickFailover } from '../store/failover-advice.js';
+import type { WorkloadHistory } from '../store/failover-advice.js';
 import { describeLost, describeUnread, evaluateHistory, explainFailure } from './verdict.js';
 import type { CheckResult } from './verdict.js';
 

@@ -1,35 +1,35 @@
 // The public API of @corral/trials/check: runs workloads on a cluster under seeded faults, and
 // evaluates the history. It can also check external clusters.
 export { validateCheckOptions } from '../check/options.js';
-export { assertEmptyDir, readResults, writeResults, writeReport } from '../check/folder.js';
+export { assertEmptyDir, readResults, writeResults, writeReport } from '../check/results-dir.js';
 export { createNemesisPlan } from '../check/nemesis.js';
 export type { CheckOptions } from '../check/options.js';
 export { runCheck } from '../check/run.js';
 export type { CheckRun } from '../check/run.js';
-export { runFaultCycle } from '../check/strike-once.js';
-export type { FaultOutcome } from '../check/strike-once.js';
+export { runFaultCycle } from '../check/fault-cycle.js';
+export type { FaultOutcome } from '../check/fault-cycle.js';
 export {
   generateRandomFaults,
   planInitialFaults,
   checkLinkFaultKinds,
   checkFaultKinds,
   durationForAllKindsMs,
-} from '../check/strikes.js';
-export type { PlannedFault, CheckFaultKind } from '../check/strikes.js';
+} from '../check/fault-schedule.js';
+export type { PlannedFault, CheckFaultKind } from '../check/fault-schedule.js';
 export { evaluateHistory, explainFailure } from '../check/verdict.js';
 export type { CheckResult } from '../check/verdict.js';
 export { defaultWorkloads, v3Workloads, workloadNames } from '../check/workloads.js';
 export type { WorkloadName } from '../check/workloads.js';
 // External clusters
-export { checkEndpoints, externalClusterRate } from '../guest/check-guest.js';
+export { checkEndpoints, externalClusterRate } from '../external/check-endpoints.js';
 export type {
   ExternalCheckOptions,
   ExternalCheckInfo,
   ExternalCheckRun,
-} from '../guest/check-guest.js';
-export type { CommandOptions } from '../guest/command.js';
-export { parseEndpoints } from '../guest/endpoints.js';
-export type { ExternalClusterOptions } from '../guest/guest-cluster.js';
+} from '../external/check-endpoints.js';
+export type { CommandOptions } from '../external/command.js';
+export { parseEndpoints } from '../external/endpoints.js';
+export type { ExternalClusterOptions } from '../external/external-cluster.js';
 
 // Deprecated aliases for names that earlier releases exported.
 export {
@@ -45,7 +45,7 @@ export {
   writeResults as writeFolder,
   /** @deprecated Use `writeReport`. */
   writeReport as writePage,
-} from '../check/folder.js';
+} from '../check/results-dir.js';
 export {
   /** @deprecated Use `createNemesisPlan`. */
   createNemesisPlan as faultsOn,
@@ -55,7 +55,7 @@ export {
   runFaultCycle as strikeOnce,
   /** @deprecated Use `FaultOutcome`. */
   type FaultOutcome as Struck,
-} from '../check/strike-once.js';
+} from '../check/fault-cycle.js';
 export {
   /** @deprecated Use `generateRandomFaults`. */
   generateRandomFaults as drawStrikes,
@@ -71,7 +71,7 @@ export {
   type PlannedFault as Strike,
   /** @deprecated Use `CheckFaultKind`. */
   type CheckFaultKind as StrikeKind,
-} from '../check/strikes.js';
+} from '../check/fault-schedule.js';
 export {
   /** @deprecated Use `evaluateHistory`. */
   evaluateHistory as judge,
@@ -89,12 +89,12 @@ export {
   type ExternalCheckInfo as GuestFacts,
   /** @deprecated Use `ExternalCheckRun`. */
   type ExternalCheckRun as GuestRun,
-} from '../guest/check-guest.js';
+} from '../external/check-endpoints.js';
 export {
   /** @deprecated Use `parseEndpoints`. */
   parseEndpoints as readEndpoints,
-} from '../guest/endpoints.js';
+} from '../external/endpoints.js';
 export type {
   /** @deprecated Use `ExternalClusterOptions`. */
   ExternalClusterOptions as GuestAccess,
-} from '../guest/guest-cluster.js';
+} from '../external/external-cluster.js';

@@ -4,7 +4,7 @@
 import type { Action, KeyVersion } from '@corral/checker';
 import { EtcdApiError, EtcdClient, isEtcdError } from '@corral/etcd-client';
 import type { EtcdNode, KeyResponse } from '@corral/etcd-client';
-import { toFailedResult } from './failure.js';
+import { toFailedResult } from './failed-result.js';
 import type {
   ContentDigest,
   Listing,

@@ -3,7 +3,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import type { Action } from '@corral/checker';
 import { Etcd3ApiError, Etcd3Client } from '@corral/etcd-client/v3';
 import type { Condition, Operation } from '@corral/etcd-client/v3';
-import { toFailedResult } from './failure.js';
+import { toFailedResult } from './failed-result.js';
 import type {
   ContentDigest,
   Listing,

@@ -3,7 +3,7 @@
 // revision guards the holder's writes.
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { Etcd3ApiError } from '@corral/etcd-client/v3';
-import { toFailedResult } from './failure.js';
+import { toFailedResult } from './failed-result.js';
 import type { OperationResult } from './store-api.js';
 import { toResult, writtenValue } from './v3-outcomes.js';
 

@@ -4,7 +4,7 @@
 import type { Operation, KeyVersion } from '@corral/checker';
 import { systemClock } from '@corral/kit';
 import type { StoreClient } from '../store/store-api.js';
-import type { KeyLocation } from './draw.js';
+import type { KeyLocation } from './task-generator.js';
 
 const listTimeoutMs = 10_000;
 

@@ -4,7 +4,7 @@ import type { Action, LockAttempt, Operation } from '@corral/checker';
 import { systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { OperationResult, StoreClient } from '../store/store-api.js';
-import type { TaskGenerator, KeyLocation } from './draw.js';
+import type { TaskGenerator, KeyLocation } from './task-generator.js';
 
 /** One request of a client, with its result. */
 export type CompletedOperation = OperationResult & {

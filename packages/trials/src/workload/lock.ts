@@ -13,11 +13,11 @@ import {
   deleteLockKey,
   writeGuarded,
 } from '../store/v3-lock.js';
-import type { KeyLocation as KeyPlace } from './draw.js';
+import type { KeyLocation as KeyPlace } from './task-generator.js';
 import type { Job, CompletedOperation, Worker } from './job.js';
 import { performOperation } from './job.js';
 import { Session } from './session.js';
-import { LockAttemptTracker } from './stay.js';
+import { LockAttemptTracker } from './lock-attempt.js';
 
 const lockCount = 2;
 /** The shortest TTL that etcd grants with its default election timeout. */

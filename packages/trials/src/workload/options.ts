@@ -2,7 +2,7 @@
 import type { TimelineEvent } from '@corral/checker';
 import type { StoreAccess } from '../store/store-api.js';
 import type { ApiName } from '../store/store-apis.js';
-import type { KeyCount, OperationMix } from './draw.js';
+import type { KeyCount, OperationMix } from './task-generator.js';
 
 export type WorkloadOptions = {
   /** The number of clients. Default: 4. */

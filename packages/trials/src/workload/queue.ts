@@ -5,7 +5,7 @@ import type { Operation } from '@corral/checker';
 import { systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { StoreClient } from '../store/store-api.js';
-import type { KeyLocation } from './draw.js';
+import type { KeyLocation } from './task-generator.js';
 import type { Job, CompletedOperation, Worker } from './job.js';
 import { performOperation } from './job.js';
 

@@ -14,14 +14,14 @@ import {
   systemClock,
 } from '@corral/kit';
 import type { Prng } from '@corral/kit';
-import { lostWriteMsMax, suggestQuickFailover } from '../store/short-limits.js';
-import type { WorkloadHistory } from '../store/short-limits.js';
+import { lostWriteMsMax, suggestQuickFailover } from '../store/failover-advice.js';
+import type { WorkloadHistory } from '../store/failover-advice.js';
 import type { StoreAccess, StoreApi, StoreClient } from '../store/store-api.js';
 import { storeApis } from '../store/store-apis.js';
 import { readFinalValues } from './final-reads.js';
 import { performOperation } from './job.js';
 import type { Job, CompletedOperation, Worker } from './job.js';
-import { validateApi, createJob } from './make-job.js';
+import { validateApi, createJob } from './create-job.js';
 import type { WorkloadOptions, WorkloadEnvironment } from './options.js';
 import { Recorder } from './recorder.js';
 import type { OperationCounts } from './recorder.js';

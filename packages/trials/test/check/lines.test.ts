@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { readResults } from '../../src/check/folder.js';
+import { readResults } from '../../src/check/results-dir.js';
 import { readLines } from '../../src/check/lines.js';
 
 function createResultsDir(history: string): { readonly directory: string; readonly file: string } {

@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { History } from '@corral/checker';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { assertEmptyDir, readResults, writeResults } from '../../src/check/folder.js';
+import { assertEmptyDir, readResults, writeResults } from '../../src/check/results-dir.js';
 import { shiftToZero } from '../../src/check/histories.js';
 import { evaluateHistory, explainFailure } from '../../src/check/verdict.js';
-import { recordHistory } from '../support/lying.js';
+import { recordHistory } from '../support/record-history.js';
 
 function createTempDir(): string {
   const dir = mkdtempSync(join(tmpdir(), 'corral-verdict-'));

@@ -3,7 +3,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { describe, onTestFinished } from 'vitest';
 import { expect, test } from '../../src/check/vitest.js';
-import { recordHistory } from '../support/lying.js';
+import { recordHistory } from '../support/record-history.js';
 
 describe('expect matchers', () => {
   test('passes a history from a correct store', async () => {

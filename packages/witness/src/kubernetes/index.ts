@@ -1,21 +1,26 @@
 // The fault proxy for Kubernetes API servers. It has a separate entry point, so that etcd users do
 // not load it.
-export { KubernetesFaultProxy } from './witness.js';
-export type { OpenProxyPort } from './witness.js';
-export { bypassHelp } from './bypass.js';
-export { frontProxyFlags } from './links/api-server.js';
-export type { ApiServerAddress } from './links/api-server.js';
-export { unavailableStatus } from './links/statuses.js';
-export { selectFaults, isSenderAmbiguous } from './names/cases.js';
-export { isTestRequest, inferRoles } from './names/roles.js';
-export type { Roles } from './names/roles.js';
-export type { ObjectChange } from './names/changes.js';
-export type { KubernetesRequestRecord } from './names/seen.js';
-export { isBackgroundResource } from './names/seen.js';
-export { findFaultEnd, isInformerRequest, findTestWrites, findWatchesEnd } from './names/times.js';
-export { settledMs } from './run/pauses.js';
-export type { Pause } from './run/pauses.js';
-export { findFreePort } from '../machine/ports.js';
+export { KubernetesFaultProxy } from './fault-proxy.js';
+export type { OpenProxyPort } from './fault-proxy.js';
+export { bypassHelp } from './bypass-help.js';
+export { frontProxyFlags } from './connections/api-server-client.js';
+export type { ApiServerAddress } from './connections/api-server-client.js';
+export { unavailableStatus } from './connections/statuses.js';
+export { selectFaults, isSenderAmbiguous } from './requests/select-faults.js';
+export { isTestRequest, inferRoles } from './requests/roles.js';
+export type { Roles } from './requests/roles.js';
+export type { ObjectChange } from './requests/object-change.js';
+export type { KubernetesRequestRecord } from './requests/request-record.js';
+export { isBackgroundResource } from './requests/request-record.js';
+export {
+  findFaultEnd,
+  isInformerRequest,
+  findTestWrites,
+  findWatchesEnd,
+} from './requests/timeline.js';
+export { settledMs } from './injection/test-pauser.js';
+export type { Pause } from './injection/test-pauser.js';
+export { findFreePort } from '../host/ports.js';
 
 // Deprecated aliases for names that earlier releases exported.
 export {
@@ -23,37 +28,37 @@ export {
   KubernetesFaultProxy as KubernetesWitness,
   /** @deprecated Use `OpenProxyPort`. */
   type OpenProxyPort as OpenFront,
-} from './witness.js';
+} from './fault-proxy.js';
 export {
   /** @deprecated Use `bypassHelp`. */
   bypassHelp as bypass,
-} from './bypass.js';
+} from './bypass-help.js';
 export {
   /** @deprecated Use `frontProxyFlags`. */
   frontProxyFlags as trustingFlags,
-} from './links/api-server.js';
+} from './connections/api-server-client.js';
 export {
   /** @deprecated Use `unavailableStatus`. */
   unavailableStatus as unavailable,
-} from './links/statuses.js';
+} from './connections/statuses.js';
 export {
   /** @deprecated Use `selectFaults`. */
   selectFaults as casesOf,
   /** @deprecated Use `isSenderAmbiguous`. */
   isSenderAmbiguous as isInDoubt,
-} from './names/cases.js';
+} from './requests/select-faults.js';
 export {
   /** @deprecated Use `isTestRequest`. */
   isTestRequest as isOfTest,
   /** @deprecated Use `inferRoles`. */
   inferRoles as rolesOf,
-} from './names/roles.js';
+} from './requests/roles.js';
 export {
   /** @deprecated Use `KubernetesRequestRecord`. */
   type KubernetesRequestRecord as KubernetesSeen,
   /** @deprecated Use `isBackgroundResource`. */
   isBackgroundResource as isAside,
-} from './names/seen.js';
+} from './requests/request-record.js';
 export {
   /** @deprecated Use `findFaultEnd`. */
   findFaultEnd as faultEndIn,
@@ -63,8 +68,8 @@ export {
   findTestWrites as testWritesIn,
   /** @deprecated Use `findWatchesEnd`. */
   findWatchesEnd as watchesEndIn,
-} from './names/times.js';
+} from './requests/timeline.js';
 export {
   /** @deprecated Use `findFreePort`. */
   findFreePort as freePort,
-} from '../machine/ports.js';
+} from '../host/ports.js';

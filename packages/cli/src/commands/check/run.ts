@@ -20,8 +20,8 @@ import { UsageError } from '../../render/error.js';
 import { printObject } from '../../render/objects.js';
 import { verdictExitCode, renderVerdict, toVerdictJson } from '../../render/verdict.js';
 import type { CheckMetadata } from '../../render/verdict.js';
-import { readOutputFormat } from '../../options/forms.js';
-import type { CommonOptions, ResultFormat } from '../../options/forms.js';
+import { readOutputFormat } from '../../options/output-format.js';
+import type { CommonOptions, ResultFormat } from '../../options/output-format.js';
 import {
   readDuration,
   withClusterName,
@@ -29,8 +29,8 @@ import {
   createProgress,
   readInteger,
 } from '../../options/options.js';
-import { createExternalTarget } from './guest.js';
-import { createCorralTarget } from './own.js';
+import { createExternalTarget } from './external-target.js';
+import { createCorralTarget } from './corral-target.js';
 import { joinWithAnd } from './target.js';
 import type { CheckParams, CheckFlags, CheckOutcome } from './target.js';
 

@@ -2,7 +2,7 @@
 // own and external ones.
 import type { ApiName } from '@corral/cluster';
 import type { CheckRun, WorkloadName } from '@corral/cluster/check';
-import type { CommonOptions } from '../../options/forms.js';
+import type { CommonOptions } from '../../options/output-format.js';
 
 export type CheckFlags = CommonOptions & {
   readonly workload?: string;

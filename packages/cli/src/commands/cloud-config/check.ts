@@ -24,7 +24,7 @@ import { UsageError } from '../../render/error.js';
 import { printObject } from '../../render/objects.js';
 import { pluralize } from '../../render/table.js';
 import { version } from '../../context/version.js';
-import type { CommonOptions } from '../../options/forms.js';
+import type { CommonOptions } from '../../options/output-format.js';
 import { displayName, readUserFile } from './user-file.js';
 import type { UserFile } from './user-file.js';
 

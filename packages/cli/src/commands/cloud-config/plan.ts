@@ -16,8 +16,8 @@ import { printOut, printErr, createColors } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { printObject } from '../../render/objects.js';
 import { formatBytes, wrap } from '../../render/table.js';
-import { readOutputFormat } from '../../options/forms.js';
-import type { CommonOptions } from '../../options/forms.js';
+import { readOutputFormat } from '../../options/output-format.js';
+import type { CommonOptions } from '../../options/output-format.js';
 import { readNodeAddress, parseCloudConfig, readUserFile } from './user-file.js';
 import type { AddressFlags, UserFile, NodeAddress } from './user-file.js';
 

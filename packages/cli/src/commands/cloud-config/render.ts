@@ -11,7 +11,7 @@ import {
 import { ClusterError, escapeControls } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
-import type { CommonOptions } from '../../options/forms.js';
+import type { CommonOptions } from '../../options/output-format.js';
 import { readNodeAddress, parseCloudConfig, readUserFile } from './user-file.js';
 import type { AddressFlags } from './user-file.js';
 

@@ -6,8 +6,8 @@ import { printOut, printErr } from '../../context/context.js';
 import { openInBrowser } from '../../context/browser.js';
 import type { Context } from '../../context/context.js';
 import { printObject } from '../../render/objects.js';
-import { readOutputFormat } from '../../options/forms.js';
-import type { CommonOptions } from '../../options/forms.js';
+import { readOutputFormat } from '../../options/output-format.js';
+import type { CommonOptions } from '../../options/output-format.js';
 
 export type ServeFlags = CommonOptions & {
   readonly port?: string;

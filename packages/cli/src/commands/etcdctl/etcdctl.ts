@@ -19,12 +19,12 @@ import { selectApi, isOfflineCommand } from '@corral/etcd-client/which-api';
 import { ClusterError, shellQuote, withMarkerVariables } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
-import { noProxyWithoutNodes, noProxyChanges } from '../../context/proxies.js';
-import type { CommonOptions } from '../../options/forms.js';
+import { noProxyWithoutNodes, noProxyChanges } from '../../context/no-proxy.js';
+import type { CommonOptions } from '../../options/output-format.js';
 import { extractClusterName, oneOf, openCluster } from '../../options/options.js';
 import { suggestOtherApi } from './other-api.js';
 import type { StatusView } from '../../render/status.js';
-import { loadStatusView } from '../../view/report.js';
+import { loadStatusView } from '../../status-view/report.js';
 
 /**
  * Runs etcdctl and passes its output and exit code through. If it fails because the cluster has no

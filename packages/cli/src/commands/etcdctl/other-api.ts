@@ -4,7 +4,7 @@ import type { Cluster } from '@corral/cluster';
 import type { Remedy } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
-import { toCommandLine } from '../../words/other-words.js';
+import { toCommandLine } from '../../args/equivalents.js';
 
 /** The exit code of etcdctl v2 when the server returns an error. */
 const serverErrorExitCode = 4;

@@ -5,14 +5,14 @@ import type { Context } from '../../context/context.js';
 import { createColors, printOut } from '../../context/context.js';
 import { explanations } from './explanations.js';
 import type { ErrorId, Explanation } from './explanations.js';
-import { didYouMean, findSimilar } from '../../words/near.js';
+import { didYouMean, findSimilar } from '../../args/suggestions.js';
 import { UsageError } from '../../render/error.js';
 import { printObject } from '../../render/objects.js';
 import { formatTable, wrap } from '../../render/table.js';
-import { findSubcommand } from '../../words/typed-words.js';
+import { findSubcommand } from '../../args/normalize.js';
 import { version } from '../../context/version.js';
-import { readOutputFormat } from '../../options/forms.js';
-import type { CommonOptions } from '../../options/forms.js';
+import { readOutputFormat } from '../../options/output-format.js';
+import type { CommonOptions } from '../../options/output-format.js';
 
 const errorIds = Object.keys(explanations) as ErrorId[];
 const helpWidthMax = 100;

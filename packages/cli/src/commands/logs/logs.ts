@@ -7,8 +7,8 @@ import type { Remedy } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { createColors, escapeForTerminal, printOut, printErr } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
-import type { CommonOptions } from '../../options/forms.js';
-import { printBacklog, printNewLines } from './known-lines.js';
+import type { CommonOptions } from '../../options/output-format.js';
+import { printBacklog, printNewLines } from './print-lines.js';
 import { LogEvents } from './log-events.js';
 import type { EventLine } from './log-events.js';
 import {

@@ -7,8 +7,8 @@ import { eventEndTime, highestEventId } from '@corral/cluster/words';
 import { ClusterError, seededPrng, shellQuote, systemClock } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
-import { withUserPath } from '../../context/users-path.js';
-import { loadProtocol } from '../../protocols/choose.js';
+import { withUserPath } from '../../context/user-path.js';
+import { loadProtocol } from '../../protocols/load-protocol.js';
 import { UsageError } from '../../render/error.js';
 import { readInteger } from '../../options/options.js';
 import {
@@ -18,14 +18,14 @@ import {
   requireProgram,
 } from '../../temporary-cluster/boot.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
-import { buildCommandEnv } from '../../temporary-cluster/environment.js';
+import { buildCommandEnv } from '../../temporary-cluster/command-env.js';
 import { formatFaultOption, readPlannedFault, scheduleFaults } from './planned-fault.js';
 import type { PlannedFault } from './planned-fault.js';
 import { RecordedOutput } from '../../temporary-cluster/recorded-output.js';
-import { renderTimeline } from './story.js';
-import type { RunHarness } from '../../temporary-cluster/surroundings.js';
-import type { RunRecord } from './story.js';
-import { UnreachedWarning, warnOfBypass } from './unreached.js';
+import { renderTimeline } from './timeline.js';
+import type { RunHarness } from '../../temporary-cluster/run-harness.js';
+import type { RunRecord } from './timeline.js';
+import { UnreachedWarning, warnOfBypass } from './unreached-warning.js';
 
 export type RunFlags = BootFlags & {
   readonly fault: readonly string[];

@@ -15,8 +15,8 @@ import type { Context } from '../../context/context.js';
 import { printOut, printErr } from '../../context/context.js';
 import { printObject } from '../../render/objects.js';
 import { formatBootFlags } from '../../temporary-cluster/boot.js';
-import { acceptedFileName } from './wishes.js';
-import type { TryFlags, TryOptions } from './wishes.js';
+import { acceptedFileName } from './options.js';
+import type { TryFlags, TryOptions } from './options.js';
 
 /**
  * Variables to include in reproduce commands, because they control how tests are built or find

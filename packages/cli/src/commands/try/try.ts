@@ -4,14 +4,14 @@ import { exitCodes } from '@corral/kit';
 import { searchWhole, templateRunner } from '@corral/search';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
-import { withUserPath } from '../../context/users-path.js';
-import { loadProtocol } from '../../protocols/choose.js';
+import { withUserPath } from '../../context/user-path.js';
+import { loadProtocol } from '../../protocols/load-protocol.js';
 import { errorExitCode } from '../../render/error.js';
 import { requireProgram } from '../../temporary-cluster/boot.js';
-import type { TestEnvironment } from '../../temporary-cluster/stage.js';
+import type { TestEnvironment } from '../../temporary-cluster/test-environment.js';
 import { reportFindings } from './report.js';
-import { readTryOptions } from './wishes.js';
-import type { TryFlags } from './wishes.js';
+import { readTryOptions } from './options.js';
+import type { TryFlags } from './options.js';
 
 /** Returns the exit code, which is 9 if there is a finding that has not been accepted. */
 export async function runTry(

@@ -1,6 +1,6 @@
 // Determines from `--port` and `--env` the addresses at which the test command expects etcd.
 import { findFreePort } from '@corral/witness';
-import type { Environment } from '../../context/proxies.js';
+import type { Environment } from '../../context/no-proxy.js';
 import {
   fillTemplates,
   lacksPort,

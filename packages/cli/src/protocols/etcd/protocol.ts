@@ -3,11 +3,11 @@ import { readInteger } from '../../options/options.js';
 import { UsageError } from '../../render/error.js';
 import { bootTemporaryCluster } from '../../temporary-cluster/boot.js';
 import type { CommandProtocol } from '../../temporary-cluster/protocol.js';
-import { failoverMembersMin } from './leader-death.js';
+import { failoverMembersMin } from './leader-killer.js';
 
 export const etcd: CommandProtocol = {
   prepareRun: async (flags, context) =>
-    (await import('./around-run.js')).prepareRun(flags, context),
+    (await import('./run-harness.js')).prepareRun(flags, context),
 
   async prepareSearch(flags, { only, ...options }) {
     if (flags.operator !== undefined) {
@@ -25,7 +25,7 @@ export const etcd: CommandProtocol = {
     }
     const [{ etcdProtocol }, { EtcdTestEnvironment }] = await Promise.all([
       import('@corral/search'),
-      import('./stage.js'),
+      import('./test-environment.js'),
     ]);
     const boot = () => bootTemporaryCluster('try', flags, options.context);
     return {

@@ -6,7 +6,7 @@ import { findControlPlanePrograms } from './testbed.js';
 export const kubernetes: CommandProtocol = {
   async prepareRun(flags, context) {
     const programs = findControlPlanePrograms(flags, context);
-    const { createKubernetesHarness } = await import('./around-run.js');
+    const { createKubernetesHarness } = await import('./run-harness.js');
     return { createHarness: (cluster) => createKubernetesHarness(cluster, programs, context) };
   },
 
@@ -14,7 +14,7 @@ export const kubernetes: CommandProtocol = {
     const programs = findControlPlanePrograms(flags, options.context);
     const [{ kubernetesProtocol }, { KubernetesTestEnvironment }] = await Promise.all([
       import('@corral/search/kubernetes'),
-      import('./stage.js'),
+      import('./test-environment.js'),
     ]);
     // One member is enough, because Kubernetes faults never target the etcd members.
     const boot = () => bootTemporaryCluster('try', { central: '1', ...flags }, options.context);

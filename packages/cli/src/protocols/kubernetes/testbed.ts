@@ -6,7 +6,7 @@ import type { Cluster } from '@corral/cluster';
 import { Testbed, findBinaries } from '@corral/kubernetes';
 import type { KubernetesBinaries } from '@corral/kubernetes';
 import type { Context } from '../../context/context.js';
-import { withUserPath } from '../../context/users-path.js';
+import { withUserPath } from '../../context/user-path.js';
 import { directMemberUrls } from '../../temporary-cluster/boot.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 

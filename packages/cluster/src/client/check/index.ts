@@ -1,5 +1,5 @@
 // The public API for checking a live cluster.
-export { identifyCodeUnderTest, requireFreshBuild } from './judged-code.js';
+export { identifyCodeUnderTest, requireFreshBuild } from './code-under-test.js';
 export { checkBeforeBoot, runCheck, writeLogs } from './run.js';
 export {
   assertEmptyDir,
@@ -41,7 +41,7 @@ export {
   identifyCodeUnderTest as judgedCode,
   /** @deprecated Use `requireFreshBuild`. */
   requireFreshBuild as requireNewBuild,
-} from './judged-code.js';
+} from './code-under-test.js';
 export {
   /** @deprecated Use `assertEmptyDir`. */
   assertEmptyDir as checkEmpty,

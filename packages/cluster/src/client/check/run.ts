@@ -13,14 +13,14 @@ import { isLinkKind, linkFaults } from '@corral/trials/faults';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { Cluster } from '../cluster.js';
-import { requireApi } from '../../model/ask-stores/require-api.js';
+import { requireApi } from '../../model/store-adapters/require-api.js';
 import { describeAlarms } from '../../model/status/alarms.js';
 import {
   addNodesCommand,
   recoveryRemedies,
   explainAbsent,
   nameFlag,
-} from '../../model/status/missing.js';
+} from '../../model/status/missing-nodes.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';

@@ -7,8 +7,8 @@ import { stripVTControlCharacters } from 'node:util';
 import { createRequire } from 'node:module';
 import { ClusterError, errorMessage, readLimitedSync, shellQuote } from '@corral/kit';
 import type * as Rolldown from 'rolldown';
-import { stampCode } from '../../model/programs/code-files.js';
-import type { Component } from '../../keeper/dev/components.js';
+import { stampCode } from '../../model/installation/code-files.js';
+import type { Component } from '../../daemon/dev/components.js';
 
 export type BuiltCode = {
   readonly component: Component;

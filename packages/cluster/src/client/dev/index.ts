@@ -2,8 +2,8 @@
 // sources.
 export { buildComponent, findWorkingTree, formatBuildProblem } from './build.js';
 export type { BuiltCode, BuildProblem } from './build.js';
-export { lookUpComponent, components, findComponent } from '../../keeper/dev/components.js';
-export type { Component, ComponentName } from '../../keeper/dev/components.js';
+export { lookUpComponent, components, findComponent } from '../../daemon/dev/components.js';
+export type { Component, ComponentName } from '../../daemon/dev/components.js';
 export { TypeChecker } from './type-check.js';
 export type { TypeReport } from './type-check.js';
 export { Coalescer, listSourceDirs, watchSources } from './watch.js';
@@ -20,7 +20,7 @@ export {
 export {
   /** @deprecated Use `lookUpComponent`. */
   lookUpComponent as componentOf,
-} from '../../keeper/dev/components.js';
+} from '../../daemon/dev/components.js';
 export {
   /** @deprecated Use `listSourceDirs`. */
   listSourceDirs as sourceFolders,

@@ -9,7 +9,7 @@ import { errorMessage } from '@corral/kit';
 import { makeTempDir } from '@corral/kit/temporary';
 import { resolveDevTool } from './build.js';
 import type { BuildProblem } from './build.js';
-import type { Component } from '../../keeper/dev/components.js';
+import type { Component } from '../../daemon/dev/components.js';
 
 export type TypeReport =
   | { readonly state: 'checked'; readonly problems: readonly BuildProblem[] }

@@ -5,11 +5,11 @@ import { dirname, join, resolve } from 'node:path';
 import type { InitialData, Omission } from '@corral/export';
 import { ClusterError, errorMessage, randomPrng, silentLogger, systemClock } from '@corral/kit';
 import type { EtcdFiles } from '@corral/kv-raft/data';
-import { bootKeys } from '../../model/ask-stores/contents.js';
+import { bootKeys } from '../../model/store-adapters/contents.js';
 import type { StoreKind } from '../../model/plan/cluster-plan.js';
-import { newToken } from '../../nodes/machine/new-cluster.js';
-import { collectMemberDirs } from './member-folders.js';
-import type { DataSource } from './member-folders.js';
+import { newToken } from '../../nodes/host/plan-inputs.js';
+import { collectMemberDirs } from './member-dirs.js';
+import type { DataSource } from './member-dirs.js';
 import { saveRealEtcdData } from './real-etcd-data.js';
 
 export type ExportDataOptions = {

@@ -21,7 +21,7 @@ import {
   groupByNodes,
   selectPortableSettings,
   listOmittedSettings,
-} from './left-behind.js';
+} from './omissions.js';
 
 export type ExportOptions = {
   /** The etcd implementation that the new cluster runs. Defaults to the one that this cluster runs. */

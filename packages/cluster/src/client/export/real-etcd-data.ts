@@ -4,9 +4,9 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Omission } from '@corral/export';
 import { ClusterError, errorMessage } from '@corral/kit';
-import { captureOutput, runWithStdio } from '../../nodes/access/run-here.js';
-import { hostEnvironment } from '../../model/programs/installation.js';
-import type { DataSource } from './member-folders.js';
+import { captureOutput, runWithStdio } from '../../nodes/access/run-on-host.js';
+import { hostEnvironment } from '../../model/installation/installation.js';
+import type { DataSource } from './member-dirs.js';
 
 /**
  * Saves the data into `to`, and returns what could not be saved. `copyV2` backs up the v2 keys into

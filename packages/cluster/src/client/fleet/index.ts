@@ -1,6 +1,6 @@
 // The fleet helpers that the CLI needs in addition to the public API.
 export { withUnitType } from '@corral/fleet/client';
-export { withoutFleetctlVariables } from '../../model/programs/installation.js';
+export { withoutFleetctlVariables } from '../../model/installation/installation.js';
 export { fleetKeyPrefix, describeUnitLocation } from './fleet.js';
 export { isInState, unitStates } from './units.js';
 
@@ -8,7 +8,7 @@ export { isInState, unitStates } from './units.js';
 export {
   /** @deprecated Use `withoutFleetctlVariables`. */
   withoutFleetctlVariables as withoutFleetctl,
-} from '../../model/programs/installation.js';
+} from '../../model/installation/installation.js';
 export {
   /** @deprecated Use `describeUnitLocation`. */
   describeUnitLocation as whereIs,

@@ -81,7 +81,7 @@ export type NodePlan = {
   readonly store?: Readonly<Record<string, string>>;
   /** For a container, maps each of its ports to the port on 127.0.0.1 where it is published. */
   readonly published?: Readonly<Record<string, number>>;
-  /** A public port, which replaces the client proxy address that only the host can reach. See plan/doors.ts. */
+  /** A public port, which replaces the client proxy address that only the host can reach. See plan/client-proxy-addresses.ts. */
   readonly openDoor?: PublicPort;
 };
 

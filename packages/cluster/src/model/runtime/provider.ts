@@ -2,7 +2,7 @@
 // after its daemon has exited. The daemon operates a running cluster through `NodeRuntime`.
 import type { Step } from '@corral/kit';
 import type { ClusterPlan, ClusterSpec, PlanWarning } from '../plan/cluster-plan.js';
-import type { ClusterState } from '../home/state.js';
+import type { ClusterState } from '../state/cluster-state.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 

@@ -2,7 +2,7 @@
 // daemon's `Controller` and `Faults` use only these interfaces. Every implementation passes
 // test/nodes/runtime.contract.ts.
 import type { DirectedLink } from '@corral/trials';
-import type { RequestFaultInjector } from './request-failures.js';
+import type { RequestFaultInjector } from './request-faults.js';
 import type { ClusterPlan, NodePlan, RuntimeKind } from '../plan/cluster-plan.js';
 
 export type NodeState = 'running' | 'killed' | 'paused' | 'stopped';
@@ -86,7 +86,7 @@ export interface NodeHandle {
   readonly peerUrls: readonly string[];
   /**
    * The URLs of the node's client proxy, for applications on the host. Faults can break connections
-   * to them. See plan/doors.ts.
+   * to them. See plan/client-proxy-addresses.ts.
    */
   readonly doorUrls: readonly string[];
   /**

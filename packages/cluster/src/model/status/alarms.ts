@@ -1,5 +1,5 @@
 // Describes a cluster's alarms, and the commands that clear them. Pure, so it also runs in a browser.
-import { nameFlag } from './missing.js';
+import { nameFlag } from './missing-nodes.js';
 import type { ClusterStatus } from './status.js';
 
 type AlarmStatus = Pick<ClusterStatus, 'name' | 'alarms'>;

@@ -1,8 +1,8 @@
 // Functions that interpret a cluster's status. They are pure and use no Node APIs, so they also run
 // in a browser.
 export { alarmAdvice, alarmNames, clearAlarmCommands, describeAlarms } from './alarms.js';
-export { formatAge, explainAbsent, explainMissing, nameFlag } from './missing.js';
-export type { MissingNode, QuorumView } from './missing.js';
+export { formatAge, explainAbsent, explainMissing, nameFlag } from './missing-nodes.js';
+export type { MissingNode, QuorumView } from './missing-nodes.js';
 export { commitIndexOf, leaderOf, votersOf } from './status.js';
 export { describeVerdict } from './verdict.js';
 export type { Verdict, VerdictView } from './verdict.js';
@@ -15,7 +15,7 @@ export {
 export {
   /** @deprecated Use `formatAge`. */
   formatAge as age,
-} from './missing.js';
+} from './missing-nodes.js';
 export {
   /** @deprecated Use `commitIndexOf`. */
   commitIndexOf as committedOf,

@@ -2,7 +2,7 @@
 // it also runs in a browser.
 import type { FaultRecord } from '@corral/trials';
 import { describeAlarms } from './alarms.js';
-import { countReachable, countVoters } from './missing.js';
+import { countReachable, countVoters } from './missing-nodes.js';
 import { hasQuorum, servingMembers, votersOf, withExternalVoters } from './status.js';
 import type { ClusterStatus } from './status.js';
 

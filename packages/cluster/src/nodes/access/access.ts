@@ -1,7 +1,7 @@
 // The interfaces for user access to a node (commands, shells, files and logs), independent of its
 // runtime. `corral exec|shell|ssh|cp|logs|env` use only these interfaces.
 import type { Readable, Writable } from 'node:stream';
-import type { ClusterState } from '../../model/home/state.js';
+import type { ClusterState } from '../../model/state/cluster-state.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import type { NodeStatus } from '../../model/status/status.js';

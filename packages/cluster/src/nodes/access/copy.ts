@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import type { Readable } from 'node:stream';
 import { ClusterError } from '@corral/kit';
 import type { FileAccess } from './access.js';
-import { mapArchive } from './tar-entries.js';
+import { mapArchive } from './tar-transform.js';
 
 export type FileLocation = {
   readonly side: FileAccess;

@@ -16,18 +16,18 @@ import type {
   SshTarget,
 } from '../access/access.js';
 import { engineVariables } from '../../model/plan/cluster-plan.js';
-import { nameFlag } from '../../model/status/missing.js';
+import { nameFlag } from '../../model/status/missing-nodes.js';
 import {
   programMissingError,
   notRunningError,
   programNotRunnableError,
-} from '../access/run-here.js';
-import { DockerFiles } from './inside/files.js';
-import { Journal } from './inside/journal-source.js';
+} from '../access/run-on-host.js';
+import { DockerFiles } from './exec/files.js';
+import { Journal } from './exec/journal.js';
 import { clusterLabels, resourceName, toClusterKey } from './engine/labels.js';
 import { leafWrapper } from './container/node-container.js';
-import { sshPort } from './published.js';
-import { execStreaming, isTerminal } from './inside/user-exec.js';
+import { sshPort } from './published-ports.js';
+import { execStreaming, isTerminal } from './exec/streaming-exec.js';
 
 const [notFoundCode, notExecutableCode] = [127, 126];
 const dockerPort = 2375;

@@ -2,14 +2,14 @@
 import { statfsSync } from 'node:fs';
 import { ClusterError } from '@corral/kit';
 import type { Engine } from '@corral/images/engine';
-import { checkCentralNodes } from '../../model/make-plan/central-check.js';
-import { makePlan, candidateClusterNumbers } from '../../model/make-plan/plan.js';
+import { checkCentralNodes } from '../../model/planner/check-central-nodes.js';
+import { makePlan, candidateClusterNumbers } from '../../model/planner/plan.js';
 import type { ChosenPlan } from '../../model/runtime/provider.js';
 import type { ClusterPlan, ClusterSpec, RealEtcd } from '../../model/plan/cluster-plan.js';
-import { checkCgroups, readEngineInfo } from './engine/control-groups.js';
+import { checkCgroups, readEngineInfo } from './engine/cgroups.js';
 import { findUsedClusterNumbers } from './engine/network.js';
-import { choosePlanInputs } from '../machine/new-cluster.js';
-import { reservedPorts, publishPorts } from './published.js';
+import { choosePlanInputs } from '../host/plan-inputs.js';
+import { reservedPorts, publishPorts } from './published-ports.js';
 
 const freeBytesMin = 512 * 1024 * 1024;
 

@@ -10,11 +10,11 @@ import type { Certificate, Clock } from '@corral/kit';
 import { clusterNetwork } from '../../model/plan/addresses.js';
 import { publicHost } from '../../model/plan/discovery-url.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
-import { httpProbe } from '../../model/ask-stores/ask.js';
-import { bootTimeoutMs } from '../../model/runtime/time-limit.js';
+import { httpProbe } from '../../model/store-adapters/http-probe.js';
+import { bootTimeoutMs } from '../../model/runtime/boot-timeout.js';
 import { caCertLabel, clusterLabels, resourceName } from './engine/labels.js';
 import type { ClusterKey } from './engine/labels.js';
-import { MountedDirs } from './container/mounted.js';
+import { MountedDirs } from './container/mounted-dirs.js';
 import { toNodeError, removeContainer } from './engine/removal.js';
 
 export type DockerDiscoveryOptions = {

@@ -9,7 +9,7 @@ import {
   notPausableError,
   startFailedError,
   unitFailedError,
-} from '../../model/status/boot-failure.js';
+} from '../../model/status/boot-errors.js';
 import { prefixWithFile } from '../../model/plan/cloud-config.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { nodeUrls } from '../../model/store-settings/store-urls.js';
@@ -21,20 +21,20 @@ import type {
   NodeInfo,
   NodeHandle,
 } from '../../model/runtime/runtime.js';
-import { clientProxyUrls } from '../doors/plan-door.js';
-import { StartCoordinator } from '../handle/starts.js';
-import { attachBootReport } from './inside/boot-report.js';
-import type { BootReport } from './inside/boot-report.js';
-import { execInContainer } from './inside/exec.js';
-import type { ExecResult } from './inside/exec.js';
+import { clientProxyUrls } from '../client-proxy/proxy-plan.js';
+import { StartCoordinator } from '../lifecycle/start-coordinator.js';
+import { attachBootReport } from './exec/boot-report.js';
+import type { BootReport } from './exec/boot-report.js';
+import { execInContainer } from './exec/exec.js';
+import type { ExecResult } from './exec/exec.js';
 import { changeImage, requireNodeImage, recoverImageChange } from './container/change-image.js';
 import type { ContainerRef } from './container/change-image.js';
 import { belongsToCluster, reportsBootLabel } from './engine/labels.js';
 import { halt } from './container/halt.js';
 import { isLeftDown, leafWrapper, toNodeState } from './container/node-container.js';
-import { NodeContainerFactory } from './container/node-maker.js';
+import { NodeContainerFactory } from './container/container-factory.js';
 import type { DockerNodeOptions } from './container/node-options.js';
-import { publishedUrls } from './published.js';
+import { publishedUrls } from './published-ports.js';
 import { toNodeError, removeContainer, removeVolume } from './engine/removal.js';
 import {
   UnitCache,
@@ -43,9 +43,9 @@ import {
   parseConfigFailures,
   parseUnits,
   restartScript,
-} from './inside/units.js';
-import { nameFlag, replaceNodeCommand } from '../../model/status/missing.js';
-import { planToSpec, formatUpCommand } from '../../model/make-plan/up-command.js';
+} from './exec/units.js';
+import { nameFlag, replaceNodeCommand } from '../../model/status/missing-nodes.js';
+import { planToSpec, formatUpCommand } from '../../model/planner/up-command.js';
 
 const exitTimeoutMs = 10_000;
 const logTimeoutMs = 5_000;

@@ -12,9 +12,9 @@ import type {
   PrepareOptions,
 } from '../../model/runtime/provider.js';
 import type { ClusterPlan, ClusterSpec } from '../../model/plan/cluster-plan.js';
-import { ClusterState, canonicalPath, readPlans } from '../../model/home/state.js';
-import { checkSpec } from '../../model/make-plan/check-spec.js';
-import { describeEtcd, findEtcd } from '../machine/real-etcd.js';
+import { ClusterState, canonicalPath, readPlans } from '../../model/state/cluster-state.js';
+import { checkSpec } from '../../model/planner/check-spec.js';
+import { describeEtcd, findEtcd } from '../host/real-etcd.js';
 import { clusterFilter, toClusterKey } from './engine/labels.js';
 
 export class DockerProvider implements ClusterProvider {
@@ -29,7 +29,7 @@ export class DockerProvider implements ClusterProvider {
     const { chooseDockerPlan } = await import('./choose-plan.js');
     checkSpec(spec);
     const etcd = spec.store === 'etcd' ? await findEtcd(spec, this.#environment) : undefined;
-    const { listResources, listClusterNames } = await import('./engine/clusters.js');
+    const { listResources, listClusterNames } = await import('./engine/cluster-resources.js');
     const engine = await this.#connect();
     const key = { home: canonicalPath(home), name: spec.name };
     const resources = await listResources(engine, clusterFilter(key));
@@ -62,7 +62,7 @@ export class DockerProvider implements ClusterProvider {
     const { buildImages, findNodeImage } = await import('@corral/images');
     const engine = await this.#connect();
     if ((await findNodeImage(engine)) !== undefined) return;
-    const { checkCgroups, readEngineInfo } = await import('./engine/control-groups.js');
+    const { checkCgroups, readEngineInfo } = await import('./engine/cgroups.js');
     checkCgroups(engine.address, await readEngineInfo(engine));
     // Validate the spec first, so that the user does not wait for an image build to learn of a
     // configuration error.
@@ -98,7 +98,7 @@ export class DockerProvider implements ClusterProvider {
   }
 
   async hasRunningNodes(state: ClusterState): Promise<boolean> {
-    const { hasRunningNode } = await import('./engine/clusters.js');
+    const { hasRunningNode } = await import('./engine/cluster-resources.js');
     return hasRunningNode(await this.#connect(), toClusterKey(state));
   }
 
@@ -108,7 +108,7 @@ export class DockerProvider implements ClusterProvider {
    */
   async sweep(state: ClusterState, { remove }: { readonly remove: boolean }): Promise<void> {
     if (!remove) return;
-    const { destroyCluster } = await import('./engine/clusters.js');
+    const { destroyCluster } = await import('./engine/cluster-resources.js');
     await destroyCluster(await this.#connect(), toClusterKey(state));
   }
 

@@ -7,7 +7,7 @@ import type { Engine } from '@corral/images/engine';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { DirectedLink } from '@corral/trials';
-import type { RequestFaultInjector } from '../../model/runtime/request-failures.js';
+import type { RequestFaultInjector } from '../../model/runtime/request-faults.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import type {
   ClientListeners,
@@ -17,15 +17,15 @@ import type {
   NodeHandle,
   NodeRuntime,
 } from '../../model/runtime/runtime.js';
-import { ClientProxies } from '../doors/doors.js';
-import { commonImage, destroyCluster } from './engine/clusters.js';
+import { ClientProxies } from '../client-proxy/client-proxies.js';
+import { commonImage, destroyCluster } from './engine/cluster-resources.js';
 import { DockerDiscovery } from './discovery.js';
 import { watchContainerEvents } from './engine/events.js';
 import type { ClusterKey } from './engine/labels.js';
 import { DockerLinks } from './links/links.js';
 import { ensureNetwork } from './engine/network.js';
 import { DockerNode } from './node.js';
-import { reservedPorts, publishPorts } from './published.js';
+import { reservedPorts, publishPorts } from './published-ports.js';
 import { ensureSshKey } from './ssh-key.js';
 
 export type DockerRuntimeOptions = {

@@ -14,30 +14,30 @@ import type {
   SshTarget,
 } from '../access/access.js';
 import { lastLines } from '../../model/logs/last-lines.js';
-import { codeBinDir } from '../../model/programs/code-files.js';
+import { codeBinDir } from '../../model/installation/code-files.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import {
   findInstallation,
   hostEnvironment,
   withoutFleetctlVariables,
-} from '../../model/programs/installation.js';
-import type { ProgramPaths } from '../../model/programs/installation.js';
-import { nameFlag } from '../../model/status/missing.js';
+} from '../../model/installation/installation.js';
+import type { ProgramPaths } from '../../model/installation/installation.js';
+import { nameFlag } from '../../model/status/missing-nodes.js';
 import { listHostsEntries } from '../../model/store-settings/etcd-plan.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
-import { notRunningError, runWithStdio } from '../access/run-here.js';
-import { createFileAccess } from '../access/tar-here.js';
+import { notRunningError, runWithStdio } from '../access/run-on-host.js';
+import { createFileAccess } from '../access/host-files.js';
 import { LogTail } from './log-tail.js';
-import type { NamespaceProcess } from './inside/name-spaces.js';
+import type { NamespaceProcess } from './sandbox/namespaces.js';
 import {
   fleetEnvironment,
   caCertPath,
   nodeEnvironment,
   controlSocketPath,
 } from './environment/node-environment.js';
-import { isVisibleInSession, createSessionSandbox } from './inside/person-view.js';
+import { isVisibleInSession, createSessionSandbox } from './sandbox/session-sandbox.js';
 import { nodeDevDir } from './environment/mapping.js';
-import { powerPrograms, writePrograms } from './inside/programs.js';
+import { powerPrograms, writePrograms } from './sandbox/shims.js';
 
 export class ProcessAccess implements NodeAccess {
   readonly node: string;

@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as installedCloudinit from '@corral/cloudinit';
 import type { Supervisor, UnitCommand } from '@corral/units';
-import { loadCode } from '../../model/programs/code-files.js';
+import { loadCode } from '../../model/installation/code-files.js';
 import { renderCloudConfig, prefixWithFile } from '../../model/plan/cloud-config.js';
 import { etcdCommand } from '../../model/store-settings/etcd-plan.js';
 import {
@@ -12,12 +12,12 @@ import {
   fleetSettingsPath,
 } from '../../model/store-settings/fleet-and-locksmith.js';
 import { storeDropIn, storeDropInPath } from '../../model/store-settings/store-unit.js';
-import { writeManagedFile } from './inside/node-root.js';
-import { ensureDirInRoot } from './inside/places.js';
+import { writeManagedFile } from './sandbox/node-root.js';
+import { ensureDirInRoot } from './sandbox/mount-points.js';
 import { ignoredCodeWarnings, nodeDevDir } from './environment/mapping.js';
 import type { ProcessNodeOptions } from './node-options.js';
 import { fleetDropIn, fleetDropInPath } from './environment/node-environment.js';
-import { writeInRoot, writeShippedFiles, writeShippedUnits } from './shipped-system.js';
+import { writeInRoot, writeShippedFiles, writeShippedUnits } from './system-files.js';
 
 export type ConfigureResult = {
   /** The unit commands that the cloud-config requests. */

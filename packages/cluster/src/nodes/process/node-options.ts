@@ -1,9 +1,9 @@
 // The dependencies and callbacks of a process node.
 import type { Clock, Logger } from '@corral/kit';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
-import type { NamespaceSupport } from './inside/node-holder.js';
+import type { NamespaceSupport } from './sandbox/node-sandbox.js';
 import type { LinkedService } from './links/links.js';
-import type { ProgramPaths } from '../../model/programs/installation.js';
+import type { ProgramPaths } from '../../model/installation/installation.js';
 
 export type ProcessNodeOptions = {
   readonly plan: ClusterPlan;

@@ -18,9 +18,9 @@ import {
   notPausableError,
   startFailedError,
   unitFailedError,
-} from '../../model/status/boot-failure.js';
+} from '../../model/status/boot-errors.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
-import { clientProxyAddress } from '../../model/plan/doors.js';
+import { clientProxyAddress } from '../../model/plan/client-proxy-addresses.js';
 import { nodeUrls } from '../../model/store-settings/store-urls.js';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import type {
@@ -31,19 +31,19 @@ import type {
   NodeState,
 } from '../../model/runtime/runtime.js';
 import { listHostsEntries } from '../../model/store-settings/etcd-plan.js';
-import { clientProxyUrls } from '../doors/plan-door.js';
-import { StartCoordinator } from '../handle/starts.js';
-import { requirePorts } from '../machine/preflight.js';
-import { writeAccounts, replaceInRoot } from './shipped-system.js';
+import { clientProxyUrls } from '../client-proxy/proxy-plan.js';
+import { StartCoordinator } from '../lifecycle/start-coordinator.js';
+import { requirePorts } from '../host/preflight.js';
+import { writeAccounts, replaceInRoot } from './system-files.js';
 import { configureNode } from './configure.js';
-import { newBootId } from './inside/devices.js';
-import { runtimeDir } from './inside/places.js';
+import { newBootId } from './sandbox/devices.js';
+import { runtimeDir } from './sandbox/mount-points.js';
 import type { ProcessNodeOptions } from './node-options.js';
-import { createChrootMapping, sandboxPath } from './inside/inside-mapping.js';
-import { NodeSandbox } from './inside/node-holder.js';
-import { writeHosts } from './inside/node-root.js';
-import { UnitProcesses } from './inside/unit-processes.js';
-import { StoreReachability } from './links/store-reach.js';
+import { createChrootMapping, sandboxPath } from './sandbox/chroot-mapping.js';
+import { NodeSandbox } from './sandbox/node-sandbox.js';
+import { writeHosts } from './sandbox/node-root.js';
+import { UnitProcesses } from './sandbox/unit-processes.js';
+import { StoreReachability } from './links/store-reachability.js';
 import {
   nodeDevDir,
   isBuiltinProgram,

@@ -4,9 +4,9 @@ import { mkdirSync } from 'node:fs';
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import type { DirectedLink } from '@corral/trials';
-import type { RequestFaultInjector } from '../../model/runtime/request-failures.js';
+import type { RequestFaultInjector } from '../../model/runtime/request-faults.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
-import { removeTree } from '../../model/home/remove-tree.js';
+import { removeTree } from '../../model/state/remove-tree.js';
 import type {
   ClientListeners,
   DiscoveryHandle,
@@ -15,12 +15,12 @@ import type {
   NodeHandle,
   NodeRuntime,
 } from '../../model/runtime/runtime.js';
-import type { ClusterState } from '../../model/home/state.js';
-import { ClientProxies } from '../doors/doors.js';
+import type { ClusterState } from '../../model/state/cluster-state.js';
+import { ClientProxies } from '../client-proxy/client-proxies.js';
 import { ClusterDiscovery } from './discovery/discovery.js';
-import { NamespaceSupport } from './inside/node-holder.js';
+import { NamespaceSupport } from './sandbox/node-sandbox.js';
 import { ProcessLinks } from './links/links.js';
-import type { ProgramPaths } from '../../model/programs/installation.js';
+import type { ProgramPaths } from '../../model/installation/installation.js';
 import { ProcessNode } from './node.js';
 
 export type ProcessRuntimeOptions = {

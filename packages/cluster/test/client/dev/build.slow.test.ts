@@ -4,10 +4,10 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { buildComponent, findWorkingTree } from '../../../src/client/dev/build.js';
-import { writeCode, loadCode } from '../../../src/model/programs/code-files.js';
-import { components, findComponent } from '../../../src/keeper/dev/components.js';
+import { writeCode, loadCode } from '../../../src/model/installation/code-files.js';
+import { components, findComponent } from '../../../src/daemon/dev/components.js';
 import { TypeChecker } from '../../../src/client/dev/type-check.js';
-import { createTestTree } from '../../keeper/dev/tree.js';
+import { createTestTree } from '../../daemon/dev/test-tree.js';
 
 const storeComponent = findComponent('kv-raft');
 const repoRoot = findWorkingTree(import.meta.dirname);

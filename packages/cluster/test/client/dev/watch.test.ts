@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Coalescer, listSourceDirs, watchSources } from '../../../src/client/dev/watch.js';
-import { createTestTree } from '../../keeper/dev/tree.js';
+import { createTestTree } from '../../daemon/dev/test-tree.js';
 
 /**
  * Watches `dirs` and records the changed paths. `next()` waits for a new change, and resolves at

@@ -1,7 +1,7 @@
 // Tests how a cluster plan is described for export, including the list of what cannot be exported.
 import { expect, it } from 'vitest';
 import { describeForExport } from '../../../src/client/export/describe.js';
-import { makePlan } from '../../../src/model/make-plan/plan.js';
+import { makePlan } from '../../../src/model/planner/plan.js';
 import type { ClusterPlan, ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
 
 const planInputs = { number: 7, discoveryPort: 4000, token: 'tok', createdAt: '' };

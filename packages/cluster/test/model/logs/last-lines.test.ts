@@ -3,7 +3,7 @@ import { readSync, truncateSync, writeFileSync, appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { lastLines } from '../../../src/model/logs/last-lines.js';
-import { createTempDir } from '../../support/folder.js';
+import { createTempDir } from '../../support/temp-dir.js';
 
 it.each([0, 2 ** 36])(
   'reads only one block when %i bytes precede the last lines',

@@ -3,8 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readCloudConfig } from '../../../src/model/plan/cloud-config.js';
-import { createTempDir } from '../../support/folder.js';
-import { catchClusterError } from '../../support/refusal.js';
+import { createTempDir } from '../../support/temp-dir.js';
+import { catchClusterError } from '../../support/cluster-error.js';
 
 const limit = 1024 * 1024;
 

@@ -1,6 +1,6 @@
 // Tests that a boot timeout is reported together with its cause.
 import { describe, expect, it } from 'vitest';
-import { explainTimeout } from '../../../src/model/status/boot-failure.js';
+import { explainTimeout } from '../../../src/model/status/boot-errors.js';
 import { ClusterError } from '../../../src/model/errors.js';
 import { MemoryNode } from '../../support/memory-runtime.js';
 import { testPlan } from '../../support/plan.js';

@@ -5,8 +5,8 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { issueCertificates, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { MemberPoller } from '../../../src/model/status/member-views.js';
-import { v2Adapter } from '../../../src/model/ask-stores/v2-adapter.js';
+import { MemberPoller } from '../../../src/model/status/member-poller.js';
+import { v2Adapter } from '../../../src/model/store-adapters/v2-adapter.js';
 import { testPlan } from '../../support/plan.js';
 import { serve } from '../../support/serve.js';
 

@@ -1,8 +1,8 @@
 // Tests how node names and roles on the command line are resolved, and how a cluster is compared
 // with a requested spec.
 import { describe, expect, it } from 'vitest';
-import { listDifferences } from '../../../src/model/make-plan/differences.js';
-import { makePlan } from '../../../src/model/make-plan/plan.js';
+import { listDifferences } from '../../../src/model/planner/differences.js';
+import { makePlan } from '../../../src/model/planner/plan.js';
 import type { ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
 import { stoppedStatus } from '../../../src/model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../../../src/model/status/status.js';

@@ -1,11 +1,11 @@
 // Tests which clusters get the defaults of etcd 3.6, and which keep those of etcd 2.3.
 import { describe, expect, it } from 'vitest';
 import { describeForExport } from '../../../src/client/export/describe.js';
-import { checkSpec } from '../../../src/model/make-plan/check-spec.js';
-import { listDifferences } from '../../../src/model/make-plan/differences.js';
-import { makePlan, planAddedNode } from '../../../src/model/make-plan/plan.js';
-import { withCloudConfigs } from '../../../src/model/make-plan/renew.js';
-import { planToSpec, formatUpCommand } from '../../../src/model/make-plan/up-command.js';
+import { checkSpec } from '../../../src/model/planner/check-spec.js';
+import { listDifferences } from '../../../src/model/planner/differences.js';
+import { makePlan, planAddedNode } from '../../../src/model/planner/plan.js';
+import { withCloudConfigs } from '../../../src/model/planner/reload.js';
+import { planToSpec, formatUpCommand } from '../../../src/model/planner/up-command.js';
 import type { ClusterPlan, ClusterSpec, NodePlan } from '../../../src/model/plan/cluster-plan.js';
 import { presetLayouts, presets } from '../../../src/model/plan/presets.js';
 import { storeVariables } from '../../../src/model/store-settings/store-settings.js';

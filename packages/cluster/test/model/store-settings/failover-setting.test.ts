@@ -2,12 +2,12 @@
 // requested, stored and passed to the nodes.
 import { describe, expect, it } from 'vitest';
 import { describeForExport } from '../../../src/client/export/describe.js';
-import { listDifferences, clusterExistsError } from '../../../src/model/make-plan/differences.js';
-import { makePlan, planAddedNode } from '../../../src/model/make-plan/plan.js';
-import { withCloudConfigs } from '../../../src/model/make-plan/renew.js';
-import { planToSpec, formatUpCommand } from '../../../src/model/make-plan/up-command.js';
+import { listDifferences, clusterExistsError } from '../../../src/model/planner/differences.js';
+import { makePlan, planAddedNode } from '../../../src/model/planner/plan.js';
+import { withCloudConfigs } from '../../../src/model/planner/reload.js';
+import { planToSpec, formatUpCommand } from '../../../src/model/planner/up-command.js';
 import type { ClusterPlan, ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
-import { getStoreInfo } from '../../../src/model/status/store-facts.js';
+import { getStoreInfo } from '../../../src/model/status/store-info.js';
 import { effectiveFailover } from '../../../src/model/store-settings/failover-setting.js';
 import { storeDropIn } from '../../../src/model/store-settings/store-unit.js';
 

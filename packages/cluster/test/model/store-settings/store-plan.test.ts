@@ -1,8 +1,8 @@
 // Tests the settings that a plan adds to real-world cloud-configs so that the members find each other.
 import { describe, expect, it } from 'vitest';
-import { checkCentralNodes } from '../../../src/model/make-plan/central-check.js';
+import { checkCentralNodes } from '../../../src/model/planner/check-central-nodes.js';
 import { nodeUrls } from '../../../src/model/store-settings/store-urls.js';
-import { makePlan, planAddedNode } from '../../../src/model/make-plan/plan.js';
+import { makePlan, planAddedNode } from '../../../src/model/planner/plan.js';
 import type { ClusterPlan, ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
 
 const planInputs = { number: 7, discoveryPort: 4000, token: 'tok', createdAt: '' };

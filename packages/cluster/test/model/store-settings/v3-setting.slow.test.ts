@@ -1,17 +1,17 @@
 // Tests the v3 API of Corral's store: how it is requested, how the setting is kept, and that it
 // serves clients.
 import { describe, it, onTestFinished } from 'vitest';
-import { withCloudConfigs } from '../../../src/model/make-plan/renew.js';
-import { listDifferences, clusterExistsError } from '../../../src/model/make-plan/differences.js';
-import { makePlan, planAddedNode } from '../../../src/model/make-plan/plan.js';
+import { withCloudConfigs } from '../../../src/model/planner/reload.js';
+import { listDifferences, clusterExistsError } from '../../../src/model/planner/differences.js';
+import { makePlan, planAddedNode } from '../../../src/model/planner/plan.js';
 import type { ClusterPlan, ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
 import { stoppedStatus } from '../../../src/model/status/status.js';
 import { connectV3 } from '../../../src/client/store-clients.js';
-import { requireApi } from '../../../src/model/ask-stores/require-api.js';
+import { requireApi } from '../../../src/model/store-adapters/require-api.js';
 import { storeDropIn } from '../../../src/model/store-settings/store-unit.js';
 import { servesV3 } from '../../../src/model/store-settings/v3-setting.js';
 import { expect, test } from '../../../src/vitest.js';
-import { captureStdio } from '../../support/ends.js';
+import { captureStdio } from '../../support/stdio.js';
 
 const planInputs = { number: 7, discoveryPort: 4000, token: 'tok', createdAt: '2026-01-01' };
 const baseSpec = { name: 'x', central: 1, workers: 1, cloudConfigs: {}, ignoreUnknown: false };

@@ -15,9 +15,9 @@ import { describe, expect, it } from 'vitest';
 import type { LogSource, NodeAccess } from '../../../src/nodes/access/access.js';
 import { copyFiles, packFiles, unpackFiles } from '../../../src/nodes/access/copy.js';
 import type { LogLine } from '../../../src/nodes/access/log-lines.js';
-import { createFileAccess } from '../../../src/nodes/access/tar-here.js';
-import { captureStdio } from '../../support/ends.js';
-import { createTempDir } from '../../support/folder.js';
+import { createFileAccess } from '../../../src/nodes/access/host-files.js';
+import { captureStdio } from '../../support/stdio.js';
+import { createTempDir } from '../../support/temp-dir.js';
 
 export type AccessUnderTest = {
   readonly access: NodeAccess;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { mergeByTime, parseLogTime } from '../../../src/nodes/access/log-lines.js';
 import { LogTail } from '../../../src/nodes/process/log-tail.js';
-import { createTempDir } from '../../support/folder.js';
+import { createTempDir } from '../../support/temp-dir.js';
 
 const tempLogPath = (): string => join(createTempDir(), 'a.log');
 const jsonLine = (second: number, msg: string): string =>

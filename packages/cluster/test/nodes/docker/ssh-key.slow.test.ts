@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { ensureSshKey, generateSshKey } from '../../../src/nodes/docker/ssh-key.js';
-import { createTempDir } from '../../support/folder.js';
+import { createTempDir } from '../../support/temp-dir.js';
 
 function createClusterDir(): string {
   const dir = createTempDir();

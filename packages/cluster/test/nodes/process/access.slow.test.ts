@@ -16,12 +16,12 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
-import { openAccess } from '../../../src/nodes/choose.js';
-import { ClusterState } from '../../../src/model/home/state.js';
+import { openAccess } from '../../../src/nodes/choose-runtime.js';
+import { ClusterState } from '../../../src/model/state/cluster-state.js';
 import { stoppedStatus } from '../../../src/model/status/status.js';
 import { describeAccess } from '../access/access.contract.js';
-import { captureStdio } from '../../support/ends.js';
-import { createTempDir } from '../../support/folder.js';
+import { captureStdio } from '../../support/stdio.js';
+import { createTempDir } from '../../support/temp-dir.js';
 import { testPlan } from '../../support/plan.js';
 
 const home = mkdtempSync(join(tmpdir(), 'corral-access-'));

@@ -3,14 +3,14 @@
 import { readdirSync } from 'node:fs';
 import { systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { listCode, stampCode, writeCode } from '../../../src/model/programs/code-files.js';
-import { findComponent } from '../../../src/keeper/dev/components.js';
-import { rollOutDiscovery } from '../../../src/keeper/dev/roll-code.js';
-import type { CodeRolloutReport } from '../../../src/keeper/dev/roll-code.js';
-import type { RolloutEvent } from '../../../src/keeper/rolling/world.js';
+import { listCode, stampCode, writeCode } from '../../../src/model/installation/code-files.js';
+import { findComponent } from '../../../src/daemon/dev/components.js';
+import { rollOutDiscovery } from '../../../src/daemon/dev/code-rollout.js';
+import type { CodeRolloutReport } from '../../../src/daemon/dev/code-rollout.js';
+import type { RolloutEvent } from '../../../src/daemon/rollout/environment.js';
 import type { ClusterPlan } from '../../../src/model/plan/cluster-plan.js';
 import type { ProcessRuntime } from '../../../src/nodes/process/runtime.js';
-import { createTempDir } from '../../support/folder.js';
+import { createTempDir } from '../../support/temp-dir.js';
 import { startNode } from '../../support/process-node.js';
 import { startProcessRuntime } from '../../support/process-runtime.js';
 

@@ -4,7 +4,7 @@ import { seededPrng, silentLogger, systemClock } from '@corral/kit';
 import { freePort } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { ClusterDiscovery } from '../../../src/nodes/process/discovery/discovery.js';
-import { createTempDir } from '../../support/folder.js';
+import { createTempDir } from '../../support/temp-dir.js';
 import { testPlan } from '../../support/plan.js';
 
 it('stays stopped and writes nothing if it is stopped while starting', async () => {

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import type { LogLine } from '../../../src/nodes/access/log-lines.js';
 import type { LogFile } from '../../../src/nodes/process/log-start.js';
 import { LogTail } from '../../../src/nodes/process/log-tail.js';
-import { createTempDir } from '../../support/folder.js';
+import { createTempDir } from '../../support/temp-dir.js';
 
 const texts = (lines: readonly LogLine[]): string[] => lines.map(({ text }) => text);
 const tempLogPath = (): string => join(createTempDir(), 'a.log');

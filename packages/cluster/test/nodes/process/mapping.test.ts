@@ -6,7 +6,7 @@ import {
   mapEnvironment,
   resolveExecutable,
 } from '../../../src/nodes/process/environment/mapping.js';
-import { createTempDir } from '../../support/folder.js';
+import { createTempDir } from '../../support/temp-dir.js';
 
 const node = { address: '127.9.0.1', root: '/state/n1/root' };
 

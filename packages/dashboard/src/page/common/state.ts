@@ -3,7 +3,7 @@
 import type { ClusterEvent, ClusterUpdate, WriteRates } from '@corral/cluster';
 import { sortByTime } from '@corral/cluster/words';
 import { batch, signal } from '@preact/signals';
-import type { StatusResponse } from '../../server/wire.js';
+import type { StatusResponse } from '../../server/api-types.js';
 
 /** Larger than the daemon's event history. A tab that stays open for weeks drops the oldest events. */
 const eventsMax = 20_000;

@@ -1,9 +1,9 @@
 // The default view: the cluster diagram, the fault controls, the timeline and the metrics.
-import { Metrics } from '../figures/figures.js';
-import { ActionPanel } from '../orders/panel.js';
-import { Diagram } from '../picture/picture.js';
-import { EmptyState } from '../common/pieces.js';
-import { RecordedActions } from '../record/saved.js';
+import { Metrics } from '../metrics/metrics.js';
+import { ActionPanel } from '../actions/action-panel.js';
+import { Diagram } from '../diagram/diagram.js';
+import { EmptyState } from '../common/components.js';
+import { RecordedActions } from '../recorder/recorded-actions.js';
 import { clusterState } from '../common/state.js';
 import { Timeline } from '../timeline/timeline.js';
 

@@ -1,10 +1,10 @@
 // The discovery panel, which lists the slots of the cluster's discovery token in registration order.
 import type { ClusterStatus } from '@corral/cluster';
-import type { Discovery as DiscoveryResponse } from '../../server/wire.js';
-import { EmptyState, ErrorLine, Loading } from '../common/pieces.js';
+import type { Discovery as DiscoveryResponse } from '../../server/api-types.js';
+import { EmptyState, ErrorLine, Loading } from '../common/components.js';
 import { clusterState } from '../common/state.js';
-import { Property } from './fact.js';
-import { usePolling } from './use-answer.js';
+import { Property } from './property.js';
+import { usePolling } from './use-polling.js';
 
 export function DiscoveryPanel() {
   const { value: discovery, error } = usePolling<DiscoveryResponse | null>('api/v1/discovery');

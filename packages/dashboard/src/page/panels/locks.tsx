@@ -1,12 +1,12 @@
 // The reboot locks panel. It shows who holds each lock, and the command that releases a lock on
 // behalf of a machine that will not.
 import { shellQuote } from '@corral/kit/page';
-import type { Locks as LockList } from '../../server/wire.js';
-import { CopyableCommand, ErrorLine, Loading } from '../common/pieces.js';
+import type { Locks as LockList } from '../../server/api-types.js';
+import { CopyableCommand, ErrorLine, Loading } from '../common/components.js';
 import { now, clusterState } from '../common/state.js';
-import { formatRemaining } from '../words/time.js';
-import { formatCorralCommand } from './corral.js';
-import { usePolling } from './use-answer.js';
+import { formatRemaining } from '../format/time.js';
+import { formatCorralCommand } from './corral-command.js';
+import { usePolling } from './use-polling.js';
 
 export function LocksPanel() {
   const { value: locks, error } = usePolling<LockList>('api/v1/locks');

@@ -3,12 +3,12 @@
 import type { ClusterEvent } from '@corral/cluster';
 import { formatEventTitle } from '@corral/cluster/words';
 import { computed, signal } from '@preact/signals';
-import { Button, EmptyState } from '../common/pieces.js';
+import { Button, EmptyState } from '../common/components.js';
 import { events, gaps, now } from '../common/state.js';
-import { findCause, describeElection } from '../words/story.js';
-import type { Election } from '../words/story.js';
-import { formatTimestamp } from '../words/time.js';
-import { selectedEventId, showRange, visibleRange } from './shown.js';
+import { findCause, describeElection } from '../format/election.js';
+import type { Election } from '../format/election.js';
+import { formatTimestamp } from '../format/time.js';
+import { selectedEventId, showRange, visibleRange } from './view-state.js';
 
 const pageSize = 8;
 const listLimit = signal(pageSize);

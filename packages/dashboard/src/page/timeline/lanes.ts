@@ -2,8 +2,8 @@
 // other changes. Pure.
 import type { ClusterEvent, ElectionStep } from '@corral/cluster';
 import { eventEndTime, formatFaultLabel, formatEventTitle } from '@corral/cluster/words';
-import { formatDuration } from '../words/time.js';
-import type { TimeRange } from './stretch.js';
+import { formatDuration } from '../format/time.js';
+import type { TimeRange } from './time-range.js';
 
 /** A time span in a lane. `to` is Infinity while the span is still open. */
 export type LaneItem = {

@@ -1,6 +1,6 @@
 // The timeline of the cluster: a chart with lanes, and below it the same events as a list.
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { Button, useSize } from '../common/pieces.js';
+import { Button, useSize } from '../common/components.js';
 import { events, now } from '../common/state.js';
 import { EventList } from './event-list.js';
 import {
@@ -12,10 +12,10 @@ import {
   showAll,
   visibleRange,
   zoom,
-} from './shown.js';
+} from './view-state.js';
 import { layOutBoxes, addElectionLanes } from './lanes.js';
 import type { Box } from './lanes.js';
-import { computeTicks } from './stretch.js';
+import { computeTicks } from './time-range.js';
 
 const rowHeight = 26;
 const axisHeight = 24;

@@ -2,12 +2,12 @@
 // all faults.
 import { alarmAdvice, clearAlarmCommands } from '@corral/cluster/status';
 import { computed } from '@preact/signals';
-import { performAction } from '../orders/give.js';
-import { Button, ErrorLine } from '../common/pieces.js';
+import { performAction } from '../actions/perform-action.js';
+import { Button, ErrorLine } from '../common/components.js';
 import { events, connectionError, now, clusterState } from '../common/state.js';
-import { buildHeadline } from '../words/condition.js';
-import type { Election } from '../words/story.js';
-import { formatDuration } from '../words/time.js';
+import { buildHeadline } from '../format/condition.js';
+import type { Election } from '../format/election.js';
+import { formatDuration } from '../format/time.js';
 
 const lastElection = computed(() =>
   events.value.findLast((event): event is Election => event.kind === 'election'),

@@ -1,5 +1,5 @@
 // v3 auth over gRPC: tokens, and the permissions that each call requires.
-// The comparisons with etcd's responses are in e2e/tools/answers.
+// The comparisons with etcd's responses are in e2e/tools/conformance.
 import { ManualClock } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { alarmAction, alarmKind } from '../../../src/api/v3/machine/alarms.js';

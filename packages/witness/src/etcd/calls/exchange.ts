@@ -1,7 +1,7 @@
 // The interface for observing one HTTP/1.1 request and its response.
 import type { Failure } from '@corral/etcd3';
-import type { FaultAction } from '../../run/run.js';
-import type { EtcdRequestSource } from '../run/caller.js';
+import type { FaultAction } from '../../injection/run.js';
+import type { EtcdRequestSource } from '../injection/request-source.js';
 import { BoundedBody } from './bounded-body.js';
 
 /** Receives each body chunk just before it is forwarded. Returning a `FaultAction` injects a fault instead. */

@@ -7,16 +7,16 @@ import {
   writeJsonStreamFailure,
 } from '@corral/etcd3';
 import type { Member, MessageType, RpcName } from '@corral/etcd3';
-import type { FaultAction } from '../../run/run.js';
-import type { EtcdRun } from '../run/run.js';
+import type { FaultAction } from '../../injection/run.js';
+import type { EtcdRun } from '../injection/etcd-run.js';
 import { BoundedBody, BoundedStream } from './bounded-body.js';
-import { createCallObserver } from './call.js';
-import type { CallObserver } from './call.js';
-import type { MemberUrlRewriter } from './disguise.js';
-import { returnsMemberList } from './disguise.js';
+import { createCallObserver } from './call-observer.js';
+import type { CallObserver } from './call-observer.js';
+import type { MemberUrlRewriter } from './member-url-rewriter.js';
+import { returnsMemberList } from './member-url-rewriter.js';
 import { LineSplitter } from './exchange.js';
 import type { Exchange, RequestHead } from './exchange.js';
-import { tryRead } from '../../machine/readable.js';
+import { tryRead } from '../../host/try-read.js';
 
 type AnyMessageType = MessageType<object>;
 type ErrorBody = { readonly code?: number; readonly message?: string; readonly error?: string };

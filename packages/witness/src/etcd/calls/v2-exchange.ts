@@ -1,17 +1,17 @@
 // Observes a v2 keys API request and, if it is a watch, its events.
-import { singleKeyRange } from '../../names/key-ranges.js';
-import type { KeyRange } from '../../names/key-ranges.js';
-import { summarizeError } from '../names/v3-answers.js';
-import { RequestLabel } from '../../names/phrase.js';
-import type { RequestEntry } from '../../run/entry.js';
-import type { FaultAction } from '../../run/run.js';
-import type { EtcdRun } from '../run/run.js';
-import { conditionUnmet } from '../names/seen.js';
-import type { RequestType } from '../../names/seen.js';
+import { singleKeyRange } from '../../requests/key-ranges.js';
+import type { KeyRange } from '../../requests/key-ranges.js';
+import { summarizeError } from '../requests/v3-responses.js';
+import { RequestLabel } from '../../requests/request-label.js';
+import type { RequestEntry } from '../../injection/request-entry.js';
+import type { FaultAction } from '../../injection/run.js';
+import type { EtcdRun } from '../injection/etcd-run.js';
+import { conditionUnmet } from '../requests/request-record.js';
+import type { RequestType } from '../../requests/types.js';
 import { BoundedBody } from './bounded-body.js';
 import { LineSplitter } from './exchange.js';
 import type { Exchange, RequestHead } from './exchange.js';
-import { tryRead } from '../../machine/readable.js';
+import { tryRead } from '../../host/try-read.js';
 
 type V2Response = {
   readonly action?: string;

@@ -15,8 +15,8 @@ import { findFreePort } from '@corral/witness';
 import type { FaultProxy } from '@corral/witness';
 import { printErr } from '../../../context/context.js';
 import type { Context } from '../../../context/context.js';
-import type { Environment } from '../../../context/proxies.js';
-import { withUserPath } from '../../../context/users-path.js';
+import type { Environment } from '../../../context/no-proxy.js';
+import { withUserPath } from '../../../context/user-path.js';
 import { hasAddress } from '../../../options/env-templates.js';
 import type { EnvTemplate } from '../../../options/env-templates.js';
 import {

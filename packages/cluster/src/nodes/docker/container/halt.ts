@@ -4,7 +4,7 @@
 import type Docker from 'dockerode';
 import { engineStatusCode } from '@corral/images/engine';
 import type { Clock } from '@corral/kit';
-import { shutdownTimeoutMs } from '../../../model/runtime/end-node.js';
+import { shutdownTimeoutMs } from '../../../model/runtime/stop-node.js';
 import type { NodeStopResult } from '../../../model/runtime/runtime.js';
 import { readSingleFile } from '../archive/tar.js';
 import { killedUnitsCode, killedUnitsFile, stopSignal } from './node-container.js';

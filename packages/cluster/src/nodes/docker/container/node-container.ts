@@ -5,10 +5,10 @@ import { macAddress } from '../../../model/plan/addresses.js';
 import type { NodePlan } from '../../../model/plan/cluster-plan.js';
 import { initialDataContainerPath } from '../../../model/plan/initial-data.js';
 import { etcdPathOnNode } from '../../../model/store-settings/etcd-plan.js';
-import { shutdownTimeoutMs } from '../../../model/runtime/end-node.js';
+import { shutdownTimeoutMs } from '../../../model/runtime/stop-node.js';
 import type { NodeState } from '../../../model/runtime/runtime.js';
-import { readOnlyMount } from './mounted.js';
-import type { MountedDirs } from './mounted.js';
+import { readOnlyMount } from './mounted-dirs.js';
+import type { MountedDirs } from './mounted-dirs.js';
 import { resourceName, pinnedImageLabel, nodeLabels } from '../engine/labels.js';
 import type { ClusterKey } from '../engine/labels.js';
 

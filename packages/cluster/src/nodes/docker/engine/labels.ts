@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto';
 import { dirname } from 'node:path';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
-import type { ClusterState } from '../../../model/home/state.js';
+import type { ClusterState } from '../../../model/state/cluster-state.js';
 
 export const clusterLabel = 'io.corral.cluster';
 /** The Corral home directory that the cluster belongs to. Clusters in different homes may have the same name. */

@@ -6,14 +6,14 @@ import * as installedService from '@corral/discovery-service';
 import type { RunningDiscoveryService } from '@corral/discovery-service';
 import { errorMessage, issueCertificates } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
-import { loadCode } from '../../../model/programs/code-files.js';
+import { loadCode } from '../../../model/installation/code-files.js';
 import { publicHost } from '../../../model/plan/discovery-url.js';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
 import type { DiscoveryHandle } from '../../../model/runtime/runtime.js';
 import { caCertPath } from '../environment/node-environment.js';
-import { requireDiscoveryPort } from '../../machine/preflight.js';
-import { startDiscoveryProxy } from './public-discovery.js';
-import type { DiscoveryProxy } from './public-discovery.js';
+import { requireDiscoveryPort } from '../../host/preflight.js';
+import { startDiscoveryProxy } from './discovery-proxy.js';
+import type { DiscoveryProxy } from './discovery-proxy.js';
 
 export type ClusterDiscoveryOptions = {
   readonly plan: ClusterPlan;

@@ -8,8 +8,8 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Hint } from '@corral/kit';
 import { UnitError, resolveInRoot } from '@corral/units';
-import type { ProgramPaths } from '../../../model/programs/installation.js';
-import { nameFlag } from '../../../model/status/missing.js';
+import type { ProgramPaths } from '../../../model/installation/installation.js';
+import { nameFlag } from '../../../model/status/missing-nodes.js';
 import { mapLocalHosts } from '../../../model/store-settings/store-urls.js';
 import { findEscapingLink, toHostPath } from './node-paths.js';
 
@@ -29,7 +29,7 @@ const hostPathVariables = new Set(['SSL_CERT_FILE']);
 type NodeLocation = {
   readonly address: string;
   readonly root: string;
-  /** The address of the client proxy, which the member advertises to clients. (plan/doors.ts) */
+  /** The address of the client proxy, which the member advertises to clients. (plan/client-proxy-addresses.ts) */
   readonly proxyAddress?: string | undefined;
 };
 

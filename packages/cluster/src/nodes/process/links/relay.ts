@@ -8,7 +8,7 @@ import { resetConnection, setPauseAwareTimer, systemErrorCode } from '@corral/ki
 import type { Clock, Prng, Timer } from '@corral/kit';
 import { passRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
-import { RelayedConnection } from '../../relay/relayed-pair.js';
+import { RelayedConnection } from '../../relay/relayed-connection.js';
 
 /** The minimum wait for a probe's response. A store on the same host responds within a few milliseconds. */
 const probeTimeoutMinMs = 150;

@@ -1,6 +1,6 @@
 // Formats the v3 API's byte strings for display, as text where possible and as hex otherwise. Pure.
 import { escapeControls } from '@corral/kit/page';
-import type { Bytes } from './v3-store.js';
+import type { Bytes } from './v3-client.js';
 
 const hexDumpBytesMax = 4_096;
 

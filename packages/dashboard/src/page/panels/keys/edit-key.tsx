@@ -1,12 +1,12 @@
 // The form that edits a key's value. If another client changes the key meanwhile, the form shows
 // the conflict instead of overwriting the change.
 import { useSignal } from '@preact/signals';
-import { Button, ErrorLine } from '../../common/pieces.js';
+import { Button, ErrorLine } from '../../common/components.js';
 import { browserClock } from '../../common/clock.js';
 import type { Change } from './change.js';
 import { Form, TtlField, ValueField } from './fields.js';
 import type { Key } from './key-tree.js';
-import { formatPreview, restoreLineEndings } from './value-text.js';
+import { formatPreview, restoreLineEndings } from './value-format.js';
 
 type EditKeyProps = {
   /** The key's current state. */

@@ -1,6 +1,6 @@
 // Components that the create and edit forms share.
 import type { ComponentChildren } from 'preact';
-import { Button } from '../../common/pieces.js';
+import { Button } from '../../common/components.js';
 
 type FormProps = {
   readonly label: string;

@@ -1,6 +1,6 @@
 // The form that creates a key or directory. It never overwrites an existing one.
 import { useSignal } from '@preact/signals';
-import { ErrorLine } from '../../common/pieces.js';
+import { ErrorLine } from '../../common/components.js';
 import type { Change } from './change.js';
 import { Form, TtlField, ValueField } from './fields.js';
 

@@ -4,15 +4,15 @@
 import { useComputed, useSignal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { escapeControls } from '@corral/kit/page';
-import { useSize } from '../../common/pieces.js';
+import { useSize } from '../../common/components.js';
 import { now } from '../../common/state.js';
-import { formatRemaining } from '../../words/time.js';
+import { formatRemaining } from '../../format/time.js';
 import { browserClock } from '../../common/clock.js';
 import { basename } from './key-tree.js';
-import type { V2KeysModel } from './model.js';
+import type { V2KeysModel } from './v2-model.js';
 import { findByPrefix, flattenTree, resolveKeyPress } from './rows.js';
 import type { Row } from './rows.js';
-import { formatPreview } from './value-text.js';
+import { formatPreview } from './value-format.js';
 
 /** Must match keys.css. */
 const rowHeight = 28;

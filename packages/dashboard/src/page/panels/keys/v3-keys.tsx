@@ -3,15 +3,15 @@ import { shellQuote } from '@corral/kit/page';
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { browserClock } from '../../common/clock.js';
-import { whileVisible } from '../../common/follow.js';
-import { CopyableCommand, EmptyState, ErrorLine, Loading } from '../../common/pieces.js';
-import { formatCorralCommand } from '../corral.js';
-import { Property } from '../fact.js';
+import { whileVisible } from '../../common/event-stream.js';
+import { CopyableCommand, EmptyState, ErrorLine, Loading } from '../../common/components.js';
+import { formatCorralCommand } from '../corral-command.js';
+import { Property } from '../property.js';
 import { encodeText, hexDump, formatBytes, decodeText } from './bytes.js';
-import { Value } from './detail.js';
+import { Value } from './key-detail.js';
 import { V3KeysModel, listedKeysMax } from './v3-model.js';
-import type { V3Key } from './v3-store.js';
-import { formatByteCount } from './value-text.js';
+import type { V3Key } from './v3-client.js';
+import { formatByteCount } from './value-format.js';
 
 const model = new V3KeysModel(browserClock);
 

@@ -1,8 +1,8 @@
 // The state of the v3 key browser: the keys with a given prefix, kept up to date by a watch.
 import { batch, signal } from '@preact/signals';
 import type { BrowserClock } from '../../common/clock.js';
-import { listKeys, readV3Key, watchKeys } from './v3-store.js';
-import type { Bytes, V3Change, V3Key } from './v3-store.js';
+import { listKeys, readV3Key, watchKeys } from './v3-client.js';
+import type { Bytes, V3Change, V3Key } from './v3-client.js';
 
 export const listedKeysMax = 1_000;
 const retryMs = 1_000;

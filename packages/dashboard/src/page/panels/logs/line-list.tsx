@@ -3,10 +3,10 @@
 import { useSignal } from '@preact/signals';
 import type { ReadonlySignal } from '@preact/signals';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
-import { Button, EmptyState } from '../../common/pieces.js';
+import { Button, EmptyState } from '../../common/components.js';
 import { clusterState } from '../../common/state.js';
-import { matchesFilter, lastMatchingBlocks, parseFilter } from './lines.js';
-import type { LogBuffer, DisplayLine } from './lines.js';
+import { matchesFilter, lastMatchingBlocks, parseFilter } from './log-buffer.js';
+import type { LogBuffer, DisplayLine } from './log-buffer.js';
 
 type LineListProps = {
   readonly lines: ReadonlySignal<LogBuffer>;

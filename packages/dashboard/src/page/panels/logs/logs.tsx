@@ -1,9 +1,9 @@
 // The logs panel, which shows formatted live log lines of all or selected nodes.
 import { useSignal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
-import { Button, ErrorLine } from '../../common/pieces.js';
+import { Button, ErrorLine } from '../../common/components.js';
 import { clusterState } from '../../common/state.js';
-import { useLogs } from './follow-logs.js';
+import { useLogs } from './use-logs.js';
 import { LineList } from './line-list.js';
 
 const etcdUnit = 'etcd2.service';

@@ -2,9 +2,9 @@
 import type { FleetStatus } from '@corral/cluster';
 import { shellQuote } from '@corral/kit/page';
 import { Fragment } from 'preact';
-import { EmptyState, ErrorLine, Loading } from '../../common/pieces.js';
-import { formatCorralCommand } from '../corral.js';
-import { usePolling } from '../use-answer.js';
+import { EmptyState, ErrorLine, Loading } from '../../common/components.js';
+import { formatCorralCommand } from '../corral-command.js';
+import { usePolling } from '../use-polling.js';
 import { buildUnitGrid, summarizeUnits } from './grid.js';
 import type { Cell, UnitHealth, UnitRow } from './grid.js';
 

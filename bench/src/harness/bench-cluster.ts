@@ -1,0 +1,257 @@
+// `BenchCluster` runs the members of one side as separate processes, with the same flags for both
+// sides. Their CPU and memory usage is read from /proc.
+import { spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { shellQuote } from '@corral/kit';
+import { findRealEtcds } from '@corral/kit/testing';
+import { trackChild } from './child-processes.js';
+import { isLeader, waitUntilWritable, retryUntil } from './http.js';
+import type { Api } from './http.js';
+import { sum } from './statistics.js';
+
+export type { Api } from './http.js';
+
+/** One side of a comparison, which is a server program that accepts etcd's flags. */
+export type Side = {
+  readonly name: string;
+  /** Set only for a real etcd. */
+  readonly version?: string;
+  readonly program: readonly string[];
+  /** The flags that enable the v3 API in addition to v2. */
+  readonly v3Flags: readonly string[];
+};
+
+/** Returns the side for Corral's store in a built checkout of this repository. */
+export function createCorralSide(name: string, tree: string): Side {
+  const program = [process.execPath, join(tree, 'packages/kv-raft/bin/etcd2.js')];
+  return { name, program, v3Flags: ['--enable-v3'] };
+}
+
+export type Member = {
+  readonly name: string;
+  readonly clientUrl: string;
+  readonly peerUrl: string;
+  child: ChildProcess | undefined;
+};
+
+export type BenchClusterOptions = {
+  readonly side: Side;
+  /** The directory in which the members store their data. */
+  readonly dir: string;
+  readonly members?: number;
+  /** The default is v2 only. */
+  readonly api?: Api;
+  /** Extra flags, which both sides' programs must support. */
+  readonly flags?: readonly string[];
+  /** Corral's failover mode, which etcd ignores. Defaults to the program's own default. */
+  readonly failover?: 'etcd' | 'quick';
+};
+
+const clockTicksPerSecond = 100;
+
+/** If this variable is set, every Node process spends 40 ms reading the certificates at startup. */
+const extraCaCertsVariable = 'NODE_EXTRA_CA_CERTS';
+
+/** PATH without the node_modules directories, which contain Corral's own `etcd` command. */
+const searchPath = (process.env['PATH'] ?? '')
+  .split(':')
+  .filter((dir) => !dir.includes('node_modules'))
+  .join(':');
+
+/** The environment for members, and for the empty Node process that serves as a baseline. */
+export const environment = {
+  ...Object.fromEntries(
+    Object.entries(process.env).filter(([name]) => name !== extraCaCertsVariable),
+  ),
+  PATH: searchPath,
+};
+const leaderTimeoutMs = 20_000;
+
+/** Returns the newest real etcd on PATH that supports `api`. */
+export function findNewestEtcdSide(api: Api): Side | undefined {
+  const etcd = findRealEtcds(searchPath).find(({ hasV2 }) => api === 'v3' || hasV2);
+  if (etcd === undefined) return undefined;
+  const { version, hasV2, path } = etcd;
+  const program = join(path.slice(0, path.indexOf(delimiter)), 'etcd');
+  const args = [program, ...(hasV2 ? ['--enable-v2'] : []), '--log-level', 'error'];
+  return { name: 'etcd', version, program: args, v3Flags: [] };
+}
+
+export function spawnServer(
+  { program: [program = '', ...args] }: Side,
+  flags: readonly string[],
+  extraEnv: Readonly<Record<string, string>> = {},
+) {
+  const env = { ...environment, ...extraEnv };
+  return trackChild(spawn(program, [...args, ...flags], { stdio: 'ignore', env }));
+}
+
+/**
+ * The second octet of all member addresses. It depends on the pid, so that concurrent runs on one
+ * host are unlikely to collide.
+ */
+const runOctet = 100 + (process.pid % 150);
+let networkCount = 0;
+
+export class BenchCluster implements AsyncDisposable {
+  readonly side: Side;
+  readonly members: readonly Member[];
+  readonly #options: BenchClusterOptions;
+
+  constructor(options: BenchClusterOptions) {
+    this.#options = options;
+    this.side = options.side;
+    networkCount += 1;
+    const network = `127.${runOctet}.${networkCount}`;
+    this.members = Array.from({ length: options.members ?? 3 }, (_, i) => ({
+      name: `m${i + 1}`,
+      clientUrl: `http://${network}.${i + 1}:2379`,
+      peerUrl: `http://${network}.${i + 1}:2380`,
+      child: undefined,
+    }));
+  }
+
+  /** Starts all members and waits until they accept writes. */
+  static async start(options: BenchClusterOptions): Promise<BenchCluster> {
+    const cluster = new BenchCluster(options);
+    try {
+      for (const member of cluster.members) cluster.startMember(member);
+      await cluster.waitUntilReady();
+      return cluster;
+    } catch (error) {
+      await cluster.stop();
+      throw error;
+    }
+  }
+
+  get initialCluster(): string {
+    return this.members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
+  }
+
+  /** Returns the name and URLs for an additional member, without starting it. */
+  planExtraMember(): Member {
+    const name = `m${this.members.length + 1}`;
+    const [firstMember] = this.members;
+    const host = `${new URL(firstMember?.clientUrl ?? '').hostname.slice(0, -1)}${this.members.length + 1}`;
+    return {
+      name,
+      clientUrl: `http://${host}:2379`,
+      peerUrl: `http://${host}:2380`,
+      child: undefined,
+    };
+  }
+
+  /** Starts a member's process. `extraFlags` override the common flags. */
+  startMember(member: Member, extraFlags: readonly string[] = []): void {
+    const { dir, flags = [], side, api, failover } = this.#options;
+    const { name, clientUrl, peerUrl } = member;
+    const args = [
+      '--name',
+      name,
+      '--data-dir',
+      join(dir, side.name, name),
+      '--listen-client-urls',
+      clientUrl,
+      '--advertise-client-urls',
+      clientUrl,
+      '--listen-peer-urls',
+      peerUrl,
+      '--initial-advertise-peer-urls',
+      peerUrl,
+      '--initial-cluster',
+      this.initialCluster,
+      '--initial-cluster-token',
+      side.name,
+      ...(api === 'v3' ? side.v3Flags : []),
+      ...flags,
+      ...extraFlags,
+    ];
+    member.child = spawnServer(side, args, failover && { ETCD_FAILOVER: failover });
+  }
+
+  get api(): Api {
+    return this.#options.api ?? 'v2';
+  }
+
+  async waitUntilReady(): Promise<void> {
+    await this.abortOnMemberExit((signal) =>
+      Promise.all(
+        this.members.map(({ clientUrl }) => waitUntilWritable(clientUrl, this.api, signal)),
+      ),
+    );
+  }
+
+  /** Runs `wait` with a signal that aborts as soon as a member exits. */
+  async abortOnMemberExit(wait: (signal: AbortSignal) => Promise<unknown>): Promise<void> {
+    const exitController = new AbortController();
+    const removeListeners = this.members.map(({ name, child }) => {
+      const onExit = (code: number | null, signal: string | null): void => {
+        const command = child?.spawnargs.map(shellQuote).join(' ') ?? '';
+        const message = `${name} of ${this.side.name} exited with ${code ?? signal} before it was ready`;
+        exitController.abort(new Error(`${message}. To see why, run it yourself: ${command}`));
+      };
+      child?.once('exit', onExit);
+      return () => child?.off('exit', onExit);
+    });
+    try {
+      await wait(exitController.signal);
+    } finally {
+      for (const removeListener of removeListeners) removeListener();
+    }
+  }
+
+  waitForLeader(): Promise<Member> {
+    return retryUntil(`a leader of ${this.side.name}`, leaderTimeoutMs, async () => {
+      const leaderFlags = await Promise.all(
+        this.members.map(({ clientUrl }) => isLeader(clientUrl, this.api).catch(() => false)),
+      );
+      return this.members[leaderFlags.indexOf(true)];
+    });
+  }
+
+  /** Returns the total user and system CPU time of all members so far. */
+  cpuMs(): number {
+    return sum(this.members, ({ child }) => readCpuMs(child?.pid));
+  }
+
+  /** Returns the resident memory of the largest member. */
+  rssBytes(): number {
+    return Math.max(...this.members.map(({ child }) => readRssBytes(child?.pid)));
+  }
+
+  async stop(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
+    await Promise.all(this.members.map((member) => stopMember(member, signal)));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop();
+  }
+}
+
+/** Kills a member's process and waits for it to exit. */
+export async function stopMember(
+  member: Member,
+  signal: NodeJS.Signals = 'SIGKILL',
+): Promise<void> {
+  const { child } = member;
+  if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
+  const exited = new Promise((resolve) => child.once('exit', resolve));
+  child.kill(signal);
+  await exited;
+}
+
+/** Reads a process's user and system CPU time from /proc/PID/stat. */
+export function readCpuMs(pid: number | undefined): number {
+  if (pid === undefined) return 0;
+  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return ((Number(fields[11]) + Number(fields[12])) * 1000) / clockTicksPerSecond;
+}
+
+export function readRssBytes(pid: number | undefined): number {
+  if (pid === undefined) return 0;
+  const kib = /VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1];
+  return Number(kib ?? 0) * 1024;
+}

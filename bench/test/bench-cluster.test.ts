@@ -1,0 +1,11 @@
+// Tests starting the members of one side.
+import { expect, it } from 'vitest';
+import { BenchCluster } from '../src/harness/bench-cluster.js';
+
+it('reports a member that exits during startup, with its command line', async () => {
+  const side = { name: 'broken', program: ['sh', '-c', 'exit 7', 'sh'], v3Flags: [] };
+
+  await expect(BenchCluster.start({ side, dir: '/nowhere', members: 1 })).rejects.toThrow(
+    /^m1 of broken exited with 7 before it was ready\. To see why, run it yourself: sh -c 'exit 7' sh --name m1 /,
+  );
+});

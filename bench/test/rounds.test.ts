@@ -1,0 +1,18 @@
+// Tests the order in which the two sides are measured.
+import { expect, it } from 'vitest';
+import { runRounds } from '../src/harness/benchmark.js';
+
+it("alternates which side goes first and keeps each side's results separate", async () => {
+  const order: number[] = [];
+
+  const results = await runRounds({ rounds: 3, log: () => undefined }, (side, round) => {
+    order.push(side);
+    return Promise.resolve(`${side} in ${round}`);
+  });
+
+  expect(order).toEqual([0, 1, 1, 0, 0, 1]);
+  expect(results).toEqual([
+    ['0 in 0', '0 in 1', '0 in 2'],
+    ['1 in 0', '1 in 1', '1 in 2'],
+  ]);
+});

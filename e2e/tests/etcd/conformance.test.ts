@@ -1,0 +1,48 @@
+// Runs the response comparison of `npm run answers`. The reference is the newest etcd on this host,
+// or recorded responses if no suitable etcd is installed.
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { findRealEtcds, reportNotTested } from '@corral/kit/testing';
+import { expect, it } from 'vitest';
+import { findProblems, isComparable, compareResponses } from '../../tools/conformance/compare.js';
+import { corralServers, realEtcd } from '../../tools/conformance/servers.js';
+
+/**
+ * The etcd version behind the recorded responses. To record them again, download it with
+ * tools/newer-etcd.sh and run `npm run answers -- --record`.
+ */
+const recordedVersion = '3.5.30';
+
+const [newestEtcd] = findRealEtcds(process.env['PATH'] ?? '');
+const referenceEtcd =
+  newestEtcd !== undefined && isComparable(newestEtcd.version) ? newestEtcd : undefined;
+if (referenceEtcd === undefined) {
+  const reason = newestEtcd === undefined ? 'found none' : `there is ${newestEtcd.version}`;
+  reportNotTested(`the live comparison with etcd needs version 3.5 or later: ${reason}`);
+}
+
+const toolDir = join(import.meta.dirname, '../../tools/conformance');
+
+it(`a single member responds like etcd ${referenceEtcd?.version ?? recordedVersion}, except for known differences`, async () => {
+  const exchanges = await compareResponses(toolDir, {
+    reference: referenceEtcd && realEtcd(join(referenceEtcd.path.split(':')[0] ?? '', 'etcd')),
+    corral: corralServers.etcd,
+    referenceVersion: referenceEtcd?.version ?? recordedVersion,
+  });
+
+  expect(exchanges.length).toBeGreaterThan(700);
+  expect(findProblems(exchanges)).toEqual([]);
+});
+
+// Each request file gets a new cluster, because the responses contain revisions.
+it.for(readdirSync(join(toolDir, 'requests')))(
+  `the default cluster responds to %s like etcd ${recordedVersion}, except for known differences`,
+  async (only) => {
+    const options = { corral: corralServers.cluster, referenceVersion: recordedVersion, only };
+
+    const exchanges = await compareResponses(toolDir, options);
+
+    expect(exchanges.length).toBeGreaterThan(0);
+    expect(findProblems(exchanges)).toEqual([]);
+  },
+);

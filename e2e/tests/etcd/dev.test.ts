@@ -1,0 +1,64 @@
+// Tests replacing the store's code in a running cluster, with a developer's modified build or with
+// an earlier release.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { buildComponent, findComponent } from '@corral/cluster/dev';
+import { describe, expect, it } from 'vitest';
+import { deployStore, fetchVersions } from '../../support/deploy-store.js';
+import { TreeCopy } from '../../support/tree-copy.js';
+import { ClusterFixture } from '../../support/cluster-fixture.js';
+
+const component = 'kv-raft';
+const repoRoot = join(import.meta.dirname, '../../..');
+const releasedBundle = join(repoRoot, 'e2e/corpus/released/697853d-etcd2.mjs.gz');
+
+describe('Cluster.dev', () => {
+  it('keeps a modified build on one node across a restart, until it is reverted', async () => {
+    await using fixture = await ClusterFixture.acquire({ workers: 1 });
+    using tree = new TreeCopy();
+    tree.edit('packages/kv-raft/src/config/version.ts', `'3.6.14'`, `'3.6.77'`);
+    const follower = (await fixture.cluster.resolve('follower')).name;
+
+    await deployStore(fixture, tree, [follower]);
+    const versionsBeforeRestart = await fetchVersions(fixture);
+    await fixture.cluster.act(follower, 'restart');
+    await fixture.waitForHealthy();
+    const versionsAfterRestart = await fetchVersions(fixture);
+    await fixture.cluster.dev({ component, text: undefined });
+
+    const otherMembers = ['n1', 'n2', 'n3'].filter((name) => name !== follower);
+    for (const versionByNode of [versionsBeforeRestart, versionsAfterRestart]) {
+      expect(versionByNode[follower]).toBe('3.6.77');
+      expect(otherMembers.map((name) => versionByNode[name])).toEqual(['3.6.14', '3.6.14']);
+    }
+    expect(new Set(Object.values(await fetchVersions(fixture)))).toEqual(new Set(['3.6.14']));
+  });
+
+  it('upgrades from release 697853d to this version without losing a write', async () => {
+    // Do not share a cluster, because the old release cannot read v3 data that other tests wrote.
+    await using fixture = await ClusterFixture.boot({ workers: 1 });
+    const { cluster } = fixture;
+    await cluster.dev({ component, text: gunzipSync(readFileSync(releasedBundle)).toString() });
+    const workload = await fixture.startWorkload();
+    await workload.progress(50);
+    const follower = (await cluster.resolve('follower')).name;
+    const { text } = await buildComponent(findComponent(component), repoRoot);
+
+    await cluster.dev({ component, text, nodes: [follower] });
+    const deployedBuilds = (await cluster.status()).nodes.map(({ dev }) => dev['etcd2']);
+    await workload.progress(50);
+    // At this point the leader runs the older version, and the next leader may run either.
+    await cluster.dev({ component, text: undefined });
+    await workload.progress(50);
+    await workload.halt();
+
+    expect(new Set(deployedBuilds).size).toBe(2);
+    const { state, nodes } = await cluster.status();
+    expect([state, ...nodes.map(({ dev }) => dev)]).toEqual(['healthy', {}, {}, {}, {}]);
+    const counts = await fixture.expectNoDataLoss(workload);
+    // The old release closes its connections 100 ms after it is told to stop. On a busy host, a
+    // write may still be in flight then. Its outcome is unknown, which does not count as a loss.
+    expect(counts.notTaken, workload.failures.join('\n')).toBe(0);
+  });
+});

@@ -1,0 +1,56 @@
+// Tests gRPC through a worker's proxy, using @grpc/grpc-js as the client.
+import { Metadata } from '@grpc/grpc-js';
+import { rpcs } from '@corral/etcd3';
+import { expect, it } from 'vitest';
+import {
+  grantLease,
+  hasKey,
+  runStream,
+  createV3Client,
+  renewLease,
+} from '../../tools/outages/client.js';
+import { ClusterFixture } from '../../support/cluster-fixture.js';
+
+it("a client of a worker's proxy loses only its watch when the watch's member dies", async () => {
+  await using fixture = await ClusterFixture.acquire({ workers: 1 });
+  const [url = ''] = (await fixture.cluster.resolve('w1')).clientUrls;
+  const { signal } = new AbortController();
+  const lease = await grantLease(url, 60, 'leased');
+  const watchMemberIds: bigint[] = [];
+  const watch = (): Promise<string> => {
+    const createRequest = rpcs.watch.request.encode({ createRequest: { key: 'watched' } });
+    const options = {
+      path: rpcs.watch.path,
+      firstMessage: createRequest,
+      metadata: new Metadata(),
+      signal,
+    };
+    return runStream(url, options, (message) => {
+      const { header, events } = rpcs.watch.response.decode(message);
+      if (events.length === 0) watchMemberIds.push(header?.memberId ?? 0n);
+      return events.length > 0;
+    });
+  };
+  const findWatchMember = (watchIndex: number): Promise<string> =>
+    fixture.waitUntil(
+      ({ nodes }) =>
+        nodes.find(({ memberId }) => BigInt(`0x${memberId ?? 0}`) === watchMemberIds[watchIndex])
+          ?.name,
+      'the member that serves the watch',
+    );
+
+  const firstWatch = watch();
+  const killedMember = await findWatchMember(0);
+  await fixture.killMember(killedMember);
+  expect(await firstWatch).toBe('connection lost');
+  const secondWatch = watch();
+  expect(await findWatchMember(1)).not.toBe(killedMember);
+  await fixture.waitForLeader({ not: killedMember });
+
+  const writer = createV3Client(url, 'put', 'watched');
+  expect((await writer.send()).result).toBe('ok');
+  writer.close();
+  expect(await secondWatch).toBe('ok');
+  expect(await hasKey(url, 'leased')).toBe(true);
+  expect((await renewLease(url, lease, signal)).result).toBe('ok');
+});

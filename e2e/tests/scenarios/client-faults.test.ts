@@ -1,0 +1,184 @@
+// Tests network faults between the host's applications and the cluster, as seen by a real gRPC
+// client and a keep-alive HTTP client. The clients should observe what they would on a faulty
+// network.
+import { once } from 'node:events';
+import { Agent, request } from 'node:http';
+import { connect } from 'node:net';
+import { Client, credentials, status } from '@grpc/grpc-js';
+import type { ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
+import { rpcs } from '@corral/etcd3';
+import { systemClock } from '@corral/kit';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { ClusterFixture, runtimes, fastRestartOptions } from '../../support/cluster-fixture.js';
+
+type ConnectedClients = {
+  readonly fixture: ClusterFixture;
+  /** The name of the leader. */
+  readonly node: string;
+  readonly url: URL;
+  /** `put` (gRPC) and `get` (HTTP) resolve with `ok`, or with the error code if the request failed. */
+  readonly put: () => Promise<string>;
+  readonly get: (path?: string) => Promise<string>;
+};
+
+/** Creates a gRPC client and an HTTP client, and sends one request with each to open its connection. */
+async function connectClients(runtime: (typeof runtimes)[number]): Promise<ConnectedClients> {
+  const fixture = await ClusterFixture.acquire({ ...fastRestartOptions(runtime), enableV3: true });
+  onTestFinished(() => fixture[Symbol.asyncDispose]());
+  const node = (await fixture.waitForLeader()).name;
+  const [address = ''] = await fixture.cluster.endpoints();
+  const url = new URL(address);
+  const grpcClient = new Client(url.host, credentials.createInsecure(), {
+    'grpc.enable_retries': 0,
+  });
+  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  onTestFinished(() => {
+    grpcClient.close();
+    agent.destroy();
+  });
+  const put = (): Promise<string> =>
+    new Promise((resolve) => {
+      const message = rpcs.put.request.encode({ key: 'a', value: 'b' });
+      grpcClient.makeUnaryRequest(
+        rpcs.put.path,
+        passThrough,
+        passThrough,
+        message,
+        (error: ServiceError | null) => resolve(error === null ? 'ok' : status[error.code]),
+      );
+    });
+  const get = (path = '/version'): Promise<string> =>
+    new Promise((resolve) => {
+      const httpRequest = request(new URL(path, url), { agent });
+      const fail = (error: NodeJS.ErrnoException): void => resolve(error.code ?? '');
+      httpRequest.on('error', fail);
+      // A v2 watch receives its response headers immediately, so wait for the end of the body.
+      httpRequest.on('response', (response) => {
+        response.on('error', fail);
+        response.resume().on('end', () => resolve('ok'));
+      });
+      httpRequest.end();
+    });
+  expect([await put(), await get()]).toEqual(['ok', 'ok']);
+  return { fixture, node, url, put, get };
+}
+
+const passThrough = (bytes: Buffer): Buffer => bytes;
+
+describe.each(runtimes)('host clients of a cluster on the %s runtime', (runtime) => {
+  it('block during a partition and resume without errors once it heals', async () => {
+    const { fixture, node, url, put, get } = await connectClients(runtime);
+
+    await fixture.cluster.partition('client', node);
+    const pendingRequests = Promise.all([put(), get()]);
+    const newSocket = connect(Number(url.port), url.hostname);
+    const connected = once(newSocket, 'connect');
+    const firstToSettle = await Promise.race([
+      pendingRequests.then(() => 'answered'),
+      connected.then(() => 'connected'),
+      fixture.cluster.status().then(({ leader }) => leader),
+    ]);
+    await fixture.cluster.heal();
+    await connected;
+    newSocket.destroy();
+
+    // The status call wins the race, because the partition does not affect Corral's own requests.
+    expect(firstToSettle).toBe(node);
+    expect(await pendingRequests).toEqual(['ok', 'ok']);
+  });
+
+  it('lose open connections on a reset and can reconnect', async () => {
+    const { fixture, node, url, put, get } = await connectClients(runtime);
+    const watch = openWatch(url);
+    await watch.opened;
+    const longPoll = get('/v2/keys/nothing?wait=true');
+
+    await fixture.cluster.resetConnections('client', node);
+
+    expect([await watch.closeStatus, await longPoll]).toEqual(['UNAVAILABLE', 'ECONNRESET']);
+    expect(await get()).toBe('ok');
+    await expect.poll(put, { timeout: 10_000 }).toBe('ok');
+  });
+
+  it('get connection refused until the refuse fault is healed', async () => {
+    const { fixture, node, get, put } = await connectClients(runtime);
+
+    await fixture.cluster.refuse('client', 'leader');
+    const results = [await get(), await put()];
+    await fixture.cluster.heal({ node });
+
+    expect(results).toEqual(['ECONNREFUSED', 'UNAVAILABLE']);
+    expect(await get()).toBe('ok');
+  });
+
+  it('see the sum of the delays in both directions', async () => {
+    const { fixture, get, put } = await connectClients(runtime);
+
+    await fixture.cluster.slow('client', 'leader', { delayMs: 300 });
+    await fixture.cluster.slow('leader', 'client', { delayMs: 200 });
+    const startMs = systemClock.now();
+    expect(await put()).toBe('ok');
+    const elapsedMs = systemClock.now() - startMs;
+    await fixture.cluster.heal();
+
+    expect(elapsedMs).toBeGreaterThanOrEqual(499);
+    expect(await get()).toBe('ok');
+  });
+
+  it.runIf(runtime === 'docker')(
+    'complete a request by retransmission after packet loss is healed',
+    async () => {
+      const { fixture, node, get } = await connectClients(runtime);
+
+      await fixture.cluster.drop('client', node, { lossRatio: 1 });
+      const pendingRequest = get();
+      const firstToSettle = await Promise.race([
+        pendingRequest,
+        fixture.exec(node, ['echo', 'silent']),
+      ]);
+      await fixture.cluster.heal();
+
+      expect(firstToSettle).toMatchObject({ stdout: 'silent\n' });
+      expect(await pendingRequest).toBe('ok');
+    },
+  );
+
+  it.runIf(runtime === 'process')(
+    'get the same endpoints from /v2/machines as from Corral',
+    async () => {
+      const { fixture, url } = await connectClients(runtime);
+
+      const text = await (await fetch(new URL('/v2/machines', url))).text();
+
+      expect(text.split(', ').sort()).toEqual([...(await fixture.cluster.endpoints())].sort());
+    },
+  );
+});
+
+/**
+ * Opens a v3 watch stream. `opened` resolves on its first response, and `closeStatus` resolves with
+ * the gRPC status that ends it.
+ */
+function openWatch(url: URL): {
+  readonly opened: Promise<unknown>;
+  readonly closeStatus: Promise<string>;
+} {
+  const client = new Client(url.host, credentials.createInsecure());
+  const { path, request: requestCodec } = rpcs.watch;
+  const stream: ClientDuplexStream<Buffer, Buffer> = client.makeBidiStreamRequest(
+    path,
+    passThrough,
+    passThrough,
+  );
+  onTestFinished(() => {
+    stream.cancel();
+    client.close();
+  });
+  stream.write(requestCodec.encode({ createRequest: { key: 'a' } }));
+  return {
+    opened: once(stream, 'data'),
+    closeStatus: new Promise((resolve) => {
+      stream.on('error', (error: ServiceError) => resolve(status[error.code]));
+    }),
+  };
+}

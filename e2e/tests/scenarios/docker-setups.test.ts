@@ -1,0 +1,90 @@
+// Tests two other Docker daemon setups, which tools/other-engine.sh starts. A daemon with cgroup v2
+// must run a cluster, and a rootless daemon must be rejected with an error that names its missing
+// cgroups.
+import { execFile } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { findNodeImage } from '@corral/images';
+import { connectEngine } from '@corral/images/engine';
+import { reportNotTested } from '@corral/kit/testing';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { runtimes } from '../../support/cluster-fixture.js';
+
+const repoRoot = join(import.meta.dirname, '../../..');
+/** The exit code of tools/other-engine.sh when the host lacks a prerequisite. */
+const missingPrerequisiteCode = 77;
+
+type RunResult = { readonly code: number; readonly stdout: string; readonly stderr: string };
+
+/**
+ * Runs a shell script against a Docker daemon of the given kind, with this repository's `corral`
+ * and a temporary CORRAL_HOME.
+ */
+function runWithEngine(kind: string, script: string, image = ''): Promise<RunResult> {
+  const home = mkdtempSync(join(tmpdir(), 'corral-other-engine-'));
+  onTestFinished(() => rmSync(home, { recursive: true, force: true }));
+  const PATH = `${join(repoRoot, 'node_modules/.bin')}:${process.env['PATH'] ?? ''}`;
+  const env = { ...process.env, PATH, CORRAL_HOME: home, CORRAL_ENGINE_IMAGE: image };
+  return new Promise((resolve) => {
+    const args = [kind, 'sh', '-c', script];
+    const file = join(repoRoot, 'tools/other-engine.sh');
+    const child = execFile(file, args, { env }, (_error, stdout, stderr) => {
+      resolve({ code: child.exitCode ?? -1, stdout, stderr });
+    });
+  });
+}
+
+function reportIfUnsupported({ code, stderr }: RunResult): boolean {
+  if (code === missingPrerequisiteCode) reportNotTested(stderr.trim().split('\n').at(-1) ?? '');
+  return code === missingPrerequisiteCode;
+}
+
+describe.runIf(runtimes.includes('docker'))(
+  'other Docker daemon setups',
+  { timeout: 600_000 },
+  () => {
+    it('boots, kills, heals and restarts a cluster with cgroup v2', async ({ skip }) => {
+      const image = await findNodeImage(await connectEngine(process.env));
+      const script = `set -e
+      docker info --format 'cgroup v{{.CgroupVersion}}'
+      corral up v2 --runtime docker --central 1 --workers 1 --quiet >&2
+      corral etcdctl -n v2 set /kept yes >&2
+      corral exec n1 -n v2 -- systemctl show --property=ControlGroup --value etcd2.service
+      corral fault kill n1 -n v2 >&2
+      corral fault heal --all -n v2 >&2
+      corral stop v2
+      corral start v2 --quiet
+      corral etcdctl -n v2 get /kept
+      corral down v2 >&2`;
+
+      const result = await runWithEngine('cgroup2', script, image);
+      if (reportIfUnsupported(result)) return skip();
+
+      expect(result.code, result.stderr).toBe(0);
+      expect(result.stdout.split('\n')).toEqual([
+        'cgroup v2',
+        '/system.slice/etcd2.service',
+        'stopped v2; to restart it: corral start v2',
+        'started v2',
+        'yes',
+        '',
+      ]);
+      expect(result.stderr).not.toContain('killed before');
+    });
+
+    it('rejects a rootless daemon without cgroups before booting', async ({ skip }) => {
+      const result = await runWithEngine(
+        'rootless',
+        'corral up r --runtime docker --central 1 --workers 0',
+      );
+      if (reportIfUnsupported(result)) return skip();
+
+      expect(result.code).toBe(5);
+      expect(result.stderr).toContain(
+        'does not provide cgroups to containers (Cgroup Driver: none)',
+      );
+      expect(result.stderr).toContain('corral up --runtime process');
+    });
+  },
+);

@@ -1,0 +1,80 @@
+// Tests that a cluster survives a restart (as in an upgrade) and a crash of the Docker daemon. They
+// run only if CORRAL_TEST_ENGINE names a script that restarts a daemon that nothing else uses
+// (tools/engine.sh).
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { poll, systemClock } from '@corral/kit';
+import { reportNotTested } from '@corral/kit/testing';
+import { describe, expect, it } from 'vitest';
+import { findDaemonPid } from '../../support/docker.js';
+import { ClusterFixture, centralNodeNames, runtimes } from '../../support/cluster-fixture.js';
+
+const engineScript = process.env['CORRAL_TEST_ENGINE'];
+const canRestart = engineScript !== undefined && runtimes.includes('docker');
+if (engineScript === undefined && runtimes.includes('docker')) {
+  reportNotTested('Docker daemon restarts are not tested here: CORRAL_TEST_ENGINE is not set');
+}
+
+function killDockerDaemon(): void {
+  process.kill(Number(readFileSync('/var/run/docker.pid', 'utf8')), 'SIGKILL');
+}
+
+function controlDockerDaemon(verb: 'start' | 'restart'): void {
+  execFileSync(engineScript ?? '', [verb], { stdio: 'ignore' });
+}
+
+describe.runIf(canRestart)('a Docker cluster', () => {
+  it.each(['restart', 'crash'] as const)(
+    'keeps its addresses, data, partitions and stopped nodes across a dockerd %s',
+    async (cause) => {
+      await using fixture = await ClusterFixture.acquire({ runtime: 'docker', workers: 1 });
+      const [leader = '', follower = '', stoppedNode = ''] = centralNodeNames(
+        await fixture.cluster.status(),
+      );
+      const before = await fixture.cluster.status();
+      const workload = await fixture.startWorkload([leader, follower]);
+      await workload.progress(50, 10_000);
+      await workload.halt();
+      await fixture.cluster.partition(['w1'], [leader], { oneWay: true });
+      await fixture.cluster.act(stoppedNode, 'stop');
+      const daemonPid = findDaemonPid(fixture.home);
+
+      if (cause === 'crash') killDockerDaemon();
+      controlDockerDaemon(cause === 'crash' ? 'start' : 'restart');
+      await fixture.waitUntil(
+        ({ nodes }) =>
+          nodes.filter(({ state }) => state === 'running').length === 3 ? true : undefined,
+        'the nodes to come back',
+        90_000,
+      );
+      await fixture.waitForLeader({ withinMs: 60_000 });
+      const stoppedNodeState = (await fixture.cluster.resolve(stoppedNode)).state;
+      // The firewall rules were lost with the container. Corral's daemon restores them when it sees
+      // the container start.
+      const curl = ['curl', '-s', '-o', '/dev/null', '--max-time', '1'];
+      await poll(
+        async () => {
+          const { code } = await fixture.exec('w1', [...curl, `http://${leader}:2379/version`]);
+          return code === 28 ? true : undefined;
+        },
+        { clock: systemClock, what: 'the link to be cut again', timeoutMs: 20_000 },
+      );
+      await fixture.cluster.heal();
+      await fixture.cluster.act(stoppedNode, 'start');
+      await fixture.waitForHealthy(60_000);
+
+      expect(stoppedNodeState).toBe('stopped');
+      expect(findDaemonPid(fixture.home)).toBe(daemonPid);
+      const nodeIdentities = ({ nodes }: typeof before): unknown =>
+        nodes.map(({ name, address, clientUrls, memberId, container }) => [
+          name,
+          address,
+          clientUrls,
+          memberId,
+          container,
+        ]);
+      expect(nodeIdentities(await fixture.cluster.status())).toEqual(nodeIdentities(before));
+      await fixture.expectNoDataLoss(workload);
+    },
+  );
+});

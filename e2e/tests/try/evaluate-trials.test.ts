@@ -1,0 +1,89 @@
+// Tests how `npm run trial:programs` and `npm run trial:operators` evaluate the reports of
+// `corral try`.
+import { describe, expect, it } from 'vitest';
+import { isSuccess, evaluateTrials, formatTrial } from '../../tools/programs/evaluate.js';
+import type { TrialResult } from '../../tools/programs/evaluate.js';
+import { toTrial } from '../../tools/programs/trial.js';
+import type { Report, Trial } from '../../tools/programs/trial.js';
+
+const fault = (kind: string): { id: string; kind: string } => ({ id: `Put a#1=${kind}`, kind });
+
+function makeTrial(exitCode: number, report: Partial<Report>): Trial {
+  const emptyReport = { findings: [], survived: [], unclear: [], missed: [], untried: [] };
+  return toTrial({ verdict: 'survived', ...emptyReport, ...report }, exitCode, '1 s');
+}
+
+function makeTrialWithFinding(kind: string, ...similarKinds: string[]): Trial {
+  return makeTrial(9, {
+    verdict: 'broken',
+    findings: [{ ...fault(kind), alike: similarKinds.map(fault) }],
+  });
+}
+
+const survived = [fault('refused')];
+const program = { exposedBy: ['answer-lost'] };
+
+describe('the result for a planted bug', () => {
+  it.each([
+    ['found', 'a finding of the expected fault kind', makeTrialWithFinding('answer-lost')],
+    [
+      'found',
+      'the expected kind among the similar faults of a finding',
+      makeTrialWithFinding('refused', 'answer-lost'),
+    ],
+    ['missed', 'a finding of another fault kind', makeTrialWithFinding('late-start')],
+    [
+      'missed',
+      'the expected kind listed only for review',
+      makeTrial(6, { toReview: [fault('answer-lost')] }),
+    ],
+  ])('is "%s" with %s', (result, _, buggy) => {
+    expect(evaluateTrials(program, buggy, makeTrial(0, { survived }))).toBe(result);
+  });
+});
+
+describe('the result for a fixed program', () => {
+  const propagated = [fault('no-leader')];
+
+  it.each([
+    ['alarm', 'a finding', makeTrialWithFinding('refused')],
+    ['unproven', 'no fault injected', makeTrial(6, { verdict: 'untested' })],
+    ['unproven', 'too few faults injected', makeTrial(6, { verdict: 'untested', survived })],
+    [
+      'unproven',
+      'every error propagated',
+      makeTrial(0, { verdict: 'passed-up', passedUp: propagated }),
+    ],
+    [
+      'found',
+      'some faults survived',
+      makeTrial(0, { verdict: 'passed-up', passedUp: propagated, survived }),
+    ],
+  ])('is "%s" with %s', (result, _, fixed) => {
+    expect(evaluateTrials(program, makeTrialWithFinding('answer-lost'), fixed)).toBe(result);
+  });
+
+  it('lists the count of each outcome category in the summary', () => {
+    const trial = makeTrial(6, {
+      verdict: 'untested',
+      survived,
+      passedUp: propagated,
+      toReview: propagated,
+    });
+    expect(formatTrial(trial)).toBe(
+      '1 survived; 1 to review; 1 propagated; verdict untested, exit code 6',
+    );
+  });
+});
+
+it.each<[TrialResult[], number, boolean]>([
+  [['found', 'not tried'], 0, true],
+  [['missed'], 0, false],
+  [['found', 'missed'], 1, true],
+  [['found', 'unproven'], 1, false],
+  [['found', 'alarm'], 1, false],
+  [['found', 'broke off'], 1, false],
+  [['not tried'], 0, false],
+])('isSuccess(%j) with %i misses allowed is %s', (results, missedMax, expected) => {
+  expect(isSuccess(results, missedMax)).toBe(expected);
+});

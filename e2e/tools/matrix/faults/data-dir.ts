@@ -1,0 +1,68 @@
+// Locates and corrupts a member's data files on the host while its node is down.
+import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { docker } from '../../../support/docker.js';
+import type { ScenarioContext } from '../harness/context.js';
+
+const dataDirPath = 'var/lib/etcd2';
+
+/**
+ * Returns the host path of a node's etcd data directory. For a container this is inside Docker's
+ * writable layer, which may be changed only while the container is down.
+ */
+export async function findDataDir(
+  context: Pick<ScenarioContext, 'cluster'>,
+  node: string,
+): Promise<string> {
+  const { root, container } = await context.cluster.resolve(node);
+  if (root !== null) return join(root, dataDirPath);
+  const layer = docker('inspect', '-f', '{{.GraphDriver.Data.UpperDir}}', container ?? '');
+  const dir = join(layer, dataDirPath);
+  if (existsSync(dir)) return dir;
+  throw new Error(`Docker's files for ${node} are not on this host: ${dir}`);
+}
+
+/** Returns the paths of the WAL segments, oldest first. */
+export function listWalSegments(dir: string): readonly string[] {
+  return listFiles(join(dir, 'member/wal'), '.wal');
+}
+
+/** Returns the paths of the snapshots, oldest first. */
+export function listSnapshots(dir: string): readonly string[] {
+  return listFiles(join(dir, 'member/snap'), '.snap');
+}
+
+/** Returns the offset at which a WAL segment's preallocated zeros begin. */
+export function findEndOfData(path: string): number {
+  const bytes = readFileSync(path);
+  let end = bytes.length;
+  while (end > 0 && bytes[end - 1] === 0) end -= 1;
+  return end;
+}
+
+/** Overwrites a range of a file with zeros, to simulate a lost write. */
+export function zeroRange(path: string, from: number, to: number): void {
+  const bytes = readFileSync(path);
+  bytes.fill(0, Math.max(0, from), to);
+  writeFileSync(path, bytes);
+}
+
+/** Overwrites a range of a file with bytes that are not a valid WAL record. */
+export function overwriteWithGarbage(path: string, from: number, to: number): void {
+  const bytes = readFileSync(path);
+  bytes.fill('half a record', from, to);
+  writeFileSync(path, bytes);
+}
+
+export function flipBit(path: string, offset: number): void {
+  const bytes = readFileSync(path);
+  bytes.writeUInt8(bytes.readUInt8(offset) ^ 1, offset);
+  writeFileSync(path, bytes);
+}
+
+function listFiles(dir: string, extension: string): readonly string[] {
+  return readdirSync(dir)
+    .filter((name) => name.endsWith(extension))
+    .sort()
+    .map((name) => join(dir, name));
+}

@@ -1,0 +1,55 @@
+// Monitors a coordinated reboot. It records how many nodes are down at once, and which machines
+// hold the reboot lock.
+import type { EtcdClient } from '@corral/etcd-client';
+import { systemClock } from '@corral/kit';
+import type { ScenarioContext } from '../harness/context.js';
+
+const rebootLockKey = '/coreos.com/updateengine/rebootlock/semaphore';
+const pollIntervalMs = 50;
+
+export class RebootMonitor {
+  /** The largest number of nodes that were observed down at the same time. */
+  downNodesMax = 0;
+  /** The machines that acquired the lock, in order. Simultaneous holders are joined into one entry. */
+  readonly holders: string[] = [];
+  readonly #stopController = new AbortController();
+  #loops: Promise<unknown> = Promise.resolve();
+
+  static async start(context: ScenarioContext): Promise<RebootMonitor> {
+    const monitor = new RebootMonitor();
+    const client = await context.fixture.createClient();
+    monitor.#loops = Promise.all([monitor.#pollStatus(context), monitor.#watchLock(client)]);
+    return monitor;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopController.abort();
+    await this.#loops;
+  }
+
+  async #pollStatus({ cluster }: ScenarioContext): Promise<void> {
+    while (!this.#stopController.signal.aborted) {
+      const { nodes } = await cluster.status({ units: false });
+      const downNodes = nodes.filter(
+        ({ state, raft, slowToAnswer }) =>
+          state !== 'running' || (raft === null && slowToAnswer !== true),
+      );
+      this.downNodesMax = Math.max(this.downNodesMax, downNodes.length);
+      await systemClock.sleep(pollIntervalMs);
+    }
+  }
+
+  async #watchLock(client: EtcdClient): Promise<void> {
+    const { signal } = this.#stopController;
+    try {
+      for await (const { node } of client.watch(rebootLockKey, { signal })) {
+        const { holders } = JSON.parse(node.value ?? '{}') as {
+          readonly holders?: string[] | null;
+        };
+        if (holders?.length) this.holders.push(holders.join(' '));
+      }
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+  }
+}

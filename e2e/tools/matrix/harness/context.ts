@@ -1,0 +1,266 @@
+// `ScenarioContext` holds everything that a scenario works with, including its cluster, workloads
+// and leader history, and collects its observations. A scenario that changes anything outside the
+// cluster's fault API must register a cleanup with `defer`.
+import type {
+  ApiName,
+  Cluster,
+  FaultSpec,
+  RuntimeKind,
+  Workload,
+  WorkloadOptions,
+} from '@corral/cluster';
+import type { Prng } from '@corral/kit';
+import { errorMessage, systemClock } from '@corral/kit';
+import type { ClusterFixture } from '../../../support/cluster-fixture.js';
+import { centralNodeNames } from '../../../support/cluster-fixture.js';
+import { SlowdownMeter, isWithinLimits, scaleTimeLimit, slowdownMax } from './metric.js';
+import type { Metric } from './metric.js';
+import { LeaderTracker } from './leader-tracker.js';
+import { readProcessState, findMemberPid } from './process-info.js';
+import { waitUntil } from './polling.js';
+import { Watcher } from './watcher.js';
+
+/** A generous timeout for events that must happen eventually. Time limits are checked separately. */
+export const waitTimeoutMs = 60_000;
+const slowWriteMs = 30;
+/** The slowdown at which a violation's message mentions the host's load. */
+const notableSlowdown = 1.5;
+
+export type ScenarioContextOptions = {
+  readonly fixture: ClusterFixture;
+  readonly runtime: RuntimeKind;
+  /** The API that the clients use. */
+  readonly api: ApiName;
+  readonly seed: number;
+  readonly prng: Prng;
+  /** The duration of scenarios that run for a set time. If undefined, each uses its own default. */
+  readonly minutes: number | undefined;
+  /** Reports the progress of a long scenario. */
+  readonly log: (text: string) => void;
+};
+
+export class ScenarioContext {
+  readonly fixture: ClusterFixture;
+  readonly cluster: Cluster;
+  readonly runtime: RuntimeKind;
+  readonly api: ApiName;
+  readonly seed: number;
+  readonly prng: Prng;
+  readonly minutes: number | undefined;
+  readonly log: (text: string) => void;
+  readonly leaders: LeaderTracker;
+  readonly workloads: Workload[] = [];
+  readonly watchers: Watcher[] = [];
+  readonly metrics: Metric[] = [];
+  readonly notes: string[] = [];
+  readonly violations: string[] = [];
+  /** Exceeded limits that would be violations on an idle host. */
+  readonly inconclusive: string[] = [];
+  /** Set if injecting a fault showed that this host does not support it. */
+  unavailableReason: string | undefined;
+  readonly #slowdownMeter = new SlowdownMeter();
+  readonly #cleanups: (() => Promise<unknown>)[] = [];
+
+  constructor(options: ScenarioContextOptions) {
+    this.fixture = options.fixture;
+    this.cluster = options.fixture.cluster;
+    this.runtime = options.runtime;
+    this.api = options.api;
+    this.seed = options.seed;
+    this.prng = options.prng;
+    this.minutes = options.minutes;
+    this.log = options.log;
+    this.leaders = new LeaderTracker(this.cluster);
+  }
+
+  /** Returns the names of the central nodes, with the leader first. */
+  async memberNames(): Promise<string[]> {
+    await this.fixture.waitForLeader();
+    return centralNodeNames(await this.cluster.status({ units: false }));
+  }
+
+  /**
+   * Starts a workload and, unless `watched` is false, watchers for its keys. Resolves after the
+   * first writes are acknowledged. With the v3 API, the first call also starts a lock workload. All
+   * of them are checked at the end of the scenario.
+   */
+  async startWorkload(
+    options: WorkloadOptions & { readonly watched?: boolean } = {},
+  ): Promise<Workload> {
+    const { watched = true, ...workloadOptions } = options;
+    const { api, seed } = this;
+    const isV3 = api === 'v3';
+    const isFirst = this.workloads.length === 0;
+    const watcherCount = isV3 && watched ? 2 : 0;
+    const workload = this.cluster.workload({
+      api,
+      seed,
+      watchers: watcherCount,
+      ...workloadOptions,
+    });
+    this.workloads.push(workload);
+    await workload.start();
+    if (isV3 && isFirst) {
+      const through =
+        workloadOptions.through === undefined ? {} : { through: workloadOptions.through };
+      const lockWorkload = this.cluster.workload({ api, seed, keys: 'lock', ...through });
+      this.workloads.push(lockWorkload);
+      await lockWorkload.start();
+    }
+    if (watched && !isV3)
+      this.watchers.push(
+        await Watcher.start(await this.fixture.createClient(), workload, 'watcher'),
+      );
+    await this.waitForWrites(workload, 20);
+    return workload;
+  }
+
+  /** Waits until `count` more writes are acknowledged. The timeout grows with `count`, to allow for a busy host. */
+  waitForWrites(workload: Workload, count: number): Promise<void> {
+    return workload.progress(count, waitTimeoutMs + count * slowWriteMs);
+  }
+
+  /** Sends SIGKILL to all processes of a node, and verifies that its etcd process is gone. */
+  kill(node: string): Promise<void> {
+    return this.#injectAndVerify(node, 'kill', 'gone');
+  }
+
+  /** Sends SIGSTOP to all processes of a node, and verifies that its etcd process is stopped. */
+  pause(node: string): Promise<void> {
+    return this.#injectAndVerify(node, 'pause', 'still');
+  }
+
+  /** Injects a fault of any kind. Kills and pauses are verified, as in `kill` and `pause`. */
+  async inject(spec: FaultSpec): Promise<void> {
+    if (spec.kind === 'kill') await this.kill(spec.node);
+    else if (spec.kind === 'pause') await this.pause(spec.node);
+    else await this.cluster.inject(spec);
+  }
+
+  /**
+   * Adds a fault to the timeline that the scenario injected and verified itself, outside the
+   * cluster's fault API.
+   */
+  recordFault(description: string): void {
+    this.cluster.timeline.note(systemClock.now(), description, 'fault');
+  }
+
+  /** The faults that were in effect, without node names. The cluster verifies a cut link by probing it. */
+  get injected(): readonly string[] {
+    const faults = this.cluster.timeline.marks.filter(({ kind }) => kind === 'fault');
+    return faults.map(({ text }) => text.replace(/ [nw]\d.*/, ''));
+  }
+
+  /** Records a metric, and a violation if it is outside `limits`. Time limits are given for an idle host. */
+  recordMetric(
+    name: string,
+    value: number,
+    unit = '',
+    limits: Pick<Metric, 'max' | 'min'> = {},
+  ): void {
+    const { slowdown } = this;
+    const metric = scaleTimeLimit(
+      { name, value: roundForDisplay(value), unit, ...limits },
+      slowdown,
+    );
+    this.metrics.push(metric);
+    if (isWithinLimits(metric)) return;
+    const { max, min } = limits;
+    const limitText =
+      max === undefined ? `at least ${min ?? ''}` : `at most ${roundForDisplay(max)}`;
+    if (unit === 'ms' && max !== undefined && slowdown > slowdownMax) {
+      this.inconclusive.push(
+        `${name}: ${metric.value} ms, expected at most ${roundForDisplay(max)}`,
+      );
+      return;
+    }
+    const isBusy = unit === 'ms' && slowdown >= notableSlowdown;
+    const slowdownNote = isBusy
+      ? `, and the host was ${roundForDisplay(slowdown)} times slower than when idle`
+      : '';
+    this.violations.push(
+      `${name}: ${`${metric.value} ${unit}`.trim()}, expected ${limitText}${slowdownNote}`,
+    );
+  }
+
+  /**
+   * Records a count of leader or term changes, and checks it against `max`. On a very busy host an
+   * excess is only inconclusive, because a leader that gets no CPU for an election timeout is
+   * rightly replaced.
+   */
+  recordElections(name: string, changes: number, max = 0): void {
+    const isHostIdle = this.slowdown < slowdownMax;
+    this.recordMetric(name, changes, '', isHostIdle ? { max } : {});
+    if (isHostIdle || changes <= max) return;
+    this.inconclusive.push(`${name}: ${changes}, expected at most ${max}`);
+  }
+
+  /** How many times slower the host has been than when idle, since the scenario started. */
+  get slowdown(): number {
+    return this.#slowdownMeter.slowdown;
+  }
+
+  /** Records `description` as a note if `condition` is true, and as a violation otherwise. */
+  check(description: string, condition: boolean, failureDetail = 'false'): void {
+    if (condition) this.notes.push(description);
+    else this.violations.push(`${description}: ${failureDetail}`);
+  }
+
+  /** Registers a cleanup that runs when the scenario ends, even if it throws. Cleanups run in reverse order. */
+  defer(cleanup: () => Promise<unknown>): void {
+    this.#cleanups.push(cleanup);
+  }
+
+  /** Runs all cleanups. A failed cleanup is recorded as a violation and does not stop the others. */
+  async runCleanups(): Promise<void> {
+    for (
+      let cleanup = this.#cleanups.pop();
+      cleanup !== undefined;
+      cleanup = this.#cleanups.pop()
+    ) {
+      await cleanup().catch((error: unknown) => {
+        this.violations.push(`cleanup failed: ${errorMessage(error)}`);
+      });
+    }
+  }
+
+  /** Stops the leader tracker, the workloads and the watchers. */
+  async stop(): Promise<void> {
+    await this.leaders.stop();
+    await Promise.all([
+      ...this.workloads.map((workload) => workload.halt()),
+      ...this.watchers.map((watcher) => watcher.close()),
+    ]);
+  }
+
+  sleep(ms: number): Promise<void> {
+    return systemClock.sleep(ms);
+  }
+
+  /** Runs `action` and returns its duration. */
+  async measureMs(action: () => Promise<unknown>): Promise<number> {
+    const startMs = systemClock.now();
+    await action();
+    return systemClock.now() - startMs;
+  }
+
+  /** Injects the fault, and rejects unless the node's etcd process reaches `expectedState`. */
+  async #injectAndVerify(
+    node: string,
+    kind: 'kill' | 'pause',
+    expectedState: 'gone' | 'still',
+  ): Promise<void> {
+    // A node that is already down has no pid.
+    const pid = await findMemberPid(this, node).catch(() => undefined);
+    await this.cluster.inject({ kind, node });
+    if (pid === undefined) return;
+    await waitUntil(
+      `etcd on ${node} to be ${expectedState} after ${kind}`,
+      () => readProcessState(pid) === expectedState,
+    );
+  }
+}
+
+function roundForDisplay(value: number): number {
+  return Math.abs(value) < 10 ? Math.round(value * 10) / 10 : Math.round(value);
+}

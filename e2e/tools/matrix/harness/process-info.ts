@@ -1,0 +1,53 @@
+// Inspects a member's process from the host, to get its pid, state, memory and open files.
+import { readFileSync, readdirSync } from 'node:fs';
+import type { Cluster } from '@corral/cluster';
+import { docker } from '../../../support/docker.js';
+
+/**
+ * Returns the host pid of a node's etcd process, even if it runs in a container. Throws if there is
+ * no such process.
+ */
+export async function findMemberPid(
+  { cluster }: { readonly cluster: Cluster },
+  node: string,
+): Promise<number> {
+  const { pid, container } = await cluster.resolve(node);
+  if (pid !== null) return pid;
+  if (container === null) throw new Error(`${node} has no etcd process`);
+  const lines = docker('top', container, '-eo', 'pid,args').split('\n');
+  const etcdLine = lines.find((line) => line.includes('etcd2') && line.includes('node'));
+  const hostPid = Number.parseInt(etcdLine ?? '', 10);
+  if (Number.isNaN(hostPid)) throw new Error(`no etcd process runs in the container of ${node}`);
+  return hostPid;
+}
+
+/**
+ * Reads /proc/pid/stat (proc(5)). `still` means that the process is stopped by a signal or frozen
+ * with its container.
+ */
+export function readProcessState(pid: number): 'alive' | 'still' | 'gone' {
+  try {
+    const [, state = ''] = /\) (\w) /.exec(readFileSync(`/proc/${pid}/stat`, 'utf8')) ?? [];
+    if ('ZX'.includes(state)) return 'gone';
+    return 'TD'.includes(state) ? 'still' : 'alive';
+  } catch {
+    return 'gone';
+  }
+}
+
+export async function readMemberMemoryMiB(
+  { cluster }: { readonly cluster: Cluster },
+  node: string,
+): Promise<number> {
+  return readRssMiB(await findMemberPid({ cluster }, node));
+}
+
+/** Returns the resident memory of a process (VmRSS in proc(5)). */
+export function readRssMiB(pid: number): number {
+  const [, kib] = /VmRSS:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
+  return Number(kib) / 1024;
+}
+
+export function countOpenFiles(pid: number): number {
+  return readdirSync(`/proc/${pid}/fd`).length;
+}

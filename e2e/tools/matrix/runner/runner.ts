@@ -1,0 +1,164 @@
+// Runs one scenario on a fresh cluster, followed by the checks that apply to every scenario.
+import { once } from 'node:events';
+import { ClusterError } from '@corral/cluster';
+import type { ApiName, RuntimeKind } from '@corral/cluster';
+import { errorMessage, seededPrng, systemClock } from '@corral/kit';
+import { ClusterFixture } from '../../../support/cluster-fixture.js';
+import type { Scenario } from '../scenarios/scenario.js';
+import type { Metric } from '../harness/metric.js';
+import { checkInvariants } from '../harness/invariants.js';
+import { ScenarioContext } from '../harness/context.js';
+
+/** The store under test, and the API that the clients use. */
+export type Target = { readonly api: ApiName; readonly store: 'corral' | 'etcd' };
+
+export type RunResult = {
+  readonly scenario: Scenario;
+  readonly runtime: RuntimeKind;
+  readonly seed: number;
+  /**
+   * `not judged` means that the only limits exceeded were ones that the host's load could explain.
+   * `not here` means that the scenario was skipped.
+   */
+  readonly verdict: 'held' | 'broken' | 'not judged' | 'not here';
+  /** The faults that were verified to be in effect. */
+  readonly injected: readonly string[];
+  readonly metrics: readonly Metric[];
+  /** Observations that are not numeric. */
+  readonly notes: readonly string[];
+  /** One sentence for each violation, or the reason why the scenario was skipped. */
+  readonly violations: readonly string[];
+  readonly durationMs: number;
+};
+
+/**
+ * Lengthens the fixture's timeouts, so that waits succeed on a busy host too. Scenarios check their
+ * time limits separately.
+ */
+const timeoutScale = 4;
+
+export type RunOptions = {
+  readonly runtime: RuntimeKind;
+  /** Defaults to Corral's store with the v2 API. */
+  readonly target?: Target;
+  readonly seed: number;
+  readonly minutes?: number | undefined;
+  readonly log?: (text: string) => void;
+  /** Aborts the scenario and cleans up after it. */
+  readonly signal?: AbortSignal;
+};
+
+/** Never rejects. Errors are reported in the result. */
+export async function runScenario(scenario: Scenario, options: RunOptions): Promise<RunResult> {
+  const { runtime, seed, minutes, log = () => undefined, signal } = options;
+  const { api, store } = options.target ?? { api: 'v2', store: 'corral' };
+  const needsCorralStore = store === 'etcd' && scenario.needsCorral === true;
+  const skipReason = needsCorralStore
+    ? "the scenario requires Corral's store"
+    : scenario.skipReason?.(runtime);
+  const identity = { scenario, runtime, seed };
+  const emptyObservations: Pick<RunResult, 'injected' | 'metrics' | 'notes'> &
+    Partial<ScenarioContext> = {
+    injected: [],
+    metrics: [],
+    notes: [],
+  };
+  if (skipReason !== undefined) {
+    return {
+      ...identity,
+      ...emptyObservations,
+      verdict: 'not here',
+      violations: [skipReason],
+      durationMs: 0,
+    };
+  }
+  const startMs = systemClock.now();
+  const reasons: string[] = [];
+  let context: ScenarioContext | undefined;
+  try {
+    const storeOptions = store === 'etcd' ? { store } : {};
+    const booting = ClusterFixture.boot(
+      { workers: 0, ...scenario.cluster, ...storeOptions, runtime },
+      signal,
+    );
+    await using fixture = await booting.catch((error: unknown) => {
+      throw new Error(`the cluster failed to boot: ${errorMessage(error)}`, { cause: error });
+    });
+    fixture.timeoutScale = timeoutScale;
+    context = new ScenarioContext({
+      fixture,
+      runtime,
+      api,
+      seed,
+      minutes,
+      log,
+      prng: seededPrng(seed),
+    });
+    await runAndCheck(scenario, context, signal);
+  } catch (error) {
+    reasons.push(errorMessage(error));
+  }
+  const {
+    injected,
+    metrics,
+    notes,
+    unavailableReason,
+    inconclusive = [],
+    slowdown = 1,
+  } = context ?? emptyObservations;
+  const allReasons = [...(context?.violations ?? []), ...reasons];
+  const durationMs = systemClock.now() - startMs;
+  const observations = { ...identity, injected, metrics, notes, durationMs };
+  if (allReasons.length > 0) return { ...observations, verdict: 'broken', violations: allReasons };
+  if (unavailableReason !== undefined)
+    return { ...observations, verdict: 'not here', violations: [unavailableReason] };
+  if (inconclusive.length === 0) return { ...observations, verdict: 'held', violations: [] };
+  const slowdownNote = `the host was ${slowdown.toFixed(1)} times slower than when idle`;
+  return { ...observations, verdict: 'not judged', violations: [...inconclusive, slowdownNote] };
+}
+
+/**
+ * Runs the scenario, then the common checks. They run even if the scenario threw, because the
+ * correctness of the clients' responses matters most.
+ */
+async function runAndCheck(
+  scenario: Scenario,
+  context: ScenarioContext,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  context.leaders.start();
+  try {
+    try {
+      await raceAbort(scenario.run(context), signal);
+    } catch (error) {
+      signal?.throwIfAborted();
+      if (error instanceof ClusterError && error.code === 'E_FAULT_UNAVAILABLE') {
+        context.unavailableReason = errorMessage(error);
+      } else context.violations.push(errorMessage(error));
+    } finally {
+      await context.runCleanups();
+    }
+    await raceAbort(checkInvariants(context), signal);
+  } finally {
+    await context.stop();
+  }
+}
+
+/**
+ * Waits for `work`, but rejects as soon as `signal` aborts. The abandoned work then fails, because
+ * its cluster is gone.
+ */
+async function raceAbort(work: Promise<void>, signal?: AbortSignal): Promise<void> {
+  if (signal === undefined) return work;
+  signal.throwIfAborted();
+  const finished = new AbortController();
+  const aborted = once(signal, 'abort', { signal: finished.signal }).then(() =>
+    signal.throwIfAborted(),
+  );
+  try {
+    await Promise.race([work, aborted]);
+  } finally {
+    aborted.catch(() => undefined);
+    finished.abort();
+  }
+}

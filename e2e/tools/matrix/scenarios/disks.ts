@@ -1,0 +1,211 @@
+// Scenarios with disks that are full, return errors, or are slow.
+import type { EtcdClient } from '@corral/etcd-client';
+import { errorMessage, systemClock } from '@corral/kit';
+import { centralConfig } from '../faults/cloud-config.js';
+import { injectSyscallFault, straceSkipReason } from '../faults/strace.js';
+import { Volume, volumeSkipReason } from '../faults/volume.js';
+import { findMemberPid } from '../harness/process-info.js';
+import type { ScenarioContext } from '../harness/context.js';
+import { longestGapMs, writeLatencyMs } from './latency.js';
+import type { Scenario } from './scenario.js';
+
+/** Restarts etcd after one second. CoreOS's ten-second delay would only make these scenarios slower. */
+const fastRestartConfig = centralConfig({ service: ['RestartSec=1s', 'StartLimitInterval=0'] });
+const diskMiB = 48;
+
+export const diskScenarios: readonly Scenario[] = [
+  {
+    id: 'E15',
+    needsCorral: true,
+    fault: "a follower's disk is full",
+    guarantee: 'the others go on; with room again the member is back by itself',
+    skipReason: volumeSkipReason,
+    cluster: { cloudConfigs: { central: fastRestartConfig } },
+    run: (context) => fillDisks(context, ([, follower = '']) => [follower]),
+  },
+  {
+    id: 'E15b',
+    needsCorral: true,
+    fault: "the leader's disk is full",
+    guarantee: 'writes go on; with room again the member is back by itself',
+    skipReason: volumeSkipReason,
+    cluster: { cloudConfigs: { central: fastRestartConfig } },
+    run: (context) => fillDisks(context, ([leader = '']) => [leader]),
+  },
+  {
+    id: 'E15c',
+    needsCorral: true,
+    fault: 'every disk is full',
+    guarantee: 'writes are refused in clear words, reads go on; with room again writes do too',
+    skipReason: volumeSkipReason,
+    cluster: { cloudConfigs: { central: fastRestartConfig } },
+    run: (context) => fillDisks(context, (names) => names),
+  },
+  {
+    id: 'E16',
+    needsCorral: true,
+    fault: 'one write of the leader to its log fails with EIO',
+    guarantee: 'its store ends within 1 s; another leads; started again it is whole',
+    isShort: true,
+    skipReason: straceSkipReason,
+    cluster: { cloudConfigs: { central: fastRestartConfig } },
+    run: failWalWrite,
+  },
+  {
+    id: 'E17',
+    needsCorral: true,
+    fault: "a follower's write to its log takes 100 ms, 2 s, for ever",
+    guarantee: "nobody else notices: the leader's writes stay as quick",
+    skipReason: straceSkipReason,
+    async run(context) {
+      const [leader = '', follower = '', otherFollower = ''] = await context.memberNames();
+      const workload = await context.startWorkload({
+        clients: 6,
+        through: [leader, otherFollower],
+      });
+      const baselineP50 = await measureWriteP50(context, 2_000);
+      context.recordMetric('p50 before', baselineP50, 'ms');
+      for (const [label, delayUs] of [
+        ['100 ms', 100_000],
+        ['2 s', 2_000_000],
+        ['for ever', 600_000_000],
+      ] as const) {
+        const diskFault = await injectSyscallFault(
+          context,
+          follower,
+          `pwrite64:delay_enter=${delayUs}`,
+        );
+        const p50 = await measureWriteP50(context, 4_000);
+        await diskFault.release();
+        context.recordMetric(`${label}: p50`, p50, 'ms', { max: Math.max(20, 3 * baselineP50) });
+      }
+      await context.waitForWrites(workload, 20);
+    },
+  },
+  {
+    id: 'E17b',
+    needsCorral: true,
+    fault: "the leader's write to its log takes 100 ms, 2 s",
+    guarantee: 'writes go on: the others are a majority without its disk',
+    skipReason: straceSkipReason,
+    async run(context) {
+      const [leader = ''] = await context.memberNames();
+      const workload = await context.startWorkload({ clients: 6 });
+      for (const [label, delayUs] of [
+        ['100 ms', 100_000],
+        ['2 s', 2_000_000],
+      ] as const) {
+        const diskFault = await injectSyscallFault(
+          context,
+          leader,
+          `pwrite64:delay_enter=${delayUs}`,
+        );
+        const from = systemClock.now();
+        context.recordMetric(`${label}: p50`, await measureWriteP50(context, 4_000), 'ms');
+        context.recordMetric(
+          `${label}: no write for`,
+          longestGapMs(workload.history, { from }),
+          'ms',
+          {
+            max: 5_000,
+          },
+        );
+        await diskFault.release();
+      }
+    },
+  },
+];
+
+async function failWalWrite(context: ScenarioContext): Promise<void> {
+  const [leader = ''] = await context.memberNames();
+  const workload = await context.startWorkload({ clients: 6 });
+  const pid = await findMemberPid(context, leader);
+  const from = systemClock.now();
+  await injectSyscallFault(context, leader, 'pwrite64:error=EIO:when=1');
+  const exitMs = await context.measureMs(() =>
+    context.fixture.waitUntil(
+      (status) =>
+        status.nodes.find((node) => node.name === leader)?.raft === null ? true : undefined,
+      'etcd to exit',
+    ),
+  );
+  await context.waitForWrites(workload, 50);
+  context.recordMetric('its store ended after', exitMs, 'ms', { max: 1_000 });
+  context.recordMetric('no write for', longestGapMs(workload.history, { from }), 'ms', {
+    max: 3_000,
+  });
+  await context.fixture.waitForHealthy();
+  const log = await context.fixture.readLog(leader);
+  context.check('its log names EIO', log.includes('EIO'), 'its log says nothing of it');
+  context.check('it was started again', (await findMemberPid(context, leader)) !== pid);
+}
+
+/** Returns the median write latency over the next `durationMs`. */
+async function measureWriteP50(context: ScenarioContext, durationMs: number): Promise<number> {
+  const from = systemClock.now();
+  await context.sleep(durationMs);
+  const [workload] = context.workloads;
+  return workload === undefined ? Number.NaN : writeLatencyMs(workload.history, { from }).p50;
+}
+
+/** Fills the disks of the selected nodes, then writes more than the members have preallocated. */
+async function fillDisks(
+  context: ScenarioContext,
+  selectNodes: (names: string[]) => string[],
+): Promise<void> {
+  const fullNodes = selectNodes(await context.memberNames());
+  const volumes = new Map<string, Volume>();
+  for (const name of fullNodes) volumes.set(name, await Volume.mountTmpfs(context, name, diskMiB));
+  await context.fixture.waitForHealthy();
+  const isMinority = fullNodes.length === 1;
+  const workload = await context.startWorkload({ clients: 4 });
+  for (const volume of volumes.values()) volume.fill();
+  const from = systemClock.now();
+  // If only one disk is full, send the writes to the other members, because the full member would
+  // reject them.
+  const clientNodes = (await context.memberNames()).filter(
+    (name) => !isMinority || !fullNodes.includes(name),
+  );
+  const client = await context.fixture.createClient(clientNodes, 3_000);
+  const writeErrors = await writeLargeValues(client, 40);
+  if (isMinority) {
+    await context.waitForWrites(workload, 50);
+    context.recordMetric('no write for', longestGapMs(workload.history, { from }), 'ms', {
+      max: 4_000,
+    });
+    const log = await context.fixture.readLog(fullNodes[0] ?? '', 400);
+    context.check(
+      'its log says that the disk is full',
+      // If the member has restarted in the meantime, it logs the system's error text instead of its
+      // own.
+      /disk is full|no space left/.test(log),
+      log.slice(-300),
+    );
+  } else {
+    context.check(
+      'writes are refused in clear words',
+      writeErrors.some((text) => /disk|space/i.test(text)),
+      writeErrors.at(-1) ?? 'none was refused',
+    );
+    const readError = await client.keys.get('/large').then(() => '', errorMessage);
+    context.check('reads go on', readError === '', readError);
+  }
+  for (const volume of volumes.values()) volume.free();
+  const recoveryMs = await context.measureMs(async () => {
+    await context.fixture.waitForHealthy(30_000);
+    await context.waitForWrites(workload, 10);
+  });
+  context.recordMetric('whole again after', recoveryMs, 'ms', { max: 30_000 });
+}
+
+/** Grows the log by overwriting one key with large values, and returns the errors of the writes that failed. */
+async function writeLargeValues(client: EtcdClient, mebibytes: number): Promise<readonly string[]> {
+  const value = 'x'.repeat(256 * 1024);
+  const writeErrors: string[] = [];
+  for (let i = 0; i < mebibytes * 4 && writeErrors.length < 20; i += 1) {
+    await client.keys.set('/large', value).catch((error: unknown) => {
+      writeErrors.push(errorMessage(error));
+    });
+  }
+  return writeErrors;
+}

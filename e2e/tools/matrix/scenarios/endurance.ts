@@ -1,0 +1,142 @@
+// Long-running scenarios, namely a soak test and a run of one million checked operations.
+import type { Workload } from '@corral/cluster';
+import { generateRandomFaults, checkFaultKinds, runFaultCycle } from '@corral/cluster/check';
+import type { PlannedFault, FaultOutcome } from '@corral/cluster/check';
+import { systemClock } from '@corral/kit';
+import { ClusterFixture } from '../../../support/cluster-fixture.js';
+import { countCompleted } from '../harness/invariants.js';
+import type { ScenarioContext } from '../harness/context.js';
+import { writeLatencyMs } from './latency.js';
+import type { Scenario } from './scenario.js';
+import { trackResourceGrowth } from './resource-growth.js';
+
+const minuteMs = 60_000;
+/** The fault kinds that both runtimes support on any kernel. */
+const faultKinds = checkFaultKinds.filter((kind) => kind !== 'slow' && kind !== 'drop');
+const soakMinutes = 60;
+/**
+ * Requests per second for all clients together. The rate is low, so that the host stays usable
+ * during the soak test.
+ */
+const soakRate = 100;
+const millionOperations = 1_000_000;
+
+export const enduranceScenarios: readonly Scenario[] = [
+  {
+    id: 'E30',
+    fault: `soak: a random fault every minute (--minutes M, ${soakMinutes} unless told)`,
+    guarantee: 'nothing is lost; memory, open files, files on disk and latency do not grow',
+    isOptIn: true,
+    run: runSoak,
+  },
+  {
+    id: 'million',
+    fault:
+      'a random fault every few seconds until a million operations are done (--minutes M at most)',
+    guarantee: 'all of it is linearizable',
+    isOptIn: true,
+    run: runMillionOperations,
+  },
+];
+
+const soakWorkloadOptions = { clients: 6, keys: 100, rate: soakRate } as const;
+
+async function runSoak(context: ScenarioContext): Promise<void> {
+  const startMs = systemClock.now();
+  const deadline = startMs + (context.minutes ?? soakMinutes) * minuteMs;
+  const workload = await context.startWorkload(soakWorkloadOptions);
+  const faultGenerator = createFaultGenerator(context, 3);
+  const finishTrend = trackResourceGrowth(context);
+  let faultCount = 0;
+  let slowestRecoveryMs = 0;
+  for (let nextFaultAt = startMs; systemClock.now() < deadline; nextFaultAt += minuteMs) {
+    await context.sleep(Math.max(0, nextFaultAt - systemClock.now()));
+    const fault = { ...faultGenerator.next().value, holdMs: 1_000 + context.prng.below(14_000) };
+    const { victims: targets, healthyAfterMs } = await runFault(context, fault);
+    faultCount += 1;
+    slowestRecoveryMs = Math.max(slowestRecoveryMs, healthyAfterMs);
+    const recoveryText = `healthy again after ${Math.round(healthyAfterMs)} ms`;
+    context.log(`${fault.kind} ${targets}: ${recoveryText}${formatProgress(workload)}`);
+    if (systemClock.now() + minuteMs / 4 > deadline) break;
+  }
+  await context.sleep(Math.max(0, deadline - systemClock.now()));
+  context.recordMetric('faults', faultCount);
+  context.recordMetric('whole again after', slowestRecoveryMs, 'ms', { max: 30_000 });
+  await finishTrend();
+  await compareWithFreshCluster(context, workload);
+}
+
+/**
+ * Compares the final latency with that of a fresh cluster. Both run at the same time, so the host's
+ * load affects them equally.
+ */
+async function compareWithFreshCluster(
+  context: ScenarioContext,
+  workload: Workload,
+): Promise<void> {
+  const freshFixture = await ClusterFixture.boot(context.fixture.spec);
+  context.defer(() => freshFixture.destroy());
+  const freshWorkload = freshFixture.cluster.workload({
+    api: context.api,
+    seed: context.seed,
+    ...soakWorkloadOptions,
+  });
+  await freshWorkload.start();
+  await context.sleep(minuteMs / 2);
+  const from = systemClock.now();
+  await context.sleep(minuteMs);
+  await freshWorkload.halt();
+  const freshP50 = writeLatencyMs(freshWorkload.history, { from }).p50;
+  context.recordMetric('p50 of a new cluster', freshP50, 'ms');
+  context.recordMetric('p50 at last', writeLatencyMs(workload.history, { from }).p50, 'ms', {
+    max: 2 * freshP50 + 10,
+  });
+}
+
+async function runMillionOperations(context: ScenarioContext): Promise<void> {
+  const startMs = systemClock.now();
+  const deadline = startMs + (context.minutes ?? Infinity) * minuteMs;
+  // On a host with few cores, responses are slow and it takes many clients to keep all members
+  // busy. A write without a response stays pending in the history forever, so spread the writes
+  // over many keys to keep the check fast.
+  const workload = await context.startWorkload({
+    clients: 256,
+    keys: 2_000,
+    through: await context.memberNames(),
+    watched: false,
+  });
+  // Target one member at a time, because no operation completes without a majority.
+  const faultGenerator = createFaultGenerator(context, 1);
+  let faultCount = 0;
+  while (countCompleted(workload.counts) < millionOperations && systemClock.now() < deadline) {
+    const fault = faultGenerator.next().value;
+    const { victims: targets } = await runFault(context, fault);
+    faultCount += 1;
+    context.log(`${fault.kind} ${targets}${formatProgress(workload)}`);
+    await context.sleep(fault.restMs);
+  }
+  context.recordMetric('faults', faultCount);
+  context.recordMetric(
+    'operations a second',
+    (countCompleted(workload.counts) * 1_000) / (systemClock.now() - startMs),
+  );
+}
+
+/** Generates random faults as `corral check` does. Each affects at most `targetsMax` of the three members. */
+function createFaultGenerator(
+  { prng }: ScenarioContext,
+  targetsMax: number,
+): Generator<PlannedFault, never> {
+  return generateRandomFaults(prng, { kinds: faultKinds, central: 3, victimsMax: targetsMax });
+}
+
+function runFault(context: ScenarioContext, fault: PlannedFault): Promise<FaultOutcome> {
+  return runFaultCycle(context.cluster, fault, {
+    inject: (spec) => context.inject(spec),
+    hold: (ms) => context.sleep(ms),
+  });
+}
+
+function formatProgress({ counts }: Workload): string {
+  return `; ${countCompleted(counts)} operations so far, ${counts.unknown} with an unknown outcome`;
+}

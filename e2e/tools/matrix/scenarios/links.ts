@@ -1,0 +1,123 @@
+// Scenarios with network links that are slow, bandwidth-limited, stalled or reset.
+import { linksBetween } from '@corral/cluster';
+import type { DirectedLink } from '@corral/cluster';
+import { systemClock } from '@corral/kit';
+import type { ScenarioContext } from '../harness/context.js';
+import { longestGapMs, writeLatencyMs } from './latency.js';
+import type { Scenario } from './scenario.js';
+
+export const linkScenarios: readonly Scenario[] = [
+  {
+    id: 'E13',
+    fault: 'every link 50, 200, 900 ms late, with jitter',
+    guarantee: 'commits take a round trip; no election below 500 ms of round trip',
+    async run(context) {
+      const workload = await context.startWorkload({
+        clients: 8,
+        through: await context.memberNames(),
+      });
+      await measureWithDelay(context, 50);
+      await measureWithDelay(context, 200);
+      const slowFault = {
+        kind: 'slow',
+        links: await listMemberLinks(context),
+        delayMs: 900,
+        jitterMs: 90,
+      } as const;
+      const fault = await context.cluster.inject(slowFault);
+      await context.sleep(10_000);
+      await context.cluster.heal({ id: fault?.id ?? NaN });
+      context.recordMetric(
+        'service after 900 ms',
+        await context.measureMs(() => context.waitForWrites(workload, 1)),
+        'ms',
+        {
+          max: 10_000,
+        },
+      );
+    },
+  },
+  {
+    id: 'E13b',
+    needsCorral: true,
+    fault: 'every link at 1 Mbit/s',
+    guarantee: 'writes go on, and the leader stays',
+    async run(context) {
+      const workload = await context.startWorkload({ clients: 8 });
+      const from = systemClock.now();
+      await context.cluster.inject({
+        kind: 'slow',
+        links: await listMemberLinks(context),
+        delayMs: 0,
+        jitterMs: 0,
+        bytesPerSecond: 125_000,
+      });
+      // Verify that the limit works. Only replication over a throttled link can make this write
+      // take a second.
+      const client = await context.fixture.createClient();
+      const value = 'x'.repeat(128 * 1024);
+      const largeWriteMs = await context.measureMs(() => client.keys.set('/large', value));
+      context.recordMetric('128 KiB take', largeWriteMs, 'ms', { min: 1_000 });
+      await context.waitForWrites(workload, 500);
+      context.recordMetric('p50', writeLatencyMs(workload.history, { from }).p50, 'ms');
+      context.recordElections('changes of leader', context.leaders.changesSince(from));
+    },
+  },
+  {
+    id: 'E13c',
+    fault: 'connections reset again and again, then a link that stands still for 10 s',
+    guarantee: 'no frame is lost or doubled; no write fails for good',
+    async run(context) {
+      const workload = await context.startWorkload({ clients: 8 });
+      const links = await listMemberLinks(context);
+      for (let i = 0; i < 15; i += 1) {
+        await context.cluster.inject({ kind: 'reset', links });
+        await context.sleep(100 + context.prng.below(200));
+      }
+      await context.waitForWrites(workload, 100);
+      const [leader = '', follower = ''] = await context.memberNames();
+      const from = systemClock.now();
+      await context.cluster.partition([leader], [follower], { forMs: 10_000 });
+      await context.sleep(10_000);
+      await context.fixture.waitForHealthy();
+      await context.waitForWrites(workload, 100);
+      context.recordMetric('no write for', longestGapMs(workload.history, { from }), 'ms', {
+        max: 4_500,
+      });
+    },
+  },
+];
+
+/**
+ * Delays every link by `delayMs` in each direction, with 10% jitter, and checks the write latency
+ * and the number of elections.
+ */
+async function measureWithDelay(context: ScenarioContext, delayMs: number): Promise<void> {
+  const [workload] = context.workloads;
+  const links = await listMemberLinks(context);
+  const slowFault = { kind: 'slow', links, delayMs, jitterMs: delayMs / 10 } as const;
+  const fault = await context.cluster.inject(slowFault);
+  await context.sleep(1_000);
+  const from = systemClock.now();
+  await context.sleep(4_000);
+  if (workload === undefined) throw new Error('no workload is running');
+  const to = systemClock.now();
+  const roundTripMs = 2 * delayMs;
+  // A follower's client needs an extra round trip to reach the leader.
+  context.recordMetric(
+    `${delayMs} ms: p50`,
+    writeLatencyMs(workload.history, { from, to }).p50,
+    'ms',
+    {
+      min: roundTripMs,
+      max: 3 * roundTripMs + 200,
+    },
+  );
+  context.recordElections(`${delayMs} ms: elections`, context.leaders.changesSince(from));
+  await context.cluster.heal({ id: fault?.id ?? NaN });
+}
+
+async function listMemberLinks(context: ScenarioContext): Promise<readonly DirectedLink[]> {
+  const names = await context.memberNames();
+  return names.flatMap((name, i) => linksBetween([name], names.slice(i + 1)));
+}

@@ -1,0 +1,29 @@
+// Defines a scenario of the fault matrix, which is a fault together with the behavior that is
+// guaranteed under it.
+import type { ClusterSpec, RuntimeKind } from '@corral/cluster';
+import type { ScenarioContext } from '../harness/context.js';
+
+export type Scenario = {
+  /**
+   * The ID that selects the scenario, as in `npm run matrix -- E5`. Variants share a number, such
+   * as E5 and E5b.
+   */
+  readonly id: string;
+  readonly fault: string;
+  readonly guarantee: string;
+  /** Overrides for the default spec, which has three central nodes and no workers. */
+  readonly cluster?: Partial<Omit<ClusterSpec, 'name' | 'runtime'>>;
+  /** Returns the reason why the fault cannot be injected on this host, or undefined if it can. */
+  readonly skipReason?: (runtime: RuntimeKind) => string | undefined;
+  /** Injects the faults and records observations in `context`. A thrown error counts as a violation. */
+  readonly run: (context: ScenarioContext) => Promise<void>;
+  /**
+   * True if the scenario cannot run against a real etcd, because it inspects Corral's data files or
+   * uses the v2 API.
+   */
+  readonly needsCorral?: boolean;
+  /** True if the e2e test suite also runs this scenario. */
+  readonly isShort?: boolean;
+  /** True for long-running scenarios, which run only when they are selected by ID. */
+  readonly isOptIn?: boolean;
+};

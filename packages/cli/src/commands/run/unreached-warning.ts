@@ -1,0 +1,87 @@
+// Warns, early and again at the end, if the tests never reach the cluster. Faults prove nothing
+// about such tests.
+import { systemClock } from '@corral/kit';
+import { printErr } from '../../context/context.js';
+import type { Context } from '../../context/context.js';
+import type { ClusterUsage, RunHarness } from '../../temporary-cluster/run-harness.js';
+
+/** Warn after this long without a request, because tests that hang would otherwise never get the warning. */
+const earlyWarningMs = 5_000;
+
+const otherAddressAdvice = `  Unless the tests failed to start or a fault blocked their first connection, they do not use ETCD_ENDPOINTS.
+  Specify where they connect to etcd:
+    --port 2379                  a fixed port on localhost
+    --env 'NAME={host}:{port}'   another environment variable; {url} and {urls} also work
+  Corral cannot inject faults into an embedded etcd or a container that the tests start.
+`;
+const separateEtcdAdvice = `  The tests started their own etcd, but --fault only affects Corral's cluster.
+  Use corral try to inject faults into requests to that etcd.
+`;
+
+/**
+ * Warns if the command sent no request. A failed command may not have started its tests, so this is
+ * not an error.
+ */
+export function warnOfBypass(harness: RunHarness, context: Context): void {
+  const error = harness.bypassError?.();
+  if (error === undefined) return;
+  const remedies = error.remedies.map((remedy) => `  ${remedy}\n`).join('');
+  printErr(
+    context,
+    `corral: ${error.message}\nIf the command failed before its tests ran, for example with a compile error, fix that first. Otherwise:\n${remedies}`,
+  );
+}
+
+export class UnreachedWarning {
+  readonly #checkUsage: () => Promise<ClusterUsage>;
+  readonly #context: Context;
+  #isReached = false;
+  #hasRun = false;
+  #hasWarned = false;
+
+  constructor(checkUsage: () => Promise<ClusterUsage>, context: Context) {
+    this.#checkUsage = checkUsage;
+    this.#context = context;
+  }
+
+  /** Waits for one run of the command. During the first run, warns early if no request arrives. */
+  async monitor<T>(running: Promise<T>): Promise<T> {
+    let earlyWarning: Promise<void> | undefined;
+    const warnEarly = (): void => {
+      earlyWarning = this.#warn(
+        `no request has reached the cluster in the first ${earlyWarningMs / 1000} s`,
+      );
+    };
+    const timer = this.#hasRun ? undefined : systemClock.setTimer(earlyWarningMs, warnEarly);
+    this.#hasRun = true;
+    const result = await running.finally(() => timer?.cancel());
+    await earlyWarning;
+    return result;
+  }
+
+  /** Call this after each run, because a reset may clear the cluster's record of requests. */
+  async check(): Promise<ClusterUsage> {
+    // Do not warn if the cluster cannot be queried.
+    const usage = this.#isReached
+      ? 'reached'
+      : await this.#checkUsage().catch(() => 'reached' as const);
+    if (usage === 'reached' && !this.#isReached && this.#hasWarned) {
+      printErr(this.#context, 'corral: requests are now reaching the cluster\n');
+    }
+    this.#isReached = usage === 'reached';
+    return usage;
+  }
+
+  /** Call this after the last run. Warns if no request ever reached the cluster. */
+  async finish(): Promise<void> {
+    if (this.#hasRun) await this.#warn('no request reached the cluster');
+  }
+
+  async #warn(text: string): Promise<void> {
+    const usage = await this.check();
+    if (usage === 'reached') return;
+    const advice = usage === 'own-etcd' ? separateEtcdAdvice : otherAddressAdvice;
+    printErr(this.#context, `corral: ${text}.\n${advice}`);
+    this.#hasWarned = true;
+  }
+}

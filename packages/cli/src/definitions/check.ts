@@ -1,0 +1,128 @@
+// Defines `corral check`. The implementation is in commands/check/.
+import { Option } from 'commander';
+import type { Command } from 'commander';
+import type { CheckFlags } from '../commands/check/target.js';
+import type { CommonOptions } from '../options/output-format.js';
+import type { Context } from '../context/context.js';
+import { addClusterOptions, addOutputOption, addVerbosityOptions } from './options.js';
+
+const load = () => import('../commands/check/run.js');
+
+const runHelpText = `
+Workloads (several run concurrently, each with its own clients):
+  register  All clients read, write, compare-and-swap and delete a few shared keys.
+  set       Every write goes to a new key.
+  queue     Clients create keys in order, and dequeue each key once.
+  watch     Like register, while other clients watch every change. Uses the v3 API.
+  lock      Clients write while they hold lease-based locks. Uses the v3 API.
+
+How a check runs:
+  1. If no cluster exists, a fresh one is booted.
+  2. Each fault in --faults is injected on the leader, in the order given.
+  3. Further faults and their nodes are chosen at random. The cluster recovers after each fault.
+  4. All faults are healed, all keys are read again, and all members must have the same data.
+
+--time covers the faults and the recovery from each, but not the boot of a fresh cluster. A fault
+that has started always runs until the cluster has recovered, so a check can exceed --time,
+especially with container nodes, which reboot after a kill.
+
+--endpoints checks an external etcd cluster. The check writes under a key prefix of its own and
+deletes those keys at the end. Faults are injected only by --nemesis COMMAND, which is run as
+"COMMAND start" to inject a fault and as "COMMAND stop" to heal it.
+
+Exit codes:
+  0  passed
+  1  undecided
+  6  the cluster did not recover
+  9  a response was incorrect, or an acknowledged write was lost`;
+
+export function addCheckCommands(
+  program: Command,
+  context: Context,
+  exit: (code: number) => void,
+): void {
+  const check = program
+    .command('check')
+    .description('test a cluster for linearizability and lost writes');
+  const run = addWorkloadOptions(
+    check
+      .command('run')
+      .description('run a workload while injecting faults, then check every response')
+      .argument('[name]', 'name of the cluster'),
+  );
+  addOutputOption(
+    addClusterOptions(
+      addExternalClusterOptions(addFreshClusterOptions(run)).addHelpText('after', runHelpText),
+    ),
+  ).action(async (name: string | undefined, flags: CheckFlags) =>
+    (await load()).runCheckRun(name, flags, context, exit),
+  );
+  addOutputOption(
+    addVerbosityOptions(
+      check
+        .command('report')
+        .description('check a saved history again and regenerate its HTML report')
+        .argument('<dir>', 'results directory of "corral check run"'),
+    ),
+  ).action(async (dir: string, flags: CommonOptions) =>
+    (await load()).runCheckReport(dir, flags, context, exit),
+  );
+}
+
+function addWorkloadOptions(run: Command): Command {
+  return run
+    .option(
+      '--workload <list>',
+      'comma-separated workloads: register, set, queue, watch, lock (default: register, or watch,lock with the v3 API)',
+    )
+    .option(
+      '--api <version>',
+      'etcd API to use: v2 or v3 (default: v3 if the members run real etcd, otherwise v2)',
+    )
+    .option(
+      '--faults <list>',
+      'comma-separated faults: kill, pause, stop, partition, one-way, refuse, reset, slow, drop; or none (default: kill,partition,pause)',
+    )
+    .option('--time <duration>', 'how long to run the workload and inject faults', '30s')
+    .option('--seed <number>', 'random seed; the same seed repeats the same requests and faults')
+    .option('--clients <number>', 'clients per workload; each sends one request at a time', '4')
+    .option(
+      '--rate <number>',
+      'total requests per second (default: unlimited, or 50 with --endpoints)',
+    )
+    .option('--lose-quorum', 'allow faults on so many nodes at once that the cluster loses quorum')
+    .option('--out <dir>', 'directory for the results (default: ./corral-check-SEED)');
+}
+
+function addFreshClusterOptions(run: Command): Command {
+  return run
+    .option('--fresh', 'boot a cluster for this check, and remove it afterwards')
+    .option('--central <number>', 'number of central nodes in a fresh cluster (default: 3)')
+    .option('--runtime <runtime>', 'runtime of a fresh cluster: auto, process or docker')
+    .option('--store <store>', 'store of a fresh cluster: etcd or corral')
+    .option('--failover <mode>', 'failover mode of a fresh cluster: etcd or quick');
+}
+
+function addExternalClusterOptions(run: Command): Command {
+  return run
+    .option(
+      '--endpoints <urls>',
+      'check an external cluster: comma-separated client URLs of its members',
+    )
+    .option(
+      '--nemesis <command>',
+      'with --endpoints: command that injects a fault (argument "start") and heals it (argument "stop")',
+    )
+    .option('--prefix <prefix>', 'with --endpoints: write only under this key prefix')
+    .option('--cacert <file>', 'with --endpoints: CA certificate for verifying the members')
+    .option('--cert <file>', 'with --endpoints: TLS client certificate')
+    .option('--key <file>', 'with --endpoints: private key for --cert')
+    .option(
+      '--user <name>',
+      'with --endpoints: user[:password], as in etcdctl; prefer ETCDCTL_USER and ETCDCTL_PASSWORD',
+    )
+    .addOption(new Option('--password <password>').hideHelp())
+    .addOption(new Option('--ca-file <file>').hideHelp())
+    .addOption(new Option('--cert-file <file>').hideHelp())
+    .addOption(new Option('--key-file <file>').hideHelp());
+}

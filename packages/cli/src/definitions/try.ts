@@ -1,0 +1,126 @@
+// Defines `corral try`. The implementation is in commands/try/.
+import type { Command } from 'commander';
+import type { TryFlags } from '../commands/try/options.js';
+import type { Context } from '../context/context.js';
+import {
+  addStoreOptions,
+  addOutputOption,
+  addVerbosityOptions,
+  collect,
+  controllersOption,
+  envOption,
+  kubernetesOption,
+  portOption,
+} from './options.js';
+
+const helpText = `
+Corral starts a temporary etcd cluster and runs each test without a fault (the
+baseline run), then once per fault: a lost response, a refused or reordered
+request, an expired lease, a closed watch, a killed leader, an outage of all
+members or, with --kill, a crash of your process. A fault that exposes a bug is
+reported as a finding, with a command that reproduces it.
+
+Test runners:
+  go test, Ginkgo, pytest, unittest, node --test, vitest, jest, mocha, cargo
+  test and Maven run one test at a time, also when started by npm test. Any
+  other command runs as a whole, unless you list its tests with --list.
+
+Connecting:
+  Tests can read ETCD_ENDPOINTS, connect to localhost:2379 (if that port is
+  free), or start etcd from PATH. For anything else, use --port or --env.
+  Requests to CORRAL_DIRECT_ENDPOINTS get no faults: use it for test setup and
+  assertions.
+
+Kubernetes:
+  With --kubernetes, Corral injects faults into an operator's requests to the
+  API server, and compares the resulting objects with those of baseline runs.
+  The tests must start the operator, using envtest or the server in KUBECONFIG.
+
+Examples:
+  corral try -- go test ./...
+  corral try --port 4001 -- npm test
+  corral try --env 'ETCD_ADDRESS={host}:{port}' -- pytest
+  corral try --kubernetes -- go test ./controllers/...
+
+Exit codes:
+  0  every fault was survived, or its error was propagated to the test
+  1  the tests fail without faults, or never connect to the cluster
+  6  some runs need review, or too few faults produced a result
+  9  there is a finding that is not accepted in corral-try.json`;
+
+export function addTryCommand(
+  program: Command,
+  context: Context,
+  exit: (code: number) => void,
+): void {
+  addOutputOption(
+    addVerbosityOptions(
+      addStoreOptions(
+        program
+          .command('try')
+          .description('rerun your tests with injected faults to find error-handling bugs')
+          .argument('<command...>', 'the test command; all remaining arguments are passed to it')
+          .option(
+            '--time <duration>',
+            'time limit for the whole search, not counting compilation (default: 5m; none with --only)',
+          )
+          .option(
+            '--run-timeout <duration>',
+            'timeout for each run with a fault; slower runs are killed and count as hung (default: baseline duration + 20 s; unlimited with --only)',
+          )
+          .option('--limit <duration>', 'alias for --run-timeout')
+          .option(
+            '--strict',
+            'report every failed run as a finding, even if the test only received the injected error',
+          )
+          .option('--test <id>', 'run only this test; use the ID printed in a finding')
+          .option(
+            '--only <fault>',
+            'inject only this fault, written as REQUEST#COUNT=FAULT as in a finding; any test failure is a finding; repeatable',
+            collect,
+            [],
+          )
+          .option(
+            '--list <command>',
+            'for unsupported test runners: a shell command that prints one test name per line; each name replaces {test} in the test command',
+          )
+          .option(
+            '--shard <index/count>',
+            'run one part of the search, such as 2/8, to split it across machines',
+          )
+          .option(
+            '--kill <text>',
+            'also crash processes when they write to etcd, if their command line contains this text; your test must restart them',
+          )
+          .option(
+            '--jobs <number>',
+            'number of clusters to run in parallel, if the tests allow it (default: half the CPUs)',
+          )
+          .option(
+            '--accept',
+            'record findings and runs to review in corral-try.json, so that they do not fail later searches',
+          )
+          .option('--junit <file>', 'also write a JUnit XML report')
+          .option('--html <file>', 'also write an HTML report with requests and test output')
+          .option('--page <file>', 'alias for --html')
+          .option(...portOption)
+          .option(...envOption)
+          .option(...kubernetesOption)
+          .option(...controllersOption)
+          .option(
+            '--operator <text>',
+            'with --kubernetes: select the operator by part of its program name, user or user agent (default: the clients that use watches)',
+          )
+          .option('--tls', 'serve https endpoints; the CA certificate is in $ETCDCTL_CACERT')
+          .option('--central <number>', 'number of etcd members (default: 3; 1 with --kubernetes)')
+          .option('--store <store>', "corral (Corral's etcd, the default) or etcd (real etcd)")
+          .option('--failover <mode>', 'failover mode: etcd or quick, as for corral up')
+          .option('--runtime <runtime>', 'run nodes as: process or docker (default: process)'),
+      ),
+    ),
+  )
+    .addHelpText('after', helpText)
+    .action(async (args: readonly string[], flags: TryFlags) =>
+      exit(await (await import('../commands/try/try.js')).runTry(args, flags, context)),
+    );
+}

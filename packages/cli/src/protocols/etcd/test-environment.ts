@@ -1,0 +1,242 @@
+// The test environment for etcd clients: a cluster behind a fault proxy, on which the test command
+// runs repeatedly, each time with a clean store.
+import { clearStore } from '@corral/cluster';
+import type { Cluster } from '@corral/cluster';
+import { systemClock } from '@corral/kit';
+import type { Attempt, RunOptions, UsualPort } from '@corral/search';
+import { PassThroughProxy, FaultProxy } from '@corral/witness';
+import { hasAddress } from '../../options/env-templates.js';
+import { directMemberUrls } from '../../temporary-cluster/boot.js';
+import type { BootFlags } from '../../temporary-cluster/boot.js';
+import { runUnderTest } from '../../temporary-cluster/test-environment.js';
+import type {
+  TestEnvironment,
+  TestEnvironmentOptions,
+} from '../../temporary-cluster/test-environment.js';
+import { chooseAddresses, withTemplates } from './addresses.js';
+import type { Addresses } from './addresses.js';
+import { issueClusterCertificates } from './tls.js';
+import type { ClusterCertificates } from './tls.js';
+import { LeaderKiller } from './leader-killer.js';
+import { LocalPorts } from './local-ports.js';
+import { EtcdShim } from './shim/shim.js';
+
+const recoveryTimeoutMs = 60_000;
+const etcdPort = 2379;
+
+type Resources = {
+  readonly cluster: Cluster;
+  readonly faultProxy: FaultProxy;
+  readonly directProxy: PassThroughProxy;
+  readonly shim: EtcdShim;
+  readonly leaderKiller: LeaderKiller;
+  readonly certificates: ClusterCertificates | undefined;
+  readonly members: readonly string[];
+  readonly endpoints: readonly string[];
+  /** The member IDs right after the boot, for detecting membership changes. */
+  readonly memberIds: string | undefined;
+};
+
+type EtcdTestEnvironmentOptions = TestEnvironmentOptions & {
+  readonly flags: BootFlags;
+};
+
+export class EtcdTestEnvironment implements TestEnvironment {
+  readonly usualPort: UsualPort;
+  readonly #options: EtcdTestEnvironmentOptions;
+  readonly #addresses: Addresses;
+  /** Kept apart from `#resources`, so that the ports stay bound when the cluster is replaced. */
+  readonly #ports: LocalPorts;
+  #resources: Resources;
+  #isUsed = false;
+  #isClosed = false;
+  /** True while the proxies still hold the previous run's counts. */
+  #isPreparing = false;
+
+  private constructor(
+    options: EtcdTestEnvironmentOptions,
+    addresses: Addresses,
+    ports: LocalPorts,
+    resources: Resources,
+  ) {
+    this.#options = options;
+    this.#addresses = addresses;
+    this.#ports = ports;
+    this.#resources = resources;
+    const hasExplicitAddress = addresses.ports.length > 0 || addresses.templates.some(hasAddress);
+    this.usualPort = {
+      number: etcdPort,
+      isFree: () => ports.isFree(etcdPort),
+      take: () => (hasExplicitAddress ? Promise.resolve(false) : ports.tryToAdd(etcdPort)),
+      releaseIfUnused: () => ports.releaseIfUnused(etcdPort),
+    };
+  }
+
+  static async open(options: EtcdTestEnvironmentOptions): Promise<EtcdTestEnvironment> {
+    const addresses = await chooseAddresses(options.flags);
+    const ports = await LocalPorts.bind(addresses.ports);
+    try {
+      return new EtcdTestEnvironment(
+        options,
+        addresses,
+        ports,
+        await createResources(options, addresses, ports),
+      );
+    } catch (error) {
+      ports.close();
+      throw error;
+    }
+  }
+
+  async run(options: RunOptions = {}): Promise<Attempt> {
+    const { failure: fault, vocabulary } = options;
+    this.#isPreparing = true;
+    await this.#reset();
+    await this.#ports.reopen();
+    const { cluster, faultProxy, directProxy, shim, certificates, endpoints } = this.#resources;
+    const clients = { kill: this.#options.kill };
+    const result = await runUnderTest(this.#options, options, {
+      cluster,
+      urls: faultProxy.urls,
+      endpoints,
+      variables: { ...certificates?.variables, CORRAL_DIRECT_ENDPOINTS: directProxy.url },
+      finalize: (environment) => shim.addToPath(withTemplates(environment, this.#addresses)),
+      onStart: () => {
+        faultProxy.begin({
+          clients,
+          ...(fault && { failure: fault }),
+          ...(vocabulary && { vocabulary }),
+        });
+        directProxy.connections = 0;
+        this.#isPreparing = false;
+      },
+    });
+    const hasOwnServer = shim.startedCount > 0;
+    await shim.stopServers();
+    await faultProxy.end();
+    const { outage, seen: requests } = faultProxy;
+    return {
+      ...result,
+      protocol: 'etcd',
+      ...(outage && { outage }),
+      failure: fault,
+      hasOwnServer,
+      usesDirect: directProxy.isUsed,
+      seen: [...requests],
+    };
+  }
+
+  requestsSoFar(): number {
+    if (this.#isPreparing) return 0;
+    const { faultProxy, directProxy, shim } = this.#resources;
+    // A test suite that started its own etcd counts as having reached a store, even before it sends
+    // a request.
+    return Math.max(faultProxy.connections, shim.proxiedCount) + directProxy.connections;
+  }
+
+  /** Restores the state right after the boot, except for the hidden keys and the users of the v2 API. */
+  async #reset(): Promise<void> {
+    const { cluster, faultProxy, leaderKiller, members, memberIds } = this.#resources;
+    const wasLeaderKilled = await leaderKiller.restore();
+    const hasFaults = this.#isUsed && (await cluster.faults()).length > 0;
+    if (hasFaults) {
+      await cluster.heal();
+      await cluster.waitFor.healthy({ within: recoveryTimeoutMs });
+    }
+    if (wasLeaderKilled || hasFaults) await faultProxy.ready();
+    const isUsed = this.#isUsed;
+    this.#isUsed = true;
+    if (!isUsed) return;
+    if (cluster.plan.data !== undefined) {
+      await cluster.reset();
+      await faultProxy.ready();
+      return;
+    }
+    const isEmpty = await clearStore(members).then(
+      async () => (await fetchMemberIds(members)) === memberIds,
+      () => false,
+    );
+    if (isEmpty) return;
+    // Authentication and membership changes cannot be undone, so boot a new cluster.
+    await this.#closeResources();
+    this.#resources = await createResources(this.#options, this.#addresses, this.#ports);
+    this.#isClosed = false;
+  }
+
+  async close(): Promise<void> {
+    this.#ports.close();
+    await this.#closeResources();
+  }
+
+  async #closeResources(): Promise<void> {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    const { cluster, faultProxy, directProxy, shim } = this.#resources;
+    await shim.close();
+    await Promise.all([faultProxy.close(), directProxy.close()]);
+    await cluster.down();
+  }
+}
+
+/** Boots a cluster with its proxies and shim. If any step fails, closes everything that was created. */
+async function createResources(
+  { boot, flags, context }: EtcdTestEnvironmentOptions,
+  addresses: Addresses,
+  ports: LocalPorts,
+): Promise<Resources> {
+  const cluster = await boot();
+  let directProxy: PassThroughProxy | undefined;
+  let faultProxy: FaultProxy | undefined;
+  try {
+    const [members, endpoints] = await Promise.all([
+      directMemberUrls(cluster),
+      cluster.endpoints(),
+    ]);
+    const certificates = flags.tls === true ? issueClusterCertificates(cluster.folder) : undefined;
+    const proxyOptions = { clock: systemClock, tls: certificates?.tls };
+    directProxy = await PassThroughProxy.open({ ...proxyOptions, member: members.at(-1) ?? '' });
+    const leaderKiller = new LeaderKiller(cluster, members, directProxy);
+    faultProxy = await FaultProxy.open({ ...proxyOptions, members, killLeader: leaderKiller.kill });
+    ports.forwardTo(faultProxy);
+    const memberIds = await fetchMemberIds(members);
+    const releasePort = (port: number): void => {
+      // A port that the user passed with `--port` keeps forwarding to the cluster.
+      if (!addresses.ports.includes(port)) ports.suspend(port);
+    };
+    const shim = await EtcdShim.open({
+      cluster,
+      context,
+      templates: addresses.templates,
+      proxy: { faultProxy, releasePort },
+    });
+    return {
+      cluster,
+      faultProxy,
+      directProxy,
+      shim,
+      leaderKiller,
+      certificates,
+      members,
+      endpoints,
+      memberIds,
+    };
+  } catch (error) {
+    await Promise.all([faultProxy?.close(), directProxy?.close()]);
+    await cluster.down();
+    throw error;
+  }
+}
+
+/**
+ * Returns the sorted member IDs as the first member reports them, or undefined if the store has
+ * only the v2 API.
+ */
+async function fetchMemberIds([url = '']: readonly string[]): Promise<string | undefined> {
+  const response = await fetch(`${url}/v3/cluster/member/list`, { method: 'POST', body: '{}' });
+  if (!response.ok) return undefined;
+  const { members = [] } = (await response.json()) as { members?: readonly { ID: string }[] };
+  return members
+    .map(({ ID }) => ID)
+    .sort()
+    .join();
+}

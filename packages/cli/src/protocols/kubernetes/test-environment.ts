@@ -1,0 +1,91 @@
+// The test environment for Kubernetes clients: an API server behind a fault proxy, on which an
+// operator's tests run repeatedly, each time without leftover objects.
+import type { Cluster } from '@corral/cluster';
+import type { KubernetesBinaries, Testbed } from '@corral/kubernetes';
+import type { Attempt, RunOptions } from '@corral/search';
+import { directMemberUrls } from '../../temporary-cluster/boot.js';
+import { runUnderTest } from '../../temporary-cluster/test-environment.js';
+import type {
+  TestEnvironment,
+  TestEnvironmentOptions,
+} from '../../temporary-cluster/test-environment.js';
+import { startTestbed } from './testbed.js';
+
+export class KubernetesTestEnvironment implements TestEnvironment {
+  readonly #options: TestEnvironmentOptions;
+  readonly #cluster: Cluster;
+  readonly #testbed: Testbed;
+  #isUsed = false;
+
+  private constructor(options: TestEnvironmentOptions, cluster: Cluster, testbed: Testbed) {
+    this.#options = options;
+    this.#cluster = cluster;
+    this.#testbed = testbed;
+  }
+
+  static async open(
+    options: TestEnvironmentOptions,
+    programs: KubernetesBinaries,
+  ): Promise<KubernetesTestEnvironment> {
+    const cluster = await options.boot();
+    try {
+      return new KubernetesTestEnvironment(
+        options,
+        cluster,
+        await startTestbed(cluster, programs, options.context, { isForSearch: true }),
+      );
+    } catch (error) {
+      await cluster.down();
+      throw error;
+    }
+  }
+
+  async run(runOptions: RunOptions = {}): Promise<Attempt> {
+    await this.#testbed.witness.begin({ isNoted: false });
+    if (this.#isUsed) await this.#testbed.reset();
+    this.#isUsed = true;
+    return this.#testbed.record(runOptions, () => this.#runOnce(runOptions));
+  }
+
+  async #runOnce(runOptions: RunOptions): Promise<Attempt> {
+    const { failure: fault, vocabulary, spares, pause, inspector } = runOptions;
+    const { witness: faultProxy, variables } = this.#testbed;
+    const clients = { kill: this.#options.kill, isNamed: true };
+    // Test code that requests a fault does nothing if `CORRAL_DIRECT_ENDPOINTS` differs from
+    // `ETCD_ENDPOINTS`.
+    const [member] = await directMemberUrls(this.#cluster);
+    const result = await runUnderTest(this.#options, runOptions, {
+      cluster: this.#cluster,
+      variables: { ...variables, CORRAL_DIRECT_ENDPOINTS: member },
+      onStart: () =>
+        faultProxy.begin({
+          clients,
+          spares,
+          pause,
+          look: inspector && (() => inspector.look()),
+          ...(fault && { failure: fault }),
+          ...(vocabulary && { vocabulary }),
+        }),
+    });
+    const { usesDirect, seen: requests, fixedPorts } = faultProxy;
+    return {
+      ...result,
+      protocol: 'kubernetes',
+      failure: fault,
+      usesDirect,
+      fixedPorts,
+      seen: [...requests],
+    };
+  }
+
+  requestsSoFar(): number {
+    const { seen: requests, usesDirect } = this.#testbed.witness;
+    // The recorded requests do not include the test's direct reads.
+    return Math.max(requests.length, usesDirect ? 1 : 0);
+  }
+
+  async close(): Promise<void> {
+    await this.#testbed[Symbol.asyncDispose]();
+    await this.#cluster.down();
+  }
+}

@@ -1,0 +1,61 @@
+// Prints the result of an action on a cluster: what was done, the current leader and the status.
+import { isSettled, nameFlag } from '@corral/cluster';
+import type { Cluster, ClusterStatus } from '@corral/cluster';
+import { systemClock } from '@corral/kit';
+import type { Remedy } from '@corral/kit';
+import type { Context } from '../context/context.js';
+import { printOut, printErr } from '../context/context.js';
+import { printObject } from '../render/objects.js';
+import { renderStatus } from '../render/status.js';
+import type { StatusView } from '../render/status.js';
+import { readOutputFormat } from '../options/output-format.js';
+import type { CommonOptions } from '../options/output-format.js';
+
+/**
+ * Long enough for an election: election timeouts are 1 to 2 s, and an isolated leader takes as long
+ * to step down.
+ */
+export const settleTimeoutMs = 5_000;
+
+/**
+ * Names the leader after a fault on `lostNode`, and how long it took to observe. The leader may be
+ * `lostNode` again, if it came back.
+ */
+export function describeNewLeader(
+  status: ClusterStatus,
+  startedAt: number,
+  lostNode: string | undefined,
+): string {
+  const leader = status.nodes.find((node) => node.name === status.leader);
+  if (leader === undefined) return ' · no leader observed';
+  if (leader.name === lostNode) return ` · ${lostNode} is the leader`;
+  const ms = Math.round(performance.now() - startedAt);
+  return ` · ${leader.name} is the leader, term ${leader.raft?.term ?? 0}, observed after ${ms} ms`;
+}
+
+/** Returns the cluster's status together with its active faults and the current time. */
+export async function loadStatusView(
+  cluster: Cluster,
+  knownStatus?: ClusterStatus,
+): Promise<StatusView> {
+  const [status, faults] = await Promise.all([knownStatus ?? cluster.status(), cluster.faults()]);
+  return { status, faults, wallTime: systemClock.wallTime() };
+}
+
+export async function reportAction(
+  cluster: Cluster,
+  status: ClusterStatus,
+  description: string,
+  flags: CommonOptions,
+  context: Context,
+): Promise<void> {
+  const format = readOutputFormat(flags);
+  if (format !== 'table') return printObject(context, format, status);
+  const text =
+    flags.quiet === true ? '' : renderStatus(await loadStatusView(cluster, status), context);
+  printOut(context, ` ${description}\n${text}`);
+  if (flags.quiet !== true && !isSettled(status, undefined)) {
+    const command: Remedy = `corral status --watch${nameFlag(cluster.name)}`;
+    printErr(context, `the cluster has not settled yet; to watch it: ${command}\n`);
+  }
+}

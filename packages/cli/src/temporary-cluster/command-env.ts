@@ -1,0 +1,43 @@
+// Builds the environment variables through which the test command finds its temporary cluster.
+import { join } from 'node:path';
+import type { Cluster } from '@corral/cluster';
+import { withMarkerVariables } from '@corral/kit';
+import { withNoProxy } from '../context/no-proxy.js';
+import type { Environment } from '../context/no-proxy.js';
+import { installEtcdctlWrapper } from './etcdctl-wrapper.js';
+import { uncachedGoFlags } from './go-flags.js';
+
+/** A protocol's changes to the standard environment. */
+export type EnvironmentOverrides = {
+  /** URLs to use instead of the members' endpoints. */
+  readonly urls?: readonly string[];
+  /** The cluster's endpoints, if already known. Passing them saves a status query. */
+  readonly endpoints?: readonly string[];
+  readonly variables: Environment;
+  /** Applied last, for values that depend on other variables. */
+  readonly finalize?: (environment: Environment) => Environment;
+};
+
+export async function buildCommandEnv(
+  cluster: Cluster,
+  base: Environment,
+  { urls, endpoints, variables, finalize = (environment) => environment }: EnvironmentOverrides,
+): Promise<Environment> {
+  const members = endpoints ?? (await cluster.endpoints());
+  const dashboardUrl = cluster.pageUrl;
+  const clientUrls = urls ?? members;
+  return finalize({
+    ...withNoProxy(base, cluster.plan, members),
+    ...installEtcdctlWrapper(base, join(cluster.folder, 'in-front')),
+    ETCD_ENDPOINTS: clientUrls.join(','),
+    ...withMarkerVariables({ ETCDCTL_ENDPOINTS: clientUrls.join(',') }),
+    // Tests that were written for `corral try` read this variable.
+    CORRAL_DIRECT_ENDPOINTS: clientUrls.join(','),
+    ETCDCTL_API: '3',
+    CORRAL_URL: clientUrls[0],
+    CORRAL_NAME: cluster.name,
+    GOFLAGS: uncachedGoFlags(base),
+    ...(dashboardUrl === undefined ? {} : { CORRAL_API_URL: `${dashboardUrl}api/v1` }),
+    ...variables,
+  });
+}

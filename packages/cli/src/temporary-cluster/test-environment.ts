@@ -1,0 +1,70 @@
+// The common part of the test environments of `corral try`. Each has its own cluster, against which
+// it runs the test command.
+import { delimiter, resolve } from 'node:path';
+import type { Cluster } from '@corral/cluster';
+import type { Invocation, RunOptions, Stage } from '@corral/search';
+import type { Context } from '../context/context.js';
+import type { Environment } from '../context/no-proxy.js';
+import { withUserPath } from '../context/user-path.js';
+import { runCommandUnderTest } from './run-command.js';
+import type { CommandResult } from './run-command.js';
+import { buildCommandEnv } from './command-env.js';
+import type { EnvironmentOverrides } from './command-env.js';
+
+const defaultTimeoutMs = 600_000;
+
+export type TestEnvironmentOptions = {
+  readonly boot: () => Promise<Cluster>;
+  /** Processes whose command line contains this text may be killed. */
+  readonly kill: string | undefined;
+  readonly command: readonly string[];
+  readonly context: Context;
+};
+
+export interface TestEnvironment extends Stage {
+  /** Removes the cluster and all other resources. */
+  close(): Promise<void>;
+}
+
+export async function runUnderTest(
+  { command, context }: TestEnvironmentOptions,
+  {
+    invocation = { words: command },
+    inspector,
+    limitMs: timeoutMs = defaultTimeoutMs,
+    signal = context.signal,
+  }: RunOptions,
+  setup: EnvironmentOverrides & {
+    readonly cluster: Cluster;
+    /** Called right before the command starts. The fault proxy measures its times from this call. */
+    readonly onStart: () => Promise<void> | void;
+  },
+): Promise<CommandResult> {
+  // `CORRAL_TRY` tells tests that request a fault that the search chooses the faults instead.
+  const base = { ...withUserPath(context.environment), PYTHONUNBUFFERED: '1', CORRAL_TRY: '1' };
+  const standardEnv = await buildCommandEnv(setup.cluster, base, setup);
+  const env = applyInvocationEnv(invocation, standardEnv);
+  const { words: argv, cwd = '.', stdoutFile } = invocation;
+  await setup.onStart();
+  return runCommandUnderTest(argv, {
+    cwd: resolve(context.folder, cwd),
+    env,
+    stdoutFile,
+    inspector,
+    timeoutMs,
+    signal,
+  });
+}
+
+function applyInvocationEnv(
+  { env, prepend = {} }: Invocation,
+  standardEnv: Environment,
+): Environment {
+  const merged = { ...standardEnv, ...env };
+  for (const [name, entry] of Object.entries(prepend)) {
+    const existing = merged[name] ?? '';
+    // An empty entry would mean the current directory.
+    merged[name] = existing === '' ? entry : `${entry}${delimiter}${existing}`;
+  }
+  return merged;
+}

@@ -1,0 +1,90 @@
+// Boots the files in examples/architectures as a user would. The cluster package tests that they
+// match the presets, and examples/production boots the production architecture.
+import { join } from 'node:path';
+import type { ClusterStatus } from '@corral/cluster';
+import { afterAll, afterEach, expect, it, vi } from 'vitest';
+import { hasDocker, runInProcess, createTempHome } from '../run-cli.js';
+import type { RunResult } from '../run-cli.js';
+
+vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
+
+const hasContainers = await hasDocker();
+
+const home = createTempHome(afterAll);
+const examplesDir = join(import.meta.dirname, '../../../../examples/architectures');
+const corral = (...args: readonly string[]): Promise<RunResult> => runInProcess(args, { home });
+
+afterEach(async () => {
+  await corral('down', '--all');
+});
+
+/** Boots one central node, and a worker if `files` has one. */
+async function boot(
+  files: { readonly central: string; readonly worker?: string },
+  ...extraArgs: readonly string[]
+): Promise<ClusterStatus> {
+  const configArgs = Object.entries(files).flatMap(([role, file]) => [
+    '--cloud-config',
+    `${role}=${join(examplesDir, file)}`,
+  ]);
+  const sizeArgs = ['--central', '1', '--workers', files.worker === undefined ? '0' : '1'];
+  const { code, stdout, stderr } = await corral(
+    'up',
+    ...sizeArgs,
+    ...configArgs,
+    '-o',
+    'json',
+    ...extraArgs,
+  );
+  expect(code, stderr).toBe(0);
+  expect(stderr).not.toContain('warning');
+  return JSON.parse(stdout) as ClusterStatus;
+}
+
+it.each([
+  ['dev', 'machine.yaml', 'machine.yaml'],
+  ['easy', 'central.yaml', 'worker.yaml'],
+])(
+  'boots %s on process nodes, with a worker that proxies writes and has fleet',
+  async (name, ...files) => {
+    const [central, worker] = files.map((file) => join(name, file));
+
+    const { state, nodes } = await boot({ central: central ?? '', worker: worker ?? '' });
+
+    expect([state, nodes.map((node) => node.raft?.role)]).toEqual([
+      'healthy',
+      ['leader', undefined],
+    ]);
+    const [member, proxy] = nodes.map(({ clientUrls }) => `${clientUrls[0]}/v2/keys/a`);
+    await fetch(proxy ?? '', { method: 'PUT', body: new URLSearchParams({ value: 'there' }) });
+    expect(await (await fetch(member ?? '')).json()).toMatchObject({ node: { value: 'there' } });
+    const fleet = nodes[1]?.units.find((unit) => unit.name === 'fleet.service');
+    // Some hosts do not allow the namespaces that fleet needs. The unit is then skipped with that
+    // reason.
+    expect(fleet?.state === 'skipped' ? fleet.reason : fleet?.state).toMatch(/^active$|namespace/);
+  },
+);
+
+it('boots laptop on a process node and skips its Docker daemon', async () => {
+  const { state, nodes } = await boot({ central: 'laptop/machine.yaml' });
+
+  const docker = nodes[0]?.units.find((unit) => unit.name === 'docker-tcp.socket');
+  expect([state, docker?.state, docker?.reason]).toEqual([
+    'healthy',
+    'skipped',
+    expect.stringContaining('Docker'),
+  ]);
+});
+
+it.runIf(hasContainers)(
+  'exposes the Docker daemon of the laptop architecture to the host',
+  async () => {
+    await boot({ central: 'laptop/machine.yaml' }, '--runtime', 'docker');
+
+    const { stdout } = await corral('env');
+
+    const [, address] = /^export DOCKER_HOST=tcp:\/\/(127\.0\.0\.1:\d+)$/m.exec(stdout) ?? [];
+    const info = await fetch(`http://${address}/info`);
+    expect(await info.json()).toMatchObject({ Name: 'n1', Containers: 0 });
+  },
+);

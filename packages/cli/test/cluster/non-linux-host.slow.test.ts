@@ -1,0 +1,43 @@
+// Tests container nodes on a simulated non-Linux host, which has no /proc, no ldd, and 127.0.0.1 as
+// its only loopback address.
+import { chooseRuntime } from '@corral/cluster';
+import { reportNotTested } from '@corral/kit/testing';
+import { expect, it, onTestFinished } from 'vitest';
+import { runAsSubprocess, launcher, createTempHome } from '../run-cli.js';
+import type { RunResult } from '../run-cli.js';
+
+const { runtime, why: runtimeReason } = await chooseRuntime(process.env);
+const skipReason =
+  runtime === 'docker' ? (process.getuid?.() === 0 ? '' : 'this needs root') : runtimeReason;
+if (skipReason !== '') reportNotTested(`cannot simulate a host without /proc: ${skipReason}`);
+
+/** Hides /proc and ldd in a private mount namespace, which all child processes inherit, including the daemon. */
+const hideLinuxScript = [
+  'mount -t tmpfs none /proc',
+  'for tool in /usr/bin/ldd /bin/ldd; do mount --bind /dev/null "$tool"; done',
+  'exec "$@"',
+].join(' && ');
+
+it.runIf(skipReason === '')(
+  'boots, breaks, heals and removes a container cluster without /proc',
+  async () => {
+    const home = createTempHome(onTestFinished);
+    const name = `bare-${process.pid}`;
+    const command = ['unshare', '-m', 'sh', '-c', hideLinuxScript, 'sh', launcher];
+    const corral = (...args: readonly string[]): Promise<RunResult> =>
+      runAsSubprocess([...args, '-n', name], { home, command });
+
+    const up = await corral('up', '--runtime', 'docker', '--central', '1', '--workers', '0');
+    const set = await corral('exec', 'n1', '--', 'etcdctl', 'set', '/a', 'b');
+    const killed = await corral('fault', 'kill', 'n1');
+    const healed = await corral('fault', 'heal', '--all');
+    const ready = await corral('wait', '--for', 'ready');
+    const down = await corral('down');
+
+    for (const result of [up, set, killed, healed, ready, down])
+      expect(result.code, result.stderr).toBe(0);
+    expect(set.stdout).toBe('b\n');
+    expect(down.stdout).toContain('nothing left behind');
+  },
+  120_000,
+);

@@ -1,0 +1,361 @@
+// Tests `exec`, `shell`, `ssh`, `cp`, `env` and `etcdctl` on a small cluster of process nodes.
+// `NodeAccess` itself is tested in @corral/cluster.
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { urlsForClients } from '@corral/cluster';
+import type { ClusterStatus } from '@corral/cluster';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { parseCopyOperand } from '../../src/commands/copy.js';
+import { runAsSubprocess, runInProcess, launcher, createTempHome } from '../run-cli.js';
+import type { RunResult } from '../run-cli.js';
+
+vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
+
+const home = createTempHome(afterAll);
+const environment = { HOME: home };
+const corral = (...args: readonly string[]): Promise<RunResult> =>
+  runInProcess(args, { home, environment });
+const root = join(home, 'clusters', 'acc', 'nodes', 'n1', 'root');
+
+let upOutput = '';
+beforeAll(async () => {
+  const { code, stderr, stdout } = await corral(
+    'up',
+    'acc',
+    '--central',
+    '1',
+    '--workers',
+    '1',
+    '--enable-v3',
+  );
+  expect(code, stderr).toBe(0);
+  upOutput = stdout;
+});
+
+afterAll(async () => {
+  await corral('down', '--all');
+});
+
+describe('exec', () => {
+  it("finds a node by role and accepts Corral's options before --", async () => {
+    const result = await corral('exec', 'leader', '-n', 'acc', '--', 'sh', '-c', 'pwd; exit 7');
+
+    expect([result.code, result.stdout, result.stderr]).toEqual([7, `${root}\n`, '']);
+  });
+
+  it('exits with 127 if the program does not exist', async () => {
+    const { code, stderr } = await corral('exec', 'n1', 'no-such-program');
+
+    expect(code).toBe(127);
+    expect(stderr).toMatch(/^E_PROGRAM_MISSING \(127\) {2}command no-such-program not found on n1/);
+  });
+
+  it('exits with 126 if the file is not executable', async () => {
+    const { code, stderr } = await corral('exec', 'n1', '--', './etc/hostname');
+
+    expect(code).toBe(126);
+    expect(stderr).toContain('E_PROGRAM_UNFIT (126)  ./etc/hostname on n1 cannot be run: EACCES');
+  });
+
+  it('forwards a signal to the program and returns its exit code', async () => {
+    const script = 'trap "echo stopped; exit 9" TERM; echo ready; while :; do sleep 0.05; done';
+    const result = await runAsSubprocess(['exec', 'n1', '--', 'sh', '-c', script], {
+      home,
+      onOutput: (text, kill) => {
+        if (text === 'ready\n') kill('SIGTERM');
+      },
+    });
+
+    expect([result.code, result.stdout]).toEqual([9, 'ready\nstopped\n']);
+  });
+});
+
+it('does not start the program if a signal arrives first', async () => {
+  const signal = AbortSignal.abort(new Error('interrupted'));
+  const lines = [
+    ['exec', 'n1', '--', 'echo', 'ran'],
+    ['etcdctl', 'ls'],
+  ];
+  for (const args of lines) {
+    const result = await runInProcess(args, { home, environment, signal });
+
+    expect([result.code, result.stdout]).toEqual([130, '']);
+  }
+});
+
+describe('shell', () => {
+  it('reads commands from stdin without a terminal', async () => {
+    const stdin = Buffer.from('echo $CORRAL_NODE_NAME; exit 5\n');
+    const result = await runInProcess(['shell', 'n1', '-n', 'acc'], { home, environment, stdin });
+
+    expect([result.code, result.stdout]).toEqual([5, 'n1\n']);
+  });
+});
+
+describe('ssh', () => {
+  it('suggests corral shell, because process nodes have no sshd', async () => {
+    const { code, stderr } = await corral('ssh', 'n1', '-n', 'acc', '--', 'uptime', '-p');
+
+    expect(code).toBe(5);
+    expect(stderr).toMatch(
+      /^E_NODE_LACKS \(5\) {2}process nodes have no sshd\n +fix +corral shell n1 -n acc\n/,
+    );
+  });
+});
+
+describe('env', () => {
+  it("lists the named node's address first", async () => {
+    const clientUrl = async (node: string): Promise<string> => {
+      const { nodes } = JSON.parse((await corral('status', '-o', 'json')).stdout) as ClusterStatus;
+      return nodes.filter(({ name }) => name === node).flatMap(urlsForClients)[0] ?? '';
+    };
+    const [central, worker] = [await clientUrl('n1'), await clientUrl('w1')];
+
+    const { code, stderr, stdout } = await corral('env', 'w1');
+
+    expect(code, stderr).toBe(0);
+    expect(stdout).toBe(
+      `export ETCDCTL_ENDPOINTS=${worker},${central}\nunset ETCDCTL_API\n` +
+        `export CORRAL_NAME=acc\nexport CORRAL_URL=${worker}\n` +
+        `export ETCD_ENDPOINTS=${worker},${central}\n` +
+        `export CORRAL_DIRECT_ENDPOINTS=${worker},${central}\n` +
+        `export CORRAL_ETCDCTL_ENDPOINTS=${worker},${central}\n`,
+    );
+    expect((await corral('env', 'w1', '--api', 'v3')).stdout).toBe(
+      `export ETCDCTL_ENDPOINTS=${worker},${central}\nexport ETCDCTL_API=3\n` +
+        `export CORRAL_NAME=acc\nexport CORRAL_URL=${worker}\n` +
+        `export ETCD_ENDPOINTS=${worker},${central}\n` +
+        `export CORRAL_DIRECT_ENDPOINTS=${worker},${central}\n` +
+        `export CORRAL_ETCDCTL_ENDPOINTS=${worker},${central}\n`,
+    );
+  });
+
+  it('keeps the etcdctl command that up suggests working', () => {
+    const [, write = ''] = /^ {2}next {3}corral (etcdctl .*?) {2}/m.exec(upOutput) ?? [];
+    const [, variables = ''] = /^ {2}env {4}(eval .*?) {2}/m.exec(upOutput) ?? [];
+    const script = `corral() { '${launcher}' "$@"; }; ${variables} && corral ${write}`;
+    const env = { ...process.env, CORRAL_HOME: home };
+
+    const result = spawnSync('sh', ['-c', script], { env, encoding: 'utf8' });
+
+    expect(result).toMatchObject({ status: 0, stdout: 'OK\n' });
+  });
+
+  it('adds the nodes to no_proxy if an HTTP proxy is set', async () => {
+    const proxyEnvironment = {
+      ...environment,
+      http_proxy: 'http://127.0.0.1:1',
+      no_proxy: 'localhost,127.0.0.1',
+    };
+    const pythonScript =
+      'import os, urllib.request as u; print(u.urlopen(os.environ["CORRAL_URL"] + "/version").status)';
+    const corralWithProxy = (...args: readonly string[]): Promise<RunResult> =>
+      runInProcess(args, { home, environment: proxyEnvironment });
+
+    const { stdout: variables } = await corralWithProxy('env');
+    const up = await corralWithProxy('up', 'acc');
+    const python = spawnSync('sh', ['-c', `${variables}exec python3 -c '${pythonScript}'`], {
+      env: { ...process.env, ...proxyEnvironment },
+      encoding: 'utf8',
+    });
+    const onNode = await corralWithProxy('exec', 'n1', '--', 'sh', '-c', 'echo "$no_proxy"');
+
+    expect(python).toMatchObject({ status: 0, stdout: '200\n' });
+    expect(up.stdout).toContain(
+      '  proxy  http_proxy is set, and no_proxy does not list the nodes; corral env adds them\n',
+    );
+    expect(onNode.stdout).toMatch(/^localhost,127\.0\.0\.1,127\.\d+\.0\.\d+,/);
+  });
+
+  it('unsets its variables and restores DOCKER_HOST with --unset', async () => {
+    const names =
+      'ETCDCTL_ENDPOINTS ETCDCTL_API CORRAL_NAME CORRAL_URL ETCD_ENDPOINTS ' +
+      'CORRAL_DIRECT_ENDPOINTS CORRAL_ETCDCTL_ENDPOINTS';
+    const nodeDockerHost = 'tcp://127.0.0.1:23308';
+    const nodeEnvironment = { DOCKER_HOST: nodeDockerHost, CORRAL_NODE_ENGINE: nodeDockerHost };
+    const withOuterHost = {
+      ...nodeEnvironment,
+      CORRAL_OUTER_ENGINE: "unix:///it's mine/docker.sock",
+    };
+    const userEnvironment = { DOCKER_HOST: 'tcp://h:1', CORRAL_NODE_ENGINE: nodeDockerHost };
+    const unset = async (environment: Record<string, string>): Promise<string> =>
+      (await runInProcess(['env', '--unset'], { home, environment })).stdout;
+    const unsetAll = `unset ${names} DOCKER_HOST CORRAL_NODE_ENGINE CORRAL_OUTER_ENGINE\n`;
+
+    expect(await unset({})).toBe(`unset ${names}\n`);
+    expect(await unset(nodeEnvironment)).toBe(unsetAll);
+    expect(await unset(withOuterHost)).toBe(
+      `${unsetAll}export DOCKER_HOST='unix:///it'\\''s mine/docker.sock'\n`,
+    );
+    expect(await unset(userEnvironment)).toBe(`unset ${names}\n`);
+  });
+});
+
+describe('etcdctl', () => {
+  const corralV3 = (...args: readonly string[]): Promise<RunResult> =>
+    runInProcess(args, { home, environment: { ...environment, ETCDCTL_API: '3' } });
+
+  it('infers the API from the command, even if ETCDCTL_API is set', async () => {
+    const lines = ['set /both/a 1', 'put both/b 2', 'ls /both', 'get both/b', 'get --prefix both/'];
+    const results: (readonly [number | null, string])[] = [];
+    for (const run of [corral, corralV3]) {
+      for (const line of lines) {
+        const { code, stdout } = await run('etcdctl', ...line.split(' '));
+        results.push([code, stdout]);
+      }
+    }
+
+    const outputs = ['1\n', 'OK\n', '/both/a\n', 'both/b\n2\n', 'both/b\n2\n'];
+    expect(results).toEqual([...outputs, ...outputs].map((output) => [0, output]));
+  });
+
+  it('suggests the v3 command when a v2 listing finds nothing', async () => {
+    await corral('etcdctl', 'put', 'colours/sky', 'blue');
+
+    const { code, stdout, stderr } = await corral('etcdctl', 'ls', 'colours');
+
+    const v3Command = 'get --prefix --keys-only colours';
+    expect([code, stdout]).toEqual([4, '']);
+    expect(stderr.split('\n')).toEqual([
+      expect.stringMatching(/^Error: {2}100: Key not found /),
+      `corral: that key exists in the v3 API: ETCDCTL_API=3 corral etcdctl -n acc ${v3Command}`,
+      '',
+    ]);
+    expect((await corralV3('etcdctl', ...v3Command.split(' '))).stdout).toMatch(/^colours\/sky\n/);
+  });
+
+  it('suggests the v3 key without its leading slash', async () => {
+    await corral('etcdctl', 'put', 'plain', 'here');
+
+    const { stderr } = await corral('etcdctl', 'get', '/plain');
+
+    expect(stderr).toContain('ETCDCTL_API=3 corral etcdctl -n acc get plain\n');
+  });
+
+  it('suggests the v2 command after an empty v3 result on a terminal', async () => {
+    await corral('etcdctl', 'set', '/old/key', 'here');
+    const etcdctl = (live: boolean, ...args: readonly string[]): Promise<RunResult> => {
+      const options = {
+        home,
+        environment: { ...environment, ETCDCTL_API: '3' },
+        terminal: { live },
+      };
+      return runInProcess(['etcdctl', ...args], options);
+    };
+
+    const expectedHint = (line: string): RunResult => {
+      const stderr = `corral: that key exists in the v2 API: ETCDCTL_API=2 corral etcdctl -n acc ${line}\n`;
+      return { code: 0, stdout: '', stderr };
+    };
+    expect(await etcdctl(true, 'get', 'old/key')).toEqual(expectedHint('get /old/key'));
+    expect(await etcdctl(true, 'get', '--prefix', '/old/')).toEqual(expectedHint('ls /old'));
+    expect(await etcdctl(false, 'get', '/old/key')).toEqual({ code: 0, stdout: '', stderr: '' });
+    expect(await etcdctl(true, 'get', 'nowhere')).toEqual({ code: 0, stdout: '', stderr: '' });
+    const v2Result = await runInProcess(['etcdctl', 'get', '/old/key'], {
+      home,
+      environment: { ...environment, ETCDCTL_API: '2' },
+    });
+    expect(v2Result.stdout).toBe('here\n');
+  });
+
+  it('adds no hint if the key exists in neither API', async () => {
+    const { code, stderr } = await corral('etcdctl', 'get', 'colours');
+
+    expect([code, stderr]).toEqual([4, expect.stringMatching(/^Error: .*\n$/)]);
+  });
+
+  it('is suggested for an etcdctl command typed without it', async () => {
+    const { stderr } = await corral('put', 'a', 'b');
+
+    expect(stderr).toContain('Did you mean: corral etcdctl put a b\n');
+  });
+});
+
+describe('cp', () => {
+  it('copies to a node and back, resolving paths against the working directory', async () => {
+    writeFileSync(join(home, 'tool'), '#!/bin/sh\n', { mode: 0o751 });
+    mkdirSync(join(home, 'back'));
+
+    const upload = await corral('cp', 'tool', 'n1:/opt-tool');
+    const download = await corral('cp', 'leader:opt-tool', './back/', '-q');
+
+    expect([upload.code, download.code], upload.stderr + download.stderr).toEqual([0, 0]);
+    expect(upload.stdout).toBe('');
+    expect(upload.stderr).toContain('copied tool to n1:/opt-tool\n');
+    expect(statSync(join(root, 'opt-tool')).mode & 0o777).toBe(0o751);
+    expect(readFileSync(join(home, 'back', 'opt-tool'), 'utf8')).toBe('#!/bin/sh\n');
+    expect(download.stderr).toBe('');
+  });
+
+  it('treats - as a tar archive on stdout or stdin', async () => {
+    mkdirSync(join(root, 'from'), { recursive: true });
+    mkdirSync(join(root, 'to'), { recursive: true });
+    writeFileSync(join(root, 'from', 'a'), 'a\n');
+
+    const packed = await runAsSubprocess(['cp', 'n1:/from', '-', '-n', 'acc'], { home });
+    const stdin = Buffer.from(packed.stdout, 'latin1');
+    const unpacked = await runInProcess(['cp', '-', 'n1:/to'], { home, environment, stdin });
+
+    const names = spawnSync('tar', ['-t'], { input: stdin, encoding: 'utf8' }).stdout;
+    expect(names).toBe('from/\nfrom/a\n');
+    expect(unpacked.code, unpacked.stderr).toBe(0);
+    expect(readFileSync(join(root, 'to', 'from', 'a'), 'utf8')).toBe('a\n');
+  });
+
+  it.each([
+    [['cp', 'a', 'b'], 2, 'cp a b: the source or the target must be on a node (NODE:PATH)'],
+    [['cp', '-', '-'], 2, 'the source or the target must be on a node'],
+    [['cp', 'n1:', 'b'], 2, 'n1:: expected a path after the colon'],
+    [['cp', 'n9:/a', 'b'], 3, 'E_UNKNOWN_NODE (3)'],
+    [['cp', 'n1:/none', 'b'], 1, 'no such file or directory: n1:/none'],
+  ])('rejects %j', async (args, code, message) => {
+    const result = await corral(...args);
+
+    expect(result.code).toBe(code);
+    expect(result.stderr).toContain(message);
+  });
+
+  it.each([
+    ['n1:/etc', { node: 'n1', path: '/etc' }],
+    ['leader:a:b', { node: 'leader', path: 'a:b' }],
+    ['./n1:/etc', { node: undefined, path: './n1:/etc' }],
+    ['/a:b', { node: undefined, path: '/a:b' }],
+    ['a/b:c', { node: undefined, path: 'a/b:c' }],
+    ['plain', { node: undefined, path: 'plain' }],
+  ])('parses %s as %j', (text, operand) => {
+    expect(parseCopyOperand(text)).toEqual(operand);
+  });
+});
+
+it('rejects exec on a killed node, but still allows cp and logs', async () => {
+  await corral('fault', 'kill', 'n1');
+
+  const result = await corral('exec', 'n1', '-n', 'acc', '--', 'true');
+  const copied = await corral('cp', 'n1:/etc/hostname', '.');
+  const logs = await corral('logs', 'n1', '--grep', 'starting member');
+
+  expect(result.code).toBe(1);
+  expect(result.stderr).toMatch(
+    /E_FAILED \(1\) {2}n1 is killed: cannot run commands on it\n +fix +corral node start n1 -n acc\n/,
+  );
+  expect([copied.code, logs.code], copied.stderr).toEqual([0, 0]);
+  expect(logs.stdout).toContain('starting member');
+});
+
+it('lets a node stop its own cluster, but not remove it', async () => {
+  const runOnNode = (command: string): Promise<RunResult> =>
+    runAsSubprocess(['exec', 'w1', '--', launcher, command], { home });
+
+  const removed = await runOnNode('down');
+  const execResult = await corral('exec', 'w1', '--', 'true');
+  const stopped = await runOnNode('stop');
+
+  expect([removed.code, removed.stdout], removed.stderr).toEqual([1, '']);
+  expect(removed.stderr).toContain('run the command on the host, not on the node');
+  expect(execResult.code, execResult.stderr).toBe(0);
+  expect([stopped.code, stopped.stdout], stopped.stderr).toEqual([
+    0,
+    'stopped acc; to restart it: corral start acc\n',
+  ]);
+});

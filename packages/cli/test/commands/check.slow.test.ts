@@ -1,0 +1,222 @@
+// Tests `corral check run` on a fresh cluster, an existing one, and one from which an acknowledged
+// key is deleted. Also tests `corral check report` on the results.
+import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Cluster } from '@corral/cluster';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { runInProcess, createTempHome } from '../run-cli.js';
+import type { RunResult } from '../run-cli.js';
+
+vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
+
+const home = createTempHome(afterAll);
+const corral = (...args: readonly string[]): Promise<RunResult> => runInProcess(args, { home });
+const recoveryErrorJson = '"trouble":"waited for health","troubleId":"E_TIMEOUT"';
+/** Limits the request rate to reduce the load on the members. This rate is enough for a verdict. */
+const check = (...args: readonly string[]): Promise<RunResult> =>
+  corral('check', 'run', '--rate', '50', '--seed', '5', ...args);
+
+afterAll(async () => {
+  await corral('down', '--all');
+});
+
+describe('check without an existing cluster', () => {
+  // The v3 API also enables the watch and lock workloads.
+  it('boots a cluster, injects faults, passes and leaves only the results', async () => {
+    const args = ['--api', 'v3', '--faults', 'kill', '--time', '1s'];
+    const { code, stdout, stderr } = await check(...args);
+
+    expect(code, stdout + stderr).toBe(0);
+    expect(stdout).toMatch(
+      /^PASS {2}the history is linearizable, and no acknowledged write was lost\n/,
+    );
+    expect(stdout).toMatch(/\n acknowledged writes lost +0 of \d+\n linearizable +yes\n/);
+    expect(stdout).toMatch(/\n faults +kill \d+, in \d+\.\d s\n members converged +after \d+ ms\n/);
+    expect(stdout).toMatch(/\n watchers saw each event once {2}yes: \d+ events, 4 watchers\n/);
+    expect(stdout).toMatch(/\n locks and leases correct {6}yes: [1-9]\d* acquisitions?\n/);
+    expect(stdout).toMatch(
+      / corral check run --workload watch,lock --faults kill --time 1s --seed 5 --clients 4 --rate 50 .*--fresh --central 3 --runtime process\n/,
+    );
+    expect(stderr).toMatch(/a fresh cluster "check-\w{6}" with 3 nodes[^]*\nseed 5\n/);
+    expect(stderr).toMatch(/\nfaults on the leader: kill; then random faults, for 1 s in total\n/);
+    expect(stderr).toMatch(/ kill +n\d \(leader\) · healthy \d\.\d s after healing /);
+    expect(Cluster.list(home)).toEqual([]);
+    expect(readdirSync(join(home, 'corral-check-5')).sort()).toEqual([
+      'events.ndjson',
+      'history.ndjson',
+      'repro.sh',
+      'timeline.html',
+    ]);
+    expect(readFileSync(join(home, 'corral-check-5/timeline.html'), 'utf8')).toMatch(/>kill n\d</);
+  });
+
+  it('refuses to boot a cluster that cannot tolerate losing a node', async () => {
+    const { code, stderr } = await check('--fresh', '--central', '1');
+
+    expect(code).toBe(7);
+    expect(stderr).toContain(
+      'the new cluster would have 1 central node and cannot tolerate losing one',
+    );
+    expect(stderr).toContain('--central 3');
+    expect(stderr).not.toContain('a fresh cluster');
+  });
+
+  it('reaches the same verdict from the saved history', async () => {
+    const byFile = await corral('check', 'report', 'corral-check-5/history.ndjson');
+    expect(byFile.stdout).toContain(' corral-check-5/timeline.html\n');
+
+    const { code, stdout } = await corral('check', 'report', 'corral-check-5', '-o', 'json');
+
+    expect(code).toBe(0);
+    expect(JSON.parse(stdout)).toMatchObject({
+      schema: 1,
+      verdict: 'pass',
+      reason: null,
+      linearizable: true,
+      watch: true,
+      locks: true,
+      lost: 0,
+      seed: 5,
+      page: 'corral-check-5/timeline.html',
+    });
+  });
+
+  it('fails if the cluster did not recover, even with a linearizable history', async () => {
+    const file = join(home, 'corral-check-5/history.ndjson');
+    const text = readFileSync(file, 'utf8').replace(/"equalAfterMs":\d+/, recoveryErrorJson);
+    writeFileSync(file, text);
+    const { code, stdout } = await corral('check', 'report', 'corral-check-5');
+
+    expect(code).toBe(6);
+    expect(stdout).toMatch(/^FAIL {2}waited for health\n/);
+    expect(stdout).toMatch(/\n linearizable +yes\n/);
+    expect(stdout).toMatch(/\n members converged +no\n/);
+  });
+});
+
+describe('check of an existing cluster', () => {
+  beforeAll(async () => {
+    const { code, stderr } = await corral('up', 'one', '--central', '1', '--workers', '0');
+    expect(code, stderr).toBe(0);
+  });
+
+  it('fails and names the key if an acknowledged write is lost', async () => {
+    const client = await Cluster.attach(home, 'one').client();
+    const outDir = join(home, 'lossy');
+    const running = check('--workload', 'set', '--faults', 'none', '--time', '2s', '--out', outDir);
+    const deletedKey = await vi.waitFor(
+      async () => {
+        const { node } = await client.keys.get('/corral-check', { recursive: true });
+        const key = node.nodes[0]?.nodes[0]?.nodes[0]?.key ?? '';
+        await client.keys.delete(key);
+        return key;
+      },
+      { timeout: 30_000, interval: 20 },
+    );
+    client.close();
+    const { code, stdout } = await running;
+    const report = await corral('check', 'report', 'lossy');
+
+    expect(code, stdout).toBe(9);
+    expect(stdout).toMatch(
+      new RegExp(`^FAIL {2}${deletedKey}: .*\\n acknowledged writes lost +1 of`),
+    );
+    expect(stdout).toMatch(/\n linearizable +no\n/);
+    expect(report.code).toBe(9);
+    expect(report.stdout.split('\n')[0]).toBe(stdout.split('\n')[0]);
+    expect(readFileSync(join(outDir, 'timeline.html'), 'utf8')).toContain('Not linearizable');
+    expect(readFileSync(join(outDir, 'logs/n1.log'), 'utf8')).toContain('leader');
+  });
+
+  it('passes the queue workload', async () => {
+    const { code, stdout, stderr } = await check(
+      '--workload',
+      'queue',
+      '--faults',
+      'none',
+      '--time',
+      '1s',
+      '-o',
+      'json',
+    );
+
+    expect(code, stdout).toBe(0);
+    expect(JSON.parse(stdout)).toMatchObject({ verdict: 'pass', workload: 'queue', lost: 0 });
+    expect(stderr).toContain('running the workload for 1 s, without faults\n');
+    expect(existsSync(join(home, 'corral-check-5-2'))).toBe(true);
+  });
+
+  it('leaves no keys with --endpoints, and prints a working reproduce command', async () => {
+    const { nodes } = await Cluster.attach(home, 'one').status();
+    const url = nodes[0]?.clientUrls[0] ?? '';
+    const client = await Cluster.attach(home, 'one').client();
+    const before = (await client.keys.get('')).node.nodes.map(({ key }) => key);
+    const args = ['--endpoints', url, '--nemesis', 'echo', '--time', '1s', '--out', 'guest'];
+    const first = await check(...args);
+    const repeated = await corral(
+      ...(/ reproduce +corral (.*)/.exec(first.stdout)?.[1] ?? '').split(' '),
+    );
+    const after = (await client.keys.get('')).node.nodes.map(({ key }) => key);
+    client.close();
+
+    expect(first.code, first.stdout + first.stderr).toBe(0);
+    expect(first.stderr).toMatch(
+      /^writing only under \/corral-check-\w{8}; these keys are deleted/,
+    );
+    expect(first.stdout).toMatch(/\n faults +nemesis 1, in /);
+    expect(repeated.code, repeated.stdout + repeated.stderr).toBe(0);
+    expect(after).toEqual(before);
+    expect(readFileSync(join(home, 'guest/events.ndjson'), 'utf8')).toContain('"text":"start"');
+    expect(readFileSync(join(home, 'guest/nemesis.log'), 'utf8')).toMatch(/\nstop\n$/);
+  });
+
+  it.each([
+    [['--endpoints', 'a:1', '--faults', 'kill'], 'cannot inject faults into an external cluster'],
+    [['--endpoints', 'a:1', '-n', 'one'], 'this option selects a Corral cluster'],
+    [['--nemesis', './break.sh'], 'add --endpoints URL,URL'],
+  ])('rejects the conflicting options %j', async (args, message) => {
+    const { code, stderr } = await check(...args);
+
+    expect(stderr).toContain(message);
+    expect(code).toBe(2);
+  });
+
+  it('stops at Ctrl-C and checks the history recorded so far', async () => {
+    const interrupt = new AbortController();
+    const line = 'check run --faults none --rate 50 --time 5m -n one --out short';
+    const running = runInProcess(line.split(' '), { home, signal: interrupt.signal });
+    const client = await Cluster.attach(home, 'one').client();
+    await vi.waitFor(() => client.keys.get('/corral-check'), { timeout: 30_000 });
+    client.close();
+    interrupt.abort();
+    const { code, stdout } = await running;
+
+    expect(code).toBe(130);
+    expect(stdout).toMatch(/^PASS .*\n acknowledged writes lost +0 of [1-9]/);
+    expect(stdout).toContain(' corral check run --workload register --faults none --time 5m ');
+  });
+
+  it.each([
+    [['--workload', 'tree'], 2, '--workload tree: expected one of: register, set, queue'],
+    [['--workload', 'set,lock', '--api', 'v2'], 2, '--workload lock needs the v3 API'],
+    [['--faults', 'kill,fire'], 2, '--faults fire: expected one of: kill, pause, stop, partition'],
+    [['--clients', 'many'], 2, '--clients many: expected a whole number'],
+    [['--clients', '0'], 8, '0 clients: the number must be from 1 to 1000'],
+    [['--time', '5ms'], 8, 'a check of 5 ms is too short'],
+    [['--faults', 'kill'], 7, '"one" has 1 central node and cannot tolerate losing one'],
+    [
+      ['--central', '5'],
+      2,
+      '--central applies only to a cluster that the check boots: add --fresh',
+    ],
+    [['--faults', 'slow'], 8, '"one" has 1 central node, but slow needs at least two'],
+    [['--faults', 'drop'], 5, 'fault drop is not available here'],
+    [['--out', 'clusters'], 8, 'results need a directory of their own'],
+  ])('rejects %j before injecting any fault', async (args, exitCode, message) => {
+    const { code, stderr } = await check('-n', 'one', ...args);
+
+    expect(stderr).toContain(message);
+    expect(stderr).not.toMatch(/^seed /m);
+    expect(code).toBe(exitCode);
+  });
+});

@@ -1,0 +1,151 @@
+// Tests `corral help` for error IDs and commands, and the suggestions for mistyped topics. No
+// cluster is needed.
+import { exitCodes } from '@corral/cluster';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { explanations } from '../../src/commands/help/explanations.js';
+import { findSimilar } from '../../src/args/suggestions.js';
+import { runInProcess, createTempHome } from '../run-cli.js';
+
+const run = (...args: readonly string[]): ReturnType<typeof runInProcess> =>
+  runInProcess(args, { home: createTempHome(onTestFinished) });
+
+describe('corral help', () => {
+  it.each([...Object.entries(exitCodes), ['E_BUG', 10] as const])(
+    'explains the exit code, meaning, causes and remedies of %s',
+    async (id, exitCode) => {
+      const { code, stdout, stderr } = await run('help', id);
+
+      expect(code).toBe(0);
+      expect(stderr).toBe('');
+      expect(stdout).toMatch(
+        new RegExp(
+          `^${id} {2}\\(exit code ${exitCode}\\)\\n\\n\\S[^]+\\nWhen it occurs\\n {2}- \\S`,
+        ),
+      );
+      expect(stdout).toMatch(/\nWhat to do\n {2}- \S/);
+      expect(Math.max(...stdout.split('\n').map((line) => line.length))).toBeLessThanOrEqual(80);
+    },
+  );
+
+  it('says under E_FAILED what to do if corral try saw no request', async () => {
+    const { stdout } = await run('help', 'E_FAILED');
+
+    expect(stdout).toMatch(/corral try[^]+\nWhat to do\n[^]+ETCD_ENDPOINTS/);
+  });
+
+  it('mentions the --port option of up, run and try under E_PORT_TAKEN', async () => {
+    const { stdout } = await run('help', 'E_PORT_TAKEN');
+
+    expect(stdout.replace(/\s+/g, ' ')).toContain('--port to corral up, corral run or corral try');
+  });
+
+  it('accepts lowercase error IDs and lists all of them', async () => {
+    const lowercase = await run('help', 'e_port_taken');
+    const all = await run('help', 'errors');
+
+    expect(lowercase.stdout).toMatch(/^E_PORT_TAKEN/);
+    expect(all.stdout).toMatch(/^ID +EXIT +DESCRIPTION\n/);
+    expect(all.stdout.trimEnd().split('\n').length).toBe(Object.keys(explanations).length + 1);
+  });
+
+  it.each([
+    [['help', 'E_PROT_TAKEN'], "unknown help topic 'E_PROT_TAKEN'. Did you mean E_PORT_TAKEN?"],
+    [['help', 'E_PORT'], 'Did you mean E_PORT_TAKEN?'],
+    [['help', 'E_ZZZZZZZZ'], 'To list all error IDs: corral help errors'],
+    [['help', 'stat'], "unknown help topic 'stat'. Did you mean status?"],
+    [['help', 'qqqqqq'], 'To list all commands: corral help'],
+  ])('prints a hint for the unknown topic in %j', async (args, message) => {
+    const { code, stderr } = await run(...args);
+
+    expect(code).toBe(2);
+    expect(stderr).toContain(message);
+  });
+
+  it('prints the same text for a command as --help', async () => {
+    expect((await run('help', 'node', 'rm')).stdout).toBe(
+      (await run('node', 'rm', '--help')).stdout,
+    );
+    expect((await run('help')).stdout).toBe((await run('--help')).stdout);
+  });
+
+  it('lists the parts of each component in the help for dev', async () => {
+    const { stdout } = await run('help', 'dev');
+
+    expect(stdout.replace(/\s+/g, ' ')).toContain(
+      'component kv-raft (proxy, raft, store), flanneld',
+    );
+  });
+
+  it('is suggested by text errors, but not by JSON or YAML errors', async () => {
+    const text = await run('status');
+    const json = await run('up', '--centrl', '3', '-o', 'json');
+    const yaml = await run('status', '-o', 'yaml');
+
+    expect(text.stderr).toContain('more    corral help E_UNKNOWN_CLUSTER');
+    expect((await run('check', 'run', '--sed')).stderr).toContain(
+      'more    corral help check run\n',
+    );
+    for (const args of [['chec'], ['help', 'chec']]) {
+      expect((await run(...args)).stderr).toContain('more    corral help E_USAGE\n');
+    }
+    expect(JSON.parse(json.stdout)).toMatchObject({ id: 'E_USAGE', exitCode: 2 });
+    expect(json.stderr).toBe('');
+    expect(yaml.stdout).toMatch(/^id: E_UNKNOWN_CLUSTER\n/);
+  });
+});
+
+it("describes Corral's purpose in --help, with a command for each use", async () => {
+  const text = (await run('--help')).stdout.replace(/\s+/g, ' ');
+
+  expect(text).toMatch(/fault injection .*etcd application or Kubernetes operator/);
+  expect(text).toMatch(
+    /Getting started:.* corral up .* corral dev .* -- failover .* corral try -- /,
+  );
+});
+
+describe('help of etcdctl and fleetctl', () => {
+  it.each([
+    ['etcdctl --help', /^NAME:\n\s+etcdctl/],
+    ['etcdctl --version', /^etcdctl version 2/],
+    ['etcdctl', /^NAME:\n\s+etcdctl/],
+    ['etcdctl set --help', /^NAME:\n\s+etcdctl set/],
+    ['etcdctl put --help', /^NAME:\n\s+put/],
+    ['etcdctl help put', /^NAME:\n\s+put/],
+    ['etcdctl version', /^etcdctl version: 3/],
+    ['fleetctl --help', /^NAME:\n\s+fleetctl/],
+    ['fleetctl --version', /^fleetctl version/],
+  ])('runs %s without a cluster', async (line, pattern) => {
+    const { code, stdout, stderr } = await run(...line.split(' '));
+
+    expect(stderr).toBe('');
+    expect(stdout).toMatch(pattern);
+    expect(code).toBe(0);
+  });
+
+  it('does not treat --help after -- as a request for help', async () => {
+    const { stderr } = await run('etcdctl', 'exec-watch', '/a', '--', 'echo', '--help');
+
+    expect(stderr).toContain('E_UNKNOWN_CLUSTER');
+  });
+});
+
+const commands = ['up', 'down', 'start', 'stop', 'status', 'ls', 'gc', 'cp', 'logs', 'exec', 'env'];
+
+it.each([
+  ['stat', ['status']],
+  ['st', ['stop', 'start', 'status']],
+  ['stauts', ['status', 'start']],
+  ['sl', ['ls']],
+  ['log', ['logs']],
+  ['top', []],
+  ['port', []],
+  ['xy', []],
+  ['wholly-other', []],
+])('matches %s to %j by prefix or by edit distance', (input, expected) => {
+  expect(findSimilar(input, commands)).toEqual(expected);
+});
+
+it('returns at most three suggestions and ignores leading dashes', () => {
+  expect(findSimilar('a', ['ab', 'ac', 'ad', 'ae'])).toEqual(['ab', 'ac', 'ad']);
+  expect(findSimilar('--cnetral', ['--central', '--workers', '--help'])).toEqual(['--central']);
+});

@@ -1,0 +1,78 @@
+// Tests what `EtcdTestEnvironment` reports to the search about each run.
+import { mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { findFreePort } from '@corral/witness';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import type { Context } from '../../src/context/context.js';
+import { etcd } from '../../src/protocols/etcd/protocol.js';
+import type { TestEnvironment } from '../../src/temporary-cluster/test-environment.js';
+import { createTempHome, nonInteractiveTerminal } from '../run-cli.js';
+
+const home = createTempHome(afterAll);
+const port = await findFreePort();
+const put = `curl -sf localhost:${port}/v3/kv/put -d '{"key":"YQ=="}'`;
+const shell = (script: string) => ({ invocation: { words: ['sh', '-c', script] } });
+let testEnvironment: TestEnvironment;
+
+beforeAll(async () => {
+  const context: Context = {
+    home,
+    folder: home,
+    environment: { PATH: process.env['PATH'] ?? '' },
+    signal: new AbortController().signal,
+    terminal: nonInteractiveTerminal,
+    streams: { stdout: () => undefined, stderr: () => undefined },
+    ends: { stdin: undefined, stdout: process.stdout, stderr: process.stderr },
+    ask: undefined,
+    onLeave: () => undefined,
+  };
+  const options = { kill: undefined, command: ['false'], context, only: [] };
+  const setup = await etcd.prepareSearch({ central: '1', port: [String(port)] }, options);
+  testEnvironment = await setup.openTestEnvironment();
+  return () => testEnvironment.close();
+});
+
+it('runs an invocation instead of the default command', async () => {
+  const [cwd, stdoutFile] = [join(home, 'below'), join(home, 'stdout')];
+  mkdirSync(cwd);
+  const argv = ['sh', '-c', 'echo "${PWD##*/} $A $B ${PATH%%:*}"; echo to stderr >&2'];
+  const prepend = { B: 'alone', PATH: '/first' };
+  const { output } = await testEnvironment.run({
+    invocation: { words: argv, cwd, env: { A: 'a' }, prepend, stdoutFile },
+  });
+
+  expect(readFileSync(stdoutFile, 'utf8')).toBe('below a alone /first\n');
+  expect(output).toMatchObject([{ text: 'to stderr' }]);
+});
+
+it('counts requests separately for each run', async () => {
+  const runAndCount = async (script: string): Promise<readonly unknown[]> => {
+    const { usesDirect } = await testEnvironment.run(shell(script));
+    return [testEnvironment.requestsSoFar?.(), usesDirect];
+  };
+
+  expect(await runAndCount('curl -s "$CORRAL_DIRECT_ENDPOINTS/version"')).toEqual([1, true]);
+  expect(await runAndCount(`${put}; ${put}`)).toEqual([2, false]);
+  expect(await runAndCount('true')).toEqual([0, false]);
+});
+
+it('starts an outage only when a client connects, and ends it with the run', async () => {
+  const fault = { name: '', count: 1, kind: 'late-start' } as const;
+  expect(await testEnvironment.run({ ...shell('true'), failure: fault })).not.toHaveProperty(
+    'outage',
+  );
+
+  const runWithOutage = await testEnvironment.run({ ...shell(put), failure: fault });
+  expect(runWithOutage.code).not.toBe(0);
+  expect(runWithOutage.outage?.from).toBeGreaterThan(0);
+  expect((await testEnvironment.run(shell(put))).code).toBe(0);
+});
+
+it('keeps its port when it replaces its cluster', async () => {
+  const addMember = `curl -sf localhost:${port}/v3/cluster/member/add -d '{"peerURLs":["http://127.0.0.1:${await findFreePort()}"],"isLearner":true}'`;
+  const before = await testEnvironment.run(shell(`echo $CORRAL_NAME; ${addMember}`));
+  const after = await testEnvironment.run(shell(`echo $CORRAL_NAME; ${put}`));
+
+  expect([before.code, after.code]).toEqual([0, 0]);
+  expect(after.output[0]?.text).not.toBe(before.output[0]?.text);
+});

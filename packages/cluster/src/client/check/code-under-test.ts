@@ -1,0 +1,93 @@
+// Identifies the code that a check is about to test. In a working tree that code must match the
+// sources, or a verdict on a stale build would be mistaken for a verdict on the sources.
+import { join } from 'node:path';
+import { ClusterError, shellQuote } from '@corral/kit';
+import { findInstallation } from '../../model/installation/installation.js';
+import type { Installation } from '../../model/installation/installation.js';
+import {
+  hashStoreCode,
+  findChangedSource,
+  workingTreeOf,
+} from '../../model/installation/store-code.js';
+import { nameFlag } from '../../model/status/missing-nodes.js';
+import type { ClusterStatus } from '../../model/status/status.js';
+import { buildComponent } from '../dev/build.js';
+import { findComponent } from '../../daemon/dev/components.js';
+
+const storeComponent = findComponent('kv-raft');
+
+/**
+ * Throws ClusterError E_INSTALLATION if a source file has changed since the last build. Call it
+ * before booting a cluster for a check.
+ */
+export function requireFreshBuild(installation: Installation = findInstallation()): void {
+  const changedSource = findChangedSource(installation);
+  if (changedSource === undefined) return;
+  const tree = workingTreeOf(installation) ?? '.';
+  throw new ClusterError(
+    'E_INSTALLATION',
+    `nodes would run older code than the sources: ${changedSource} has changed since the last build`,
+    { remedies: [`cd ${shellQuote(tree)} && npm run package`] },
+  );
+}
+
+/**
+ * Describes the code that the members run, such as "etcd2 0123456789ab". Returns undefined if no
+ * node reports its code. Throws ClusterError E_INSTALLATION if a member runs code that is older
+ * than the sources of this working tree.
+ */
+export async function identifyCodeUnderTest(
+  { name, nodes, etcd }: Pick<ClusterStatus, 'name' | 'nodes' | 'etcd'>,
+  installation: Installation = findInstallation(),
+  getImageHash: () => Promise<string> = currentNodeImageHash,
+): Promise<string | undefined> {
+  if (etcd !== undefined) return `etcd ${etcd.version}`;
+  const members = nodes.flatMap(({ name: node, state, dev, code, container }) => {
+    const devHash = dev[storeComponent.program];
+    const hash = devHash ?? code;
+    if (state !== 'running' || hash === undefined) return [];
+    const runsImageCode = devHash === undefined && typeof container === 'string';
+    return [{ node, code: hash, runsDevCode: devHash !== undefined, runsImageCode }];
+  });
+  const tree = workingTreeOf(installation);
+  if (tree !== undefined) {
+    const changedSource = findChangedSource(installation);
+    const freshHashes = listInstallations(tree, installation)
+      .filter((build) => findChangedSource(build) === undefined)
+      .map(hashStoreCode);
+    const hasImage =
+      changedSource === undefined && members.some(({ runsImageCode }) => runsImageCode);
+    if (hasImage) freshHashes.push(await getImageHash());
+    const sourcesHash = members.some(({ runsDevCode }) => runsDevCode)
+      ? (await buildComponent(storeComponent, tree)).hash
+      : undefined;
+    const staleMembers = members.filter(({ code, runsDevCode }) =>
+      runsDevCode ? code !== sourcesHash : !freshHashes.includes(code),
+    );
+    const reason =
+      changedSource === undefined ? '' : `: ${changedSource} has changed since the last build`;
+    if (staleMembers.length > 0) {
+      const names = staleMembers.map(({ node }) => node).join(' ');
+      const message = `${names} ${staleMembers.length === 1 ? 'runs' : 'run'} code that differs from the sources${reason}`;
+      const remedies = [`corral dev ${storeComponent.name}${nameFlag(name)}`] as const;
+      throw new ClusterError('E_INSTALLATION', message, { remedies });
+    }
+  }
+  const hashes = [...new Set(members.map(({ code }) => code))];
+  return hashes.length === 0 ? undefined : `${storeComponent.program} ${hashes.join(', ')}`;
+}
+
+/** Returns the tag of the image that new container nodes would use. */
+async function currentNodeImageHash(): Promise<string> {
+  const { nodeImageReference } = await import('@corral/images');
+  return nodeImageReference().split(':').at(-1) ?? '';
+}
+
+/**
+ * A working tree contains two builds: the npm package and the compiled files. A command from one
+ * build may check a cluster that the other one started.
+ */
+function listInstallations(tree: string, current: Installation): readonly Installation[] {
+  const buildDirs = ['dist', 'packages/cluster/dist/model/programs'];
+  return [current, ...buildDirs.map((dir) => findInstallation(join(tree, dir)))];
+}

@@ -1,0 +1,172 @@
+// The client for a cluster's daemon. It sends calls, follows the progress of a boot, and waits for
+// the daemon to exit.
+import { hasErrorCode, poll, systemClock } from '@corral/kit';
+import type { Progress } from '../model/planner/up-options.js';
+import { shutdownTimeoutMs } from '../model/runtime/stop-node.js';
+import type { ClusterProvider } from '../model/runtime/provider.js';
+import { ClusterState } from '../model/state/cluster-state.js';
+import { callDaemon } from '../daemon/rpc/call-daemon.js';
+import type { DaemonCallOptions } from '../daemon/rpc/call-daemon.js';
+import type { CallName, DaemonCalls } from '../daemon/rpc/calls.js';
+import { isDaemonListening, foreignListenerError } from '../daemon/rpc/control-socket.js';
+import { joinedEvent } from '../daemon/rpc/shared-boot.js';
+import type { JoinedEvent } from '../daemon/rpc/shared-boot.js';
+import { startDaemon } from '../daemon/start-daemon.js';
+
+export class DaemonClient {
+  readonly #state: ClusterState;
+  readonly #provider: () => ClusterProvider;
+
+  constructor(state: ClusterState, provider: () => ClusterProvider) {
+    this.#state = state;
+    this.#provider = provider;
+  }
+
+  call<C extends CallName>(
+    call: C,
+    params: DaemonCalls[C]['words'],
+    options?: DaemonCallOptions<C>,
+  ): Promise<DaemonCalls[C]['answer']> {
+    return callDaemon(this.#state, call, params, options);
+  }
+
+  /**
+   * Like `call`, but returns undefined if no daemon manages the cluster, including when the daemon
+   * exits during the call.
+   */
+  async callIfHeld<C extends CallName>(
+    call: C,
+    params: DaemonCalls[C]['words'],
+    options?: DaemonCallOptions<C>,
+  ): Promise<DaemonCalls[C]['answer'] | undefined> {
+    if (!(await this.holds())) return undefined;
+    try {
+      return await this.call(call, params, options);
+    } catch (error) {
+      if (!hasErrorCode(error, 'E_KEEPER_GONE') || !this.#state.exists) throw error;
+      await this.gone();
+      return (await this.holds()) ? this.call(call, params, options) : undefined;
+    }
+  }
+
+  /** Whether a daemon is listening on the control socket. */
+  isThere(): Promise<boolean> {
+    return isDaemonListening(this.#state);
+  }
+
+  /**
+   * Whether a daemon manages the cluster. If the nodes are running without a daemon, this starts
+   * one that adopts them.
+   */
+  async holds(): Promise<boolean> {
+    if (await this.isThere()) return true;
+    if (!(await this.#provider().hasRunningNodes(this.#state))) return false;
+    await startDaemon(this.#state, 'adopt');
+    return true;
+  }
+
+  /** Tells the daemon, if there is one, to remove everything that it runs, and waits for it to exit. */
+  async undo(): Promise<void> {
+    if (!(await this.isThere())) return;
+    try {
+      await this.call('shutdown', { remove: true, orderly: false });
+    } catch (error) {
+      if (!hasErrorCode(error, 'E_KEEPER_GONE')) throw error;
+    }
+    await this.gone();
+  }
+
+  /** Waits for the daemon to exit. */
+  gone(): Promise<void> {
+    return waitForTeardown('the cluster daemon to exit', async () => !(await this.isThere()));
+  }
+
+  /**
+   * Resolves when the cluster is up. If `signal` aborts, it rejects after the boot has been rolled
+   * back. With `keep`, the rollback keeps the files on disk.
+   */
+  async boot(
+    onProgress: (progress: Progress) => void,
+    signal: AbortSignal | undefined,
+    keep: boolean,
+  ): Promise<void> {
+    const boot = { isOurs: true };
+    const onEvent = (event: Progress | JoinedEvent): void => {
+      if (event.kind === joinedEvent.kind) boot.isOurs = false;
+      else onProgress(event);
+    };
+    try {
+      if (signal?.aborted === true) {
+        await this.call('shutdown', { remove: !keep, orderly: false });
+        signal.throwIfAborted();
+      }
+      await this.call('boot', { keep }, { onEvent, signal });
+    } catch (error) {
+      // The daemon rolls back the boot when the caller that started it disconnects.
+      if (signal?.aborted === true && boot.isOurs) await this.gone();
+      throw error;
+    }
+  }
+}
+
+/**
+ * Whether the daemon is currently shutting the cluster down on its own. Also true if the daemon
+ * exits before it responds.
+ */
+export async function isShuttingDown(state: ClusterState): Promise<boolean> {
+  try {
+    return await callDaemon(state, 'undoing', {});
+  } catch (error) {
+    if (hasErrorCode(error, 'E_KEEPER_GONE')) return true;
+    throw error;
+  }
+}
+
+/**
+ * If the daemon is shutting the cluster down, as it does after an interrupted command, waits for
+ * the daemon to exit.
+ */
+export async function waitForPendingShutdown(home: string, name: string): Promise<void> {
+  const state = new ClusterState(home, name);
+  if (!(await isDaemonListening(state))) return;
+  if (await isShuttingDown(state))
+    await waitForTeardown(
+      'the cluster daemon to exit',
+      async () => !(await isDaemonListening(state)),
+    );
+}
+
+/**
+ * Waits for the daemon of a deleted cluster with the same name, which exits once it notices that
+ * its directory is gone. Call this before creating a cluster. Throws ClusterError E_FAILED if a
+ * process keeps listening on the control socket.
+ */
+export async function waitForPreviousDaemon(state: ClusterState): Promise<void> {
+  const isGone = async (): Promise<true | undefined> =>
+    (await isDaemonListening(state)) ? undefined : true;
+  const pollOptions = { timeoutMs: 5_000, intervalMs: 20 };
+  await poll(isGone, {
+    clock: systemClock,
+    what: 'the previous cluster daemon to exit',
+    ...pollOptions,
+  }).catch(() => {
+    throw foreignListenerError(state);
+  });
+}
+
+/**
+ * Polls until `isDone` returns true. The timeout is long, because a graceful shutdown waits for the
+ * stop timeouts of all units.
+ */
+export async function waitForTeardown(
+  description: string,
+  isDone: () => Promise<boolean>,
+): Promise<void> {
+  await poll(async () => ((await isDone()) ? true : undefined), {
+    clock: systemClock,
+    what: description,
+    timeoutMs: shutdownTimeoutMs,
+    intervalMs: 5,
+    intervalMaxMs: 20,
+  });
+}

@@ -1,0 +1,138 @@
+// Reads a cluster's events from its daemon, either as a live stream of updates or as a history that
+// fills a timeline.
+import { systemClock } from '@corral/kit';
+import type { Clock } from '@corral/kit';
+import { describeFault } from '@corral/trials';
+import type { Timeline, TimelineEvent } from '@corral/trials';
+import type { DaemonClient } from './daemon-client.js';
+import { eventEndTime, highestEventId } from '../model/events/event-times.js';
+import type { ClusterUpdate, ClusterEvent, EventHistory } from '../model/events/events.js';
+
+export type WatchOptions = {
+  /**
+   * Starts after the event with this ID. 0 replays all retained events. By default, only new events
+   * are delivered.
+   */
+  readonly after?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+};
+
+/** Streams updates until `signal` aborts. Throws ClusterError E_KEEPER_GONE when the cluster stops. */
+export async function* watchDaemon(
+  daemon: DaemonClient,
+  { after, signal }: WatchOptions,
+): AsyncGenerator<ClusterUpdate, void, undefined> {
+  const queue: ClusterUpdate[] = [];
+  const watchAbort = new AbortController();
+  let wake: () => void = () => undefined;
+  let failure: { readonly error: unknown } | undefined;
+  const onEvent = (update: ClusterUpdate): void => {
+    // A slow reader needs only the latest update of each kind. Events are never dropped.
+    const staleIndex =
+      update.kind === 'event' ? -1 : queue.findIndex(({ kind }) => kind === update.kind);
+    if (staleIndex >= 0) queue.splice(staleIndex, 1);
+    queue.push(update);
+    wake();
+  };
+  const stopWatching = (): void => watchAbort.abort();
+  signal?.addEventListener('abort', stopWatching, { once: true });
+  if (signal?.aborted === true) return;
+  daemon
+    .call('watch', { after }, { onEvent, signal: watchAbort.signal })
+    .catch((error: unknown) => {
+      failure = { error };
+      wake();
+    });
+  try {
+    for (;;) {
+      const update = queue.shift();
+      if (update !== undefined) yield update;
+      else if (watchAbort.signal.aborted) return;
+      else if (failure !== undefined) throw failure.error;
+      else await new Promise<void>((resolve) => (wake = resolve));
+    }
+  } finally {
+    signal?.removeEventListener('abort', stopWatching);
+    stopWatching();
+  }
+}
+
+type DaemonCaller = Pick<DaemonClient, 'callIfHeld'>;
+
+export class EventReader {
+  readonly #daemon: DaemonCaller;
+  readonly #timeline: Timeline;
+  readonly #createdAt = systemClock.now();
+  readonly #events: ClusterEvent[] = [];
+
+  constructor(daemon: DaemonCaller, timeline: Timeline) {
+    this.#daemon = daemon;
+    this.#timeline = timeline;
+  }
+
+  /** Returns the events after the ID `after`. A stopped cluster has none. */
+  async read(after: number): Promise<EventHistory> {
+    const history = await this.#daemon.callIfHeld('events', { after, elections: true });
+    return history ?? { events: [], isWhole: after === 0 };
+  }
+
+  /**
+   * Adds all events since this object was created to the timeline. With `elections`, the daemon
+   * first looks for elections that it has not recorded yet.
+   */
+  async syncTimeline(elections: boolean): Promise<void> {
+    // A daemon that an older version started does not support the `events` call.
+    const params = { after: highestEventId(this.#events), elections };
+    const history = await this.#daemon.callIfHeld('events', params).catch(() => undefined);
+    // A concurrent call may already have added some of these events.
+    const lastId = highestEventId(this.#events);
+    this.#events.push(...(history?.events ?? []).filter(({ id }) => id > lastId));
+    const marks = toTimelineEvents(this.#events, systemClock);
+    this.#timeline.learn(marks.filter(({ at, until = at }) => until >= this.#createdAt));
+  }
+}
+
+/**
+ * Converts the daemon's events to timeline events. Their wall times are converted to the monotonic
+ * clock that a history's operations use.
+ */
+function toTimelineEvents(
+  events: readonly ClusterEvent[],
+  clock: Pick<Clock, 'now' | 'wallTime'>,
+): readonly TimelineEvent[] {
+  const clockOffset = clock.now() - clock.wallTime();
+  /**
+   * When each fault was healed, by fault ID. The events are processed newest first, because a
+   * restarted cluster reuses fault IDs.
+   */
+  const healTimes = new Map<number | null, number>();
+  const marks = events.toReversed().flatMap((event): TimelineEvent[] => {
+    const at = event.at + clockOffset;
+    switch (event.kind) {
+      case 'fault': {
+        const until = healTimes.get(event.fault);
+        healTimes.delete(event.fault);
+        const untilField = until === undefined ? {} : { until };
+        return [{ at, ...untilField, kind: 'fault', text: describeFault(event.spec) }];
+      }
+      case 'healed':
+        healTimes.set(event.fault, at);
+        return [];
+      case 'order':
+        return [{ at, kind: 'note', text: `${event.action} ${event.node}` }];
+      case 'member': {
+        const until = eventEndTime(event) + clockOffset;
+        return [{ at, until, kind: 'membership', text: `${event.node} ${event.change}` }];
+      }
+      case 'node':
+        return [{ at, kind: 'note', text: `${event.node} ${event.state}` }];
+      case 'election':
+        return [
+          { at, kind: 'election', text: `${event.leader} became leader, term ${event.term}` },
+        ];
+      case 'rollout':
+        return [{ at, kind: 'note', text: event.text }];
+    }
+  });
+  return marks.reverse();
+}

@@ -1,0 +1,220 @@
+// Cleans up after clusters that no daemon manages. A killed daemon leaves processes behind and, if
+// the first boot never completed, a directory and containers. A deleted cluster directory leaves
+// containers behind, and a killed test leaves entire clusters.
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { findEngine } from '@corral/images/engine';
+import type { Engine } from '@corral/images/engine';
+import { isAlive } from '@corral/kit';
+import { listAbandonedTempDirs, removeTempDir } from '@corral/kit/temporary';
+import { clusterFilter, toClusterKey } from '../nodes/docker/engine/labels.js';
+import type { ClusterKey } from '../nodes/docker/engine/labels.js';
+import { engineVariables } from '../model/plan/cluster-plan.js';
+import type { Environment } from '../model/runtime/provider.js';
+import { isDaemonListening } from '../daemon/rpc/control-socket.js';
+import { findLeftovers, findProcessesByTmpDir, killLeftovers } from '../nodes/process/leftovers.js';
+import {
+  ClusterState,
+  canonicalPath,
+  listClusters,
+  listStagingDirs,
+} from '../model/state/cluster-state.js';
+import { Cluster } from './cluster.js';
+import { waitForPreviousDaemon, isShuttingDown } from './daemon-client.js';
+
+export type Garbage = {
+  readonly processes: number;
+  /** The number of Docker containers, networks and volumes. */
+  readonly onEngine: number;
+  readonly clusters: readonly string[];
+  /** Clusters that were skipped because their daemon is already rolling back a boot whose command has exited. */
+  readonly undoing: readonly string[];
+  /** The temporary directories of killed commands and tests. */
+  readonly folders: readonly string[];
+};
+
+/**
+ * Removes what killed daemons left under `home`: the processes of clusters without a daemon, even
+ * if their directory is gone, and the directories and Docker resources of clusters that never
+ * finished booting. Also removes the temporary directories of killed commands and tests, and kills
+ * the programs that those started. Keeps the data of a cluster that has run, so that `start` can
+ * restart it.
+ */
+export async function collectGarbage(
+  home: string,
+  options: { readonly dryRun: boolean; readonly environment?: Environment },
+): Promise<Garbage> {
+  const { dryRun, environment = {} } = options;
+  const managedDirs = new Set<string>();
+  const unbooted: ClusterState[] = [];
+  const undoing: string[] = [];
+  for (const name of listClusters(home)) {
+    const state = new ClusterState(home, name);
+    if (await isDaemonListening(state)) {
+      managedDirs.add(state.dir);
+      // If another program holds this cluster's socket, the call fails. That blocks this cluster
+      // from starting, but must not block the cleanup of the others.
+      if (await isShuttingDown(state).catch(() => false)) undoing.push(name);
+    } else if (!wasBooted(state) && !isAlive(state.creatorPid)) unbooted.push(state);
+  }
+  const allLeftovers = findLeftovers(join(canonicalPath(home), 'clusters'));
+  const leftovers = allLeftovers.filter(({ clusterDir }) => !managedDirs.has(clusterDir));
+  let onEngine = 0;
+  const removed: ClusterState[] = [];
+  for (const state of unbooted) {
+    const resourceCount = isDocker(state) ? await sweepUnbooted(state, dryRun) : 0;
+    // The Docker daemon is not responding. Keep the cluster's directory, which is needed to find
+    // its resources later.
+    if (resourceCount === undefined) continue;
+    onEngine += resourceCount;
+    removed.push(state);
+  }
+  onEngine += await sweepOrphans(home, environment, dryRun);
+  const tempDirs = listAbandonedTempDirs(environment);
+  const tempDirProcessCount = tempDirs.reduce(
+    (sum, dir) => sum + findProcessesUsing(dir).length,
+    0,
+  );
+  if (!dryRun) {
+    killLeftovers(leftovers);
+    for (const state of removed) state.remove();
+    for (const { path, creatorPid } of listStagingDirs(home)) {
+      if (!isAlive(creatorPid)) rmSync(path, { recursive: true, force: true });
+    }
+    for (const path of tempDirs) await removeAbandonedTempDir(path);
+  }
+  return {
+    processes: leftovers.length + tempDirProcessCount,
+    onEngine,
+    clusters: removed.map(({ name }) => name),
+    undoing,
+    folders: tempDirs,
+  };
+}
+
+/**
+ * Finds the processes that belong to a cluster in `dir` or that use `dir`. A process may match
+ * both, so the list is deduplicated.
+ */
+function findProcessesUsing(dir: string): readonly { readonly pid: number }[] {
+  const processes = [...findLeftovers(canonicalPath(dir)), ...findProcessesByTmpDir(dir)];
+  return [...new Map(processes.map((entry) => [entry.pid, entry])).values()];
+}
+
+/** Removes a killed test's temporary directory, after stopping the clusters in it and the programs that use it. */
+async function removeAbandonedTempDir(dir: string): Promise<void> {
+  const homes = [dir, ...readdirSync(dir).map((name) => join(dir, name))];
+  for (const home of homes) {
+    for (const name of Cluster.list(home)) {
+      // If `down` fails, the cluster's processes are killed below.
+      await new Cluster(home, name).down().catch(() => undefined);
+    }
+  }
+  killLeftovers(findProcessesUsing(dir));
+  await removeTempDir(dir);
+}
+
+/**
+ * Whether the cluster got past its first boot, or was kept after a failed one. A Docker cluster has
+ * a plan before it has booted, so it needs the `proven` marker. For process nodes, the boot creates
+ * the `nodes` directory.
+ */
+function wasBooted(state: ClusterState): boolean {
+  if (state.isKept) return true;
+  return isDocker(state) ? state.isVerified : existsSync(join(state.dir, 'nodes'));
+}
+
+function isDocker(state: ClusterState): boolean {
+  try {
+    return state.readPlan().runtime === 'docker';
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Returns the number of Docker resources that the cluster had, or undefined if its Docker daemon
+ * does not respond.
+ */
+async function sweepUnbooted(state: ClusterState, dryRun: boolean): Promise<number | undefined> {
+  const { engine } = await findEngine(engineVariables(state.readPlan()) ?? {});
+  return engine === undefined
+    ? undefined
+    : sweepDockerResources(engine, toClusterKey(state), dryRun);
+}
+
+/**
+ * Sweeps the Docker resources of clusters that have no directory and are too incomplete to be
+ * recovered. Returns their number.
+ */
+async function sweepOrphans(
+  home: string,
+  environment: Environment,
+  dryRun: boolean,
+): Promise<number> {
+  const { engine } = await findEngine(environment);
+  if (engine === undefined) return 0;
+  const { listClusterNames } = await import('../nodes/docker/engine/cluster-resources.js');
+  const canonicalHome = canonicalPath(home);
+  const knownNames = new Set(listClusters(home));
+  const { recoverable, all } = await listClusterNames(engine, canonicalHome);
+  let count = 0;
+  for (const name of all.filter(
+    (candidate) => !knownNames.has(candidate) && !recoverable.includes(candidate),
+  )) {
+    count += await sweepDockerResources(engine, { home: canonicalHome, name }, dryRun);
+  }
+  return count;
+}
+
+async function sweepDockerResources(
+  engine: Engine,
+  key: ClusterKey,
+  dryRun: boolean,
+): Promise<number> {
+  const { listResources, destroyCluster } =
+    await import('../nodes/docker/engine/cluster-resources.js');
+  const resources = dryRun
+    ? await listResources(engine, clusterFilter(key))
+    : await destroyCluster(engine, key);
+  return Object.values(resources).flat().length;
+}
+
+/**
+ * Recreates the lost state directories of Docker clusters from the plans that the Docker daemon
+ * has, so that commands can manage these clusters again. Returns their names, or an empty list if
+ * no Docker daemon responds.
+ */
+export async function recoverClusters(
+  home: string,
+  environment: Environment,
+): Promise<readonly string[]> {
+  const { engine } = await findEngine(environment);
+  if (engine === undefined) return [];
+  const { recoverPlans } = await import('../nodes/docker/engine/cluster-resources.js');
+  const { engineFields } = await import('../nodes/docker/choose-plan.js');
+  const knownNames = new Set(listClusters(home));
+  const lostPlans = (await recoverPlans(engine, canonicalPath(home))).filter(
+    (plan) => !knownNames.has(plan.name),
+  );
+  const recovered: string[] = [];
+  for (const plan of lostPlans) {
+    const state = new ClusterState(home, plan.name);
+    if (!state.createPlan({ ...plan, ...engineFields(engine) }, 0)) continue;
+    state.markVerified();
+    await waitForPreviousDaemon(state);
+    recovered.push(plan.name);
+  }
+  return recovered;
+}
+
+/**
+ * Stops and removes the clusters under `home` whose creating process has exited. Use this only for
+ * test clusters, which must not outlive that process.
+ */
+export async function removeAbandonedClusters(home: string): Promise<void> {
+  for (const name of Cluster.list(home)) {
+    const { creatorPid } = new ClusterState(home, name);
+    if (!isAlive(creatorPid)) await new Cluster(home, name).down();
+  }
+}

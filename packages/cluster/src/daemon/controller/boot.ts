@@ -1,0 +1,199 @@
+// Boots a cluster in steps: the discovery service, the central nodes, the workers, and a test write
+// that verifies the result.
+import { ClusterError, errorMessage, poll } from '@corral/kit';
+import type { Clock, Prng } from '@corral/kit';
+import { explainTimeout } from '../../model/status/boot-errors.js';
+import { isMemberOf } from '../../model/status/member-poller.js';
+import { isProxy } from '../../model/store-settings/store-urls.js';
+import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
+import type { NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
+import type { TestWriteResult, StoreAdapter } from '../../model/store-adapters/store-adapter.js';
+import type { ClusterStatus, StepTiming } from '../../model/status/status.js';
+import { bootTimeoutMs, withBootTimeout } from '../../model/runtime/boot-timeout.js';
+
+export type BootContext = {
+  readonly plan: ClusterPlan;
+  readonly runtime: NodeRuntime;
+  readonly store: StoreAdapter;
+  readonly clock: Clock;
+  readonly prng: Prng;
+  readonly handle: (name: string) => NodeHandle;
+  readonly status: () => Promise<ClusterStatus>;
+  /** The boot appends each step's duration as the step completes. */
+  readonly steps: StepTiming[];
+  /** Receives a progress event at the start and the end of each step. */
+  readonly emit: (event: unknown) => void;
+  readonly signal: AbortSignal;
+};
+
+/** Resolves with the boot's duration in milliseconds. Rejects with ClusterError. */
+export async function bootCluster(context: BootContext): Promise<number> {
+  const { plan, runtime, clock, signal } = context;
+  const startedAt = clock.now();
+  const central = plan.nodes.filter((node) => node.role === 'central');
+  const workers = plan.nodes.filter((node) => node.role === 'worker');
+  const started = new Map<string, Promise<void>>();
+  const start = ({ name }: NodePlan): Promise<void> => {
+    const starting = started.get(name) ?? context.handle(name).start();
+    started.set(name, starting);
+    starting.catch(() => undefined);
+    return starting;
+  };
+  // Workers that are configured as proxies start with the central nodes, and wait for them on their
+  // own. Other workers start later: one that registers with the discovery service could take a
+  // central node's slot, and etcd's gateway ignores a member for a minute if it was down when first
+  // tried.
+  const earlyWorkers = plan.etcd === undefined ? workers.filter(isProxy) : [];
+  const startAll = (): void => {
+    for (const node of [...central, ...earlyWorkers]) void start(node);
+  };
+  await runStep(context, 'discovery', async () => {
+    const { discovery } = runtime;
+    await runtime.setPlan(plan);
+    const discoveryStarted = discovery.start();
+    if (discovery.mayLag) startAll();
+    await withBootTimeout(clock, discoveryStarted, 'the discovery service', signal);
+    return `${discovery.url ?? ''}/${plan.token}  size ${plan.size}`;
+  });
+  startAll();
+  const waitForNodes = async (nodes: readonly NodePlan[], description: string): Promise<void> => {
+    await withBootTimeout(clock, Promise.all(nodes.map(start)), description, signal).catch(
+      (error: unknown) => throwExplained(context, error),
+    );
+  };
+  await runStep(context, 'central nodes', async () => {
+    await waitForNodes(central, 'the central nodes to start');
+    const leader = await waitForLeader(context);
+    return `${joinNames(central)} · leader ${leader}`;
+  });
+  if (workers.length > 0) {
+    await runStep(context, 'worker nodes', async () => {
+      await waitForNodes(workers, 'the workers to start');
+      return joinNames(workers);
+    });
+  }
+  await runStep(context, 'proof', () => verifyCluster(context));
+  return Math.round(clock.now() - startedAt);
+}
+
+async function runStep(
+  context: BootContext,
+  name: string,
+  run: () => Promise<string>,
+): Promise<void> {
+  const { clock, emit, signal, steps } = context;
+  signal.throwIfAborted();
+  const startedAt = clock.now();
+  emit({ kind: 'step', name, state: 'started' });
+  const text = await run();
+  const ms = Math.round(clock.now() - startedAt);
+  steps.push({ name, ms });
+  emit({ kind: 'step', name, state: 'done', ms, text });
+}
+
+async function throwExplained(
+  context: Pick<BootContext, 'plan' | 'handle'>,
+  error: unknown,
+): Promise<never> {
+  throw await explainTimeout(error, listHandles(context));
+}
+
+async function waitForLeader(context: BootContext): Promise<string> {
+  const { clock, signal } = context;
+  const status = await poll(
+    async () => {
+      const current = await context.status();
+      return current.leader === null ? undefined : current;
+    },
+    { clock, what: 'a leader', timeoutMs: bootTimeoutMs, signal },
+  ).catch((error: unknown) => {
+    signal.throwIfAborted();
+    return throwExplained(
+      context,
+      new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error }),
+    );
+  });
+  const leader = status.nodes.find((node) => node.name === status.leader);
+  return `${status.leader ?? ''}, term ${leader?.raft?.term ?? 0}`;
+}
+
+/**
+ * Verifies that the cluster is up. Writes a test key through the last node (a worker's proxy, if
+ * there is one), and reads it back from every central node. If authentication is enabled, each
+ * central node only has to respond. Returns a summary line for the user.
+ */
+export async function verifyCluster(context: Omit<BootContext, 'steps' | 'emit'>): Promise<string> {
+  const { store, clock, prng, signal } = context;
+  const handles = listHandles(context);
+  // Skip workers that do not run etcd, which is a valid configuration.
+  const entryNode = handles.filter(({ clientUrls }) => clientUrls.length > 0).at(-1);
+  if (entryNode === undefined) throw new ClusterError('E_FAILED', 'the cluster has no store');
+  const central = handles.filter(({ plan }) => plan.role === 'central');
+  const value = String(prng.below(2 ** 31));
+  const pollOptions = { clock, timeoutMs: bootTimeoutMs, intervalMs: 5, signal };
+  let requiresAuth = false;
+  try {
+    requiresAuth = (await writeThrough(store, entryNode, value, pollOptions)) === 'guarded';
+    for (const { plan, clientUrls } of central) {
+      const [url = ''] = clientUrls;
+      const isReadable = () => (requiresAuth ? store.serves(url) : store.hasTestKey(url, value));
+      const isReady = async () =>
+        (await isReadable()) && (await hasPublishedName(store, plan, url));
+      await poll(async () => ((await isReady()) ? true : undefined), {
+        ...pollOptions,
+        what: `reading it back on ${plan.name}`,
+      });
+    }
+  } catch (error) {
+    signal.throwIfAborted();
+    return throwExplained(
+      context,
+      new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error }),
+    );
+  }
+  const names = joinNames(central.map(({ plan }) => plan));
+  if (requiresAuth)
+    return `authentication is enabled, so no test key was written; queried ${names}`;
+  return `wrote /corral/ready through ${entryNode.plan.name}, read it back on ${names}`;
+}
+
+/**
+ * Whether the member's name and client URLs, which clients look up, are in the member list. A
+ * member that started alone may publish them late. A node that is missing from the list passes,
+ * because it is a proxy, such as a node that found its discovery token full.
+ */
+async function hasPublishedName(
+  store: StoreAdapter,
+  node: NodePlan,
+  url: string,
+): Promise<boolean> {
+  const list = await store.members(url);
+  if (list?.kind !== 'done') return list?.kind === 'refused' && list.isFinal;
+  return list.value.find((member) => isMemberOf(node, member, store))?.name !== '';
+}
+
+function listHandles({
+  plan,
+  handle,
+}: Pick<BootContext, 'plan' | 'handle'>): readonly NodeHandle[] {
+  return plan.nodes.map(({ name }) => handle(name));
+}
+
+export function joinNames(nodes: readonly NodePlan[]): string {
+  return nodes.map((node) => node.name).join(' ');
+}
+
+type PollOptions = Omit<Parameters<typeof poll>[1], 'what'>;
+
+/** Retries a test write through a node until it succeeds, or is rejected because authentication is required. */
+export async function writeThrough(
+  store: StoreAdapter,
+  { plan, clientUrls: [url = ''] }: NodeHandle,
+  value: string,
+  pollOptions: PollOptions,
+): Promise<TestWriteResult> {
+  return poll(() => store.writeTestKey(url, value), {
+    ...pollOptions,
+    what: `a write through ${plan.name}`,
+  });
+}

@@ -1,0 +1,603 @@
+// Manages the nodes of a cluster: boots them, reports their status, adds and removes them, and
+// injects and heals faults. It reaches nodes only through the `NodeRuntime` interface. It runs in
+// the daemon (daemon/main.ts), and commands call it over the control socket.
+import { ClusterError, errorMessage } from '@corral/kit';
+import type { Clock, Logger, Prng } from '@corral/kit';
+import type { FaultRecord, FaultSpec } from '@corral/trials';
+import { explainTimeout, adjustRemediesAfterRollback } from '../../model/status/boot-errors.js';
+import { bootCluster, joinNames, writeThrough } from './boot.js';
+import type { BootContext } from './boot.js';
+import { resetCluster } from './reset.js';
+import { rollOutCode, rollOutDiscovery } from '../dev/code-rollout.js';
+import type { CodeRolloutReport, CodeRolloutRequest } from '../dev/code-rollout.js';
+import { groupLeaderLast } from '../rollout/select-nodes.js';
+import type { RolloutCaller, RolloutEnvironment } from '../rollout/environment.js';
+import type { RecordEvent } from '../../model/events/events.js';
+import { FaultManager } from './faults.js';
+import { killAsLeader } from './kill-as-leader.js';
+import { listMemberLinks } from './member-links.js';
+import { RequestFaultTracker } from './request-faults.js';
+import { MemberPoller, collectAlarms, emptyView } from '../../model/status/member-poller.js';
+import type { MemberView } from '../../model/status/member-poller.js';
+import { registerMember, unregisterMember } from './membership.js';
+import type { MembershipView } from './membership.js';
+import { planAddedNode } from '../../model/planner/plan.js';
+import type { ClusterPlan, Role } from '../../model/plan/cluster-plan.js';
+import type {
+  HealTarget,
+  NodeAction,
+  InspectOptions,
+  NodeStopResult,
+  NodeInfo,
+  NodeHandle,
+  NodeRuntime,
+} from '../../model/runtime/runtime.js';
+import { reloadNodeConfig } from '../../model/planner/reload.js';
+import { isElecting, assessHealth, leaderOf } from '../../model/status/status.js';
+import type { ClusterStatus, NodeStatus, StepTiming } from '../../model/status/status.js';
+import { UpgradeManager } from '../upgrade/upgrade-manager.js';
+import type { NewSystem } from '../upgrade/system-change.js';
+import type { UpgradePlan } from '../upgrade/upgrade-plan.js';
+import type { UpgradeReport, UpgradeRequest } from '../upgrade/upgrade-nodes.js';
+import { getStoreAdapter } from '../../model/store-adapters/adapters.js';
+import type { StoreAdapter } from '../../model/store-adapters/store-adapter.js';
+import { rankEndpoints } from './port-routing.js';
+import { getStoreInfo } from '../../model/status/store-info.js';
+import { stopWithProgress } from '../../model/runtime/stop-node.js';
+import type { Warn } from '../../model/runtime/stop-node.js';
+import { cleanStop } from '../../model/runtime/runtime.js';
+import { bootTimeoutMs, withBootTimeout } from '../../model/runtime/boot-timeout.js';
+import { toUnitStatus } from '../../model/status/unit-status.js';
+import { listCode } from '../../model/installation/code-files.js';
+
+export type ControllerOptions = {
+  readonly plan: ClusterPlan;
+  readonly runtime: NodeRuntime;
+  /** Persists the plan after a change. */
+  readonly writePlan: (plan: ClusterPlan) => void;
+  /** Records an event when a fault is injected or healed, and when a node is added or removed. */
+  readonly recordEvent?: RecordEvent | undefined;
+  readonly clock: Clock;
+  readonly prng: Prng;
+  readonly logger: Logger;
+};
+
+/** Long enough for several election timeouts. */
+const electionWaitMs = 10_000;
+const pollIntervalMs = 50;
+
+export class Controller {
+  readonly #options: ControllerOptions;
+  readonly #handles = new Map<string, NodeHandle>();
+  readonly #store: StoreAdapter;
+  readonly #members: MemberPoller;
+  readonly faults: FaultManager;
+  readonly requestFaults: RequestFaultTracker;
+  readonly upgrades: UpgradeManager;
+  #plan: ClusterPlan;
+  /** The warnings from each node's last start, by node name. */
+  readonly #warnings = new Map<string, readonly string[]>();
+  /** How often each node has been started or stopped deliberately, by node name. */
+  readonly #actionCounts = new Map<string, number>();
+  #lastChange: Promise<unknown> = Promise.resolve();
+  #pendingChanges = 0;
+  /** The leader according to the last status. */
+  #leader: string | null = null;
+  #timings: { total: number; steps: StepTiming[] } = { total: 0, steps: [] };
+
+  constructor(options: ControllerOptions) {
+    this.#options = options;
+    this.#plan = options.plan;
+    this.#store = getStoreAdapter(options.plan);
+    const { runtime, clock, logger } = options;
+    this.upgrades = new UpgradeManager(options.prng);
+    this.#members = new MemberPoller(clock, this.#store);
+    runtime.watchPowerActions?.((name) => this.#countAction(name));
+    for (const node of this.#plan.nodes) this.#handles.set(node.name, runtime.create(node));
+    this.faults = new FaultManager({
+      runtime,
+      clock,
+      logger,
+      handle: (name) => this.#handle(name),
+      start: (name) => this.#start(name),
+      linksOfMembers: () => listMemberLinks(this.#plan),
+      recordEvent: options.recordEvent,
+    });
+    const { requests } = runtime;
+    this.requestFaults = new RequestFaultTracker({
+      requests,
+      clock,
+      killLeader: (url) => this.#killAsLeader(url),
+    });
+  }
+
+  /** Boots the cluster, and reports each step to `emit`. Rejects with ClusterError. */
+  async boot(emit: (event: unknown) => void, signal: AbortSignal): Promise<void> {
+    const steps: StepTiming[] = [];
+    this.#timings = { total: 0, steps };
+    await this.#servePorts();
+    await this.upgrades.revertUnverified([...this.#handles.values()]);
+    for (const { name } of this.#plan.nodes) {
+      await this.#reloadCloudConfig(name);
+      for (const text of this.#warnings.get(name) ?? []) emit({ kind: 'warning', text });
+    }
+    const total = await bootCluster({ ...this.#bootContext(signal), steps, emit });
+    this.#timings = { total, steps };
+    // If releasing the locks fails, the next upgrade releases them.
+    const rolloutEnv = this.#rolloutEnvironment({ emit, signal });
+    await this.upgrades.releaseLocks(this.#plan, rolloutEnv).catch(() => undefined);
+  }
+
+  /** Whether a client has sent data to the cluster. Also true if that cannot be determined. */
+  async hasClients(): Promise<boolean> {
+    return (await this.#options.runtime.clients?.isUsed()) ?? true;
+  }
+
+  async #servePorts(): Promise<void> {
+    const { ports = [] } = this.#plan;
+    if (ports.length === 0) return;
+    await this.#options.runtime.clients?.servePorts(ports, () =>
+      rankEndpoints([...this.#handles.values()], this.faults.list(), this.#leader),
+    );
+  }
+
+  #bootContext(signal: AbortSignal): Omit<BootContext, 'steps' | 'emit'> {
+    return {
+      ...this.#options,
+      plan: this.#plan,
+      store: this.#store,
+      handle: (name) => this.#handle(name),
+      // The boot polls often and only needs the leader, so skip the units and the other members.
+      status: () => this.#collectStatus((handle) => handle.inspect({ units: false }), false),
+      signal,
+    };
+  }
+
+  /** Restores the state that the cluster had after its boot. See `resetCluster`. Throws ClusterError. */
+  reset(signal: AbortSignal, user?: string): Promise<void> {
+    return this.#serialize(() =>
+      resetCluster({
+        ...this.#bootContext(signal),
+        healAll: () => this.heal({}),
+        start: (name) => this.act(name, 'start'),
+        user,
+      }),
+    );
+  }
+
+  /**
+   * Starts the nodes of a booted cluster that are down, whether they powered themselves off, were
+   * stopped or were killed. A node that a fault took down stays down, unless all nodes are down.
+   */
+  async startDownNodes(emit: (event: unknown) => void, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#options;
+    const { nodes } = await this.status({ units: false });
+    const isDown = ({ state }: NodeStatus): boolean => state === 'stopped' || state === 'killed';
+    const downNodes = nodes.filter(isDown);
+    const isDownByFault = ({ name }: NodeStatus): boolean =>
+      this.faults.list().some(({ spec }) => 'node' in spec && spec.node === name);
+    const nodesToStart =
+      downNodes.length === nodes.length
+        ? downNodes
+        : downNodes.filter((node) => !isDownByFault(node));
+    if (nodesToStart.length === 0) return;
+    const startedAt = clock.now();
+    const step = { kind: 'step', name: 'nodes that were off' } as const;
+    emit({ ...step, state: 'started' });
+    await Promise.all(nodesToStart.map(({ name }) => this.act(name, 'start')));
+    signal.throwIfAborted();
+    const ms = Math.round(clock.now() - startedAt);
+    emit({ ...step, state: 'done', ms, text: nodesToStart.map(({ name }) => name).join(' ') });
+  }
+
+  /** Takes over a cluster that is already running. */
+  async adopt(): Promise<void> {
+    await this.#options.runtime.setPlan(this.#plan);
+    await this.#options.runtime.adopt();
+    // The running nodes need a daemon even if another process has taken a port, so only log the error.
+    await this.#servePorts().catch((error: unknown) => {
+      this.#options.logger.error('cannot listen on a port', { error: errorMessage(error) });
+    });
+  }
+
+  /**
+   * Stops all processes. Files on disk are kept unless `remove` is set. With `orderly`, the nodes
+   * first shut down gracefully.
+   */
+  async shutdown(
+    options: { readonly orderly: boolean; readonly remove: boolean },
+    warn: Warn = () => undefined,
+  ): Promise<void> {
+    this.faults.close();
+    const handles = [...this.#handles.values()];
+    // A forced shutdown skips this, because no node remains to hand anything over to.
+    if (options.orderly) await this.#stopAll(warn);
+    const { runtime } = this.#options;
+    const isRemoved = options.remove && runtime.removesRunning === true;
+    if (!isRemoved) await Promise.all(handles.map((handle) => handle.kill()));
+    await runtime.close(options.remove);
+  }
+
+  /**
+   * Nodes send final requests to etcd while they stop. So the workers stop first, then the
+   * followers, and last the leader, which can respond as long as it has a quorum.
+   */
+  async #stopAll(warn: Warn): Promise<void> {
+    const { nodes, leader } = await this.status({ units: false });
+    for (const group of groupLeaderLast(nodes, leader)) {
+      await Promise.all(group.map(({ name }) => this.#stopNode(this.#handle(name), warn)));
+    }
+  }
+
+  /** Kills all nodes immediately, which also cuts short a graceful shutdown in progress. */
+  async killAll(): Promise<void> {
+    await Promise.all([...this.#handles.values()].map((handle) => handle.kill()));
+  }
+
+  /** Pass `units: false` for a status that is cheap enough to poll. */
+  status(options?: InspectOptions): Promise<ClusterStatus> {
+    return this.#collectStatus((handle) => handle.inspect(options));
+  }
+
+  async #collectStatus(
+    inspect: (handle: NodeHandle) => Promise<NodeInfo>,
+    includeOtherMembers = true,
+  ): Promise<ClusterStatus> {
+    const inspections = await Promise.all(
+      [...this.#handles.values()].map(async (handle) => ({ handle, facts: await inspect(handle) })),
+    );
+    const memberUrls = inspections.flatMap(({ handle: { plan, clientUrls }, facts: info }) => {
+      const isMember = info.state === 'running' && plan.role === 'central';
+      return isMember ? clientUrls.slice(0, 1).map((url) => [plan.name, url] as const) : [];
+    });
+    const views = await this.#members.query(new Map(memberUrls));
+    const nodes = await Promise.all(
+      inspections.map(async ({ handle, facts: info }) => {
+        const view = views.get(handle.plan.name);
+        if (view?.slowToAnswer !== true) return this.#nodeStatus(handle, info, view);
+        // The node may have been paused or killed during the request.
+        const { state } = await handle.inspect({ units: false });
+        return this.#nodeStatus(handle, { ...info, state }, state === 'running' ? view : emptyView);
+      }),
+    );
+    const plans = inspections.map(({ handle }) => handle.plan);
+    const otherMembers = includeOtherMembers
+      ? await this.#members.findExternalMembers(plans, nodes)
+      : [];
+    const alarms = collectAlarms(views);
+    const { token, size } = this.#plan;
+    const { runtime } = this.#options;
+    const { kind, discovery } = runtime;
+    const notes = runtime.notes?.() ?? [];
+    this.#leader = leaderOf(nodes)?.name ?? null;
+    return {
+      schema: 1,
+      name: this.#plan.name,
+      runtime: kind,
+      ...assessHealth(nodes, otherMembers, alarms),
+      leader: this.#leader,
+      discovery: discovery.url === undefined ? null : { url: discovery.url, token, size },
+      nodes,
+      ...(otherMembers.length === 0 ? {} : { otherMembers }),
+      ...(alarms.length === 0 ? {} : { alarms }),
+      timings: this.#timings,
+      ...getStoreInfo(this.#plan),
+      ...(notes.length === 0 ? {} : { notes }),
+    };
+  }
+
+  /** Returns the last lines of a node's etcd log. Throws ClusterError E_UNKNOWN_NODE. */
+  async storeLog(name: string, lines: number): Promise<readonly string[]> {
+    return this.#handle(name).lastLogLines(lines);
+  }
+
+  /**
+   * Starts, stops, restarts or reboots a node. This ends any fault on the node itself, but not
+   * faults on its links.
+   */
+  async act(name: string, action: NodeAction, warn: Warn = () => undefined): Promise<void> {
+    const handle = this.#handle(name);
+    this.#countAction(name);
+    if (action === 'reboot') {
+      await this.#reboot(handle, warn);
+      this.faults.forgetNode(name);
+      return;
+    }
+    if (action !== 'start') await this.#stopNode(handle, warn);
+    this.faults.forgetNode(name);
+    if (action !== 'stop') await this.#start(name);
+  }
+
+  /** Returns undefined for a one-shot fault, which needs no healing. Throws ClusterError. */
+  inject(spec: FaultSpec, forMs: number): Promise<FaultRecord | undefined> {
+    if ('node' in spec) this.#countAction(spec.node);
+    return this.faults.inject(spec, forMs);
+  }
+
+  #killAsLeader(url: string): Promise<string> {
+    const status = (options: InspectOptions): Promise<ClusterStatus> => this.status(options);
+    const kill = (node: string): Promise<unknown> => this.inject({ kind: 'kill', node }, 0);
+    return killAsLeader({ status, kill }, url);
+  }
+
+  /**
+   * Heals one fault, the faults of one node, or all faults. Healing all faults also cancels pending
+   * request faults.
+   */
+  async heal(target: HealTarget): Promise<void> {
+    if (target.id !== undefined) await this.faults.heal(target.id);
+    else if (target.node !== undefined) await this.faults.healNode(target.node);
+    else await Promise.all([this.faults.healAll(), this.requestFaults.cancelPending()]);
+  }
+
+  /**
+   * Adds a node, boots it and waits until it accepts a write. A central node joins as an etcd
+   * member. The node is removed again if it fails to come up or if `signal` aborts. Throws
+   * ClusterError.
+   */
+  addNode(
+    role: Role,
+    signal: AbortSignal = new AbortController().signal,
+    user?: string,
+  ): Promise<string> {
+    return this.#serialize(async () => {
+      const { runtime, clock } = this.#options;
+      const startedAt = clock.wallTime();
+      const placed = await runtime.place(planAddedNode(this.#plan, role));
+      const environment =
+        role === 'central'
+          ? await registerMember(placed, await this.#membershipView(user), this.#store)
+          : placed.environment;
+      const plan = { ...placed, environment };
+      this.#handles.set(plan.name, runtime.create(plan));
+      try {
+        await this.#setPlan({ ...this.#plan, nodes: [...this.#plan.nodes, plan] });
+        await this.#start(plan.name, signal);
+        await this.#waitForWrite(this.#handle(plan.name), signal);
+      } catch (error) {
+        await this.#remove(this.#handle(plan.name), user);
+        throw adjustRemediesAfterRollback(error);
+      }
+      this.#options.recordEvent?.(
+        { kind: 'member', node: plan.name, role, change: 'added' },
+        startedAt,
+      );
+      return plan.name;
+    });
+  }
+
+  /** Stops and removes a node. A central node is first removed from the etcd membership. Throws ClusterError. */
+  removeNode(name: string, warn: Warn = () => undefined, user?: string): Promise<void> {
+    return this.#serialize(async () => {
+      const startedAt = this.#options.clock.wallTime();
+      const handle = this.#handle(name);
+      await this.#remove(handle, user, warn);
+      const { role } = handle.plan;
+      this.#options.recordEvent?.(
+        { kind: 'member', node: name, role, change: 'removed' },
+        startedAt,
+      );
+    });
+  }
+
+  /** Deploys code from a working tree, or removes such code. See `rollOutCode`. */
+  dev(request: CodeRolloutRequest, context: RolloutCaller): Promise<CodeRolloutReport> {
+    const { runtime } = this.#options;
+    const { name, etcd } = this.#plan;
+    if (etcd !== undefined && request.component.program === 'etcd2') {
+      const message = `"${name}" runs etcd ${etcd.version}, so none of its nodes would run this code`;
+      const remedies = ["choose a cluster that runs Corral's etcd: -n NAME"] as const;
+      return Promise.reject(new ClusterError('E_CONFIG', message, { remedies }));
+    }
+    const rolloutEnv = this.#rolloutEnvironment(context);
+    return this.#serialize(() =>
+      request.component.renewal.by === 'cluster'
+        ? rollOutDiscovery(request, runtime.discovery, rolloutEnv)
+        : rollOutCode(request, rolloutEnv),
+    );
+  }
+
+  /** Upgrades all nodes to a new system. See `upgradeNodes`. */
+  upgrade(request: UpgradeRequest, context: RolloutCaller): Promise<UpgradeReport> {
+    return this.#serialize(() =>
+      this.upgrades.run(request, this.#plan, this.#rolloutEnvironment(context)),
+    );
+  }
+
+  planUpgrade(system: NewSystem, context: RolloutCaller): Promise<UpgradePlan> {
+    return this.upgrades.plan(system, this.#plan, this.#rolloutEnvironment(context));
+  }
+
+  /** Whether a change to the nodes, their code or their system is running or queued. */
+  get isChanging(): boolean {
+    return this.#pendingChanges > 0;
+  }
+
+  /** Resolves when the changes that are running or queued have finished. */
+  async idle(): Promise<void> {
+    await this.#lastChange;
+  }
+
+  /** Builds the view of the cluster that a rollout works with. */
+  #rolloutEnvironment({ emit, signal }: RolloutCaller): RolloutEnvironment {
+    const lastInfo = new Map<NodeHandle, NodeInfo>();
+    const serves = async ({ clientUrls: [url] }: NodeHandle): Promise<boolean> =>
+      url !== undefined && (await this.#store.serves(url));
+    const inspect = async (node: NodeHandle): Promise<NodeInfo> => {
+      // If etcd responds, it is running, and cached unit states will do. Querying the units would
+      // run a command in each container.
+      const info = await node.inspect({ units: true, asTold: await serves(node) });
+      lastInfo.set(node, info);
+      return info;
+    };
+    return {
+      handle: (name) => this.#handle(name),
+      status: () => this.#collectStatus(inspect),
+      quickStatus: () => this.#collectStatus(async (node) => lastInfo.get(node) ?? inspect(node)),
+      serves,
+      actionCount: (name) => this.#actionCounts.get(name) ?? 0,
+      emit,
+      clock: this.#options.clock,
+      signal,
+    };
+  }
+
+  /**
+   * Returns the status on which to base a membership change. It first waits for a running election
+   * or a slow leader, since both resolve on their own.
+   */
+  async #membershipView(user: string | undefined): Promise<MembershipView> {
+    const { clock } = this.#options;
+    const deadline = clock.now() + electionWaitMs;
+    let status = await this.status({ units: false });
+    while (isElecting(status) && clock.now() < deadline) {
+      await clock.sleep(pollIntervalMs);
+      status = await this.status({ units: false });
+    }
+    return { status, faults: this.faults.list(), wallTime: clock.wallTime(), user };
+  }
+
+  #stopNode(handle: NodeHandle, warn: Warn): Promise<void> {
+    return stopWithProgress(handle, () => handle.stop(), { clock: this.#options.clock, warn });
+  }
+
+  /** The boot timeout only starts once the node has stopped completely. */
+  async #reboot(handle: NodeHandle, warn: Warn): Promise<void> {
+    const { clock } = this.#options;
+    let booted = Promise.resolve();
+    const stopped = new Promise<NodeStopResult>((resolve) => {
+      booted = handle.reboot(resolve);
+      // If the reboot fails before the node has stopped, stop waiting, so that its error is thrown
+      // below.
+      booted.finally(() => resolve(cleanStop)).catch(() => undefined);
+    });
+    await stopWithProgress(handle, () => stopped, { clock, warn });
+    await this.#waitForBoot(handle.plan.name, booted, 'reboot');
+  }
+
+  async #start(name: string, signal: AbortSignal = new AbortController().signal): Promise<void> {
+    this.#countAction(name);
+    await this.#reloadCloudConfig(name);
+    await this.#waitForBoot(name, this.#handle(name).start(), 'start', signal);
+  }
+
+  async #waitForBoot(
+    name: string,
+    booted: Promise<void>,
+    verb: string,
+    signal: AbortSignal = new AbortController().signal,
+  ): Promise<void> {
+    const { clock } = this.#options;
+    await withBootTimeout(clock, booted, `${name} to ${verb}`, signal).catch(
+      async (error: unknown) => {
+        throw await explainTimeout(error, [this.#handle(name)]);
+      },
+    );
+  }
+
+  #countAction(name: string): void {
+    this.#actionCounts.set(name, (this.#actionCounts.get(name) ?? 0) + 1);
+  }
+
+  /**
+   * Rereads the cloud-config of a node that is down, so that it boots with the file's current
+   * contents. See `reloadNodeConfig`.
+   */
+  async #reloadCloudConfig(name: string): Promise<void> {
+    const { state } = await this.#handle(name).inspect({ units: false });
+    if (state !== 'stopped' && state !== 'killed') return;
+    const before = this.#handle(name).plan;
+    const { node, warnings } = reloadNodeConfig(this.#plan, before);
+    this.#warnings.set(name, warnings);
+    if (node === before) return;
+    this.#handles.set(name, this.#options.runtime.create(node));
+    const nodes = this.#plan.nodes.map((other) => (other.name === name ? node : other));
+    await this.#setPlan({ ...this.#plan, nodes });
+  }
+
+  async #waitForWrite(handle: NodeHandle, signal: AbortSignal): Promise<void> {
+    const { clock, prng } = this.#options;
+    const pollOptions = { clock, timeoutMs: bootTimeoutMs, intervalMs: 5, signal };
+    const write = writeThrough(this.#store, handle, String(prng.below(2 ** 31)), pollOptions);
+    await write.catch(async (cause: unknown) => {
+      signal.throwIfAborted();
+      const timeoutError = new ClusterError('E_TIMEOUT', errorMessage(cause), { cause });
+      throw await explainTimeout(timeoutError, [handle]);
+    });
+  }
+
+  async #remove(
+    handle: NodeHandle,
+    user: string | undefined,
+    warn: Warn = () => undefined,
+  ): Promise<void> {
+    const { name, role } = handle.plan;
+    if (role === 'central')
+      await unregisterMember(handle.plan, await this.#membershipView(user), this.#store);
+    this.faults.forgetNode(name);
+    this.faults.forgetLinks(name);
+    // Stop gracefully, so that the node's units can still report their shutdown to the remaining
+    // cluster.
+    await this.#stopNode(handle, warn);
+    await this.#options.runtime.remove(handle);
+    this.#handles.delete(name);
+    await this.#setPlan({
+      ...this.#plan,
+      nodes: this.#plan.nodes.filter((node) => node.name !== name),
+    });
+  }
+
+  /** Runs changes one at a time, because each builds on the plan that the previous one left. */
+  #serialize<T>(change: () => Promise<T>): Promise<T> {
+    this.#pendingChanges += 1;
+    const result = this.#lastChange.then(change).finally(() => {
+      this.#pendingChanges -= 1;
+    });
+    this.#lastChange = result.catch(() => undefined);
+    return result;
+  }
+
+  /** Combines what the runtime knows about a node with what its etcd member reports. */
+  #nodeStatus(handle: NodeHandle, info: NodeInfo, view: MemberView = emptyView): NodeStatus {
+    const { plan, clientUrls, peerUrls, doorUrls, devDir } = handle;
+    const warnings = [...(this.#warnings.get(plan.name) ?? []), ...(info.warnings ?? [])];
+    return {
+      name: plan.name,
+      role: plan.role,
+      state: info.state,
+      address: plan.address,
+      clientUrls,
+      peerUrls,
+      ...(doorUrls.length === 0 ? {} : { doorUrls }),
+      memberId: view.memberId,
+      // A PID inside a container is meaningless on the host.
+      pid: info.container === null ? info.pid : null,
+      container: info.container,
+      hostname: plan.hostname,
+      root: info.root,
+      raft: view.raft,
+      ...(view.slowToAnswer === true ? { slowToAnswer: true } : {}),
+      ...(view.waitsForQuorum === true ? { waitsForQuorum: true } : {}),
+      units: info.units.map(toUnitStatus),
+      ...(warnings.length === 0 ? {} : { warnings }),
+      faults: this.faults.labelsOf(plan.name),
+      dev: listCode(devDir),
+      ...(info.code === undefined ? {} : { code: info.code }),
+    };
+  }
+
+  async #setPlan(plan: ClusterPlan): Promise<void> {
+    this.#plan = plan;
+    this.#options.writePlan(plan);
+    await this.#options.runtime.setPlan(plan);
+  }
+
+  #handle(name: string): NodeHandle {
+    const handle = this.#handles.get(name);
+    if (handle !== undefined) return handle;
+    throw new ClusterError(
+      'E_UNKNOWN_NODE',
+      `no node "${name}" in "${this.#plan.name}". Nodes: ${joinNames(this.#plan.nodes)}`,
+    );
+  }
+}

@@ -1,0 +1,304 @@
+// Tracks the active faults. Each fault has an ID and may heal automatically after a duration.
+// Healing undoes only that fault's own effect, so two faults on one link or node do not heal each
+// other.
+import { ClusterError, errorMessage } from '@corral/kit';
+import type { Clock, Logger, Timer } from '@corral/kit';
+import type { Fault, FaultRecord, FaultSpec, DirectedLink } from '@corral/trials';
+import { blockedLinks, getAffectedNodes, getUnsupportedReason } from '@corral/trials/faults';
+import type { RecordEvent } from '../../model/events/events.js';
+import type { RuntimeKind } from '../../model/plan/cluster-plan.js';
+import { passRule } from '../../model/runtime/runtime.js';
+import type { LinkRule, NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
+
+/** `at` is the wall time of the fault's event. */
+type ActiveFault = { record: FaultRecord; readonly at: number; timer: Timer | undefined };
+
+export type FaultManagerOptions = {
+  readonly runtime: NodeRuntime;
+  /** Throws ClusterError E_UNKNOWN_NODE. */
+  readonly handle: (node: string) => NodeHandle;
+  /** Starts a node, subject to the boot timeout. */
+  readonly start: (node: string) => Promise<void>;
+  /** Returns the links between all central nodes. Throws ClusterError E_FAULT_UNAVAILABLE if there are none. */
+  readonly linksOfMembers: () => readonly DirectedLink[];
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Records an event when a fault is injected or healed. */
+  readonly recordEvent?: RecordEvent | undefined;
+};
+
+export class FaultManager {
+  readonly #options: FaultManagerOptions;
+  readonly #active = new Map<number, ActiveFault>();
+  /** The faults whose injection is in progress. */
+  readonly #injecting = new Set<Fault>();
+  #lastId = 0;
+
+  constructor(options: FaultManagerOptions) {
+    this.#options = options;
+  }
+
+  list(): readonly FaultRecord[] {
+    return [...this.#active.values()].map(({ record }) => record);
+  }
+
+  isInjecting(node: string): boolean {
+    return [...this.#injecting].some((spec) => 'node' in spec && spec.node === node);
+  }
+
+  /**
+   * Returns a label for each active fault that affects a node: kill, pause, stop, no-leader,
+   * cut:n1>n2, slow:n1>n2, refuse:n1>n2.
+   */
+  labelsOf(node: string): readonly string[] {
+    const labels = this.list().flatMap(({ spec }): string[] => {
+      if ('node' in spec) return spec.node === node ? [spec.kind] : [];
+      const links = this.#affectedLinks(spec).filter(touches(node));
+      return links.map(({ from, to }) =>
+        spec.kind === 'no-leader' ? spec.kind : `${spec.kind}:${from}>${to}`,
+      );
+    });
+    return [...new Set(labels)];
+  }
+
+  /**
+   * Resolves when the fault is active and verified. Returns undefined for a one-shot fault. A
+   * positive `forMs` heals the fault that long after it took effect, but not before it has been
+   * verified. Throws ClusterError E_FAULT_UNAVAILABLE or E_UNKNOWN_NODE.
+   */
+  async inject(spec: FaultSpec, forMs: number): Promise<FaultRecord | undefined> {
+    const { runtime, clock } = this.#options;
+    checkAvailable(spec, runtime.kind);
+    for (const node of getAffectedNodes(spec)) this.#options.handle(node);
+    // Take the time first, because applications notice a node's death before all its processes have
+    // exited.
+    const at = clock.wallTime();
+    if (spec.kind === 'reset') {
+      for (const link of spec.links) await runtime.resetLink(link);
+      this.#options.recordEvent?.({ kind: 'fault', fault: null, spec }, at);
+      return undefined;
+    }
+    const isLinkFault = this.#affectedLinks(spec).length > 0;
+    // Apply a node fault before registering it, so that it only replaces the node's previous fault
+    // if it succeeds.
+    this.#injecting.add(spec);
+    try {
+      if (!isLinkFault) await this.#apply(spec);
+    } finally {
+      this.#injecting.delete(spec);
+    }
+    if ('node' in spec) this.forgetNode(spec.node, at);
+    const record = this.#register(spec, at);
+    if (!isLinkFault) return this.#healAfter(record, forMs, clock.now());
+    try {
+      await this.#apply(spec);
+      const activeSince = clock.now();
+      await this.#verify(record.id, spec);
+      return this.#healAfter(record, forMs, activeSince);
+    } catch (error) {
+      await this.heal(record.id);
+      throw error;
+    }
+  }
+
+  /**
+   * Heals one fault, or does nothing if it is no longer active. If healing fails, for example
+   * because a node does not start, the fault stays active and can be healed again.
+   */
+  async heal(id: number): Promise<void> {
+    const fault = this.#active.get(id);
+    if (fault === undefined) return;
+    this.#deactivate(id);
+    try {
+      await this.#revert(fault.record.spec);
+    } catch (error) {
+      const record = { ...fault.record, until: null };
+      this.#active.set(id, { record, at: this.#options.clock.wallTime(), timer: undefined });
+      this.#options.recordEvent?.({ kind: 'fault', fault: id, spec: record.spec });
+      throw error;
+    }
+  }
+
+  async healAll(): Promise<void> {
+    await Promise.all([...this.#active.keys()].map((id) => this.heal(id)));
+  }
+
+  /** Heals the faults on a node and on its links. */
+  async healNode(node: string): Promise<void> {
+    for (const [id, { record }] of [...this.#active]) {
+      const { spec } = record;
+      if ('node' in spec && spec.node === node) await this.heal(id);
+      // Reconnecting even one node may allow an election, so heal the entire fault.
+      if (spec.kind === 'no-leader' && this.#affectedLinks(spec).some(touches(node)))
+        await this.heal(id);
+      if (!('links' in spec)) continue;
+      const healedLinks = spec.links.filter(touches(node));
+      if (healedLinks.length === 0) continue;
+      this.#keepLinks(id, (link) => !touches(node)(link));
+      await this.#applyLinks(healedLinks);
+    }
+  }
+
+  /** Drops the faults on a node without undoing them, after the node was started, stopped or removed explicitly. */
+  forgetNode(node: string, replacedAt?: number): void {
+    for (const [id, { record }] of [...this.#active]) {
+      if ('node' in record.spec && record.spec.node === node) this.#deactivate(id, replacedAt);
+    }
+  }
+
+  /** Drops the links of a removed node from all faults. */
+  forgetLinks(node: string): void {
+    for (const id of [...this.#active.keys()]) {
+      this.#keepLinks(id, (link) => !touches(node)(link));
+    }
+  }
+
+  /** Cancels the timers without healing anything. */
+  close(): void {
+    for (const { timer } of this.#active.values()) timer?.cancel();
+  }
+
+  #register(spec: Fault, at: number): FaultRecord {
+    this.#lastId += 1;
+    const since = new Date(this.#options.clock.wallTime()).toISOString();
+    const record = { id: this.#lastId, spec, since, until: null };
+    this.#active.set(record.id, { record, at, timer: undefined });
+    this.#options.recordEvent?.({ kind: 'fault', fault: record.id, spec }, at);
+    return record;
+  }
+
+  /**
+   * Schedules automatic healing `forMs` after `activeSince`, which is a monotonic time. Does
+   * nothing if the fault has already been healed.
+   */
+  #healAfter(record: FaultRecord, forMs: number, activeSince: number): FaultRecord {
+    const { clock, logger } = this.#options;
+    const { id } = record;
+    const fault = this.#active.get(id);
+    if (forMs <= 0 || fault === undefined) return record;
+    const remainingMs = Math.max(0, activeSince + forMs - clock.now());
+    fault.record = {
+      ...fault.record,
+      until: new Date(clock.wallTime() + remainingMs).toISOString(),
+    };
+    fault.timer = clock.setTimer(remainingMs, () => {
+      this.heal(id).catch((error: unknown) => {
+        logger.error('failed to heal a fault automatically', { id, error: errorMessage(error) });
+      });
+    });
+    return fault.record;
+  }
+
+  async #apply(spec: Fault): Promise<void> {
+    const { runtime, handle } = this.#options;
+    if ('node' in spec) {
+      await handle(spec.node)[spec.kind]();
+      return;
+    }
+    if (spec.kind === 'discovery') return runtime.discovery.stop();
+    const links = this.#affectedLinks(spec);
+    await this.#applyLinks(links);
+    if (spec.kind !== 'refuse') return;
+    for (const link of links) await runtime.resetLink(link);
+  }
+
+  async #revert(spec: Fault): Promise<void> {
+    if ('node' in spec) await this.#options.start(spec.node);
+    else if (spec.kind === 'discovery') await this.#options.runtime.discovery.start();
+    else await this.#applyLinks(this.#affectedLinks(spec));
+  }
+
+  async #applyLinks(links: readonly DirectedLink[]): Promise<void> {
+    await Promise.all(
+      links.map((link) => this.#options.runtime.setLink(link, this.#combinedRule(link))),
+    );
+  }
+
+  /** Probes the links that the fault should block, and throws if traffic still passes. */
+  async #verify(id: number, spec: Fault): Promise<void> {
+    const links = spec.kind === 'no-leader' ? this.#affectedLinks(spec) : blockedLinks(spec);
+    if (links.length === 0) return;
+    const { runtime } = this.#options;
+    const probes = await Promise.all(links.map((link) => runtime.probeLink(link)));
+    const passingLinks = links.filter((_, i) => probes[i] === 'passes');
+    if (passingLinks.length === 0) return;
+    const names = passingLinks.map(({ from, to }) => `${from}:${to}`).join(' ');
+    const message = this.#active.has(id)
+      ? `the fault had no effect: traffic still passes on ${names}`
+      : `the fault was healed before it could be verified: traffic passes on ${names}`;
+    throw new ClusterError('E_FAILED', message);
+  }
+
+  /** Combines all active faults on a link. Delays add up, the lowest rate wins, and packet losses compound. */
+  #combinedRule(link: DirectedLink): LinkRule {
+    const isSameLink = ({ from, to }: DirectedLink): boolean =>
+      from === link.from && to === link.to;
+    return this.list()
+      .filter(({ spec }) => this.#affectedLinks(spec).some(isSameLink))
+      .reduce((rule, { spec }) => addFaultToRule(rule, spec), passRule);
+  }
+
+  #affectedLinks(spec: Fault): readonly DirectedLink[] {
+    if (spec.kind === 'no-leader') return this.#options.linksOfMembers();
+    return 'links' in spec ? spec.links : [];
+  }
+
+  #keepLinks(id: number, keep: (link: DirectedLink) => boolean): void {
+    const fault = this.#active.get(id);
+    if (fault === undefined || !('links' in fault.record.spec)) return;
+    const links = fault.record.spec.links.filter(keep);
+    if (links.length === 0) this.#deactivate(id);
+    else fault.record = { ...fault.record, spec: { ...fault.record.spec, links } };
+  }
+
+  #deactivate(id: number, replacedAt?: number): void {
+    const fault = this.#active.get(id);
+    if (fault === undefined) return;
+    fault.timer?.cancel();
+    this.#active.delete(id);
+    // The replacing fault may have started earlier than this one. Do not date the healing before
+    // the injection.
+    const at = replacedAt === undefined ? undefined : Math.max(replacedAt, fault.at);
+    this.#options.recordEvent?.({ kind: 'healed', fault: id, spec: fault.record.spec }, at);
+  }
+}
+
+/** Throws ClusterError E_FAULT_UNAVAILABLE. */
+function checkAvailable(spec: FaultSpec, runtime: RuntimeKind): asserts spec is Fault {
+  const reason = getUnsupportedReason(spec, runtime);
+  if (reason === undefined) return;
+  const message = `fault ${spec.kind} is not available here: ${reason}`;
+  throw new ClusterError('E_FAULT_UNAVAILABLE', message, { details: { fault: spec.kind } });
+}
+
+function addFaultToRule(rule: LinkRule, spec: Fault): LinkRule {
+  if ('node' in spec) return rule;
+  switch (spec.kind) {
+    case 'cut':
+    case 'no-leader':
+      return { ...rule, cut: true };
+    case 'refuse':
+      return { ...rule, refuse: true };
+    case 'drop':
+      // A packet that survives one fault may still be dropped by the other.
+      return { ...rule, lossRatio: 1 - (1 - rule.lossRatio) * (1 - spec.lossRatio) };
+    case 'slow': {
+      const rates = [rule.bytesPerSecond, spec.bytesPerSecond].filter((rate) => rate !== undefined);
+      return {
+        ...rule,
+        delayMs: rule.delayMs + spec.delayMs,
+        jitterMs: rule.jitterMs + spec.jitterMs,
+        bytesPerSecond: rates.length === 0 ? undefined : Math.min(...rates),
+      };
+    }
+    case 'reset':
+    case 'discovery':
+      return rule;
+    default:
+      return spec satisfies never;
+  }
+}
+
+function touches(node: string): (link: DirectedLink) => boolean {
+  return ({ from, to }) => from === node || to === node;
+}

@@ -1,0 +1,24 @@
+// Lists the links that the `no-leader` fault cuts. All members keep running, but none can reach
+// another, so no leader can be elected.
+import { ClusterError } from '@corral/kit';
+import { linksAmong } from '@corral/trials';
+import type { DirectedLink } from '@corral/trials';
+import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
+import { nameFlag } from '../../model/status/missing-nodes.js';
+
+/** Returns the links between all central nodes. Throws ClusterError E_FAULT_UNAVAILABLE if there are none. */
+export function listMemberLinks({ nodes, name }: ClusterPlan): readonly DirectedLink[] {
+  const central = nodes.filter(({ role }) => role === 'central').map((node) => node.name);
+  if (central.length > 1) return linksAmong(central);
+  const [onlyNode = 'n1'] = central;
+  throw new ClusterError(
+    'E_FAULT_UNAVAILABLE',
+    `"${name}" has only one central node, which is the leader whenever it is running`,
+    {
+      details: { fault: 'no-leader' },
+      remedies: [
+        `corral fault pause ${onlyNode} --for 5s${nameFlag(name)}  # stops all responses for 5 s`,
+      ],
+    },
+  );
+}

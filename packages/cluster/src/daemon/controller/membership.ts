@@ -1,0 +1,248 @@
+// Adds and removes members through the members API of the running cluster (etcd 2.3, "Runtime
+// Reconfiguration"). The cluster is told first, and the member's process is started or stopped
+// afterwards.
+import { ClusterError, errorMessage, systemClock } from '@corral/kit';
+import type { Remedy } from '@corral/kit';
+import { isAuthError } from '../../model/store-adapters/http-probe.js';
+import {
+  recoveryRemedies,
+  explainMissing,
+  nameFlag,
+  countReachable,
+  countVoters,
+} from '../../model/status/missing-nodes.js';
+import type { QuorumView } from '../../model/status/missing-nodes.js';
+import { isMemberOf } from '../../model/status/member-poller.js';
+import type { NodePlan } from '../../model/plan/cluster-plan.js';
+import type { ClusterStatus } from '../../model/status/status.js';
+import type {
+  Member,
+  StoreAdapter,
+  MemberResponse,
+} from '../../model/store-adapters/store-adapter.js';
+
+const retryTimeoutMs = 10_000;
+const retryIntervalMs = 200;
+
+/** The state of the cluster just before a membership change. */
+export type MembershipView = QuorumView & {
+  readonly status: ClusterStatus;
+  /** The requester's credentials, as NAME:PASSWORD. */
+  readonly user?: string | undefined;
+};
+
+/**
+ * Registers a new member with the cluster, and returns the environment that the member must be
+ * started with. If a later step fails, the member is removed again, or else the error explains how
+ * to remove it. Throws ClusterError E_NO_QUORUM or E_FAILED.
+ */
+export async function registerMember(
+  newNode: NodePlan,
+  view: MembershipView,
+  store: StoreAdapter,
+): Promise<Record<string, string>> {
+  const peerUrl = store.peerUrlOf(newNode);
+  const clientUrl = `http://${newNode.address}:2379`;
+  const urls = listMemberUrls(view, newNode.name);
+  const added = await retryWhileUnhealthy(view, undefined, () =>
+    store.addMember(urls[0], peerUrl, view.user),
+  );
+  if (added?.kind === 'refused')
+    throw rejectionError('the cluster refused a new member', added.reason, view);
+  try {
+    if (added === undefined) {
+      const message = `${newNode.name} cannot join: the cluster did not respond in time`;
+      throw new ClusterError('E_FAILED', message);
+    }
+    // Include members that are down, because etcd compares this list with the cluster's membership.
+    const existingMembers = (await listMembers(urls, view, store, `${newNode.name} cannot join`))
+      .filter(({ peerUrls }) => !peerUrls.includes(peerUrl))
+      .flatMap(({ id, name, peerUrls }) =>
+        peerUrls.map((url) => `${name === '' ? id : name}=${url}`),
+      );
+    return {
+      ...newNode.environment,
+      ETCD_NAME: newNode.name,
+      ETCD_INITIAL_CLUSTER: [...existingMembers, `${newNode.name}=${peerUrl}`].join(','),
+      ETCD_INITIAL_CLUSTER_STATE: 'existing',
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: peerUrl,
+      ETCD_LISTEN_PEER_URLS: toListenUrl(newNode, peerUrl),
+      ETCD_LISTEN_CLIENT_URLS: clientUrl,
+      ETCD_ADVERTISE_CLIENT_URLS: clientUrl,
+      ETCD_DISCOVERY: '',
+    };
+  } catch (error) {
+    const id = added?.value;
+    await removeMember(newNode, view, { urls, store, id }).catch(() => {
+      throw orphanedMemberError(error, { peerUrl, id, cluster: view.status.name });
+    });
+    throw error;
+  }
+}
+
+/** Returns the listen URL for `peerUrl`. Its host may be a name, so it is replaced with the node's address. */
+function toListenUrl({ address }: NodePlan, peerUrl: string): string {
+  const { protocol, port } = new URL(peerUrl);
+  return `${protocol}//${address}:${port}`;
+}
+
+/** Removes a node's member from the cluster. Does nothing if the node is not a member. */
+export async function unregisterMember(
+  node: NodePlan,
+  view: MembershipView,
+  store: StoreAdapter,
+): Promise<void> {
+  await removeMember(node, view, { urls: listMemberUrls(view, node.name), store });
+}
+
+/** Without an `id`, the member is looked up by the node's address. */
+async function removeMember(
+  node: NodePlan,
+  view: MembershipView,
+  options: { readonly urls: Urls; readonly store: StoreAdapter; readonly id?: string | undefined },
+): Promise<void> {
+  const { urls, store } = options;
+  const id = options.id ?? (await findMember(node, urls, view, store));
+  if (id === undefined) return;
+  const removed = await retryWhileUnhealthy(view, node.name, () =>
+    tryEachMember(urls, (url) => store.removeMember(url, id, view.user)),
+  );
+  if (removed?.kind === 'done') return;
+  const reason = removed?.reason ?? 'no response';
+  throw rejectionError(`the cluster refused to remove ${node.name}`, reason, view, node.name);
+}
+
+/**
+ * Builds an error from etcd's own message. The remedy is to pass a password, or to bring back the
+ * missing members other than `leaving`.
+ */
+function rejectionError(
+  summary: string,
+  reason: string,
+  view: MembershipView,
+  leaving?: string,
+): ClusterError {
+  const missing = explainMissing(view).missing.filter(({ node }) => node !== leaving);
+  const remedies: readonly Remedy[] = isAuthError(reason)
+    ? ["pass root's credentials, because authentication is enabled: --user root:PASSWORD"]
+    : recoveryRemedies(missing, view.status.name);
+  return new ClusterError('E_FAILED', `${summary}: ${reason}`, { remedies });
+}
+
+async function findMember(
+  node: NodePlan,
+  urls: Urls,
+  view: MembershipView,
+  store: StoreAdapter,
+): Promise<string | undefined> {
+  const members = await listMembers(urls, view, store, `${node.name} cannot be removed`);
+  return members.find((member) => isMemberOf(node, member, store))?.id;
+}
+
+/** `failedAction` starts the error message if the list cannot be fetched. */
+async function listMembers(
+  urls: Urls,
+  view: MembershipView,
+  store: StoreAdapter,
+  failedAction: string,
+): Promise<readonly Member[]> {
+  const list = await tryEachMember(urls, (url) => store.members(url, undefined, view.user));
+  if (list?.kind === 'done') return list.value;
+  const reason = list?.reason ?? 'no response';
+  throw rejectionError(`${failedAction}: failed to list the cluster's members`, reason, view);
+}
+
+/** The error for a member that will never start, but could not be removed from the cluster again. */
+function orphanedMemberError(
+  error: unknown,
+  orphan: { readonly peerUrl: string; readonly id: string | undefined; readonly cluster: string },
+): ClusterError {
+  const { peerUrl, id, cluster } = orphan;
+  const flag = nameFlag(cluster);
+  const message = `${errorMessage(error)}. A member at ${peerUrl} is still registered, but will never start`;
+  const remedies: readonly Remedy[] =
+    id === undefined
+      ? [
+          `corral etcdctl${flag} member list  # shows the ID of ${peerUrl}, to pass to member remove`,
+        ]
+      : [`corral etcdctl${flag} member remove ${id}`];
+  return new ClusterError('E_FAILED', message, { cause: error, remedies });
+}
+
+/**
+ * Retries a membership change, which etcd rejects until its members have been connected for five
+ * seconds. Does not retry if too few members are up to form a majority after the change. `leaving`
+ * is undefined when a member is added.
+ */
+async function retryWhileUnhealthy<T>(
+  view: MembershipView,
+  leaving: string | undefined,
+  send: () => Promise<MemberResponse<T> | undefined>,
+): Promise<MemberResponse<T> | undefined> {
+  const { missing, slow } = explainMissing(view);
+  const downCount = missing.filter(({ node }) => node !== leaving && !slow.includes(node)).length;
+  const { total } = countVoters(view.status);
+  const [remainingCount, sizeAfter] =
+    leaving === undefined ? [total, total + 1] : [total - 1, total - 1];
+  const canSucceed = downCount === 0 || remainingCount - downCount > sizeAfter / 2;
+  const deadline = systemClock.now() + retryTimeoutMs;
+  for (;;) {
+    const response = await send();
+    const reason = response?.kind === 'refused' ? response.reason : '';
+    const isRetryable = /unhealthy cluster|not enough started/.test(reason);
+    if (!isRetryable || !canSucceed || systemClock.now() >= deadline) return response;
+    await systemClock.sleep(retryIntervalMs);
+  }
+}
+
+type Urls = readonly [string, ...string[]];
+
+/** Tries each member until one succeeds or rejects the request for good. The request must be safe to repeat. */
+async function tryEachMember<T>(
+  urls: Urls,
+  send: (url: string) => Promise<MemberResponse<T> | undefined>,
+): Promise<MemberResponse<T> | undefined> {
+  let lastResponse: MemberResponse<T> | undefined;
+  for (const url of urls) {
+    const response = await send(url);
+    if (response?.kind === 'done' || response?.isFinal === true) return response;
+    lastResponse = response ?? lastResponse;
+  }
+  return lastResponse;
+}
+
+/** Returns the client URLs of the running members other than `except`, with responsive members before slow ones. */
+function listMemberUrls(view: MembershipView, except: string): Urls {
+  const { status } = view;
+  const candidates = status.nodes.filter(
+    (node) => node.name !== except && node.state === 'running',
+  );
+  const [first, ...rest] = [
+    ...candidates.filter(({ raft, slowToAnswer }) => raft !== null && slowToAnswer !== true),
+    ...candidates.filter(({ slowToAnswer }) => slowToAnswer === true),
+  ].flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
+  if (status.state !== 'no-quorum' && first !== undefined) return [first, ...rest];
+  throw noQuorumError('cannot change the membership', view);
+}
+
+/**
+ * Builds an E_NO_QUORUM error that lists the missing members, the reason for each, and the commands
+ * that bring them back.
+ */
+export function noQuorumError(summary: string, view: QuorumView): ClusterError {
+  const { reachable, missing } = explainMissing(view);
+  const { words: reachableText, isEnough: hasMajority } = countReachable(view);
+  const reasons = missing.map(({ node, why: reason }) => `${node} ${reason}`);
+  const explanation = [
+    reachableText,
+    ...reasons,
+    ...(hasMajority ? ['an election is in progress'] : []),
+  ].join(', ');
+  const remedies = recoveryRemedies(missing, view.status.name);
+  return new ClusterError('E_NO_QUORUM', `${summary}: ${explanation}`, {
+    details: { reachable, missing },
+    remedies: hasMajority
+      ? [...remedies, `corral wait --for leader${nameFlag(view.status.name)}`]
+      : remedies,
+  });
+}

@@ -1,0 +1,110 @@
+// Listens on the dashboard's port. The dashboard server is a separate process, so that it cannot
+// stall the daemon, which relays the links between nodes. The server is started on the first
+// connection, is handed each socket, and may exit when idle. The dashboard's src/main.ts is the
+// other side.
+import { spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { createServer } from 'node:net';
+import type { AddressInfo, Server, Socket } from 'node:net';
+import { systemErrorCode } from '@corral/kit';
+import type { Logger } from '@corral/kit';
+import {
+  newDashboardToken,
+  dashboardTokenVariable,
+  readDashboardAddress,
+  writeDashboardAddress,
+} from '../model/state/dashboard-address.js';
+import type { Environment } from '../model/runtime/provider.js';
+
+export type DashboardListenerOptions = {
+  /** The cluster's state directory. */
+  readonly dir: string;
+  /** The command that starts the dashboard server. */
+  readonly command: readonly [string, ...string[]];
+  readonly environment: Environment;
+  readonly logger: Logger;
+};
+
+/**
+ * Sent by the dashboard server after it has had no connection for a while. `idleAfter` is the
+ * number of connections that it has received in total.
+ */
+export type DashboardIdleMessage = { readonly idleAfter: number };
+
+type DashboardServer = {
+  readonly process: ChildProcess;
+  readonly inTransit: Set<Socket>;
+  sentCount: number;
+};
+
+/**
+ * Starts listening, and returns a function that stops it. The previous port is reused unless it is
+ * taken. The token is always new, because browsers and scripts may have sent the old one to another
+ * process that used the port in the meantime.
+ */
+export async function listenForDashboard(options: DashboardListenerOptions): Promise<() => void> {
+  const { dir, command, environment, logger } = options;
+  const previousAddress = readDashboardAddress(dir);
+  const token = newDashboardToken();
+  let current: DashboardServer | undefined;
+
+  const startServer = (): DashboardServer => {
+    const [program, ...args] = command;
+    const child = spawn(program, args, {
+      stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+      env: { ...environment, [dashboardTokenVariable]: token },
+    });
+    const started: DashboardServer = { process: child, inTransit: new Set(), sentCount: 0 };
+    const release = (): void => {
+      if (current === started) current = undefined;
+      for (const socket of started.inTransit) socket.destroy();
+    };
+    child.on('error', (error) => {
+      logger.error('cannot serve the dashboard', { error: error.message });
+      release();
+    });
+    child.on('exit', release);
+    // If the counts differ, a connection is still in transit to the server, so the server must keep
+    // running.
+    child.on('message', (message: DashboardIdleMessage) => {
+      if (message.idleAfter !== started.sentCount) return;
+      release();
+      child.disconnect();
+    });
+    return started;
+  };
+  const onConnection = (socket: Socket): void => {
+    if (current?.process.connected !== true) current = startServer();
+    const { process, inTransit } = current;
+    current.sentCount += 1;
+    inTransit.add(socket);
+    // The spawn failed because the host is out of file descriptors. An `error` event follows.
+    if (!process.connected) return;
+    // Keep the socket open until it has been sent. If the server exits first, Node loses track of
+    // the sockets that were queued for it.
+    process.send('connection', socket, { keepOpen: true }, () => {
+      inTransit.delete(socket);
+      socket.destroy();
+    });
+  };
+
+  const server = await listen(previousAddress?.port ?? 0, onConnection);
+  const { port } = server.address() as AddressInfo;
+  writeDashboardAddress(dir, { port, token });
+  return () => {
+    server.close();
+    if (current?.process.connected === true) current.process.disconnect();
+  };
+}
+
+async function listen(port: number, onConnection: (socket: Socket) => void): Promise<Server> {
+  const server = createServer({ pauseOnConnect: true }, onConnection);
+  return new Promise((resolve, reject) => {
+    server.on('error', (error) => {
+      if (systemErrorCode(error) === 'EADDRINUSE' && port !== 0) {
+        resolve(listen(0, onConnection));
+      } else reject(error);
+    });
+    server.listen(port, '127.0.0.1', () => resolve(server));
+  });
+}

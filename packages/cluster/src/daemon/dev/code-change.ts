@@ -1,0 +1,105 @@
+// The `NodeChange` that deploys new code for one program.
+import type { NodeChange, Version } from '../rollout/node-change.js';
+import type { NodeHandle, NodeState } from '../../model/runtime/runtime.js';
+import type { NodeStatus } from '../../model/status/status.js';
+import { storeUnit } from '../../model/store-settings/store-unit.js';
+import {
+  parseCodeHash,
+  readCode,
+  removeCode,
+  writeCode,
+} from '../../model/installation/code-files.js';
+import { runsOn } from './components.js';
+import type { Component } from './components.js';
+
+/** How long etcd must stay healthy after a restart. This catches code that crashes on its first heartbeats. */
+const storeSteadyMs = 100;
+/**
+ * How long other programs must keep running. It is longer, because nothing else shows that they
+ * started properly.
+ */
+const otherSteadyMs = 1_000;
+
+export type CodeChangeOptions = {
+  readonly component: Component;
+  /** The code, as stamped by `stampCode`. Undefined removes the code that was deployed earlier. */
+  readonly text: string | undefined;
+  /** Nodes that are about to boot anyway, and are therefore not restarted. */
+  readonly bootLater?: readonly string[] | undefined;
+};
+
+export class CodeChange implements NodeChange {
+  readonly title: string;
+  readonly noun = 'code';
+  readonly errorCode = 'E_DEV_WORSE';
+  readonly version: Version;
+  readonly unit: string | undefined;
+  readonly steadyMs: number;
+  readonly #options: CodeChangeOptions;
+  /** Each node's code before this change, by node name. */
+  readonly #previousCode = new Map<string, string | undefined>();
+
+  constructor(options: CodeChangeOptions) {
+    const { component, text } = options;
+    this.#options = options;
+    this.version = toCodeVersion(text);
+    this.title = `${component.name} ${this.version ?? 'the installed code'}`;
+    this.unit = findWatchedUnit(component);
+    this.steadyMs = this.unit === storeUnit ? storeSteadyMs : otherSteadyMs;
+  }
+
+  skipReason(node: NodeStatus): string | undefined {
+    const { component } = this.#options;
+    return runsOn(component, node) ? undefined : `does not run ${component.program}`;
+  }
+
+  versionOf({ devDir }: NodeHandle): Version {
+    return toCodeVersion(readCode(devDir, this.#options.component.program));
+  }
+
+  isAppliedTo(node: NodeHandle): boolean {
+    return this.versionOf(node) === this.version;
+  }
+
+  async apply(node: NodeHandle, state: NodeState): Promise<string | undefined> {
+    const { component, text, bootLater = [] } = this.#options;
+    this.#previousCode.set(node.plan.name, readCode(node.devDir, component.program));
+    this.#install(node, text);
+    if (state !== 'running') return state;
+    if (component.renewal.by === 'nothing')
+      return `applies at the next start of ${component.program}`;
+    if (bootLater.includes(node.plan.name)) return 'applies at the next boot';
+    await this.#restart(node);
+    return undefined;
+  }
+
+  async undo(node: NodeHandle): Promise<void> {
+    this.#install(node, this.#previousCode.get(node.plan.name));
+    await this.#restart(node);
+  }
+
+  #install({ devDir }: NodeHandle, text: string | undefined): void {
+    const { program } = this.#options.component;
+    if (text === undefined) removeCode(devDir, program);
+    else writeCode(devDir, program, text);
+  }
+
+  /** Makes the node run the code that is now in its dev directory. */
+  async #restart(node: NodeHandle): Promise<void> {
+    const { renewal } = this.#options.component;
+    if (renewal.by === 'unit') await node.restartUnit(renewal.unit, renewal.end);
+    if (renewal.by !== 'boot') return;
+    await node.stop();
+    await node.start();
+  }
+}
+
+export function toCodeVersion(text: string | undefined): Version {
+  return text === undefined ? null : (parseCodeHash(text) ?? 'unknown');
+}
+
+/** Returns the unit whose health shows whether a restart succeeded. */
+function findWatchedUnit({ renewal }: Component): string | undefined {
+  if (renewal.by === 'unit') return renewal.unit;
+  return renewal.by === 'boot' ? storeUnit : undefined;
+}

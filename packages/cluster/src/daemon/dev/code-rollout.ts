@@ -1,0 +1,99 @@
+// Rolls out one program's code to the running nodes, one at a time, or to the cluster's discovery
+// service.
+import { ClusterError, errorMessage } from '@corral/kit';
+import { runRollout } from '../rollout/rollout.js';
+import type { RolloutResult } from '../rollout/rollout.js';
+import type { Version } from '../rollout/node-change.js';
+import type { RolloutEnvironment } from '../rollout/environment.js';
+import { CodeChange, toCodeVersion } from './code-change.js';
+import type { CodeChangeOptions } from './code-change.js';
+import type { Component } from './components.js';
+import type { DiscoveryHandle } from '../../model/runtime/runtime.js';
+import { readCode, removeCode, writeCode } from '../../model/installation/code-files.js';
+
+export type CodeRolloutReport = RolloutResult & {
+  readonly component: Component['name'];
+  readonly program: string;
+  /** The code's hash, or null for the installed code. */
+  readonly code: Version;
+};
+
+export type CodeRolloutRequest = CodeChangeOptions & {
+  /** The nodes to update. Undefined means all nodes that run the component. */
+  readonly names: readonly string[] | undefined;
+};
+
+/** Throws ClusterError E_FAILED or E_NO_QUORUM before any node is changed, and E_DEV_WORSE afterwards. */
+export async function rollOutCode(
+  request: CodeRolloutRequest,
+  rolloutEnv: RolloutEnvironment,
+): Promise<CodeRolloutReport> {
+  const { component, text, names } = request;
+  const change = new CodeChange(request);
+  // Deployed code can be removed from a node in any state.
+  const result = await runRollout(change, { names, inAnyState: text === undefined }, rolloutEnv);
+  const { nodes, skipped, ms } = result;
+  const { name, program } = component;
+  return { component: name, program, code: change.version, nodes, skipped, ms };
+}
+
+const discoveryStepName = 'discovery';
+
+/**
+ * Restarts the cluster's discovery service, which does not run on a node, with new code. If that
+ * fails, restarts it with the previous code and throws ClusterError E_DEV_WORSE. Throws E_FAILED if
+ * the runtime cannot change the service's code.
+ */
+export async function rollOutDiscovery(
+  { component, text }: CodeRolloutRequest,
+  discovery: DiscoveryHandle,
+  { clock, emit }: Pick<RolloutEnvironment, 'clock' | 'emit'>,
+): Promise<CodeRolloutReport> {
+  const { devDir } = discovery;
+  const { program } = component;
+  const startedAt = clock.now();
+  const report = { component: component.name, program, code: toCodeVersion(text), skipped: [] };
+  if (devDir === undefined) {
+    if (text === undefined) return { ...report, nodes: [], ms: 0 };
+    throw new ClusterError('E_FAILED', `this runtime cannot change the code of ${program}`);
+  }
+  const previousCode = readCode(devDir, program);
+  const versions = {
+    node: discoveryStepName,
+    was: toCodeVersion(previousCode),
+    now: toCodeVersion(text),
+  };
+  if (previousCode === text) return { ...report, nodes: [{ ...versions, ms: 0 }], ms: 0 };
+  const wasRunning = discovery.url !== undefined;
+  const apply = async (code: string | undefined): Promise<void> => {
+    if (code === undefined) removeCode(devDir, program);
+    else writeCode(devDir, program, code);
+    await discovery.stop();
+    if (wasRunning) await discovery.start();
+  };
+  emit({ kind: 'step', name: discoveryStepName, state: 'started' });
+  try {
+    await apply(text);
+  } catch (error) {
+    const rollbackText = await apply(previousCode).then(
+      () => 'the previous code was restored',
+      (rollbackError: unknown) =>
+        `it also failed to start with the previous code: ${errorMessage(rollbackError)}`,
+    );
+    throw new ClusterError(
+      'E_DEV_WORSE',
+      `${component.name} ${versions.now ?? ''} failed to start: ${errorMessage(error)}; ${rollbackText}`,
+      { cause: error },
+    );
+  }
+  const ms = Math.round(clock.now() - startedAt);
+  const changeText = `${versions.was ?? 'installed code'} → ${versions.now ?? 'installed code'}`;
+  emit({
+    kind: 'step',
+    name: discoveryStepName,
+    state: 'done',
+    ms,
+    text: `${changeText} · ${discovery.url ?? 'stopped'}`,
+  });
+  return { ...report, nodes: [{ ...versions, ms }], ms };
+}

@@ -1,0 +1,310 @@
+// The entry point of the daemon, which is started detached with the state directory as its first
+// argument. It binds the control socket, which is the cluster's lock, and boots the cluster on
+// request. If the caller disconnects before the boot has been verified, it rolls the boot back.
+import { basename, dirname } from 'node:path';
+import {
+  ClusterError,
+  errorMessage,
+  isAlive,
+  jsonLogger,
+  randomPrng,
+  systemClock,
+} from '@corral/kit';
+import type { Call, CallContext } from '@corral/kit';
+import { Controller } from './controller/controller.js';
+import { findComponent } from './dev/components.js';
+import { ClusterState } from '../model/state/cluster-state.js';
+import { dispatchCall, parseCallName } from './rpc/calls.js';
+import type { CallHandlers } from './rpc/calls.js';
+import { serveControlSocket } from './rpc/control-socket.js';
+import type { Warn } from '../model/runtime/stop-node.js';
+import { findInstallation, installationFingerprint } from '../model/installation/installation.js';
+import { hashStoreCode } from '../model/installation/store-code.js';
+import { toClusterKey } from '../nodes/docker/engine/labels.js';
+import { ClusterMonitor } from './monitor/monitor.js';
+import { engineVariables } from '../model/plan/cluster-plan.js';
+import type { NodeRuntime } from '../model/runtime/runtime.js';
+import { listenForDashboard } from './dashboard-listener.js';
+import { httpProbe } from '../model/store-adapters/http-probe.js';
+import { SharedBoot } from './rpc/shared-boot.js';
+
+const [stateDir = '', mode = 'up', bootRequestTimeoutMs = '10000'] = process.argv.slice(2);
+const state = new ClusterState(dirname(dirname(stateDir)), basename(stateDir));
+const logger = jsonLogger({ clock: systemClock, write: (line) => process.stderr.write(line) });
+const prng = randomPrng();
+const plan = state.readPlan();
+const dependencies = { plan, clock: systemClock, prng, logger };
+/** Assigned in `main`, before any call is accepted. */
+let controller: Controller;
+const monitor = new ClusterMonitor({
+  clock: systemClock,
+  logger,
+  since: mode === 'adopt' ? 0 : systemClock.wallTime(),
+  source: {
+    status: (options) => controller.status(options),
+    faults: () => controller.faults.list(),
+    isChanging: () =>
+      bootCallerSignal !== undefined || shutdownPromise !== undefined || controller.isChanging,
+    isInjecting: (node) => controller.faults.isInjecting(node),
+    logLines: (node, count) => controller.storeLog(node, count),
+    metrics: async (url) => (await httpProbe(`${url}/metrics`))?.body,
+  },
+});
+const isNew = mode !== 'start';
+/** Whether a failed boot leaves the cluster on disk, stopped, instead of removing it. */
+let keepOnFailure = !isNew;
+let shutdownPromise: Promise<void> | undefined;
+/** The abort signal of the command whose boot is in progress. */
+let bootCallerSignal: AbortSignal | undefined;
+/**
+ * Calls wait for `ready`, which resolves after the daemon has adopted any nodes that a previous
+ * daemon left running.
+ */
+let markReady: () => void = () => undefined;
+const ready = new Promise<void>((resolve) => {
+  markReady = resolve;
+});
+const boot = new SharedBoot(async (context) => {
+  bootCallerSignal = context.signal;
+  try {
+    await controller.boot((event) => context.emit(event), context.signal);
+    context.signal.throwIfAborted();
+    state.markVerified();
+    bootCallerSignal = undefined;
+  } catch (error) {
+    // Adopted nodes were running before this daemon started, so it must not stop them.
+    if (mode === 'adopt') throw error;
+    if (keepOnFailure && isNew) state.markKept();
+    await shutDown(!keepOnFailure, false);
+    throw error;
+  }
+});
+
+async function createProcessRuntime(): Promise<NodeRuntime> {
+  const { ProcessRuntime } = await import('../nodes/process/runtime.js');
+  const { lockClusterNumber } = await import('../nodes/process/number-lock.js');
+  // If another cluster has taken the number since the last start, the nodes fail to start and
+  // report whose ports conflict.
+  await lockClusterNumber(plan.number, 'keeper');
+  const installation = findInstallation();
+  const { commands, programs } = installation;
+  const path = process.env['PATH'] ?? '/usr/local/bin:/usr/bin:/bin';
+  return new ProcessRuntime({
+    ...dependencies,
+    state,
+    pid: process.pid,
+    nodeBinary: process.execPath,
+    hostPath: commands === undefined ? path : `${commands}:${path}`,
+    programs,
+    programsFingerprint: () => installationFingerprint(installation),
+    storeBuildId: () => hashStoreCode(installation),
+  });
+}
+
+async function createDockerRuntime(): Promise<NodeRuntime> {
+  const { DockerRuntime } = await import('../nodes/docker/runtime.js');
+  const { connectEngine } = await import('@corral/images/engine');
+  const engine = await connectEngine(engineVariables(plan) ?? process.env);
+  const isNew = mode === 'up' || !state.isVerified;
+  return new DockerRuntime({
+    ...dependencies,
+    engine,
+    key: toClusterKey(state),
+    clusterDir: stateDir,
+    isNew,
+  });
+}
+
+/**
+ * Shuts down the cluster and then this process. Concurrent calls share one shutdown. With `remove`,
+ * the cluster is also deleted.
+ */
+function shutDown(remove: boolean, orderly: boolean, warn?: Warn): Promise<void> {
+  // A forced shutdown does not wait for a graceful one in progress, since a cluster that is being
+  // deleted has nothing to save.
+  if (shutdownPromise !== undefined && !orderly) void controller.killAll().catch(() => undefined);
+  shutdownPromise ??= (async () => {
+    await controller.shutdown({ orderly, remove }, warn);
+    if (remove) state.remove();
+    systemClock.setTimer(20, () => process.exit(0));
+  })();
+  // Allow a failed shutdown to be retried.
+  shutdownPromise.catch(() => {
+    shutdownPromise = undefined;
+  });
+  return shutdownPromise;
+}
+
+/** Whether the daemon is shutting down, or is about to because the command that started it was killed. */
+function isShuttingDown(): boolean {
+  if (shutdownPromise !== undefined || bootCallerSignal?.aborted === true) return true;
+  return mode === 'up' && !boot.isRequested && !isAlive(state.creatorPid);
+}
+
+/** Returns undefined if the state directory is gone. */
+function tryReadSecret(): string | undefined {
+  try {
+    return state.secret();
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * The first two PIDs that requested the status. The status contains the members' direct URLs, so
+ * these processes can bypass the client proxies.
+ */
+const statusCallers = new Set<number | undefined>();
+
+const handlers: CallHandlers = {
+  undoing: isShuttingDown,
+  async boot(params, context) {
+    const wasRequested = boot.isRequested;
+    if (!wasRequested) keepOnFailure ||= params.keep;
+    await boot.run(context);
+    if (wasRequested) await controller.startDownNodes(context.emit, context.signal);
+    return true;
+  },
+  status: ({ units = true, asTold = false, fresh = false, caller }) => {
+    if (statusCallers.size < 2) statusCallers.add(caller);
+    return controller.status({ units, asTold, fresh });
+  },
+  hasClients: ({ caller }) =>
+    [...statusCallers].some((pid) => pid !== caller) || controller.hasClients(),
+  async watch(params, context) {
+    await monitor.watch(params, (update) => context.emit(update), context.signal);
+    return undefined;
+  },
+  events: ({ after = 0, elections = false }) => monitor.history(after, elections),
+  async act({ node, action }, context) {
+    monitor.record({ kind: 'order', node, action });
+    await controller.act(node, action, warningEmitter(context));
+    return controller.status();
+  },
+  inject: ({ spec, forMs }) => controller.inject(spec, forMs),
+  faults: () => controller.faults.list(),
+  async heal(target) {
+    await controller.heal(target);
+    return controller.status();
+  },
+  async reset({ user }, { signal }) {
+    await controller.reset(signal, user);
+    return controller.status();
+  },
+  async watchRequests() {
+    await controller.requestFaults.watch();
+    return undefined;
+  },
+  failNext: (spec) => controller.requestFaults.add(spec),
+  nextFailure: ({ id, waitMs }, { signal }) =>
+    controller.requestFaults.getStatus(id, waitMs, signal),
+  async forgetFailures() {
+    await controller.requestFaults.cancelPending();
+    return undefined;
+  },
+  addNode: ({ role, user }, { signal }) => controller.addNode(role, signal, user),
+  async removeNode({ node, user }, context) {
+    await controller.removeNode(node, warningEmitter(context), user);
+    return controller.status();
+  },
+  dev({ component, text, nodes, bootLater }, context) {
+    const request = { component: findComponent(component), text, names: nodes, bootLater };
+    return controller.dev(request, withRolloutEvent(`new code for ${component}`, context));
+  },
+  upgrade: (request, context) =>
+    controller.upgrade(request, withRolloutEvent('a system upgrade', context)),
+  upgradePlan: ({ system }, context) => controller.planUpgrade(system, context),
+  upgradeProgress: () => controller.upgrades.current,
+  async idle() {
+    await controller.idle();
+    return undefined;
+  },
+  async shutdown({ remove, orderly }, context) {
+    await shutDown(remove, orderly, warningEmitter(context));
+    return true;
+  },
+};
+
+function warningEmitter({ emit }: CallContext): Warn {
+  return (text) => void emit({ kind: 'warning', text });
+}
+
+/**
+ * Records a rollout event when the rollout first reports progress. A rejected rollout reports none,
+ * so it is not recorded.
+ */
+function withRolloutEvent(text: string, context: CallContext): CallContext {
+  let isRecorded = false;
+  return {
+    ...context,
+    emit(event) {
+      if (!isRecorded) monitor.record({ kind: 'rollout', text });
+      isRecorded = true;
+      return context.emit(event);
+    },
+  };
+}
+
+async function handleCall({ method, params }: Call, context: CallContext): Promise<unknown> {
+  const call = parseCallName(method);
+  if (call !== 'undoing') {
+    if (shutdownPromise !== undefined && !['status', 'faults', 'shutdown'].includes(call)) {
+      throw new ClusterError('E_KEEPER_GONE', 'the cluster is shutting down', {
+        remedies: [`corral start ${state.name}  # starts it again`],
+      });
+    }
+    await ready;
+  }
+  return dispatchCall(handlers, call, params, context);
+}
+
+/** The cluster works without its dashboard, so an error is only logged. */
+async function openDashboard(): Promise<void> {
+  const home = dirname(dirname(stateDir));
+  const command = [process.execPath, findInstallation().page, home, state.name] as const;
+  const options = { dir: stateDir, command, environment: process.env, logger };
+  await listenForDashboard(options).catch((error: unknown) => {
+    logger.error('cannot serve the dashboard', { error: errorMessage(error) });
+  });
+}
+
+/** Exits the daemon. Container nodes keep running without it, while process nodes are stopped. */
+function exitDaemon(orderly: boolean): void {
+  if (plan.runtime === 'docker') process.exit(0);
+  void shutDown(false, orderly);
+}
+
+async function main(): Promise<void> {
+  controller = new Controller({
+    ...dependencies,
+    writePlan: (newPlan) => state.writePlan(newPlan),
+    recordEvent: (event, at) => monitor.record(event, at),
+    runtime: plan.runtime === 'docker' ? await createDockerRuntime() : await createProcessRuntime(),
+  });
+  process.on('SIGTERM', () => exitDaemon(true));
+  process.on('SIGINT', () => undefined);
+  process.on('SIGHUP', () => undefined);
+  try {
+    await serveControlSocket(state, handleCall);
+    await openDashboard();
+    if (mode === 'adopt') await controller.adopt();
+    markReady();
+  } catch (error) {
+    process.stderr.write(`${errorMessage(error)}\n`);
+    process.exit(1);
+  }
+  // Exit if the state directory was removed, was recreated, or now belongs to another cluster. This
+  // daemon then has nothing left to manage.
+  const secret = tryReadSecret();
+  systemClock.every(500, () => {
+    if (shutdownPromise === undefined && !(state.matchesPlan(plan) && tryReadSecret() === secret))
+      exitDaemon(false);
+  });
+  // Shut down if no boot is ever requested, which means that the command that started this daemon
+  // was killed early.
+  systemClock.setTimer(Number(bootRequestTimeoutMs), () => {
+    if (!boot.isRequested && mode !== 'adopt') void shutDown(isNew, false);
+  });
+}
+
+void main();

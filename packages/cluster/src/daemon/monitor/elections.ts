@@ -1,0 +1,191 @@
+// Reconstructs elections from the members' logs, in Corral's format and in that of etcd 3.4. Pure.
+import { blockedLinks } from '@corral/trials/faults';
+import { eventEndTime } from '../../model/events/event-times.js';
+import type { ClusterEvent, ElectionStep, ClusterEventData } from '../../model/events/events.js';
+
+export type Election = Extract<ClusterEventData, { readonly kind: 'election' }> & {
+  readonly at: number;
+};
+
+type TermStep = ElectionStep & { readonly term: number };
+/** A member logged that it follows a leader, which may be a new one or the same one again. */
+type FollowStep = Omit<TermStep, 'did'> & { readonly did: 'follows'; readonly about: string };
+type LogRecord = TermStep | FollowStep;
+
+/** Maps a hex member ID to its node name. Only members that have responded to a status request are known. */
+type ResolveName = (id: string) => string | undefined;
+
+export function parseElectionLog(
+  node: string,
+  lines: readonly string[],
+  resolveName: ResolveName,
+): readonly LogRecord[] {
+  return lines.flatMap((line) => {
+    const record = line.startsWith('{')
+      ? parseCorralLine(line, resolveName)
+      : parseEtcdLine(line, resolveName);
+    return record === undefined ? [] : [{ node, ...record }];
+  });
+}
+
+type ParsedLine = Omit<TermStep, 'node'> | Omit<FollowStep, 'node'>;
+
+function parseCorralLine(line: string, resolveName: ResolveName): ParsedLine | undefined {
+  const message = corralMessages.find((text) => line.includes(`"msg":"${text}"`));
+  // The last line may be incomplete.
+  if (message === undefined || !line.endsWith('}')) return undefined;
+  const fields = JSON.parse(line) as Readonly<Record<string, string>>;
+  const memberName = (field: string): string => {
+    const { [field]: id = '', [`${field}Name`]: name = id } = fields;
+    return resolveName(id) ?? name;
+  };
+  const common = { at: Date.parse(fields['time'] ?? ''), term: Number(fields['term']) };
+  switch (message) {
+    case 'lost leader':
+      return { ...common, did: 'lost-leader', about: memberName('leader') };
+    case 'stands for election':
+      return { ...common, did: 'stood' };
+    case 'votes':
+      return { ...common, did: 'voted', about: memberName('candidate') };
+    case 'leader elected':
+      if (fields['role'] === 'leader') return { ...common, did: 'won' };
+      return { ...common, did: 'follows', about: memberName('leader') };
+  }
+}
+
+const corralMessages = ['lost leader', 'stands for election', 'votes', 'leader elected'] as const;
+
+/**
+ * Matches lines such as `2026-12-21 13:19:40.123456 I | raft: 8e9e05c52164694d became leader at
+ * term 3`. The time is UTC.
+ */
+const etcdLinePattern = /^([\d-]{10}) ([\d:]{8}\.\d{3})\d* \w \| raft: (.*) at term (\d+)$/;
+const etcdActionPattern =
+  /\b(lost leader|elected leader|changed leader from \w+ to|cast MsgVote for) (\w+)/;
+
+function parseEtcdLine(line: string, resolveName: ResolveName): ParsedLine | undefined {
+  const [, day, time, text = '', term] = etcdLinePattern.exec(line) ?? [];
+  if (day === undefined) return undefined;
+  const common = { at: Date.parse(`${day}T${time ?? ''}Z`), term: Number(term) };
+  if (text.endsWith(' became leader')) return { ...common, did: 'won' };
+  if (text.endsWith(' became candidate')) return { ...common, did: 'stood' };
+  const [, action, id = ''] = etcdActionPattern.exec(text) ?? [];
+  if (action === undefined) return undefined;
+  const about = resolveName(id) ?? id;
+  if (action === 'lost leader') return { ...common, did: 'lost-leader', about };
+  return { ...common, did: action === 'cast MsgVote for' ? 'voted' : 'follows', about };
+}
+
+/** Returns the elections that were won after the election `since`, each with the steps that led to it. */
+export function findElections(
+  records: readonly LogRecord[],
+  since: { readonly at: number; readonly leader: string | null; readonly term: number },
+): readonly Omit<Election, 'waitedMs'>[] {
+  const sorted = records.filter(({ at }) => at > since.at).sort((a, b) => a.at - b.at);
+  const wins = findWins(sorted);
+  const actions = [...sorted.filter(isCandidacyOrVote), ...wins];
+  const newWins = wins.filter(({ term }) => term > since.term);
+  return newWins.map((win, i) => {
+    const previous = newWins[i - 1] ?? { ...since, node: since.leader };
+    const termActions = actions.filter(({ term }) => term > previous.term && term <= win.term);
+    const losses = [...new Set(termActions.map(({ node }) => node))].flatMap(
+      (node) => findLeaderLoss(node, sorted, { after: previous.at, win }) ?? [],
+    );
+    const steps = [...losses, ...termActions].sort((a, b) => a.at - b.at).map(withoutTerm);
+    const { at, term, node: leader } = win;
+    return { kind: 'election', at, term, leader, before: previous.node, steps };
+  });
+}
+
+/**
+ * Returns the wins in order of their terms. The log of a winner that is down is not read, so its
+ * win is inferred from its followers. The latest win is never inferred, because the winner's own
+ * line may arrive slightly after theirs.
+ */
+function findWins(records: readonly LogRecord[]): readonly TermStep[] {
+  const loggedWins = records.filter((line): line is TermStep => line.did === 'won');
+  const lastTerm = Math.max(0, ...loggedWins.map(({ term }) => term));
+  const inferredWins = records.flatMap((line): TermStep[] =>
+    line.did === 'follows' && line.term < lastTerm
+      ? [{ at: line.at, term: line.term, node: line.about, did: 'won' }]
+      : [],
+  );
+  const byTerm = new Map([...inferredWins.reverse(), ...loggedWins].map((win) => [win.term, win]));
+  return [...byTerm.values()].sort((a, b) => a.term - b.term);
+}
+
+function isCandidacyOrVote(line: LogRecord): line is TermStep {
+  return line.did === 'stood' || line.did === 'voted';
+}
+
+/**
+ * Returns the step in which `node` lost its leader before the election `win`. An earlier loss does
+ * not count if the node found its leader again.
+ */
+function findLeaderLoss(
+  node: string,
+  records: readonly LogRecord[],
+  { after, win }: { readonly after: number; readonly win: TermStep },
+): TermStep | undefined {
+  const last = records.findLast(
+    (line) =>
+      line.node === node &&
+      line.at <= win.at &&
+      (line.did === 'lost-leader' || (line.did === 'follows' && line.term < win.term)),
+  );
+  return last?.did === 'lost-leader' && last.at > after ? last : undefined;
+}
+
+function withoutTerm({ at, node, did, about }: TermStep): ElectionStep {
+  return { at, node, did, ...(about === undefined ? {} : { about }) };
+}
+
+/**
+ * Returns the time at which writes became impossible before an election. That is the time of the
+ * fault that disabled the previous leader, or else the time at which it lost its majority. Returns
+ * undefined if there is no evidence.
+ */
+export function findOutageStart(
+  { before, steps, at }: Pick<Election, 'before' | 'steps' | 'at'>,
+  events: readonly ClusterEvent[],
+  central: readonly string[],
+): number | undefined {
+  const losses = steps.filter(({ did }) => did === 'lost-leader');
+  const decisiveLoss = losses[Math.ceil(central.length / 2) - 1] ?? losses.at(-1);
+  const noticedAt = (decisiveLoss ?? steps.find(({ did }) => did !== 'won'))?.at;
+  const lastWinAt = events.findLast((event) => event.kind === 'election' && event.at < at)?.at ?? 0;
+  // Use each event's completion time, because a leader that is being stopped keeps serving until it
+  // hands over.
+  const earlierEvents = events.filter((event) => {
+    const time = eventEndTime(event);
+    return time > lastWinAt && time <= (noticedAt ?? at);
+  });
+  const healedIds = earlierEvents.flatMap((event) =>
+    event.kind === 'healed' ? [event.fault] : [],
+  );
+  const fault = earlierEvents.find(
+    (event) =>
+      event.kind === 'fault' &&
+      before !== null &&
+      blocksQuorum(event, before, central) &&
+      !healedIds.some((id) => id === event.fault),
+  );
+  return fault === undefined ? noticedAt : eventEndTime(fault);
+}
+
+/** Whether the fault prevents `leader` from reaching a majority. */
+function blocksQuorum(
+  { spec }: Extract<ClusterEvent, { readonly kind: 'fault' }>,
+  leader: string,
+  central: readonly string[],
+): boolean {
+  if ('node' in spec) return spec.node === leader;
+  if (spec.kind === 'no-leader') return true;
+  const blocked = blockedLinks(spec);
+  const unreachable = central.filter(
+    (name) =>
+      name !== leader &&
+      blocked.some(({ from, to }) => [from, to].sort().join() === [name, leader].sort().join()),
+  );
+  return central.length - unreachable.length <= central.length / 2;
+}

@@ -1,0 +1,81 @@
+// Retains a cluster's recent events, so that a watcher can catch up after a disconnect.
+import { sortByTime } from '../../model/events/event-times.js';
+import type {
+  ClusterEvent,
+  ClusterUpdate,
+  ClusterEventData,
+  EventHistory,
+} from '../../model/events/events.js';
+
+const eventsMax = 10_000;
+
+export class EventLog {
+  readonly #max: number;
+  readonly #listeners = new Set<(event: ClusterEvent) => void>();
+  #events: ClusterEvent[] = [];
+  #nextId: number;
+
+  /**
+   * `firstId` must exceed every ID from earlier logs of the same cluster. Pass the current time in
+   * milliseconds.
+   */
+  constructor(firstId: number, max = eventsMax) {
+    this.#nextId = firstId;
+    this.#max = max;
+  }
+
+  get all(): readonly ClusterEvent[] {
+    return this.#events;
+  }
+
+  add(at: number, data: ClusterEventData, tookMs?: number): ClusterEvent {
+    const durationField = tookMs === undefined ? {} : { tookMs };
+    const event = { ...data, id: this.#nextId, at, ...durationField };
+    this.#nextId += 1;
+    this.#events.push(event);
+    // Trim only occasionally, because it copies all retained events.
+    if (this.#events.length >= this.#max * 1.1) this.#events = this.#events.slice(-this.#max);
+    for (const listener of this.#listeners) listener(event);
+    return event;
+  }
+
+  /**
+   * Returns the events after `id`, and whether the log still has all of them. An `id` of 0 requests
+   * all retained events.
+   */
+  after(id: number): EventHistory {
+    const oldestId = this.#events[0]?.id ?? this.#nextId;
+    // The ID comes from an earlier log, and the clock has been set back since.
+    if (id >= this.#nextId) return { events: this.#events, isWhole: false };
+    return {
+      events: this.#events.filter((event) => event.id > id),
+      isWhole: id === 0 || id >= oldestId - 1,
+    };
+  }
+
+  get nextId(): number {
+    return this.#nextId;
+  }
+
+  /** Returns a function that removes the listener. */
+  listen(listener: (event: ClusterEvent) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+}
+
+/**
+ * Converts events to updates, sorted by time. IDs may then be out of order, so `resume` gives the
+ * ID from which a reader that disconnects can continue without missing an event.
+ */
+export function toEventUpdates(events: readonly ClusterEvent[]): readonly ClusterUpdate[] {
+  let lowestLaterId = Infinity;
+  const updates = sortByTime(events)
+    .toReversed()
+    .map((event): ClusterUpdate => {
+      const resume = Math.min(event.id, lowestLaterId - 1);
+      lowestLaterId = Math.min(event.id, lowestLaterId);
+      return { kind: 'event', event, ...(resume === event.id ? {} : { resume }) };
+    });
+  return updates.reverse();
+}

@@ -1,0 +1,308 @@
+// Polls a cluster for its status, its elections and its write rate, as long as anyone is watching.
+// The daemon reports faults and node actions to it as they happen.
+import { errorMessage } from '@corral/kit';
+import type { Clock, Logger } from '@corral/kit';
+import type { FaultRecord } from '@corral/trials';
+import type { InspectOptions } from '../../model/runtime/runtime.js';
+import { isElecting } from '../../model/status/status.js';
+import type { ClusterStatus } from '../../model/status/status.js';
+import { findElections, findOutageStart, parseElectionLog } from './elections.js';
+import { EventLog, toEventUpdates } from './event-log.js';
+import { eventEndTime, sortByTime } from '../../model/events/event-times.js';
+import type {
+  ClusterEvent,
+  ClusterUpdate,
+  ClusterEventData,
+  EventHistory,
+} from '../../model/events/events.js';
+import { computeRates, parseCounters } from './rates.js';
+import type { Counters } from './rates.js';
+
+export type MonitorSource = {
+  status(options: InspectOptions): Promise<ClusterStatus>;
+  faults(): readonly FaultRecord[];
+  /** Whether nodes are being started and stopped because of a deliberate change to the cluster. */
+  isChanging(): boolean;
+  /** Whether a fault is being injected into the node. Its event is recorded once the injection has finished. */
+  isInjecting(node: string): boolean;
+  /** Returns the last lines of a running node's etcd log. */
+  logLines(node: string, count: number): Promise<readonly string[]>;
+  /** Returns the body of a member's /metrics, or undefined if the member does not respond. */
+  metrics(clientUrl: string): Promise<string | undefined>;
+};
+
+const pollIntervalMs = { idle: 1_000, fast: 50 };
+const ratesIntervalMs = 2_000;
+/** Unit states are refreshed on every tenth poll. The other polls may use cached states. */
+const pollsPerUnitRefresh = 10;
+/**
+ * More lines than a member logs over several elections. The limit matters because a member may run
+ * for weeks before anyone watches.
+ */
+const logLinesMax = 2_000;
+/** How long log lines may lag behind the status. */
+const logDelayMaxMs = 1_000;
+const fastPollingMs = 3_000;
+/** How long a node may take to complete a requested action. */
+const actionDurationMaxMs = 60_000;
+
+export class ClusterMonitor {
+  readonly log: EventLog;
+  readonly #source: MonitorSource;
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #watchers = new Set<(update: ClusterUpdate) => void>();
+  readonly #namesById = new Map<string, string>();
+  #lastStatus: Extract<ClusterUpdate, { readonly kind: 'status' }> | undefined;
+  #lastStatusJson = '';
+  #pollCount = 0;
+  #wasChanging = false;
+  /** The wall time of the last poll, which may be long ago. */
+  #lastPollAt = 0;
+  #lastPoll: Promise<void> = Promise.resolve();
+  #isRunning = false;
+  #wake: () => void = () => undefined;
+  /** The monotonic time until which the cluster is polled at the fast interval. */
+  #fastPollingUntil = 0;
+  /** The last election that was recorded. */
+  #lastElection: { readonly at: number; readonly leader: string | null; readonly term: number };
+  /** The monotonic time since which the status has shown a leader whose election is in no log. */
+  #unexplainedSince: number | undefined;
+  #lastCounters:
+    | { readonly at: number; readonly members: ReadonlyMap<string, Counters> }
+    | undefined;
+
+  /**
+   * Elections before `since` (milliseconds since the epoch) are not recorded. This excludes those
+   * from before the cluster was last stopped.
+   */
+  constructor(options: { source: MonitorSource; clock: Clock; logger: Logger; since: number }) {
+    this.#source = options.source;
+    this.#clock = options.clock;
+    this.#logger = options.logger;
+    this.log = new EventLog(options.clock.wallTime());
+    this.#lastElection = { at: options.since, leader: null, term: 0 };
+  }
+
+  /**
+   * Records an event and polls faster for a while, because the cluster is likely to change. `at` is
+   * the time at which the event started.
+   */
+  record(data: ClusterEventData, at?: number): void {
+    const now = this.#clock.wallTime();
+    if (at === undefined || at >= now) this.log.add(now, data);
+    else this.log.add(at, data, now - at);
+    this.#fastPollingUntil = this.#clock.now() + fastPollingMs;
+    this.#wake();
+  }
+
+  /**
+   * Returns the events after the ID `after`. With `elections`, it first polls for elections that
+   * have finished by now.
+   */
+  async history(after: number, elections: boolean): Promise<EventHistory> {
+    if (elections) await this.#poll();
+    while (elections && this.#unexplainedSince !== undefined) {
+      await this.#clock.sleep(pollIntervalMs.fast);
+      await this.#poll();
+    }
+    const history = this.log.after(after);
+    return elections ? { ...history, events: sortByTime(history.events) } : history;
+  }
+
+  /**
+   * Emits the current status, then the events after the ID `after` (by default only new ones),
+   * until `signal` aborts.
+   */
+  async watch(
+    { after }: { readonly after?: number | undefined },
+    emit: (update: ClusterUpdate) => void,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const from = after ?? this.log.nextId - 1;
+    const isFirst = this.#watchers.size === 0 || this.#lastStatus === undefined;
+    if (isFirst) {
+      // Nothing polls while nobody watches, so the last status and counters are stale.
+      this.#lastCounters = undefined;
+      await this.#poll();
+    }
+    if (signal.aborted) return;
+    if (this.#lastStatus !== undefined) emit(this.#lastStatus);
+    const { events, isWhole } = this.log.after(from);
+    if (!isWhole) emit({ kind: 'missed', first: events[0]?.id ?? this.log.nextId });
+    for (const update of toEventUpdates(events)) emit(update);
+    const unsubscribe = this.log.listen((event) => emit({ kind: 'event', event }));
+    this.#watchers.add(emit);
+    if (!this.#isRunning) void this.#run();
+    await new Promise<void>((resolve) => {
+      signal.addEventListener('abort', () => resolve(), { once: true });
+    });
+    unsubscribe();
+    this.#watchers.delete(emit);
+    if (this.#watchers.size === 0) this.#wake();
+  }
+
+  async #run(): Promise<void> {
+    this.#isRunning = true;
+    for (;;) {
+      const pollsFast =
+        this.#clock.now() < this.#fastPollingUntil ||
+        this.#unexplainedSince !== undefined ||
+        (this.#lastStatus !== undefined && isElecting(this.#lastStatus.status));
+      await this.#pause(pollsFast ? pollIntervalMs.fast : pollIntervalMs.idle);
+      if (this.#watchers.size === 0) break;
+      await this.#poll().catch((error: unknown) => {
+        this.#logger.warn('failed to poll the cluster status', { error: errorMessage(error) });
+      });
+    }
+    this.#isRunning = false;
+  }
+
+  #pause(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.#clock.setTimer(ms, () => resolve());
+      this.#wake = () => {
+        timer.cancel();
+        resolve();
+      };
+    });
+  }
+
+  /** Serializes polls. Of two concurrent polls, the older could finish last and report a stale status. */
+  #poll(): Promise<void> {
+    const result = this.#lastPoll.then(() => this.#pollNow());
+    this.#lastPoll = result.catch(() => undefined);
+    return result;
+  }
+
+  async #pollNow(): Promise<void> {
+    const allowCached = this.#pollCount % pollsPerUnitRefresh !== 0;
+    this.#pollCount += 1;
+    const status = await this.#source.status({ units: true, asTold: allowCached });
+    for (const { memberId, name } of status.nodes) {
+      if (memberId !== null) this.#namesById.set(memberId, name);
+    }
+    this.#detectNodeChanges(status);
+    const faults = this.#source.faults();
+    this.#lastStatus = { kind: 'status', status, faults };
+    const statusJson = JSON.stringify([status, faults]);
+    if (statusJson !== this.#lastStatusJson) this.#broadcast(this.#lastStatus);
+    this.#lastStatusJson = statusJson;
+    await Promise.all([this.#detectElections(status), this.#updateRates(status)]);
+  }
+
+  #broadcast(update: ClusterUpdate): void {
+    for (const emit of this.#watchers) emit(update);
+  }
+
+  /** Records the nodes whose state changed without a fault or a requested action. */
+  #detectNodeChanges({ nodes }: ClusterStatus): void {
+    const before = new Map(this.#lastStatus?.status.nodes.map((node) => [node.name, node]));
+    const at = this.#clock.wallTime();
+    const isChanging = this.#source.isChanging();
+    // A change that was in progress at the last poll may have affected nodes before it finished.
+    const areChangesExpected = isChanging || this.#wasChanging;
+    this.#wasChanging = isChanging;
+    for (const { name, state, faults } of areChangesExpected ? [] : nodes) {
+      const previous = before.get(name);
+      if (previous === undefined || previous.state === state || faults.length > 0) continue;
+      if (this.#source.isInjecting(name)) continue;
+      if (
+        isExpectedState(this.log.all, {
+          node: name,
+          state,
+          since: this.#lastPollAt - actionDurationMaxMs,
+        })
+      )
+        continue;
+      this.log.add(at, { kind: 'node', node: name, state });
+    }
+    this.#lastPollAt = at;
+  }
+
+  async #detectElections(status: ClusterStatus): Promise<void> {
+    const leader = status.nodes.find(({ name }) => name === status.leader);
+    const term = leader?.raft?.term;
+    if (leader === undefined || term === undefined || term <= this.#lastElection.term) {
+      this.#unexplainedSince = undefined;
+      return;
+    }
+    const central = status.nodes.filter(({ role }) => role === 'central');
+    const resolveName = (id: string): string | undefined => this.#namesById.get(id);
+    const logs = await Promise.all(
+      central
+        .filter(({ state }) => state === 'running')
+        .map(async ({ name }) =>
+          parseElectionLog(name, await this.#source.logLines(name, logLinesMax), resolveName),
+        ),
+    );
+    const names = central.map(({ name }) => name);
+    for (const election of findElections(logs.flat(), this.#lastElection)) {
+      const { at, ...data } = election;
+      const outageStart = findOutageStart(election, this.log.all, names);
+      const waitedMs =
+        outageStart === undefined || election.before === null ? null : at - outageStart;
+      this.log.add(at, { ...data, waitedMs });
+      this.#lastElection = { at, leader: election.leader, term: election.term };
+    }
+    if (this.#lastElection.term >= term) {
+      this.#unexplainedSince = undefined;
+      return;
+    }
+    this.#unexplainedSince ??= this.#clock.now();
+    if (this.#clock.now() - this.#unexplainedSince < logDelayMaxMs) return;
+    const at = this.#clock.wallTime();
+    const { leader: before } = this.#lastElection;
+    const observedElection = { kind: 'election', term, leader: leader.name, before } as const;
+    this.log.add(at, { ...observedElection, waitedMs: null, steps: [] });
+    this.#lastElection = { at, leader: leader.name, term };
+    this.#unexplainedSince = undefined;
+  }
+
+  async #updateRates({ nodes }: ClusterStatus): Promise<void> {
+    const [at, wallTime] = [this.#clock.now(), this.#clock.wallTime()];
+    const previous = this.#lastCounters;
+    if (previous !== undefined && at - previous.at < ratesIntervalMs) return;
+    const members = nodes.filter(
+      ({ raft, state, waitsForQuorum }) => raft !== null && state === 'running' && !waitsForQuorum,
+    );
+    const counters = await Promise.all(
+      members.map(async ({ name, clientUrls: [url = ''] }) => {
+        const text = await this.#source.metrics(url);
+        return text === undefined ? [] : [[name, parseCounters(text)] as const];
+      }),
+    );
+    const current = { at, members: new Map(counters.flat()) };
+    this.#lastCounters = current;
+    if (previous === undefined) return;
+    const rates = { at: wallTime, ...computeRates(previous, current) };
+    this.#broadcast({ kind: 'rates', rates });
+  }
+}
+
+/** Whether a recent fault, healing or action explains why the node is in this state. */
+function isExpectedState(
+  events: readonly ClusterEvent[],
+  { node, state, since }: { node: string; state: string; since: number },
+): boolean {
+  const lastFaultEvent = events.findLast(
+    (event) =>
+      (event.kind === 'fault' || event.kind === 'healed') &&
+      'node' in event.spec &&
+      event.spec.node === node,
+  );
+  if (
+    lastFaultEvent?.kind === 'fault' &&
+    state !== 'running' &&
+    eventEndTime(lastFaultEvent) >= since
+  )
+    return true;
+  return events.some((event) => {
+    if (event.at < since) return false;
+    if (event.kind === 'order' && event.node === node) {
+      return event.action !== (state === 'running' ? 'stop' : 'start');
+    }
+    const isStart = event.kind === 'healed' && state === 'running';
+    return isStart && 'node' in event.spec && event.spec.node === node;
+  });
+}

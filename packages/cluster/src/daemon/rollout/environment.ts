@@ -1,0 +1,40 @@
+// The dependencies of a rollout: the cluster whose nodes it changes, and its caller.
+import type { Clock } from '@corral/kit';
+import type { Progress } from '../../model/planner/up-options.js';
+import type { NodeHandle } from '../../model/runtime/runtime.js';
+import type { ClusterStatus } from '../../model/status/status.js';
+
+export type RolloutEvent = Progress;
+
+export type RolloutEnvironment = {
+  readonly handle: (name: string) => NodeHandle;
+  readonly status: () => Promise<ClusterStatus>;
+  /**
+   * Like `status`, but only queries the etcd members, and reuses the node information from the last
+   * `status`. Querying the runtime is slow for container nodes.
+   */
+  readonly quickStatus: () => Promise<ClusterStatus>;
+  /**
+   * Whether the node's etcd responds to a read. This is the health check for workers, which have no
+   * Raft status.
+   */
+  readonly serves: (node: NodeHandle) => Promise<boolean>;
+  /**
+   * How often others have deliberately started or stopped the node. Such a restart must not be
+   * blamed on the change.
+   */
+  readonly actionCount: (node: string) => number;
+  readonly emit: (event: RolloutEvent) => void;
+  readonly clock: Clock;
+  /**
+   * After an abort, no further node is changed. The current node is completed, or rolled back after
+   * a short timeout.
+   */
+  readonly signal: AbortSignal;
+};
+
+export type RolloutCaller = Pick<RolloutEnvironment, 'emit' | 'signal'>;
+
+export const pollIntervalMs = 10;
+/** A restarted member must catch up within this time, or the change is considered broken. */
+export const healthTimeoutMs = 10_000;

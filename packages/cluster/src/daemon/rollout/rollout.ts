@@ -1,0 +1,236 @@
+// Rolls out a change to the running nodes, one at a time. After each node, it waits until that node
+// and the cluster are as healthy as before. If a step makes them less healthy, it is rolled back
+// and the rollout stops.
+import { ClusterError, errorMessage } from '@corral/kit';
+import { viewLogsRemedy } from '../../model/status/boot-errors.js';
+import type { NodeHandle } from '../../model/runtime/runtime.js';
+import { nameFlag } from '../../model/status/missing-nodes.js';
+import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
+import { storeUnit } from '../../model/store-settings/store-unit.js';
+import type { NodeChange, Version } from './node-change.js';
+import { selectNodesInAnyState, selectNodes } from './select-nodes.js';
+import { canCheckHealth, describeLag } from './health.js';
+import { waitUntilHealthy } from './wait-until-healthy.js';
+import { healthTimeoutMs, pollIntervalMs } from './environment.js';
+import type { RolloutEnvironment } from './environment.js';
+
+export type RolloutNodeResult = {
+  readonly node: string;
+  readonly was: Version;
+  readonly now: Version;
+  /** The time from changing the node until it was healthy. 0 if it already had the new version. */
+  readonly ms: number;
+};
+
+export type RolloutResult = {
+  /** The results for each node, in rollout order. */
+  readonly nodes: readonly RolloutNodeResult[];
+  readonly skipped: readonly { readonly node: string; readonly why: string }[];
+  readonly ms: number;
+};
+
+export type RolloutScope = {
+  /** The nodes to change. Undefined means all nodes that the change applies to. */
+  readonly names: readonly string[] | undefined;
+  /** Changes nodes whatever their state, even if the result cannot be verified. */
+  readonly inAnyState?: boolean;
+};
+
+/** Throws ClusterError E_FAILED or E_NO_QUORUM before any node is changed, and `change.errorCode` afterwards. */
+export async function runRollout(
+  change: NodeChange,
+  { names, inAnyState = false }: RolloutScope,
+  rolloutEnv: RolloutEnvironment,
+): Promise<RolloutResult> {
+  const { clock, emit, signal } = rolloutEnv;
+  const startedAt = clock.now();
+  const before = await readBaselineStatus(rolloutEnv);
+  const { nodes, skipped } = inAnyState
+    ? selectNodesInAnyState(before, names)
+    : selectNodes(before, change, names);
+  for (const { node, why } of skipped) emit({ kind: 'warning', text: `${node} ${why}: skipped` });
+  const nodesToChange = nodes.filter(({ name }) => !change.isAppliedTo(rolloutEnv.handle(name)));
+  const outageWarning =
+    change.unit === storeUnit ? describeWriteOutage(before, nodesToChange) : undefined;
+  if (outageWarning !== undefined) emit({ kind: 'warning', text: outageWarning });
+  const rollout = new Rollout(change, rolloutEnv, before);
+  for (const node of nodes) {
+    if (signal.aborted) break;
+    if (!nodesToChange.includes(node)) rollout.recordUnchanged(node);
+    else if (!(await rollout.changeNode(node))) break;
+  }
+  return { nodes: rollout.results, skipped, ms: Math.round(clock.now() - startedAt) };
+}
+
+/**
+ * Reads the status that later health checks are compared with. It waits for slow members, because a
+ * baseline without them would be too easy to meet.
+ */
+async function readBaselineStatus({
+  status,
+  quickStatus,
+  clock,
+}: RolloutEnvironment): Promise<ClusterStatus> {
+  const startedAt = clock.now();
+  let current = await status();
+  while (
+    current.nodes.some((node) => node.slowToAnswer) &&
+    clock.now() - startedAt < healthTimeoutMs
+  ) {
+    await clock.sleep(pollIntervalMs);
+    current = await quickStatus();
+  }
+  return current;
+}
+
+/**
+ * Returns a warning that writes block while these nodes restart, or undefined if the cluster can
+ * spare a member or no member restarts.
+ */
+export function describeWriteOutage(
+  before: ClusterStatus,
+  nodes: readonly NodeStatus[],
+): string | undefined {
+  const centralCount = before.nodes.filter((node) => node.role === 'central').length;
+  if (before.tolerates > 0 || !nodes.some((node) => node.role === 'central')) return undefined;
+  return centralCount === 1
+    ? 'only 1 central node: writes block while it restarts'
+    : `${centralCount < 3 ? centralCount : 'only just enough'} central nodes: writes block while one of them restarts`;
+}
+
+class Rollout {
+  readonly results: RolloutNodeResult[] = [];
+  readonly #change: NodeChange;
+  readonly #env: RolloutEnvironment;
+  readonly #before: ClusterStatus;
+  /** The previous version of each node that was changed. */
+  readonly #previousVersions = new Map<string, Version>();
+
+  constructor(change: NodeChange, rolloutEnv: RolloutEnvironment, before: ClusterStatus) {
+    this.#change = change;
+    this.#env = rolloutEnv;
+    this.#before = before;
+  }
+
+  recordUnchanged({ name }: NodeStatus): void {
+    const { version } = this.#change;
+    this.results.push({ node: name, was: version, now: version, ms: 0 });
+  }
+
+  /** Changes one node. Returns false if the rollout was aborted before the node was changed. */
+  async changeNode({ name, state, units }: NodeStatus): Promise<boolean> {
+    const change = this.#change;
+    const { clock, emit, handle } = this.#env;
+    const node = handle(name);
+    const was = change.versionOf(node);
+    emit({ kind: 'step', name, state: 'started' });
+    if (change.prepare !== undefined && !(await change.prepare(node))) return false;
+    const startedAt = clock.now();
+    this.#previousVersions.set(name, was);
+    let outcomeText: string;
+    try {
+      outcomeText = (await change.apply(node, state)) ?? (await this.#waitAndDescribe(node, units));
+    } catch (error) {
+      throw await this.#rollBack(node, error);
+    }
+    await change.finish?.(node, true);
+    const ms = Math.round(clock.now() - startedAt);
+    this.results.push({ node: name, was, now: change.version, ms });
+    const installed = `installed ${change.noun}`;
+    const newVersion = change.version ?? installed;
+    const text = `${was === change.version ? `${newVersion}, restarted` : `${was ?? installed} → ${newVersion}`} · ${outcomeText}`;
+    emit({ kind: 'step', name, state: 'done', ms, text });
+    return true;
+  }
+
+  /** Waits until a restarted node is healthy, and returns a short description of its state. */
+  async #waitAndDescribe(node: NodeHandle, units: NodeStatus['units']): Promise<string> {
+    // Without a quorum, there is no healthy state to wait for.
+    if (!canCheckHealth(this.#before)) return 'restarted';
+    const status = await this.#waitUntilHealthy(
+      node,
+      this.#change.rebootsNode === true ? units : [],
+    );
+    if (this.#change.unit !== storeUnit) return 'running';
+    const raft =
+      status?.nodes.find((candidate) => candidate.name === node.plan.name)?.raft ?? undefined;
+    if (raft === undefined) return 'serving';
+    return `${raft.role}, term ${raft.term}, applied ${raft.applied}`;
+  }
+
+  async #waitUntilHealthy(
+    node: NodeHandle,
+    units: NodeStatus['units'] = [],
+  ): Promise<ClusterStatus | undefined> {
+    const { unit, steadyMs } = this.#change;
+    if (unit === undefined) return undefined;
+    return waitUntilHealthy(node, { before: this.#before, unit, units, steadyMs }, this.#env);
+  }
+
+  /**
+   * Rolls back the failed node, and any other node of this rollout that has become unhealthy since.
+   * Returns the error to throw.
+   */
+  async #rollBack(node: NodeHandle, cause: unknown): Promise<ClusterError> {
+    const { title, noun, errorCode, unit } = this.#change;
+    const { name } = node.plan;
+    const log = await node.lastLogLines(10, unit);
+    const current = await this.#env.status();
+    const isDown = (other: string): boolean =>
+      describeLag(current, other, 0) !== undefined &&
+      current.nodes.find((candidate) => candidate.name === other)?.slowToAnswer !== true;
+    const nodesToRestore = [...this.#previousVersions.keys()].filter(
+      (other) => other === name || isDown(other),
+    );
+    const rollbackText = await this.#restore(nodesToRestore);
+    const stillChanged = this.results.filter(
+      (result) => result.was !== result.now && !nodesToRestore.includes(result.node),
+    );
+    const keptText =
+      stillChanged.length === 0
+        ? ''
+        : `; ${stillChanged.map((result) => result.node).join(' ')} kept the new ${noun}`;
+    return new ClusterError(
+      errorCode,
+      `${title} failed the health check on ${name}: ${errorMessage(cause)}. ${rollbackText}${keptText}`,
+      {
+        cause,
+        details: { node: name, log },
+        remedies: [viewLogsRemedy(node), `corral status -o wide${nameFlag(node.cluster)}`],
+      },
+    );
+  }
+
+  /**
+   * Undoes the change on all nodes before waiting for any of them, because none may become healthy
+   * while another is broken.
+   */
+  async #restore(names: readonly string[]): Promise<string> {
+    const change = this.#change;
+    const problems = new Map<string, string>();
+    const forEachNode = async (action: (node: NodeHandle) => Promise<unknown>): Promise<void> => {
+      for (const name of names) {
+        if (problems.has(name)) continue;
+        await action(this.#env.handle(name)).catch((error: unknown) => {
+          problems.set(name, errorMessage(error));
+        });
+      }
+    };
+    await forEachNode((node) => change.undo(node));
+    // Refresh the cached node states, since some nodes may have been down.
+    await this.#env.status();
+    await forEachNode((node) => this.#waitUntilHealthy(node));
+    for (const name of names) {
+      const isHealthy = !problems.has(name);
+      await change.finish?.(this.#env.handle(name), isHealthy).catch((error: unknown) => {
+        problems.set(name, errorMessage(error));
+      });
+    }
+    const messages = names.map((name) => {
+      const problem = problems.get(name);
+      const message = `${name} was rolled back to ${this.#previousVersions.get(name) ?? `the installed ${change.noun}`}`;
+      return problem === undefined ? message : `${message}, but is not healthy: ${problem}`;
+    });
+    return messages.join(', ');
+  }
+}

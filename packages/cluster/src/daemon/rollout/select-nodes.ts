@@ -1,0 +1,83 @@
+// Selects the nodes for a rollout, and their order. Pure.
+import { ClusterError } from '@corral/kit';
+import { nameFlag } from '../../model/status/missing-nodes.js';
+import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
+import { canCheckHealth } from './health.js';
+import type { NodeChange } from './node-change.js';
+
+export type NodeSelection = {
+  /** The nodes to change, in rollout order. */
+  readonly nodes: readonly NodeStatus[];
+  /** The nodes that are skipped because they are not running, or because the change does not apply to them. */
+  readonly skipped: readonly { readonly node: string; readonly why: string }[];
+};
+
+/**
+ * Selects the named nodes, or else all nodes that the change applies to. Throws ClusterError
+ * E_FAILED if a named node is not running or cannot take the change, and E_NO_QUORUM if the result
+ * could not be verified.
+ */
+export function selectNodes(
+  status: ClusterStatus,
+  change: Pick<NodeChange, 'noun' | 'skipReason'>,
+  names: readonly string[] | undefined,
+): NodeSelection {
+  if (!canCheckHealth(status)) {
+    throw new ClusterError(
+      'E_NO_QUORUM',
+      `"${status.name}" has no quorum, so Corral could not verify that the new ${change.noun} works`,
+      {
+        remedies: [
+          `corral status${nameFlag(status.name)}  # shows which nodes are missing and how to recover them`,
+        ],
+      },
+    );
+  }
+  const findSkipReason = (node: NodeStatus): string | undefined =>
+    node.state === 'running' ? change.skipReason(node) : `is ${node.state}`;
+  const candidates = status.nodes.filter((node) => names?.includes(node.name) ?? true);
+  const skipped = candidates.flatMap((node) => {
+    const reason = findSkipReason(node);
+    return reason === undefined ? [] : [{ node: node.name, why: reason }];
+  });
+  const [first] = skipped;
+  if (names !== undefined && first !== undefined) {
+    const isDown = candidates.some(({ name, state }) => name === first.node && state !== 'running');
+    throw new ClusterError('E_FAILED', `${first.node} ${first.why}; no node was changed`, {
+      remedies: isDown ? [`corral node start ${first.node}${nameFlag(status.name)}`] : [],
+    });
+  }
+  const nodes = candidates.filter((node) => findSkipReason(node) === undefined);
+  return { nodes: sortForRollout(nodes, status.leader), skipped };
+}
+
+/** Selects the named nodes, or else all nodes, whatever their state. */
+export function selectNodesInAnyState(
+  status: ClusterStatus,
+  names: readonly string[] | undefined,
+): NodeSelection {
+  const nodes = status.nodes.filter((node) => names?.includes(node.name) ?? true);
+  return { nodes: sortForRollout(nodes, status.leader), skipped: [] };
+}
+
+/**
+ * Workers come first: they have no vote and no data, so a change that fails to start does the least
+ * harm there. The followers are next. The leader is last, so that leadership moves only once, to a
+ * node that has already been changed.
+ */
+function sortForRollout(
+  nodes: readonly NodeStatus[],
+  leader: string | null,
+): readonly NodeStatus[] {
+  return groupLeaderLast(nodes, leader).flat();
+}
+
+/** Returns three groups: the workers, the followers and the leader. */
+export function groupLeaderLast(
+  nodes: readonly NodeStatus[],
+  leader: string | null,
+): readonly (readonly NodeStatus[])[] {
+  const rank = (node: NodeStatus): number =>
+    node.name === leader ? 2 : node.role === 'central' ? 1 : 0;
+  return [0, 1, 2].map((groupRank) => nodes.filter((node) => rank(node) === groupRank));
+}

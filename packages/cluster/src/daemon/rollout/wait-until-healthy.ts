@@ -1,0 +1,139 @@
+// Waits until a restarted node and its cluster are as healthy as before, and stay that way.
+import { backoff } from '@corral/kit';
+import { bootTimeoutMs } from '../../model/runtime/boot-timeout.js';
+import type { NodeInfo, NodeHandle } from '../../model/runtime/runtime.js';
+import type { ClusterStatus } from '../../model/status/status.js';
+import { toUnitStatus } from '../../model/status/unit-status.js';
+import type { UnitStatus } from '../../model/status/unit-status.js';
+import { storeUnit } from '../../model/store-settings/store-unit.js';
+import {
+  highestCommitIndex,
+  describeDegradation,
+  isAsHealthy,
+  isHostBusy,
+  describeLag,
+} from './health.js';
+import { healthTimeoutMs, pollIntervalMs } from './environment.js';
+import type { RolloutEnvironment } from './environment.js';
+
+/**
+ * The shorter timeout that applies after an abort, while the caller waits for the node to reach its
+ * final state.
+ */
+const abortTimeoutMs = 2_000;
+
+export type HealthExpectation = {
+  /** The cluster's status before the change. */
+  readonly before: ClusterStatus;
+  /** The unit whose process must keep running. */
+  readonly unit: string;
+  /** The node's units before the change. Those that were active must not fail. */
+  readonly units?: readonly UnitStatus[];
+  readonly steadyMs: number;
+};
+
+/**
+ * Identifies one run of the unit's process. `pid` is undefined while the process is starting after
+ * a deliberate action on the node.
+ */
+type ProcessIdentity = { readonly pid: number | null | undefined; readonly actionCount: number };
+
+/** Returns the cluster's status once it is healthy. Rejects with a description of the problem. */
+export async function waitUntilHealthy(
+  handle: NodeHandle,
+  expected: HealthExpectation,
+  rolloutEnv: RolloutEnvironment,
+): Promise<ClusterStatus> {
+  const { before, unit, units = [], steadyMs } = expected;
+  const { clock, quickStatus, signal } = rolloutEnv;
+  const startedAt = clock.now();
+  // Back off, because each poll loads all members, and the starting node needs the CPU.
+  const pauses = backoff({ firstMs: pollIntervalMs, maxMs: 4 * pollIntervalMs });
+  const { name } = handle.plan;
+  const actionCount = rolloutEnv.actionCount(name);
+  const [firstStatus, { pid }] = await Promise.all([
+    quickStatus(),
+    handle.inspect({ units: true, pidOf: unit }),
+  ]);
+  let identity: ProcessIdentity = { pid, actionCount };
+  const targetIndex = highestCommitIndex(firstStatus);
+  let healthySince: number | undefined;
+  for (let current = firstStatus; ; current = await quickStatus()) {
+    let problem = await findProblem(handle, before, current, targetIndex, rolloutEnv);
+    if (problem === undefined) healthySince ??= clock.now();
+    else healthySince = undefined;
+    const isSteady = healthySince !== undefined && clock.now() - healthySince >= steadyMs;
+    // While the node keeps responding, its process only has to be inspected at the end.
+    const previousIdentity = identity;
+    if (problem !== undefined || isSteady) {
+      const info = await handle.inspect({ units: true, fresh: true, pidOf: unit });
+      identity = checkSameProcess(handle, unit, previousIdentity, info, rolloutEnv);
+      problem ??= describeBrokenUnit(units, info);
+    }
+    if (identity !== previousIdentity || problem !== undefined) healthySince = undefined;
+    else if (isSteady) return current;
+    const waitedMs = clock.now() - startedAt;
+    const timeoutMs = isHostBusy(current, name) ? bootTimeoutMs : healthTimeoutMs;
+    if (problem !== undefined && waitedMs >= (signal.aborted ? abortTimeoutMs : timeoutMs)) {
+      throw new Error(`${problem} after ${Math.round(waitedMs / 1000)} s`);
+    }
+    await clock.sleep(pauses.next());
+  }
+}
+
+/**
+ * Throws if the unit's process has exited or was replaced. After a deliberate action on the node,
+ * it accepts the new process and returns its identity.
+ */
+function checkSameProcess(
+  handle: NodeHandle,
+  unit: string,
+  identity: ProcessIdentity,
+  info: NodeInfo,
+  rolloutEnv: RolloutEnvironment,
+): ProcessIdentity {
+  const actionCount = rolloutEnv.actionCount(handle.plan.name);
+  if (actionCount !== identity.actionCount || (identity.pid === undefined && info.pid !== null)) {
+    return { pid: info.pid ?? undefined, actionCount };
+  }
+  if (identity.pid === undefined) return identity;
+  const mayHaveNoProcess = unit === storeUnit && handle.clientUrls.length === 0;
+  if (info.pid === identity.pid && (identity.pid !== null || mayHaveNoProcess)) return identity;
+  const reason = info.units.find(({ name }) => name === unit)?.reason;
+  const subject = unit === storeUnit ? 'its store' : unit;
+  throw new Error(`${subject} exited again (${reason ?? 'it was restarted'})`);
+}
+
+/**
+ * Describes a unit that was active before and has now failed or is still starting. Units that fleet
+ * has moved to other nodes are no longer listed, so they do not count.
+ */
+function describeBrokenUnit(
+  before: readonly UnitStatus[],
+  { units }: NodeInfo,
+): string | undefined {
+  const wasActive = new Set(
+    before.filter(({ state }) => state === 'active').map(({ name }) => name),
+  );
+  const broken = units.map(toUnitStatus).find(({ name, state, reason }) => {
+    return wasActive.has(name) && (state === 'failed' || reason === 'starting');
+  });
+  return broken === undefined
+    ? undefined
+    : `${broken.name}, which was running before, is ${broken.reason ?? broken.state}`;
+}
+
+async function findProblem(
+  handle: NodeHandle,
+  before: ClusterStatus,
+  current: ClusterStatus,
+  targetIndex: number,
+  { serves }: RolloutEnvironment,
+): Promise<string | undefined> {
+  const { name, role } = handle.plan;
+  const lag = describeLag(current, name, targetIndex);
+  if (lag !== undefined) return `it ${lag}`;
+  const hasStore = role === 'worker' && handle.clientUrls.length > 0;
+  if (hasStore && !(await serves(handle))) return 'its store is not responding';
+  return isAsHealthy(before, current) ? undefined : describeDegradation(before, current);
+}

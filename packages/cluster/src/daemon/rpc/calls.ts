@@ -1,0 +1,212 @@
+// Defines the daemon's RPC calls, each with its parameters, its result and its progress events.
+// Parameters arrive as JSON, possibly from another version of Corral, so the daemon validates them.
+import { CallParams, ClusterError, componentNames } from '@corral/kit';
+import type { CallContext } from '@corral/kit';
+import { parseFault } from '@corral/trials';
+import type { FaultRecord, FaultSpec } from '@corral/trials';
+import { supportedRequestFaultKinds } from '../../model/runtime/request-faults.js';
+import type { RequestFaultSpec, RequestFaultStatus } from '../../model/runtime/request-faults.js';
+import type { HealTarget, NodeAction } from '../../model/runtime/runtime.js';
+import type { ComponentName } from '../dev/components.js';
+import type { CodeRolloutReport } from '../dev/code-rollout.js';
+import type { ClusterUpdate, EventHistory } from '../../model/events/events.js';
+import type { Role } from '../../model/plan/cluster-plan.js';
+import type { Progress } from '../../model/planner/up-options.js';
+import type { ClusterStatus } from '../../model/status/status.js';
+import type { NewSystem } from '../upgrade/system-change.js';
+import type { UpgradeReport } from '../upgrade/upgrade-nodes.js';
+import type { UpgradePlan } from '../upgrade/upgrade-plan.js';
+import { unknownCallError } from './control-socket.js';
+import type { JoinedEvent } from './shared-boot.js';
+
+/** The types of one call: its parameters (`words`), its result (`answer`) and its progress events. */
+type CallSignature<Params, Result, Event = never> = {
+  readonly words: Params;
+  readonly answer: Result;
+  readonly event: Event;
+};
+
+type NoParams = Readonly<Record<string, never>>;
+
+export type DaemonCalls = {
+  /** Whether the daemon is shutting the cluster down on its own. */
+  readonly undoing: CallSignature<NoParams, boolean>;
+  /** With `keep`, a failed boot leaves the cluster's files on disk. */
+  readonly boot: CallSignature<{ readonly keep: boolean }, boolean, Progress | JoinedEvent>;
+  readonly status: CallSignature<
+    {
+      readonly units?: boolean | undefined;
+      readonly asTold?: boolean | undefined;
+      readonly fresh?: boolean | undefined;
+      /** The PID of the calling process. */
+      readonly caller?: number | undefined;
+    },
+    ClusterStatus
+  >;
+  /** Streams updates until the caller disconnects. */
+  readonly watch: CallSignature<{ readonly after?: number | undefined }, undefined, ClusterUpdate>;
+  /** With `elections`, the daemon first reads the members' logs to find elections that it has not recorded yet. */
+  readonly events: CallSignature<
+    { readonly after?: number | undefined; readonly elections?: boolean | undefined },
+    EventHistory
+  >;
+  readonly act: CallSignature<
+    { readonly node: string; readonly action: NodeAction },
+    ClusterStatus,
+    Progress
+  >;
+  readonly inject: CallSignature<
+    { readonly spec: FaultSpec; readonly forMs: number },
+    FaultRecord | undefined
+  >;
+  readonly faults: CallSignature<NoParams, readonly FaultRecord[]>;
+  readonly heal: CallSignature<HealTarget, ClusterStatus>;
+  readonly reset: CallSignature<{ readonly user?: string | undefined }, ClusterStatus>;
+  /** Makes connections that are opened from now on eligible for request faults. */
+  readonly watchRequests: CallSignature<NoParams, undefined>;
+  /** Whether a process other than `caller` may have used the store. */
+  readonly hasClients: CallSignature<{ readonly caller: number }, boolean>;
+  readonly failNext: CallSignature<RequestFaultSpec, RequestFaultStatus>;
+  /** Returns the status of a request fault, or undefined if the ID is unknown. */
+  readonly nextFailure: CallSignature<
+    { readonly id: number; readonly waitMs: number },
+    RequestFaultStatus | undefined
+  >;
+  readonly forgetFailures: CallSignature<NoParams, undefined>;
+  readonly addNode: CallSignature<
+    { readonly role: Role; readonly user?: string | undefined },
+    string
+  >;
+  readonly removeNode: CallSignature<
+    { readonly node: string; readonly user?: string | undefined },
+    ClusterStatus,
+    Progress
+  >;
+  readonly dev: CallSignature<
+    {
+      readonly component: ComponentName;
+      readonly text: string | undefined;
+      readonly nodes: readonly string[] | undefined;
+      readonly bootLater: readonly string[];
+    },
+    CodeRolloutReport,
+    Progress
+  >;
+  readonly upgrade: CallSignature<
+    { readonly system: NewSystem; readonly isNamed: boolean },
+    UpgradeReport,
+    Progress
+  >;
+  readonly upgradePlan: CallSignature<{ readonly system: NewSystem }, UpgradePlan>;
+  /** Returns undefined if no upgrade is running. */
+  readonly upgradeProgress: CallSignature<NoParams, UpgradePlan | undefined>;
+  /** Returns once no change to the nodes or their code is in progress. */
+  readonly idle: CallSignature<NoParams, undefined>;
+  /** A shutdown that is not `orderly` also cuts short a graceful shutdown that is in progress. */
+  readonly shutdown: CallSignature<
+    { readonly remove: boolean; readonly orderly: boolean },
+    boolean,
+    Progress
+  >;
+};
+
+export type CallName = keyof DaemonCalls;
+
+/** The daemon's implementation of each call. */
+export type CallHandlers = {
+  readonly [C in CallName]: (
+    params: DaemonCalls[C]['words'],
+    context: CallContext,
+  ) => DaemonCalls[C]['answer'] | Promise<DaemonCalls[C]['answer']>;
+};
+
+const noParams = (): NoParams => ({});
+
+const paramParsers: { readonly [C in CallName]: (params: CallParams) => DaemonCalls[C]['words'] } =
+  {
+    undoing: noParams,
+    boot: (params) => ({ keep: params.flag('keep') }),
+    status: (params) => ({
+      units: params.optionalFlag('units'),
+      asTold: params.optionalFlag('asTold'),
+      fresh: params.optionalFlag('fresh'),
+      caller: params.optionalNumber('caller'),
+    }),
+    watch: (params) => ({ after: params.optionalNumber('after') }),
+    events: (params) => ({
+      after: params.optionalNumber('after'),
+      elections: params.optionalFlag('elections'),
+    }),
+    act: (params) => ({
+      node: params.text('node'),
+      action: params.oneOf('action', ['start', 'stop', 'restart', 'reboot']),
+    }),
+    inject: (params) => ({
+      spec: parseFault(params.any('spec')),
+      forMs: params.optionalNumber('forMs') ?? 0,
+    }),
+    faults: noParams,
+    heal: (params) => ({ id: params.optionalNumber('id'), node: params.optionalText('node') }),
+    reset: (params) => ({ user: params.optionalText('user') }),
+    watchRequests: noParams,
+    hasClients: (params) => ({ caller: params.wholeNumber('caller') }),
+    failNext: (params) => ({
+      name: params.text('name'),
+      kind: params.oneOf('kind', supportedRequestFaultKinds),
+      count: params.wholeNumber('count'),
+    }),
+    nextFailure: (params) => ({
+      id: params.wholeNumber('id'),
+      waitMs: params.wholeNumber('waitMs'),
+    }),
+    forgetFailures: noParams,
+    addNode: (params) => ({
+      role: params.oneOf('role', ['central', 'worker']),
+      user: params.optionalText('user'),
+    }),
+    removeNode: (params) => ({ node: params.text('node'), user: params.optionalText('user') }),
+    dev: (params) => ({
+      component: params.oneOf('component', componentNames),
+      text: params.optionalText('text'),
+      nodes: params.optionalTexts('nodes'),
+      bootLater: params.optionalTexts('bootLater') ?? [],
+    }),
+    upgrade: (params) => ({ system: parseSystem(params), isNamed: params.flag('isNamed') }),
+    upgradePlan: (params) => ({ system: parseSystem(params) }),
+    upgradeProgress: noParams,
+    idle: noParams,
+    shutdown: (params) => ({ remove: params.flag('remove'), orderly: params.flag('orderly') }),
+  };
+
+function parseSystem(params: CallParams): NewSystem {
+  const system = params.inner('system');
+  return {
+    image: system.optionalText('image'),
+    code: system.optionalText('code') ?? null,
+    folder: system.optionalText('folder'),
+  };
+}
+
+/** Throws ClusterError E_FAILED if there is no call with this name. */
+export function parseCallName(name: string): CallName {
+  if (Object.hasOwn(paramParsers, name)) return name as CallName;
+  throw unknownCallError(name);
+}
+
+/**
+ * Validates the parameters and runs the call's handler. Throws ClusterError E_CONFIG if the
+ * parameters are invalid.
+ */
+export async function dispatchCall<C extends CallName>(
+  handlers: CallHandlers,
+  call: C,
+  rawParams: Readonly<Record<string, unknown>>,
+  context: CallContext,
+): Promise<DaemonCalls[C]['answer']> {
+  const invalidParamsError = (problem: string): Error =>
+    new ClusterError('E_CONFIG', `the cluster daemon ${problem}`);
+  return handlers[call](
+    paramParsers[call](new CallParams(call, rawParams, invalidParamsError)),
+    context,
+  );
+}

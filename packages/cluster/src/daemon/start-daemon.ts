@@ -1,0 +1,50 @@
+// Starts a cluster's daemon as a background process in its own session, so that Ctrl-C and terminal
+// hangups do not reach it.
+import { spawn } from 'node:child_process';
+import { closeSync, openSync } from 'node:fs';
+import { ClusterError, poll, systemClock } from '@corral/kit';
+import { findInstallation, requirePrograms } from '../model/installation/installation.js';
+import type { ClusterState } from '../model/state/cluster-state.js';
+import { bootTimeoutMs } from '../model/runtime/boot-timeout.js';
+import { isDaemonListening } from './rpc/control-socket.js';
+
+/**
+ * `up` creates a new cluster, `start` starts a stopped one, and `adopt` takes over nodes that are
+ * running without a daemon.
+ */
+type DaemonMode = 'up' | 'start' | 'adopt';
+
+/**
+ * Resolves when a daemon is listening for the cluster. Throws ClusterError E_INSTALLATION, or
+ * E_FAILED with the end of the daemon's log.
+ */
+export async function startDaemon(state: ClusterState, mode: DaemonMode): Promise<void> {
+  if (state.readPlan().runtime === 'process') requirePrograms();
+  const log = openSync(state.daemonLog, 'a', 0o600);
+  const child = spawn(process.execPath, [findInstallation().keeper, state.dir, mode], {
+    detached: true,
+    stdio: ['ignore', 'ignore', log],
+  });
+  closeSync(log);
+  let exitMessage: string | undefined;
+  child.once('exit', (code) => {
+    const logTail = state.lastDaemonLogLines(3).join('\n');
+    exitMessage = `the cluster daemon exited with ${code ?? 'a signal'}: ${logTail}`;
+  });
+  await poll(
+    async () => {
+      // Another command's daemon may have won the race, which is just as good.
+      if (await isDaemonListening(state)) return true;
+      if (exitMessage !== undefined) throw new ClusterError('E_FAILED', exitMessage);
+      return undefined;
+    },
+    {
+      clock: systemClock,
+      what: 'the cluster daemon to start',
+      timeoutMs: bootTimeoutMs,
+      intervalMs: 5,
+      intervalMaxMs: 20,
+    },
+  );
+  child.unref();
+}

@@ -1,0 +1,154 @@
+// Locates the parts of this installation. A Git clone has them in its packages, and the npm package
+// `corral` has them next to this file. No other module looks up its own location.
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import {
+  ClusterError,
+  builtinPrograms,
+  packageNames,
+  programNamesIn,
+  shellQuote,
+} from '@corral/kit';
+import type { Environment } from '../runtime/provider.js';
+
+const commandNames = programNamesIn('everywhere');
+/** Programs that are not put on the host's PATH, because the host has its own commands with these names. */
+const nodeOnlyNames = programNamesIn('process nodes');
+
+/** The paths of Corral's programs, by the file name that each has on CoreOS. */
+export type ProgramPaths = Readonly<Record<string, string>>;
+
+export type Installation = {
+  /** The root directory of the installation. Undefined if none of Corral's programs were found. */
+  readonly folder: string | undefined;
+  /** The script that Node runs for each of Corral's programs. Missing programs are omitted. */
+  readonly programs: ProgramPaths;
+  /** The directory that has the same programs as executables, for the PATH. */
+  readonly commands: string | undefined;
+  /** The daemon's entry point. Like the next three paths, it always refers to a built file. */
+  readonly keeper: string;
+  /** The dashboard server's entry point. */
+  readonly page: string;
+  /** The entry point of the worker thread that runs the client proxies. */
+  readonly doors: string;
+  /** The entry point of the shim that envtest starts in place of its own binaries. */
+  readonly standIn: string;
+  /** Corral's standalone `etcd` command, which is not installed on nodes. */
+  readonly etcd: string;
+  /** Lists marker files. At least one of them is rewritten whenever Corral's programs change. */
+  readonly marks: () => readonly string[];
+};
+
+/** Returns a string that changes whenever Corral's programs are reinstalled or rebuilt. */
+export function installationFingerprint({ marks }: Pick<Installation, 'marks'>): string {
+  const files = marks().map((file) => {
+    const stats = statSync(file, { throwIfNoEntry: false });
+    return `${file} ${stats?.ino} ${stats?.size} ${stats?.ctimeMs}`;
+  });
+  return files.join('\n');
+}
+
+/** `from` is the directory of this file. Tests pass a different one. */
+export function findInstallation(from: string = import.meta.dirname): Installation {
+  return findPackage(from) ?? findClone(from);
+}
+
+/** Throws ClusterError E_INSTALLATION if a program that nodes need is missing or not built. */
+export function requirePrograms(from: string = import.meta.dirname): void {
+  const { programs } = findInstallation(from);
+  const missing = commandNames.filter((name) => !isBuilt(programs[name]));
+  if (missing.length === 0) return;
+  const root = findAbove(from, 'package-lock.json');
+  const message = `this installation of Corral is incomplete: missing ${missing.join(', ')}`;
+  throw new ClusterError('E_INSTALLATION', `${message} in ${root ?? from}`, {
+    details: { missing },
+    remedies: [root === undefined ? 'install Corral again' : `cd ${shellQuote(root)} && npm ci`],
+  });
+}
+
+/**
+ * Returns the environment for commands that run on the host. Its PATH starts with `firstDir`,
+ * followed by Corral's programs.
+ */
+export function hostEnvironment(base: Environment, firstDir?: string): Environment {
+  const { commands } = findInstallation();
+  const path = [firstDir, commands, base['PATH']].filter((dir) => dir !== undefined).join(':');
+  return { ...base, PATH: path };
+}
+
+/** Finds the layout of the npm package, which has one file for each program. `npm run package` creates it. */
+function findPackage(from: string): Installation | undefined {
+  const files = [...commandNames, ...nodeOnlyNames].map(
+    (name) => [name, join(from, 'programs', `${name}.mjs`)] as const,
+  );
+  const existing = files.filter(([, file]) => existsSync(file));
+  if (existing.length === 0) return undefined;
+  return {
+    folder: dirname(from),
+    programs: Object.fromEntries(existing),
+    marks: () => existing.map(([, file]) => file),
+    commands: join(from, 'bin'),
+    keeper: join(from, 'keeper.js'),
+    page: join(from, 'page.js'),
+    doors: join(from, 'doors.js'),
+    standIn: join(from, 'stand-in.js'),
+    etcd: join(from, 'programs', 'etcd.mjs'),
+  };
+}
+
+/**
+ * Finds the layout of a Git clone. The programs are in its packages, and npm links them in the
+ * root's node_modules.
+ */
+function findClone(from: string): Installation {
+  const packages = join(from, '..', '..', '..', '..');
+  const bins = join('node_modules', '.bin');
+  const programs: Record<string, string> = {};
+  for (const { name, package: packageName, place } of builtinPrograms) {
+    if (place === 'component image' || place === 'installation') continue;
+    // Do not rely on npm's links, which lack programs that were added after the last `npm ci`.
+    const file = join('packages', packageName, 'bin', `${name}.js`);
+    const root = findAbove(from, file);
+    if (root !== undefined) programs[name] = join(root, file);
+  }
+  const folder = findAbove(from, join(bins, 'etcd2'));
+  return {
+    folder,
+    programs,
+    commands: folder === undefined ? undefined : join(folder, bins),
+    // tools/entry-points.js writes the entry points whose modules have other names.
+    keeper: join(packages, 'cluster', 'dist', 'keeper', 'launch-keeper-main.cjs'),
+    page: join(packages, 'dashboard', 'dist', 'main.js'),
+    doors: join(packages, 'cluster', 'dist', 'nodes', 'doors', 'doors.worker.js'),
+    standIn: join(packages, 'kubernetes', 'dist', 'envtest', 'stand-in-main.js'),
+    etcd: join(packages, 'kv-raft', 'bin', 'etcd.js'),
+    marks: () => (folder === undefined ? [] : listBuildInfoFiles(folder)),
+  };
+}
+
+/** Lists the .tsbuildinfo files of all packages, because programs load modules from many of them. */
+function listBuildInfoFiles(root: string): readonly string[] {
+  return packageNames(root).map((name) => join(root, 'packages', name, 'dist', '.tsbuildinfo'));
+}
+
+/** In a clone, a bin file is a stub that loads build output, so that output must exist too. */
+function isBuilt(path: string | undefined): boolean {
+  if (path === undefined) return false;
+  const [, target] = /^(?:import|require)[ (]'(.+)'\)?;$/m.exec(readFileSync(path, 'utf8')) ?? [];
+  return target === undefined || existsSync(resolve(dirname(path), target));
+}
+
+/** Returns the nearest directory, at or above `from`, that contains `file`. */
+function findAbove(from: string, file: string): string | undefined {
+  for (let dir = from; ; dir = dirname(dir)) {
+    if (existsSync(join(dir, file))) return dir;
+    if (dir === dirname(dir)) return undefined;
+  }
+}
+
+/** Removes the user's FLEETCTL_ variables, which would point fleetctl at the user's own fleet cluster. */
+export function withoutFleetctlVariables(environment: Environment): Environment {
+  return Object.fromEntries(
+    Object.entries(environment).filter(([name]) => !name.startsWith('FLEETCTL_')),
+  );
+}

@@ -1,0 +1,94 @@
+// Rejects cluster specs that can never be satisfied, before the host is inspected. Pure.
+import { ClusterError } from '@corral/kit';
+import { presetLayouts, constrainNodeCounts } from '../plan/presets.js';
+import type { Preset } from '../plan/presets.js';
+import { checkSettings } from '../store-settings/requested-settings.js';
+import { checkFailover } from '../store-settings/failover-setting.js';
+import type { ClusterPlan, ClusterSpec, Role } from '../plan/cluster-plan.js';
+import { inferPreset, planToSpec, formatUpCommand } from './up-command.js';
+
+const centralMax = 99;
+const workersMax = 140;
+/** Matches valid cluster names. */
+export const namePattern = /^[a-z0-9][a-z0-9_-]{0,38}$/;
+
+/** Throws ClusterError E_CONFIG. */
+export function checkSpec(spec: ClusterSpec): void {
+  const { name, central, workers, preset = 'plain' } = spec;
+  const configError = (message: string): ClusterError => new ClusterError('E_CONFIG', message);
+  if (!namePattern.test(name)) {
+    throw configError(
+      `"${name}" is not a valid cluster name: use at most 39 characters from a-z, 0-9, - and _`,
+    );
+  }
+  if (!Number.isInteger(central) || central < 1 || central > centralMax) {
+    throw configError(`--central ${central}: must be between 1 and ${centralMax}`);
+  }
+  if (!Number.isInteger(workers) || workers < 0 || workers > workersMax) {
+    throw configError(`--workers ${workers}: must be between 0 and ${workersMax}`);
+  }
+  for (const [i, port] of (spec.ports ?? []).entries()) {
+    if (!Number.isInteger(port) || port < 1 || port > 65_535)
+      throw configError(`--port ${port}: must be between 1 and 65535`);
+    if (spec.ports?.indexOf(port) !== i) throw configError(`--port ${port}: specified twice`);
+  }
+  checkFailover(spec);
+  checkSettings(spec, (set) => formatUpCommand({ ...spec, set }));
+  for (const role of ['central', 'workers'] as const) {
+    const reason = explainFixedCount(preset, role, spec[role]);
+    if (reason === undefined) continue;
+    throw new ClusterError('E_CONFIG', `--${role} ${spec[role]}: ${reason}`, {
+      remedies: [
+        formatUpCommand({ ...spec, ...constrainNodeCounts(preset, spec) }),
+        formatUpCommand({ ...spec, preset: suggestLargerPreset(preset, spec) }),
+      ],
+    });
+  }
+  const { runtime } = presetLayouts[preset];
+  if (runtime === undefined || spec.runtime === runtime) return;
+  throw new ClusterError(
+    'E_CONFIG',
+    `--preset ${preset} needs container nodes: process nodes have no Docker daemon`,
+    { remedies: [formatUpCommand({ ...spec, runtime })] },
+  );
+}
+
+/** Throws ClusterError E_CONFIG if the cluster's preset does not allow another node of this role. */
+export function checkCanAddNode(plan: ClusterPlan, role: Role): void {
+  const spec = planToSpec(plan);
+  const preset = inferPreset(spec);
+  const countKey = role === 'central' ? 'central' : 'workers';
+  const grownSpec = { ...spec, [countKey]: spec[countKey] + 1 };
+  const reason = explainFixedCount(preset, countKey, grownSpec[countKey]);
+  if (reason === undefined) return;
+  const largerPreset = suggestLargerPreset(preset, grownSpec);
+  const { central, workers } = presetLayouts[largerPreset];
+  const secondSpec = {
+    ...spec,
+    name: 'OTHER-NAME',
+    ports: undefined,
+    cloudConfigs: {},
+    preset: largerPreset,
+    central,
+    workers,
+  };
+  throw new ClusterError('E_CONFIG', `cannot add a ${role} node to "${plan.name}": ${reason}`, {
+    remedies: [`${formatUpCommand(secondSpec)}  # boots a second cluster`],
+  });
+}
+
+function explainFixedCount(
+  preset: Preset,
+  role: 'central' | 'workers',
+  count: number,
+): string | undefined {
+  const { fixed, ...defaults } = presetLayouts[preset];
+  if (fixed[role] === undefined || count === defaults[role]) return undefined;
+  return `the preset "${preset}" has ${defaults[role] === 0 ? 'none' : 'one'}, because ${fixed[role]}`;
+}
+
+/** Returns a preset that allows these node counts. */
+function suggestLargerPreset(preset: Preset, { central, workers }: ClusterSpec): Preset {
+  if (workers === 0) return 'dev';
+  return central === 1 && preset === 'laptop' ? 'easy' : 'production';
+}

@@ -1,0 +1,256 @@
+// Describes how an existing cluster differs from the requested spec, and suggests commands that
+// reconcile them without losing data.
+import { resolve } from 'node:path';
+import { ClusterError, joinRemedies, shellQuote } from '@corral/kit';
+import type { Remedy } from '@corral/kit';
+import { readCloudConfig } from '../plan/cloud-config.js';
+import { addNodesCommand, nameFlag } from '../status/missing-nodes.js';
+import { requestedCloudConfig, builtInCloudConfig } from './plan.js';
+import { withCloudConfig } from './reload.js';
+import { findChangedSettings, formatSetOptions } from '../store-settings/requested-settings.js';
+import { failoverCommand, effectiveFailover } from '../store-settings/failover-setting.js';
+import { enableV3Command, servesV3 } from '../store-settings/v3-setting.js';
+import { portOptions, formatUpCommand } from './up-command.js';
+import type {
+  CloudConfigFile,
+  ClusterPlan,
+  ClusterSpec,
+  NodePlan,
+  Role,
+} from '../plan/cluster-plan.js';
+
+type Difference = { readonly text: string; readonly remedy?: Remedy };
+
+/**
+ * Returns an empty list if `plan` matches `spec`. For a stopped cluster, a different cloud-config
+ * is not a difference, because the next start applies it.
+ */
+export function listDifferences(
+  spec: ClusterSpec,
+  plan: ClusterPlan,
+  running = true,
+): readonly string[] {
+  return compare(spec, plan, running).map(({ text }) => text);
+}
+
+function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readonly Difference[] {
+  const diffs: Difference[] = [];
+  if (spec.runtime !== undefined && spec.runtime !== plan.runtime) {
+    diffs.push({ text: `runtime: ${plan.runtime} -> ${spec.runtime}` });
+  }
+  const store = plan.etcd === undefined ? 'corral' : 'etcd';
+  if (spec.store !== undefined && spec.store !== store) {
+    diffs.push({ text: `store: ${store} -> ${spec.store}` });
+  }
+  if (hasOtherData(spec, plan)) {
+    diffs.push({ text: `data: ${plan.data?.path ?? 'its own'} -> ${spec.from}` });
+  }
+  // For a stopped cluster this is not a difference, because the next start enables it.
+  if (running && spec.enableV3 === true && !servesV3(plan)) {
+    diffs.push({ text: 'v3 API: off -> on', remedy: enableV3Command(spec.name) });
+  }
+  const { name, failover } = spec;
+  const currentFailover = effectiveFailover(plan);
+  if (running && failover !== undefined && failover !== currentFailover) {
+    const remedy = failoverCommand(name, failover);
+    diffs.push({ text: `failover: ${currentFailover} -> ${failover}`, remedy });
+  }
+  const [ports, currentPorts] = [spec.ports, plan.ports ?? []].map((list) =>
+    list?.toSorted((a, b) => a - b).join(' '),
+  );
+  if (running && ports !== undefined && ports !== currentPorts) {
+    diffs.push({
+      text: `ports: ${currentPorts || 'none'} -> ${ports || 'none'}`,
+      remedy: `corral stop ${name} && corral up ${name} ${portOptions(spec.ports).join(' ')}`,
+    });
+  }
+  const changed = running ? findChangedSettings(spec.set ?? {}, plan) : [];
+  diffs.push(
+    ...changed.map(({ name: setting, before: previous, value }): Difference => {
+      const option = formatSetOptions({ [setting]: value }).join('');
+      return {
+        text: `${setting}: ${previous === '' ? 'default' : previous} -> ${value === '' ? 'default' : value}`,
+        remedy: `corral stop ${name} && corral up ${name} ${option}`,
+      };
+    }),
+  );
+  for (const role of ['central', 'worker'] as const) {
+    diffs.push(...compareNodeCount(spec, plan, role));
+    // Starting a stopped cluster applies a requested file, but never removes a file.
+    const requested = requestedCloudConfig(spec, role, plan);
+    if (running || requested === undefined) {
+      diffs.push(...compareCloudConfig(spec, plan, role, requested));
+    }
+  }
+  return diffs;
+}
+
+function hasOtherData({ from }: ClusterSpec, { data }: ClusterPlan): boolean {
+  return from !== undefined && resolve(from) !== data?.path;
+}
+
+function compareNodeCount(spec: ClusterSpec, plan: ClusterPlan, role: Role): readonly Difference[] {
+  const requestedCount = role === 'central' ? spec.central : spec.workers;
+  const names = plan.nodes.filter((node) => node.role === role).map(({ name }) => name);
+  if (names.length === requestedCount) return [];
+  const text = `${role}: ${names.length} -> ${requestedCount}`;
+  const flag = nameFlag(spec.name);
+  const missingCount = requestedCount - names.length;
+  const remedy =
+    missingCount > 0
+      ? addNodesCommand(role, missingCount, spec.name)
+      : joinRemedies(
+          names
+            .slice(Math.max(requestedCount, 0))
+            .map((name): Remedy => `corral node rm ${name}${flag}`),
+        );
+  return [{ text, remedy }];
+}
+
+function compareCloudConfig(
+  spec: ClusterSpec,
+  plan: ClusterPlan,
+  role: Role,
+  requested: CloudConfigFile | undefined,
+): readonly Difference[] {
+  const { file: name, text } = requested ?? builtInCloudConfig(role, plan);
+  // Compare built-in files by name, because another version of Corral may have written a different
+  // text.
+  const isSame = ({ cloudConfig }: NodePlan): boolean =>
+    cloudConfig.text === text ||
+    (spec.cloudConfigs[role] === undefined && cloudConfig.file === name);
+  const differingNodes = plan.nodes.filter((node) => node.role === role && !isSame(node));
+  const [first] = differingNodes;
+  if (first === undefined || spec.kept?.includes(role) === true) return [];
+  const { file, path } = first.cloudConfig;
+  if (path !== undefined && path === requested?.path) {
+    const names = differingNodes.map(({ name }) => name);
+    return [describeChangedFile(first, names, plan)];
+  }
+  return [
+    {
+      text: `${role} cloud-config: ${file} -> ${name}`,
+      ...(requested === undefined
+        ? {}
+        : {
+            remedy: `corral stop ${spec.name} && corral up ${spec.name} ${formatCloudConfigFlag(spec, role, requested)}`,
+          }),
+    },
+  ];
+}
+
+function formatCloudConfigFlag(
+  { cloudConfigs, preset }: ClusterSpec,
+  role: Role,
+  requested: CloudConfigFile,
+): string {
+  return cloudConfigs[role] === undefined
+    ? `--preset ${preset}`
+    : `--cloud-config ${shellQuote(`${role}=${requested.file}`)}`;
+}
+
+function describeChangedFile(
+  node: NodePlan,
+  names: readonly string[],
+  plan: ClusterPlan,
+): Required<Difference> {
+  const flag = nameFlag(plan.name);
+  const { file } = node.cloudConfig;
+  return {
+    text: `${node.role} cloud-config: ${file} has changed since ${names.join(' ')} started`,
+    remedy:
+      findRequiredFix(node, plan) ??
+      joinRemedies(names.map((name): Remedy => `corral node restart ${name}${flag}`)),
+  };
+}
+
+/**
+ * Returns the fix that the node's changed file needs before the node can use it, or undefined if
+ * the file is valid.
+ */
+function findRequiredFix(node: NodePlan, plan: ClusterPlan): Remedy | undefined {
+  const { file, path } = node.cloudConfig;
+  try {
+    withCloudConfig(plan, node, readCloudConfig(file, path));
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    const { message, remedies } = error;
+    const [remedy] = remedies;
+    if (remedy?.startsWith('corral ') === true) return remedy;
+    const [location = ''] = message.startsWith(file)
+      ? (/^(:\d+)*/.exec(message.slice(file.length)) ?? [])
+      : [];
+    const reason =
+      location === '' ? message : message.slice(file.length + location.length).trimStart();
+    return `correct ${file}${location} first: ${reason}`;
+  }
+}
+
+/**
+ * Returns a warning for each cloud-config that has changed since its nodes read it, with the
+ * commands that make them reread it. Only covers roles for which no other file was requested. A
+ * deleted file counts as unchanged.
+ */
+export function warnOfChangedFiles(spec: ClusterSpec, plan: ClusterPlan): readonly string[] {
+  const groups = new Map<string, { readonly first: NodePlan; readonly names: string[] }>();
+  for (const node of plan.nodes) {
+    const { name, role, cloudConfig } = node;
+    if (spec.kept?.includes(role) !== true || !hasChanged(cloudConfig)) continue;
+    const file = `${role} ${cloudConfig.path}`;
+    const group = groups.get(file);
+    if (group === undefined) groups.set(file, { first: node, names: [name] });
+    else group.names.push(name);
+  }
+  return [...groups.values()].map(({ first, names }) => {
+    const { text, remedy } = describeChangedFile(first, names, plan);
+    return `${text}: ${remedy}`;
+  });
+}
+
+function hasChanged({ file, path, text }: CloudConfigFile): boolean {
+  if (path === undefined) return false;
+  try {
+    return readCloudConfig(file, path).text !== text;
+  } catch {
+    return false;
+  }
+}
+
+/** Builds an E_CLUSTER_EXISTS error that describes the existing cluster, and how it differs from `spec`. */
+export function clusterExistsError(
+  spec: ClusterSpec,
+  plan: ClusterPlan,
+  running: boolean,
+): ClusterError {
+  const { name } = spec;
+  const count = (role: Role): number => plan.nodes.filter((node) => node.role === role).length;
+  const diffs = compare(spec, plan, running);
+  const descriptions = diffs.map(({ text }) => text);
+  const differencesText =
+    diffs.length === 0 ? '' : `; your options differ from it: ${descriptions.join(', ')}`;
+  const sizeText = `${count('central')}+${count('worker')} nodes`;
+  const state = running ? `has been running since ${plan.createdAt}` : 'already exists (stopped)';
+  const remedies = [
+    ...new Set(diffs.flatMap(({ remedy }) => (remedy === undefined ? [] : [remedy]))),
+  ];
+  return new ClusterError(
+    'E_CLUSTER_EXISTS',
+    `"${name}" ${state} with ${sizeText}${differencesText}`,
+    {
+      details: { differences: descriptions },
+      remedies: [
+        // Only three remedies are shown, and one of them should be to recreate the cluster.
+        ...remedies.slice(0, 2),
+        // Do not suggest a reset or a start if other data was requested, because neither would import it.
+        ...(remedies.length > 0 || hasOtherData(spec, plan)
+          ? []
+          : running
+            ? ([`corral reset${nameFlag(name)}  # resets it to its initial state`] as const)
+            : ([`corral start ${name}  # starts it unchanged`] as const)),
+        `${formatUpCommand(spec, '--recreate')}  # deletes its data`,
+        `${formatUpCommand({ ...spec, name: 'OTHER-NAME', ports: undefined })}  # boots a second cluster`,
+      ],
+    },
+  );
+}

@@ -1,0 +1,300 @@
+// Turns a cluster spec into a plan with names, numbers, addresses and cloud-configs. The plan is
+// stored on disk, so that a restarted cluster is the same cluster. Pure.
+import { createHash } from 'node:crypto';
+import { ClusterError } from '@corral/kit';
+import { nodeAddress } from '../plan/addresses.js';
+import { checkCanAddNode, checkSpec } from './check-spec.js';
+import { hostnameOf, inspectCloudConfig, lineOfKey } from '../plan/cloud-config.js';
+import { inferPreset, planToSpec } from './up-command.js';
+import { publicPortUrl, portBehindPublicPort } from '../plan/client-proxy-addresses.js';
+import { builtInName, defaultCloudConfigs } from '../plan/presets.js';
+import type { Preset } from '../plan/presets.js';
+import { publicHost, publicToken } from '../plan/discovery-url.js';
+import {
+  requestedSettings,
+  inspectSettings,
+  withSettings,
+} from '../store-settings/requested-settings.js';
+import { withInheritedDefaults, withInitialDefaults } from '../store-settings/defaults-setting.js';
+import { planBootstrap, planStore } from '../store-settings/store-plan.js';
+import { requestedFailover, withFailover } from '../store-settings/failover-setting.js';
+import { isV3Requested, getsV3ByDefault, withV3 } from '../store-settings/v3-setting.js';
+import type {
+  Bootstrap,
+  Role,
+  CloudConfigFile,
+  ClusterSpec,
+  NodePlan,
+  PublicPort,
+  ClusterPlan,
+  PlanWarning,
+  RealEtcd,
+} from '../plan/cluster-plan.js';
+
+/** The parts of a plan that all its nodes share. */
+type SharedSettings = Pick<ClusterPlan, 'runtime' | 'number' | 'discoveryPort' | 'token'>;
+
+/** A valid hostname (RFC 1123). It also becomes the name of the node and of its directory. */
+const hostnamePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
+/** Names that commands interpret as something other than a node name. */
+const reservedNamePattern = /^(leader|follower|worker|any|discovery|\d+)$/;
+
+/** Throws ClusterError E_CONFIG or E_CLOUD_CONFIG. Has no side effects. */
+export function makePlan(
+  spec: ClusterSpec,
+  allocation: {
+    readonly number: number;
+    readonly discoveryPort: number;
+    readonly token: string;
+    readonly createdAt: string;
+    readonly etcd?: RealEtcd | undefined;
+  },
+): { readonly plan: ClusterPlan; readonly warnings: readonly PlanWarning[] } {
+  checkSpec(spec);
+  const warnings: PlanWarning[] = [];
+  if (spec.central % 2 === 0) {
+    const oddCount = spec.central - 1;
+    warnings.push({
+      text: `${spec.central} central nodes tolerate no more failures than ${oddCount}: an odd number is recommended`,
+    });
+  }
+  const runtime = spec.runtime ?? 'process';
+  const shared = { ...allocation, runtime };
+  const nodes: NodePlan[] = [];
+  for (let i = 1; i <= spec.central; i += 1) {
+    const node = planNode(spec, 'central', i, shared);
+    nodes.push(spec.store === 'etcd' ? node : withInitialDefaults(node));
+  }
+  for (let i = 1; i <= spec.workers; i += 1) {
+    nodes.push(planNode(spec, 'worker', i, shared));
+  }
+  for (const node of nodes) {
+    warnings.push(...inspectCloudConfig(node, spec));
+  }
+  const namedNodes = applyHostnames(nodes, spec);
+  const { bootstrap, ...stores } = planStores(
+    namedNodes,
+    buildDiscoveryUrl(shared),
+    allocation.etcd !== undefined,
+  );
+  warnings.push(...stores.warnings, ...inspectSettings(stores.nodes, spec));
+  const token = bootstrap.by === 'discovery' ? publicToken(bootstrap.url) : undefined;
+  const plan: ClusterPlan = {
+    schema: 1,
+    name: spec.name,
+    runtime,
+    number: allocation.number,
+    discoveryPort: allocation.discoveryPort,
+    token: allocation.token,
+    publicTokens: token === undefined || token === allocation.token ? [] : [token],
+    size: spec.central,
+    meeting: bootstrap,
+    nodes: stores.nodes,
+    createdAt: allocation.createdAt,
+    ...(allocation.etcd === undefined ? {} : { etcd: allocation.etcd }),
+    ...(spec.ports === undefined ? {} : { ports: spec.ports }),
+  };
+  return { plan, warnings: unique(warnings) };
+}
+
+/** Plans a node that is added to an existing cluster. It gets the next free name for its role. */
+export function planAddedNode(plan: ClusterPlan, role: Role): NodePlan {
+  checkCanAddNode(plan, role);
+  const used = new Set(plan.nodes.map((node) => node.name));
+  let index = 1;
+  while (used.has(nodeName(role, index))) index += 1;
+  const template = plan.nodes.find((node) => node.role === role);
+  const cloudConfigs = template === undefined ? {} : { [role]: template.cloudConfig };
+  if (template !== undefined && hostnameOf(template) !== '') {
+    throw sharedHostnameError(template, plan.nodes.filter((node) => node.role === role).length + 1);
+  }
+  const preset = inferPreset(planToSpec(plan));
+  const spec = {
+    name: plan.name,
+    central: 0,
+    workers: 0,
+    cloudConfigs,
+    preset,
+    enableV3: isV3Requested(plan),
+    failover: requestedFailover(plan),
+    set: requestedSettings(plan),
+    ignoreUnknown: true,
+  };
+  const node = withInheritedDefaults(plan, planNode(spec, role, index, plan));
+  return withStoreOverrides(node, getBootstrap(plan), centralNodes([...plan.nodes, node])).node;
+}
+
+/**
+ * Returns how the members find each other. For an older plan that does not record this, it is
+ * derived from the central nodes.
+ */
+export function getBootstrap(plan: ClusterPlan): Bootstrap {
+  return plan.meeting ?? planBootstrap(centralNodes(plan.nodes), buildDiscoveryUrl(plan)).bootstrap;
+}
+
+function planStores(
+  nodes: readonly NodePlan[],
+  localDiscoveryUrl: string,
+  isEtcd: boolean,
+): {
+  readonly nodes: readonly NodePlan[];
+  readonly bootstrap: Bootstrap;
+  readonly warnings: readonly PlanWarning[];
+} {
+  const central = centralNodes(nodes);
+  const { bootstrap, warnings } = isEtcd
+    ? { bootstrap: { by: 'names' } as const, warnings: [] }
+    : planBootstrap(central, localDiscoveryUrl);
+  const planned = nodes.map((node) => withStoreOverrides(node, bootstrap, central));
+  return {
+    nodes: planned.map(({ node }) => node),
+    bootstrap,
+    warnings: [...warnings, ...planned.flatMap((result) => result.warnings)],
+  };
+}
+
+/** Returns the node with the etcd settings that it needs in addition to its cloud-config. */
+export function withStoreOverrides(
+  node: NodePlan,
+  bootstrap: Bootstrap,
+  central: readonly NodePlan[],
+): { readonly node: NodePlan; readonly warnings: readonly PlanWarning[] } {
+  const { store, warnings } = planStore(node, bootstrap, central);
+  return { node: { ...node, store }, warnings };
+}
+
+export function centralNodes(nodes: readonly NodePlan[]): readonly NodePlan[] {
+  return nodes.filter(({ role }) => role === 'central');
+}
+
+/**
+ * Returns all cluster numbers, 2 to 250, starting at one that depends on the name. The caller takes
+ * the first free number.
+ */
+export function candidateClusterNumbers(name: string): readonly number[] {
+  const first = createHash('sha256').update(name).digest().readUInt32BE(0) % 249;
+  return Array.from({ length: 249 }, (_, i) => 2 + ((first + i) % 249));
+}
+
+function nodeName(role: Role, index: number): string {
+  return `${role === 'central' ? 'n' : 'w'}${index}`;
+}
+
+function planNode(spec: ClusterSpec, role: Role, index: number, shared: SharedSettings): NodePlan {
+  const number = role === 'central' ? index : 100 + index;
+  const name = nodeName(role, index);
+  const machineId = createHash('md5').update(`${spec.name}/${name}`).digest('hex');
+  const userFile = spec.cloudConfigs[role];
+  const cloudConfig = userFile ?? builtInCloudConfig(role, shared, spec.preset);
+  const address = nodeAddress(shared.runtime, shared.number, number);
+  // CoreOS names a member after its machine ID. Without a cloud-config from the user, use the
+  // node's name instead.
+  const nameSetting = userFile === undefined ? { ETCD_NAME: name } : {};
+  const openDoor = role === 'central' ? spec.openDoors?.[index - 1] : undefined;
+  const environment = { ...nameSetting, ...publicProxyEnvironment(address, openDoor) };
+  const identity = { name, role, number, address, hostname: name, machineId };
+  const node = { ...identity, cloudConfig, environment, ...(openDoor && { openDoor }) };
+  const configured = spec.set === undefined ? node : withSettings(node, spec.set);
+  if (spec.store === 'etcd') return configured;
+  return withRequestedSettings(configured, {
+    ...spec,
+    enableV3: spec.enableV3 ?? getsV3ByDefault(node),
+  });
+}
+
+function publicProxyEnvironment(
+  address: string,
+  publicPort: PublicPort | undefined,
+): Readonly<Record<string, string>> {
+  if (publicPort === undefined) return {};
+  return {
+    ETCD_LISTEN_CLIENT_URLS: `http://${address}:${portBehindPublicPort}`,
+    ETCD_ADVERTISE_CLIENT_URLS: publicPortUrl(publicPort),
+  };
+}
+
+/** Applies the requested options that only Corral's etcd has, on top of the cloud-config. */
+export function withRequestedSettings(
+  node: NodePlan,
+  { enableV3, failover }: Pick<ClusterSpec, 'enableV3' | 'failover'>,
+): NodePlan {
+  const configured = enableV3 === true ? withV3(node) : node;
+  return failover === undefined ? configured : withFailover(configured, failover);
+}
+
+/**
+ * Returns the cloud-config that the spec requests for a role of an existing cluster, or undefined
+ * if it requests none.
+ */
+export function requestedCloudConfig(
+  { cloudConfigs, preset }: Pick<ClusterSpec, 'cloudConfigs' | 'preset'>,
+  role: Role,
+  plan: ClusterPlan,
+): CloudConfigFile | undefined {
+  return cloudConfigs[role] ?? (preset && builtInCloudConfig(role, plan, preset));
+}
+
+/** Returns the discovery URL as the cluster's nodes reach it. */
+function buildDiscoveryUrl({ runtime, discoveryPort, token }: SharedSettings): string {
+  return runtime === 'docker'
+    ? `http://${publicHost}/${token}`
+    : `http://127.0.0.1:${discoveryPort}/${token}`;
+}
+
+export function builtInCloudConfig(
+  role: Role,
+  shared: SharedSettings,
+  preset: Preset = 'plain',
+): CloudConfigFile {
+  const text = defaultCloudConfigs[preset][role].replaceAll(
+    'DISCOVERY_URL',
+    buildDiscoveryUrl(shared),
+  );
+  return { file: builtInName(role, preset), text };
+}
+
+/**
+ * Renames each node to the `hostname` in its cloud-config. A `hostname` in a file that several
+ * nodes share is an error.
+ */
+function applyHostnames(nodes: readonly NodePlan[], spec: ClusterSpec): NodePlan[] {
+  const namedNodes = nodes.map((node) => {
+    const hostname = hostnameOf(node);
+    if (hostname === '') return node;
+    const count = node.role === 'central' ? spec.central : spec.workers;
+    if (count > 1) throw sharedHostnameError(node, count);
+    if (hostnamePattern.test(hostname) && !reservedNamePattern.test(hostname)) {
+      return { ...node, name: hostname, hostname };
+    }
+    throw new ClusterError(
+      'E_CLOUD_CONFIG',
+      `${node.cloudConfig.file} sets hostname: ${hostname}, which is not a valid node name`,
+      {
+        remedies: [
+          'use at most 63 letters, digits, ".", "-" and "_", and not a role name such as leader',
+        ],
+      },
+    );
+  });
+  const names = namedNodes.map((node) => node.name);
+  const duplicate = names.find((name, i) => names.indexOf(name) !== i);
+  if (duplicate === undefined) return namedNodes;
+  throw new ClusterError('E_CONFIG', `two nodes are named ${duplicate}`, {
+    remedies: ['set a unique hostname in each cloud-config, other than n1 n2 w1 w2'],
+  });
+}
+
+export function sharedHostnameError(node: NodePlan, count: number): ClusterError {
+  const option = node.role === 'central' ? 'central' : 'workers';
+  return new ClusterError(
+    'E_CLOUD_CONFIG',
+    `${node.cloudConfig.file} sets hostname: ${hostnameOf(node)} but is ` +
+      `used for ${count} nodes, which would all have the same name (line ` +
+      `${lineOfKey(node.cloudConfig.text, 'hostname')})`,
+    { remedies: ['remove hostname from the file', `use the file for one node: --${option} 1`] },
+  );
+}
+
+function unique(warnings: readonly PlanWarning[]): PlanWarning[] {
+  return [...new Map(warnings.map((warning) => [warning.text, warning])).values()];
+}

@@ -1,0 +1,145 @@
+// Applies a changed cloud-config at a node's next start, keeping its etcd data. If the new file
+// cannot be used, that is reported and the last valid version stays in effect.
+import { ClusterError } from '@corral/kit';
+import { checkCentralNodes } from './check-central-nodes.js';
+import {
+  hasUnknownKeys,
+  hostnameOf,
+  inspectCloudConfig,
+  locateSetting,
+  readCloudConfig,
+} from '../plan/cloud-config.js';
+import { mapLocalHosts, nodeUrls } from '../store-settings/store-urls.js';
+import {
+  requestedCloudConfig,
+  centralNodes,
+  getBootstrap,
+  sharedHostnameError,
+  withRequestedSettings,
+  withStoreOverrides,
+} from './plan.js';
+import type { CloudConfigFile, ClusterPlan, ClusterSpec, NodePlan } from '../plan/cluster-plan.js';
+import { loopbackWarnings } from './loopback-warnings.js';
+import { storeVariables } from '../store-settings/store-settings.js';
+import { inspectSettings, withSettings } from '../store-settings/requested-settings.js';
+import { effectiveFailover } from '../store-settings/failover-setting.js';
+import { servesV3 } from '../store-settings/v3-setting.js';
+import { planToSpec, formatUpCommand } from './up-command.js';
+
+export type ReloadedNode = { readonly node: NodePlan; readonly warnings: readonly string[] };
+
+/**
+ * A member cannot change these settings, because its peers identify it by them and it finds its
+ * data through them.
+ */
+const identityVariables = ['ETCD_DATA_DIR', 'ETCD_WAL_DIR', 'ETCD_LISTEN_PEER_URLS'] as const;
+
+/** Returns the node with the current contents of its cloud-config file. */
+export function reloadNodeConfig(plan: ClusterPlan, node: NodePlan): ReloadedNode {
+  const { file, path, text } = node.cloudConfig;
+  if (path === undefined) return { node, warnings: [] };
+  try {
+    const current = readCloudConfig(file, path);
+    return current.text === text ? { node, warnings: [] } : withCloudConfig(plan, node, current);
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    const fallbackText = `${node.name} keeps its previous cloud-config`;
+    return { node, warnings: [`${error.message}; ${fallbackText}`] };
+  }
+}
+
+/** Gives an existing node a different cloud-config. Throws ClusterError E_CLOUD_CONFIG. */
+export function withCloudConfig(
+  plan: ClusterPlan,
+  node: NodePlan,
+  cloudConfig: CloudConfigFile,
+): ReloadedNode {
+  const changed = { ...node, cloudConfig };
+  // Reject unknown keys as `up` does, unless the node's previous file already had some.
+  const warnings = inspectCloudConfig(changed, { ignoreUnknown: hasUnknownKeys(node) });
+  const hostname = hostnameOf(changed);
+  const siblings = plan.nodes.filter(({ name, role }) => role === node.role && name !== node.name);
+  if (hostname !== '' && siblings.length > 0)
+    throw sharedHostnameError(changed, siblings.length + 1);
+  const withHostname = hostname === '' ? changed : { ...changed, hostname };
+  const central = centralNodes(plan.nodes).map((other) =>
+    other.name === node.name ? withHostname : other,
+  );
+  const configured = withStoreOverrides(withHostname, getBootstrap(plan), central);
+  if (node.role === 'central') checkCentralNodes({ nodes: [configured.node] });
+  checkPortsPublished(configured.node, plan);
+  const preserved = node.role === 'central' ? findPreservedSettings(node, configured.node) : {};
+  return {
+    node: { ...configured.node, store: { ...configured.node.store, ...preserved } },
+    warnings: [
+      ...[...warnings, ...configured.warnings].map(({ text }) => text),
+      ...(plan.runtime === 'process' ? loopbackWarnings(changed) : []),
+      ...Object.keys(preserved).map(
+        (name) =>
+          `${locateSetting(withHostname, name)} a member that already has data keeps its ${name}`,
+      ),
+    ],
+  };
+}
+
+/** Returns the old values of the `identityVariables` that the new file would change. */
+function findPreservedSettings(
+  oldNode: NodePlan,
+  newNode: NodePlan,
+): Readonly<Record<string, string>> {
+  const [before, after] = [storeVariables(oldNode), storeVariables(newNode)];
+  const normalize = (value = ''): string => mapLocalHosts(value, newNode.address);
+  return Object.fromEntries(
+    identityVariables
+      .filter((name) => normalize(before?.get(name)) !== normalize(after?.get(name)))
+      .map((name) => [name, before?.get(name) ?? '']),
+  );
+}
+
+/** A container's published ports are fixed when it is created, so one of the client ports must be among them. */
+function checkPortsPublished(node: NodePlan, plan: ClusterPlan): void {
+  const { published } = node;
+  const ports = nodeUrls(node).client.map((url) => new URL(url).port);
+  if (published === undefined || ports.length === 0) return;
+  if (ports.some((port) => published[port] !== undefined)) return;
+  const location = locateSetting(node, 'ETCD_LISTEN_CLIENT_URLS');
+  const message = `${location} the container of ${node.name} does not publish port ${ports.join(', ')}`;
+  const { cloudConfigs, ...spec } = planToSpec(plan);
+  const newSpec = { ...spec, cloudConfigs: { ...cloudConfigs, [node.role]: node.cloudConfig } };
+  throw new ClusterError('E_CLOUD_CONFIG', message, {
+    remedies: [`${formatUpCommand(newSpec, '--recreate')}  # deletes its data`],
+  });
+}
+
+/** Applies the requested files and settings to the plan of a stopped cluster. Throws ClusterError. */
+export function withCloudConfigs(
+  plan: ClusterPlan,
+  spec: ClusterSpec,
+): { readonly plan: ClusterPlan; readonly warnings: readonly string[] } {
+  const warnings = new Set<string>();
+  const { failover } = spec;
+  const requested = {
+    enableV3: spec.enableV3 === true && !servesV3(plan),
+    failover: failover === effectiveFailover(plan) ? undefined : failover,
+  };
+  const nodesWithSettings = plan.nodes.map((node) => {
+    const configured = withRequestedSettings(node, requested);
+    return spec.set === undefined ? configured : withSettings(configured, spec.set);
+  });
+  const nodes = nodesWithSettings.map((node): NodePlan => {
+    const file = requestedCloudConfig(spec, node.role, plan);
+    if (file === undefined || spec.kept?.includes(node.role) === true) return node;
+    if (file.text === node.cloudConfig.text) return { ...node, cloudConfig: file };
+    // If another version of Corral wrote the built-in file differently, keep it, because the user
+    // has changed nothing.
+    const isBuiltIn = spec.cloudConfigs[node.role] === undefined;
+    if (isBuiltIn && file.file === node.cloudConfig.file) return node;
+    const reloaded = withCloudConfig(plan, node, file);
+    for (const warning of reloaded.warnings) warnings.add(warning);
+    return reloaded.node;
+  });
+  for (const { text } of inspectSettings(nodes, { ...spec, from: plan.data?.path }))
+    warnings.add(text);
+  const { ports } = spec;
+  return { plan: { ...plan, nodes, ...(ports && { ports }) }, warnings: [...warnings] };
+}

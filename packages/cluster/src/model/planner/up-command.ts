@@ -1,0 +1,99 @@
+// Builds the `corral up` command line for a spec, for errors that suggest booting the cluster
+// differently.
+import { shellQuote } from '@corral/kit';
+import { presetLayouts, builtInName, presets } from '../plan/presets.js';
+import type { Preset } from '../plan/presets.js';
+import { hasUnknownKeys } from '../plan/cloud-config.js';
+import { requestedSettings, formatSetOptions } from '../store-settings/requested-settings.js';
+import { requestedFailover } from '../store-settings/failover-setting.js';
+import type { CloudConfigFile, ClusterPlan, ClusterSpec, Role } from '../plan/cluster-plan.js';
+
+const roles = ['central', 'worker'] as const;
+
+/** Returns the preset that a built-in file belongs to, or undefined for a user's file. */
+function presetOfFile(role: Role, file: CloudConfigFile | undefined): Preset | undefined {
+  return file === undefined
+    ? 'plain'
+    : presets.find((preset) => file.file === builtInName(role, preset));
+}
+
+/** Returns the spec's preset, or infers it from the names of its built-in files. */
+export function inferPreset({ preset, cloudConfigs }: ClusterSpec): Preset {
+  const filePresets = roles.map((role) => presetOfFile(role, cloudConfigs[role]));
+  return (
+    preset ??
+    filePresets.find((candidate) => candidate !== undefined && candidate !== 'plain') ??
+    'plain'
+  );
+}
+
+/** Formats a `corral up` command with all options of `spec`, plus `extraArgs`. */
+export function formatUpCommand(spec: ClusterSpec, extraArgs = ''): `corral up ${string}` {
+  const { name, runtime, store, failover, central, workers, ignoreUnknown } = spec;
+  const files = roles.flatMap((role) => {
+    const file = spec.cloudConfigs[role];
+    if (file === undefined || presetOfFile(role, file) !== undefined) return [];
+    const isKept = spec.kept?.includes(role) === true;
+    return [`--cloud-config ${shellQuote(`${role}=${cloudConfigArgument(file, isKept)}`)}`];
+  });
+  const preset = inferPreset(spec);
+  const defaults = presetLayouts[preset];
+  const args = [
+    shellQuote(name),
+    ...(extraArgs === '' ? [] : [extraArgs]),
+    ...(preset === 'plain' ? [] : [`--preset ${preset}`]),
+    ...(store === 'etcd' ? ['--store etcd'] : []),
+    ...(failover === undefined ? [] : [`--failover ${failover}`]),
+    ...formatSetOptions(spec.set ?? {}),
+    ...(spec.from === undefined ? [] : [`--from ${shellQuote(spec.from)}`]),
+    ...portOptions(spec.ports),
+    ...(runtime === undefined ? [] : [`--runtime ${runtime}`]),
+    ...(central === defaults.central ? [] : [`--central ${central}`]),
+    ...(workers === defaults.workers ? [] : [`--workers ${workers}`]),
+    ...files,
+    ...(ignoreUnknown ? ['--ignore-unknown'] : []),
+  ];
+  return `corral up ${args.join(' ')}`;
+}
+
+export function portOptions(ports: readonly number[] = []): readonly string[] {
+  return ports.map((port) => `--port ${port}`);
+}
+
+/** Returns a spec that would create a cluster like the existing one. */
+export function planToSpec(plan: ClusterPlan): ClusterSpec {
+  const { name, runtime, nodes, etcd, data, ports } = plan;
+  const nodesWithRole = (role: Role): ClusterPlan['nodes'] =>
+    nodes.filter((node) => node.role === role);
+  const cloudConfigs = Object.fromEntries(
+    roles.flatMap((role) =>
+      nodesWithRole(role)
+        .slice(0, 1)
+        .map((node) => [role, node.cloudConfig]),
+    ),
+  );
+  const failover = requestedFailover({ nodes });
+  return {
+    name,
+    runtime,
+    central: nodesWithRole('central').length,
+    workers: nodesWithRole('worker').length,
+    cloudConfigs,
+    kept: roles,
+    ...(etcd === undefined ? {} : { store: 'etcd' as const }),
+    ...(failover === undefined ? {} : { failover }),
+    ...(data === undefined ? {} : { from: data.path }),
+    ...(ports === undefined ? {} : { ports }),
+    set: requestedSettings(plan),
+    ignoreUnknown: nodes.some(hasUnknownKeys),
+  };
+}
+
+/**
+ * A file from the stored plan uses its absolute path, because the cluster may have been created in
+ * another working directory. Piped input has no path, and must be supplied again.
+ */
+function cloudConfigArgument({ file, path }: CloudConfigFile, isKept: boolean): string {
+  if (path === undefined) return 'FILE';
+  return isKept ? path : file;
+}

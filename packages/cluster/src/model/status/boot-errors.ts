@@ -1,0 +1,119 @@
+// Builds the errors for a node that fails to come up. They name the node and the reason, and
+// include the end of its log.
+import { ClusterError, joinRemedies } from '@corral/kit';
+import type { Remedy } from '@corral/kit';
+import { nameFlag } from './missing-nodes.js';
+import type { NodeHandle, NodeState } from '../runtime/runtime.js';
+import { isResponding } from '../store-adapters/http-probe.js';
+import { storeUnit } from '../store-settings/store-unit.js';
+
+const logLineCount = 3;
+
+/** The error for an etcd that exited while its node was booting. `reason` should be a few words. */
+export async function startFailedError(node: NodeHandle, reason: string): Promise<ClusterError> {
+  const { name } = node.plan;
+  return new ClusterError('E_FAILED', `etcd2 on ${name} failed to start (${reason})`, {
+    details: { node: name, log: await node.lastLogLines(logLineCount) },
+    remedies: [viewLogsRemedy(node)],
+  });
+}
+
+export function notPausableError({ plan }: NodeHandle, state: NodeState): ClusterError {
+  const message = `${plan.name} is ${state}: only a running node can be paused`;
+  return new ClusterError('E_FAILED', message);
+}
+
+/**
+ * The error for a unit of a running node that could not be restarted. `problem` follows the unit's
+ * name in the message.
+ */
+export async function unitFailedError(
+  node: NodeHandle,
+  unit: string,
+  problem: string,
+): Promise<ClusterError> {
+  const { name } = node.plan;
+  return new ClusterError('E_FAILED', `${unit} on ${name} ${problem}`, {
+    details: { node: name, log: await node.lastLogLines(logLineCount, unit) },
+    remedies: [viewLogsRemedy(node)],
+  });
+}
+
+/**
+ * Extends a timeout error with the node that is holding things up, and the end of its log. Returns
+ * other errors unchanged.
+ */
+export async function explainTimeout(
+  error: unknown,
+  nodes: readonly NodeHandle[],
+): Promise<unknown> {
+  if (!(error instanceof ClusterError) || error.code !== 'E_TIMEOUT') return error;
+  const { node, reason } = await findBlockingNode(nodes);
+  if (node === undefined) return error;
+  const { name } = node.plan;
+  return new ClusterError('E_TIMEOUT', `${error.message}; ${reason}`, {
+    cause: error,
+    details: { node: name, log: await node.lastLogLines(logLineCount) },
+    remedies: [viewLogsRemedy(node)],
+  });
+}
+
+/**
+ * Returns the first node whose etcd is not running, or else the first that does not respond, or
+ * else any node with etcd.
+ */
+async function findBlockingNode(
+  nodes: readonly NodeHandle[],
+): Promise<{ readonly node: NodeHandle | undefined; readonly reason: string }> {
+  const etcdNodes: NodeHandle[] = [];
+  for (const node of nodes) {
+    const { units } = await node.inspect();
+    const store = units.find((unit) => unit.name === storeUnit);
+    if (store === undefined && node.plan.role === 'worker') continue;
+    etcdNodes.push(node);
+    if (store?.state === 'active') continue;
+    const unitProblem = store?.reason ?? store?.state ?? 'it was never started';
+    return { node, reason: `the store on ${node.plan.name} is not ready (${unitProblem})` };
+  }
+  for (const node of etcdNodes) {
+    const [url] = node.clientUrls;
+    if (url === undefined || (await isResponding(url))) continue;
+    return {
+      node,
+      reason: `the store on ${node.plan.name} is running, but did not respond within a second at ${url}`,
+    };
+  }
+  return { node: etcdNodes[0], reason: 'all stores are running and responding' };
+}
+
+/**
+ * A failed cluster or node is removed, so the remedy to inspect it would not work. `retryCommand`,
+ * which retries and keeps the cluster on failure, is put before that remedy. Without it, the
+ * remedies are dropped.
+ */
+export function adjustRemediesAfterRollback(error: unknown, retryCommand?: Remedy): unknown {
+  if (!(error instanceof ClusterError)) return error;
+  const [inspectRemedy, ...otherRemedies] = error.remedies;
+  const isAboutNode = 'node' in error.details || 'container' in error.details;
+  if (
+    !isAboutNode ||
+    inspectRemedy === undefined ||
+    !['E_FAILED', 'E_TIMEOUT'].includes(error.code)
+  )
+    return error;
+  return error.withRemedies(
+    retryCommand === undefined
+      ? []
+      : [joinRemedies([retryCommand, inspectRemedy], '; '), ...otherRemedies],
+  );
+}
+
+/** Only useful for a node that is not removed after the failure. */
+export function startNodeRemedy({ cluster, plan }: NodeHandle): Remedy {
+  return `corral node start ${plan.name}${nameFlag(cluster)}`;
+}
+
+/** Only useful for a node that is not removed after the failure. */
+export function viewLogsRemedy({ cluster, plan }: NodeHandle): Remedy {
+  return `corral logs ${plan.name}${nameFlag(cluster)}`;
+}

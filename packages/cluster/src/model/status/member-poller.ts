@@ -1,0 +1,177 @@
+// Queries each etcd member once, with a timeout, to build the cluster's status. This covers the
+// members on the cluster's nodes, and external members that only appear in the member list.
+import type { Clock } from '@corral/kit';
+import type {
+  Member,
+  RaftStatus,
+  RaisedAlarm,
+  StoreAdapter,
+} from '../store-adapters/store-adapter.js';
+import type { NodePlan } from '../plan/cluster-plan.js';
+import type { Alarm, NodeStatus, OtherMember } from './status.js';
+
+export type MemberView = Pick<
+  NodeStatus,
+  'raft' | 'memberId' | 'slowToAnswer' | 'waitsForQuorum'
+> & {
+  readonly alarms?: readonly RaisedAlarm[];
+};
+
+/** The view of a node that was not queried, or is not a member. */
+export const emptyView: MemberView = { raft: null, memberId: null };
+
+type MemberQueries = Pick<StoreAdapter, 'members' | 'learners' | 'raft' | 'peerUrlOf'>;
+type QueriedNode = Pick<
+  NodeStatus,
+  'clientUrls' | 'memberId' | 'raft' | 'slowToAnswer' | 'waitsForQuorum'
+>;
+
+/** The same timeout as for a node's status request. */
+const listTimeoutMs = 1_000;
+
+export class MemberPoller {
+  readonly #clock: Clock;
+  readonly #store: MemberQueries;
+  /** The last status that each member reported, by node name. */
+  readonly #lastStatus = new Map<string, RaftStatus>();
+  /**
+   * The member IDs that nodes have reported. They identify a node that is down now, whose peer URL
+   * may not match its address.
+   */
+  readonly #nodeMemberIds = new Set<string>();
+
+  constructor(clock: Clock, store: MemberQueries) {
+    this.#clock = clock;
+    this.#store = store;
+  }
+
+  /**
+   * Queries the members at `urls`. Both maps are keyed by node name. A member that times out is
+   * marked as slow, not as down, and its followers' responses show whether it is the leader.
+   */
+  async query(urls: ReadonlyMap<string, string>): Promise<ReadonlyMap<string, MemberView>> {
+    const results = await Promise.all(
+      [...urls].map(
+        async ([node, url]) => [node, await this.#store.raft(url, this.#clock)] as const,
+      ),
+    );
+    const responses = results.flatMap(([, response]) =>
+      typeof response === 'string' ? [] : [response],
+    );
+    return new Map(
+      results.map(([node, response]): [string, MemberView] => {
+        if (response === 'none') return [node, emptyView];
+        const last = this.#lastStatus.get(node);
+        if (response === 'late') return [node, inferSlowMemberView(last, responses)];
+        this.#lastStatus.set(node, response);
+        const { memberId, role, term, commit, applied, learner, waitsForQuorum, alarms } = response;
+        const learnerField = learner === true ? { learner } : {};
+        return [
+          node,
+          {
+            memberId,
+            raft: { role, term, commit, applied, ...learnerField },
+            ...(waitsForQuorum && { waitsForQuorum }),
+            ...(alarms && { alarms }),
+          },
+        ];
+      }),
+    );
+  }
+
+  /** Returns the members that do not run on a node of this cluster. The list is empty while no node responds. */
+  async findExternalMembers(
+    plans: readonly NodePlan[],
+    nodes: readonly QueriedNode[],
+  ): Promise<readonly OtherMember[]> {
+    for (const { memberId } of nodes) if (memberId !== null) this.#nodeMemberIds.add(memberId);
+    const url = findMostUpToDate(nodes)?.clientUrls[0];
+    if (url === undefined) return [];
+    const list = await this.#store.members(url, listTimeoutMs);
+    if (list?.kind !== 'done') return [];
+    const externalMembers = list.value.filter(
+      (member) =>
+        !this.#nodeMemberIds.has(member.id) &&
+        !plans.some((plan) => isMemberOf(plan, member, this.#store)),
+    );
+    if (externalMembers.length === 0) return [];
+    const [learners, responses] = await Promise.all([
+      this.#store.learners(url, listTimeoutMs),
+      Promise.all(externalMembers.map((member) => this.#queryExternal(member))),
+    ]);
+    return externalMembers.map((member, i) => ({
+      ...member,
+      ...(learners.includes(member.id) ? { learner: true } : {}),
+      raft: responses[i] ?? null,
+    }));
+  }
+
+  /**
+   * Checks the ID in the response, because an address such as localhost may lead to a different
+   * server from here.
+   */
+  async #queryExternal({ id, clientUrls }: Member): Promise<OtherMember['raft']> {
+    const url = clientUrls.find((candidate) => candidate.startsWith('http://')) ?? clientUrls[0];
+    if (url === undefined) return null;
+    const response = await this.#store.raft(url, this.#clock).catch(() => 'none' as const);
+    if (typeof response === 'string' || response.memberId !== id) return null;
+    return { role: response.role, term: response.term };
+  }
+}
+
+/**
+ * Returns the alarms according to the member with the highest applied index. A partitioned member
+ * may still report alarms that have been cleared.
+ */
+export function collectAlarms(views: ReadonlyMap<string, MemberView>): readonly Alarm[] {
+  const [newest] = [...views.values()]
+    .filter(({ raft, slowToAnswer }) => raft !== null && slowToAnswer !== true)
+    .sort((a, b) => (b.raft?.applied ?? 0) - (a.raft?.applied ?? 0));
+  return (newest?.alarms ?? []).map(({ alarm, memberId }) => {
+    const [node = null] = [...views].find(([, view]) => view.memberId === memberId) ?? [];
+    return { alarm, memberId, node };
+  });
+}
+
+/**
+ * A slow member is taken to be the leader if others follow it, because followers get heartbeats
+ * many times a second. Its last applied index is still valid as a lower bound.
+ */
+function inferSlowMemberView(
+  last: RaftStatus | undefined,
+  responses: readonly RaftStatus[],
+): MemberView {
+  const memberId = last?.memberId ?? null;
+  const followers = responses.filter(
+    ({ role, leaderId }) => role === 'follower' && leaderId === memberId,
+  );
+  if (last === undefined || followers.length === 0) {
+    return { memberId, raft: null, slowToAnswer: true };
+  }
+  const term = Math.max(...followers.map((follower) => follower.term));
+  const commit = Math.max(last.commit, ...followers.map((follower) => follower.commit));
+  return {
+    memberId,
+    raft: { role: 'leader', term, commit, applied: last.applied },
+    slowToAnswer: true,
+  };
+}
+
+/** Whether one of the member's peer URLs refers to this node. */
+export function isMemberOf(
+  node: NodePlan,
+  { peerUrls }: Pick<Member, 'peerUrls'>,
+  store: Pick<StoreAdapter, 'peerUrlOf'>,
+): boolean {
+  return peerUrls.some(
+    (url) => url === store.peerUrlOf(node) || url.includes(`//${node.address}:`),
+  );
+}
+
+/** The responsive node with the highest applied index has the most recent member list. */
+function findMostUpToDate(nodes: readonly QueriedNode[]): QueriedNode | undefined {
+  const responsive = nodes.filter(
+    ({ raft, slowToAnswer, waitsForQuorum }) => raft !== null && !slowToAnswer && !waitsForQuorum,
+  );
+  return responsive.sort((a, b) => (b.raft?.applied ?? 0) - (a.raft?.applied ?? 0))[0];
+}

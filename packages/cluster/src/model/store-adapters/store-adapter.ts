@@ -1,0 +1,87 @@
+// The interface to the etcd implementation on the central nodes: its Raft status, its members, test
+// writes and its contents. Code outside this directory should not know the HTTP paths of its API.
+import type { Clock } from '@corral/kit';
+import type { ApiName } from '@corral/trials';
+import type { NodePlan } from '../plan/cluster-plan.js';
+import type { NoResponse } from './http-probe.js';
+
+/** The Raft status that a member reports about itself. */
+export type RaftStatus = {
+  readonly role: 'leader' | 'follower' | 'candidate';
+  readonly term: number;
+  readonly commit: number;
+  readonly applied: number;
+  /** The member's ID, in hex. */
+  readonly memberId: string;
+  /** The ID of the leader that this member knows, or undefined if it has none. */
+  readonly leaderId: string | undefined;
+  /** Set if the member replicates the log but does not vote. */
+  readonly learner?: true;
+  /** Set if the member has had no quorum since it started, so that client requests block. */
+  readonly waitsForQuorum?: true;
+  /** The cluster-wide alarms that this member knows about. Absent if there are none. */
+  readonly alarms?: readonly RaisedAlarm[];
+};
+
+/** `alarm` is etcd's name for the alarm, NOSPACE or CORRUPT. `memberId` is in hex. */
+export type RaisedAlarm = { readonly alarm: string; readonly memberId: string };
+
+export type Member = {
+  /** The member's ID, in hex. */
+  readonly id: string;
+  /** Empty until the member has started for the first time. */
+  readonly name: string;
+  readonly peerUrls: readonly string[];
+  /** Empty until the member has started for the first time. */
+  readonly clientUrls: readonly string[];
+};
+
+/** A member's response to a request. `isFinal` means that every other member would reject the request too. */
+export type MemberResponse<T> =
+  | { readonly kind: 'done'; readonly value: T }
+  | { readonly kind: 'refused'; readonly reason: string; readonly isFinal: boolean };
+
+/** `guarded` means that the store works, but writes require credentials that Corral does not have. */
+export type TestWriteResult = 'written' | 'guarded';
+
+/** Each `url` is a client URL of one member. A result of undefined means that there was no response in time. */
+export interface StoreAdapter {
+  /** The API that workloads use, and through which members are compared. */
+  readonly api: ApiName;
+  /** Returns the peer URL under which an added node is registered as a member. */
+  peerUrlOf(node: NodePlan): string;
+  /**
+   * Returns the member's role and term as of the same moment. Also returns `none` if the server is
+   * not a member.
+   */
+  raft(url: string, clock?: Clock): Promise<RaftStatus | NoResponse>;
+  /** Whether the member responds to key requests, even if only with an authentication error. */
+  serves(url: string): Promise<boolean>;
+  /** Writes the test key that verifies a boot. Returns undefined if the write failed. */
+  writeTestKey(url: string, value: string): Promise<TestWriteResult | undefined>;
+  /** Whether the test key has this value. */
+  hasTestKey(url: string, value: string): Promise<boolean>;
+  /**
+   * In this and the following methods, `user` is NAME:PASSWORD of a root user. It is needed if
+   * authentication is enabled.
+   */
+  members(
+    url: string,
+    timeoutMs?: number,
+    user?: string,
+  ): Promise<MemberResponse<readonly Member[]> | undefined>;
+  /** Returns the IDs of the non-voting members, or an empty list if there is no response. */
+  learners(url: string, timeoutMs?: number): Promise<readonly string[]>;
+  /** The result is the new member's ID, if the response includes it. */
+  addMember(
+    url: string,
+    peerUrl: string,
+    user?: string,
+  ): Promise<MemberResponse<string | undefined> | undefined>;
+  /** Also succeeds if the member has already been removed. */
+  removeMember(
+    url: string,
+    id: string,
+    user?: string,
+  ): Promise<MemberResponse<undefined> | undefined>;
+}

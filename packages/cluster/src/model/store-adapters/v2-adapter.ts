@@ -1,0 +1,169 @@
+// The adapter for Corral's etcd, which uses the HTTP API of etcd 2.3. See api.md and members_api.md
+// in the etcd 2.3 documentation.
+import { memberProbePath, parseMemberProbe, systemClock } from '@corral/kit';
+import type { Clock } from '@corral/kit';
+import {
+  httpProbe,
+  httpProbeWithReason,
+  basicAuthHeader,
+  parseErrorMessage,
+} from './http-probe.js';
+import type { HttpResponse, NoResponse } from './http-probe.js';
+import type { Member, RaftStatus, StoreAdapter, MemberResponse } from './store-adapter.js';
+import { v3Adapter } from './v3-adapter.js';
+
+const testKeyPath = '/v2/keys/corral/ready';
+const testKeyTimeoutMs = 8_000;
+const membershipTimeoutMs = 10_000;
+/** The HTTP status when authentication is enabled and the guest role lacks permission. */
+const unauthorized = 401;
+
+export const v2Adapter: StoreAdapter = {
+  api: 'v2',
+  peerUrlOf: ({ address }) => `http://${address}:2380`,
+  raft,
+
+  async serves(url) {
+    return [200, unauthorized].includes((await httpProbe(`${url}/v2/keys/`))?.status ?? 0);
+  },
+
+  async writeTestKey(url, value) {
+    const put = await httpProbe(`${url}${testKeyPath}`, {
+      method: 'PUT',
+      body: `value=${value}`,
+      timeoutMs: testKeyTimeoutMs,
+    });
+    if (put?.status === unauthorized) return 'guarded';
+    return put !== undefined && put.status < 300 ? 'written' : undefined;
+  },
+
+  async hasTestKey(url, value) {
+    const response = await httpProbe(`${url}${testKeyPath}`, { timeoutMs: testKeyTimeoutMs });
+    return response?.body.includes(`"value":"${value}"`) === true;
+  },
+
+  async members(url, timeoutMs = membershipTimeoutMs) {
+    const list = await httpProbe(`${url}/v2/members`, { timeoutMs });
+    return toMemberResponse(list, [200], ({ body }) => {
+      const { members } = JSON.parse(body) as { readonly members: readonly MemberJson[] };
+      return members.map(({ id, name, peerURLs, clientURLs }): Member => {
+        return { id, name, peerUrls: peerURLs, clientUrls: clientURLs ?? [] };
+      });
+    });
+  },
+
+  // Prefer the member probe: the v2 member list does not mark learners, and the v3 list may require
+  // a password.
+  async learners(url, timeoutMs = membershipTimeoutMs) {
+    const response = await httpProbe(`${url}${memberProbePath}`, { timeoutMs });
+    return parseMemberProbe(response?.body ?? '')?.learners ?? v3Adapter.learners(url, timeoutMs);
+  },
+
+  async addMember(url, peerUrl, user) {
+    const added = await httpProbe(`${url}/v2/members`, {
+      method: 'POST',
+      body: JSON.stringify({ peerURLs: [peerUrl] }),
+      authorization: basicAuthHeader(user),
+      timeoutMs: membershipTimeoutMs,
+    });
+    return toMemberResponse(
+      added,
+      [201],
+      ({ body }) => (JSON.parse(body) as Partial<MemberJson>).id,
+    );
+  },
+
+  async removeMember(url, id, user) {
+    const options = {
+      method: 'DELETE',
+      authorization: basicAuthHeader(user),
+      timeoutMs: membershipTimeoutMs,
+    };
+    // 410 means that an earlier request, whose response was lost, has already removed the member.
+    return toMemberResponse(
+      await httpProbe(`${url}/v2/members/${id}`, options),
+      [204, 410],
+      () => undefined,
+    );
+  },
+};
+
+type MemberJson = {
+  readonly id: string;
+  readonly name: string;
+  readonly peerURLs: readonly string[];
+  readonly clientURLs?: readonly string[];
+};
+
+function toMemberResponse<T>(
+  response: HttpResponse | undefined,
+  successCodes: readonly number[],
+  parseValue: (response: HttpResponse) => T,
+): MemberResponse<T> | undefined {
+  if (response === undefined) return undefined;
+  const { status, body } = response;
+  if (successCodes.includes(status)) return { kind: 'done', value: parseValue(response) };
+  return { kind: 'refused', reason: parseErrorMessage(body), isFinal: status < 500 };
+}
+
+async function raft(url: string, clock: Clock = systemClock): Promise<RaftStatus | NoResponse> {
+  const response = await httpProbeWithReason(`${url}${memberProbePath}`, { clock });
+  if (typeof response === 'string') return response;
+  const probe = parseMemberProbe(response.body);
+  if (probe === undefined) return raftWithoutProbe(url, clock);
+  const { id, role, term, commit, applied, leader, serves, learners, alarms } = probe;
+  return {
+    role: leader === null ? 'candidate' : role,
+    term,
+    commit,
+    applied,
+    memberId: id,
+    leaderId: leader ?? undefined,
+    ...(learners.includes(id) ? { learner: true } : {}),
+    ...(serves ? {} : { waitsForQuorum: true }),
+    ...(alarms.length === 0 ? {} : { alarms }),
+  };
+}
+
+async function raftWithoutProbe(url: string, clock: Clock): Promise<RaftStatus | NoResponse> {
+  const [variables, keysResponse] = await Promise.all([
+    httpProbeWithReason(`${url}/debug/vars`, { clock }),
+    httpProbeWithReason(`${url}/v2/keys/`, { clock }),
+  ]);
+  if (variables === 'none' || keysResponse === 'none') return 'none';
+  if (variables === 'late' || keysResponse === 'late') return 'late';
+  const raft = parseJsonObject(variables.body)['raft.status'] as RaftVariables | undefined;
+  if (raft?.id === undefined) return 'none';
+  const { id, term = 0, commit = 0, lead = '', raftState, learner } = raft;
+  const leaderId = lead === '0' || lead === '' ? undefined : lead;
+  const isFollower = raftState === 'StateFollower' && leaderId !== undefined;
+  return {
+    role: raftState === 'StateLeader' ? 'leader' : isFollower ? 'follower' : 'candidate',
+    term,
+    commit,
+    applied: Number(keysResponse.headers['x-raft-index'] ?? 0),
+    memberId: id,
+    leaderId,
+    ...(learner === true ? { learner } : {}),
+  };
+}
+
+/** etcd 2.3's raft.Status, as JSON. */
+type RaftVariables = {
+  readonly id?: string;
+  readonly term?: number;
+  readonly commit?: number;
+  /** The leader's ID in hex, or '0' if there is no leader. */
+  readonly lead?: string;
+  readonly raftState?: string;
+  /** Reported only by Corral's etcd, because etcd 2.3 has no learners. */
+  readonly learner?: boolean;
+};
+
+function parseJsonObject(text: string): Readonly<Record<string, unknown>> {
+  try {
+    return { ...(JSON.parse(text) as object) };
+  } catch {
+    return {};
+  }
+}

@@ -1,0 +1,152 @@
+// Packs and unpacks files with the host's tar, either on the host itself or under a node's root
+// directory.
+import { spawn } from 'node:child_process';
+import { lstatSync, mkdirSync } from 'node:fs';
+import { PassThrough } from 'node:stream';
+import type { Readable } from 'node:stream';
+import { dirname, join, relative } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { ClusterError } from '@corral/kit';
+import { resolveInRoot } from '@corral/units';
+import type { FileKind, FileAccess } from './access.js';
+import { escapesRoot } from '../process/environment/node-paths.js';
+import { toSpawnError } from './run-on-host.js';
+import { inspectArchive } from './tar-transform.js';
+
+/**
+ * tar's exit code if a file changed while it was being read. The archive is still complete.
+ * (tar(1), exit status)
+ */
+const fileChangedExitCode = 1;
+
+/**
+ * Returns access to the files under `root`. Symlinks are resolved as they would be on the node, so
+ * no path escapes `root`.
+ */
+export function createFileAccess(root: string, prefix: string): FileAccess {
+  const resolvePath = (path: string, followLast: boolean): string =>
+    resolveInRoot(root, path, { followLast });
+  return {
+    prefix,
+    kindOf: (path, { follow }) => Promise.resolve(readFileKind(resolvePath(path, follow))),
+    pack: (dir, name) =>
+      Promise.resolve(runTarPack(resolvePath(dir, true), name, `${prefix}${dir}`)),
+    unpack: async (dir, archive) => {
+      const target = resolvePath(dir, true);
+      mkdirSync(target, { recursive: true });
+      const safeArchive =
+        root === '/' ? archive : rejectEscapingEntries(archive, root, target, prefix);
+      await runTarUnpack(target, safeArchive, `${prefix}${dir}`);
+    },
+  };
+}
+
+/** The GNU tar command that writes an archive to stdout. */
+export const tarPackCommand = (dir: string, name: string): readonly string[] => [
+  'tar',
+  '-C',
+  dir,
+  '-cf',
+  '-',
+  '--',
+  name,
+];
+/** The GNU tar command that extracts an archive from stdin. It preserves the metadata of existing directories. */
+export const tarUnpackCommand = (dir: string): readonly string[] => [
+  'tar',
+  '-C',
+  dir,
+  '--no-same-owner',
+  '--no-overwrite-dir',
+  '-xpf',
+  '-',
+];
+
+/** Converts tar's exit code and stderr to an error. Returns undefined if tar succeeded. */
+export function toTarError(
+  exitCode: number,
+  stderr: string,
+  displayPath: string,
+  direction: 'pack' | 'unpack',
+): ClusterError | undefined {
+  if (exitCode === 0 || (direction === 'pack' && exitCode === fileChangedExitCode))
+    return undefined;
+  const line = stderr.trim().split('\n')[0] ?? '';
+  const reason = line === '' ? `tar exited with ${exitCode}` : line;
+  const verb = direction === 'pack' ? 'read' : 'write';
+  return new ClusterError('E_FAILED', `cannot ${verb} ${displayPath}: ${reason}`);
+}
+
+function readFileKind(path: string): FileKind | undefined {
+  const stats = lstatSync(path, { throwIfNoEntry: false });
+  if (stats === undefined) return undefined;
+  if (stats.isSymbolicLink()) return 'link';
+  if (stats.isDirectory()) return 'folder';
+  return stats.isFile() ? 'file' : 'other';
+}
+
+function runTarPack(dir: string, name: string, displayPath: string): Readable {
+  const out = new PassThrough();
+  const [file = '', ...args] = tarPackCommand(dir, name);
+  const child = spawn(file, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+  let stderr = '';
+  child.stderr.on('data', (data: Buffer) => (stderr += data.toString()));
+  child.stdout.pipe(out, { end: false });
+  child.once('error', (error) => out.destroy(toSpawnError('tar', 'on this machine', error)));
+  child.once('close', (code) => {
+    const tarError = toTarError(code ?? 128, stderr, displayPath, 'pack');
+    if (tarError === undefined) out.end();
+    else out.destroy(tarError);
+  });
+  // Kill tar if the consumer stops reading.
+  out.once('close', () => child.kill());
+  return out;
+}
+
+/**
+ * Passes the archive through, but fails at an entry that tar would write outside `root` through an
+ * existing symlink.
+ */
+function rejectEscapingEntries(
+  archive: Readable,
+  root: string,
+  dir: string,
+  prefix: string,
+): Readable {
+  /** Symlinks that tar will replace with a directory from the archive. */
+  const replacedLinks: string[] = [];
+  const isLink = (path: string): boolean =>
+    lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true;
+  return inspectArchive(archive, (header) => {
+    const path = join(dir, header.name, '.');
+    if (replacedLinks.some((replacedLink) => path.startsWith(`${replacedLink}/`))) return;
+    for (let parent = dirname(path); parent.length > dir.length; parent = dirname(parent)) {
+      if (!isLink(parent) || !escapesRoot(root, parent)) continue;
+      const link = `${prefix}/${relative(root, parent)}`;
+      const message = `cannot write ${prefix}/${relative(root, path)}: ${link} is a symlink that points outside the node`;
+      throw new ClusterError('E_FAILED', message);
+    }
+    if (header.type === 'directory' && isLink(path)) replacedLinks.push(path);
+  });
+}
+
+async function runTarUnpack(dir: string, archive: Readable, displayPath: string): Promise<void> {
+  const [file = '', ...args] = tarUnpackCommand(dir);
+  const child = spawn(file, args, { stdio: ['pipe', 'ignore', 'pipe'] });
+  let stderr = '';
+  child.stderr.on('data', (data: Buffer) => (stderr += data.toString()));
+  const exited = new Promise<number>((resolve, reject) => {
+    child.once('error', (error) => reject(toSpawnError('tar', 'on this machine', error)));
+    child.once('close', (code) => resolve(code ?? 128));
+  });
+  const inputSent = pipeline(archive, child.stdin).then(
+    () => undefined,
+    (error: unknown) => error,
+  );
+  const [exitCode, inputError] = await Promise.all([exited, inputSent]);
+  // Prefer the error of a failed input archive. If the write failed because tar closed its stdin
+  // early, tar's own message is more useful.
+  if (inputError instanceof ClusterError) throw inputError;
+  const tarError = toTarError(exitCode, stderr, displayPath, 'unpack');
+  if (tarError !== undefined) throw tarError;
+}

@@ -1,0 +1,144 @@
+// Runs programs on the host with the caller's standard streams. A stream with a file descriptor is
+// inherited, so a terminal stays a terminal. Other streams are piped.
+import { spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { constants } from 'node:os';
+import { PassThrough, pipeline } from 'node:stream';
+import type { Readable, Writable } from 'node:stream';
+import { ClusterError, toSpawnableArgs, systemClock, systemErrorCode } from '@corral/kit';
+import type { Stdio } from './access.js';
+import { hostEnvironment } from '../../model/installation/installation.js';
+import type { Environment } from '../../model/runtime/provider.js';
+import { nameFlag } from '../../model/status/missing-nodes.js';
+import type { NodeStatus } from '../../model/status/status.js';
+
+const drainCheckMs = 200;
+
+/**
+ * Runs a program and returns its exit code, or 128 plus the signal number if it was killed, as
+ * shells do. Throws ClusterError E_PROGRAM_MISSING or E_PROGRAM_UNFIT, whose message includes
+ * `options.where` (such as "on n1").
+ */
+export function runWithStdio(
+  args: readonly string[],
+  stdio: Stdio,
+  options: {
+    readonly cwd: string;
+    readonly env: Environment;
+    readonly where: string;
+    /** A wrapper command that execs the program in another environment, such as a node's namespaces. */
+    readonly by?: readonly string[];
+    /** If true, does not wait for background processes that keep the program's output open after it exits. */
+    readonly isAlone?: boolean;
+  },
+): Promise<number> {
+  const [file = '', ...spawnArgs] = toSpawnableArgs([...(options.by ?? []), ...args]);
+  return new Promise((resolve, reject) => {
+    const { stdin, stdout, stderr } = stdio;
+    const child = spawn(file, spawnArgs, {
+      stdio: [
+        stdin === undefined ? 'ignore' : toStdioOption(stdin),
+        toStdioOption(stdout),
+        toStdioOption(stderr),
+      ],
+      cwd: options.cwd,
+      env: { ...options.env },
+    });
+    // A terminal sends SIGINT to its whole foreground process group, so the child has already
+    // received it.
+    const unsubscribe = stdio.onSignal?.((signal) => {
+      if (signal !== 'SIGINT') child.kill(signal);
+    });
+    // Ignore write errors, because a program may exit before it has read all its input.
+    if (stdin !== undefined && child.stdin !== null) pipeline(stdin, child.stdin, () => undefined);
+    child.stdout?.pipe(stdout, { end: false });
+    child.stderr?.pipe(stderr, { end: false });
+    if (options.isAlone === true) child.once('exit', () => closeOutputsWhenDrained(child));
+    child.once('error', (error) => {
+      unsubscribe?.();
+      reject(toSpawnError(file, options.where, error));
+    });
+    child.once('close', (code, signal) => {
+      unsubscribe?.();
+      resolve(signal === null ? (code ?? 0) : 128 + constants.signals[signal]);
+    });
+  });
+}
+
+/** Runs a program on the host. Corral's programs come first in the PATH. */
+export function runOnHost(
+  args: readonly string[],
+  stdio: Stdio,
+  environment: Environment,
+): Promise<number> {
+  const env = hostEnvironment(environment);
+  return runWithStdio(args, stdio, { cwd: '.', env, where: 'on this machine' });
+}
+
+/**
+ * Closes the output pipes of a child that has exited, once they are drained. Its background
+ * processes could otherwise keep the pipes open forever. Keeps waiting while a slow reader still
+ * has unread output.
+ */
+export function closeOutputsWhenDrained(child: ChildProcess): void {
+  const outputs = [child.stdout, child.stderr].filter((output) => output !== null);
+  const closeIfDrained = (): void => {
+    if (outputs.some((output) => output.isPaused() || output.readableLength > 0)) scheduleCheck();
+    else for (const output of outputs) output.destroy();
+  };
+  // On a busy host the timer may fire before the pipes have been read. `setImmediate` runs the
+  // check after the pending reads.
+  const scheduleCheck = (): void => {
+    const timer = systemClock.setTimer(drainCheckMs, () => setImmediate(closeIfDrained));
+    child.once('close', () => timer.cancel());
+  };
+  scheduleCheck();
+}
+
+/** Converts a spawn error to a ClusterError. `location` is "on n1" or "on this machine". */
+export function toSpawnError(file: string, location: string, error: Error): ClusterError {
+  const code = systemErrorCode(error);
+  return code === 'ENOENT'
+    ? programMissingError(file, location, error)
+    : programNotRunnableError(file, location, code ?? error.message, error);
+}
+
+export function programMissingError(file: string, location: string, cause?: Error): ClusterError {
+  const message = `command ${file} not found ${location}`;
+  return new ClusterError('E_PROGRAM_MISSING', message, { cause });
+}
+
+export function programNotRunnableError(
+  file: string,
+  location: string,
+  reason: string,
+  cause?: Error,
+): ClusterError {
+  return new ClusterError('E_PROGRAM_UNFIT', `${file} ${location} cannot be run: ${reason}`, {
+    cause,
+  });
+}
+
+/** The error for running a command on a node that is down or paused. */
+export function notRunningError({ name, state }: NodeStatus, cluster: string): ClusterError {
+  const startCommand = `corral node start ${name}${nameFlag(cluster)}` as const;
+  return new ClusterError('E_FAILED', `${name} is ${state}: cannot run commands on it`, {
+    remedies: state === 'stopped' ? [startCommand, `corral start ${cluster}`] : [startCommand],
+  });
+}
+
+/** Returns streams that collect a program's stdout and stderr in one string. Meant for short output. */
+export function captureOutput(): { readonly stdio: Stdio; readonly text: () => string } {
+  let output = '';
+  const sink = new PassThrough().on('data', (data: Buffer) => (output += data.toString()));
+  return { stdio: { stdin: undefined, stdout: sink, stderr: sink }, text: () => output.trim() };
+}
+
+/**
+ * Returns the stream's file descriptor if it has one (a file, pipe or terminal of this process), so
+ * that a child can inherit it.
+ */
+function toStdioOption(stream: Readable | Writable): number | 'pipe' {
+  const { fd } = stream as { readonly fd?: unknown };
+  return typeof fd === 'number' && fd >= 0 ? fd : 'pipe';
+}

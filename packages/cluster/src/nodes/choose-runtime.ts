@@ -1,0 +1,87 @@
+// Chooses the runtime (processes or containers) of a new cluster, and creates the provider and the
+// node access that match a cluster's runtime.
+import type { Hint } from '@corral/kit';
+import { findEngine } from '@corral/images/engine';
+import { readEngineInfo } from './docker/engine/cgroups.js';
+import { DockerProvider } from './docker/provider.js';
+import { engineVariables } from '../model/plan/cluster-plan.js';
+import type { ClusterPlan, ClusterSpec, RuntimeKind } from '../model/plan/cluster-plan.js';
+import { ProcessProvider } from './process/provider.js';
+import type { ClusterState } from '../model/state/cluster-state.js';
+import type { Environment, ClusterProvider } from '../model/runtime/provider.js';
+import type { AccessOptions, NodeAccess } from './access/access.js';
+import { DockerAccess } from './docker/access.js';
+import { ProcessAccess } from './process/access.js';
+
+/** A runtime and, in `why`, a short reason for choosing it. */
+export type ChosenRuntime = { readonly runtime: RuntimeKind; readonly why: string };
+
+/**
+ * Chooses the default runtime: containers if all their requirements are met, otherwise processes.
+ * Does not build or pull an image.
+ */
+export async function chooseRuntime(environment: Environment): Promise<ChosenRuntime> {
+  const { engine, error } = await findEngine(environment);
+  if (engine === undefined) {
+    const reason = {
+      E_DOCKER_PERMISSION: 'no permission to use the Docker socket',
+      E_DOCKER_OLD: 'the Docker daemon is too old',
+    }[error.code as string];
+    return {
+      runtime: 'process',
+      why: `${reason ?? 'cannot connect to a Docker daemon'}; use --runtime docker for details`,
+    };
+  }
+  if (!engine.isLocal) {
+    return {
+      runtime: 'process',
+      why: `the Docker daemon at ${engine.address} is on another machine`,
+    };
+  }
+  const { findNodeImage } = await import('@corral/images');
+  const image = await findNodeImage(engine);
+  if (image === undefined) {
+    const reason = 'container nodes need the node image: corral image build node' satisfies Hint;
+    return { runtime: 'process', why: reason };
+  }
+  const { CgroupDriver: driver } = await readEngineInfo(engine);
+  return driver === 'none'
+    ? { runtime: 'process', why: 'the Docker daemon has no cgroup support' }
+    : { runtime: 'docker', why: `found ${image}; use --runtime process for process nodes` };
+}
+
+/**
+ * Creates the provider for the cluster's runtime. `environment` selects the Docker daemon of a new
+ * cluster. An existing cluster uses the daemon that is recorded in its plan.
+ */
+export function createProvider(
+  cluster: Pick<ClusterSpec | ClusterPlan, 'runtime'> &
+    Pick<ClusterPlan, 'engine' | 'engineSettings'>,
+  environment: Environment = {},
+): ClusterProvider {
+  if (cluster.runtime !== 'docker') return new ProcessProvider(environment);
+  return new DockerProvider(engineVariables(cluster) ?? environment);
+}
+
+/** The provider for a cluster whose plan cannot be read. The runtime is unknown, so it cleans up after both. */
+class FallbackProvider extends ProcessProvider {
+  override async sweep(state: ClusterState, options?: { readonly remove: boolean }): Promise<void> {
+    await super.sweep(state);
+    if (options === undefined) return;
+    const { engine } = await findEngine({});
+    if (engine !== undefined) await new DockerProvider({}).sweep(state, options);
+  }
+}
+
+/** Creates the provider for the stored plan, or a `FallbackProvider` if the plan cannot be read. */
+export function createProviderFromState(state: ClusterState): ClusterProvider {
+  try {
+    return createProvider(state.readPlan());
+  } catch {
+    return new FallbackProvider();
+  }
+}
+
+export function openAccess(options: AccessOptions): NodeAccess {
+  return options.plan.runtime === 'docker' ? new DockerAccess(options) : new ProcessAccess(options);
+}

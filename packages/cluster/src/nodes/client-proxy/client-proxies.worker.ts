@@ -1,0 +1,102 @@
+// The worker thread that runs all client proxies of a cluster. It keeps client traffic from
+// delaying the links between nodes, which run on the daemon's main thread.
+import { isDeepStrictEqual } from 'node:util';
+import { parentPort } from 'node:worker_threads';
+import { errorMessage, randomPrng, systemClock } from '@corral/kit';
+import { ClientProxy } from './client-proxy.js';
+import type { ClientProxyPlan } from './client-proxy.js';
+import { LazyFaultProxy } from './lazy-fault-proxy.js';
+import { serveLocalPorts } from './local-ports.js';
+import type {
+  WorkerResponse,
+  ProxyCommand,
+  WorkerRequest,
+  RouteRequest,
+  KillRequest,
+} from './worker-messages.js';
+
+const proxies = new Map<string, ClientProxy>();
+const pendingKills = new Map<number, (error: string | undefined) => void>();
+let lastKillId = 0;
+const pendingRoutes: ((urls: readonly string[]) => void)[] = [];
+const faultProxy = new LazyFaultProxy(
+  () => [...proxies.values()].flatMap(({ urls }) => urls),
+  killLeader,
+);
+const dependencies = {
+  clock: systemClock,
+  prng: randomPrng(),
+  intercept: faultProxy.intercept.bind(faultProxy),
+};
+
+async function handleCommand(command: ProxyCommand): Promise<unknown> {
+  switch (command.kind) {
+    case 'set':
+      return (await ensureProxy(command.node, command.plan)).setState(command.state);
+    case 'remove': {
+      const proxy = proxies.get(command.node);
+      proxies.delete(command.node);
+      return proxy?.close();
+    }
+    case 'reset':
+    case 'probe':
+      return proxies.get(command.node)?.[command.kind]();
+    case 'watch':
+      return faultProxy.load();
+    case 'fail':
+      return faultProxy.failNext(command.failure);
+    case 'forget':
+      faultProxy.cancelAll();
+      return undefined;
+    case 'unwatched':
+      return [...proxies.values()].reduce((sum, proxy) => sum + proxy.unwatchedCount, 0);
+    case 'used':
+      return [...proxies.values()].some((proxy) => proxy.isUsed);
+    case 'ports':
+      return serveLocalPorts(command.ports, { ...dependencies, route });
+    case 'route':
+      return pendingRoutes.shift()?.(command.urls);
+    case 'killed':
+      return pendingKills.get(command.wish)?.(command.error);
+    default:
+      return command satisfies never;
+  }
+}
+
+/** Returns the node's proxy, and replaces it first if its plan has changed. */
+async function ensureProxy(node: string, plan: ClientProxyPlan): Promise<ClientProxy> {
+  const previous = proxies.get(node);
+  if (previous !== undefined && isDeepStrictEqual(previous.plan, plan)) return previous;
+  const proxy = new ClientProxy(plan, dependencies);
+  proxies.set(node, proxy);
+  await previous?.close();
+  return proxy;
+}
+
+/** Asks the daemon for the member URLs to try, because only the daemon knows the active faults. */
+function route(): Promise<readonly string[]> {
+  parentPort?.postMessage({ wantsRoute: true } satisfies RouteRequest);
+  return new Promise((resolve) => pendingRoutes.push(resolve));
+}
+
+/** Asks the daemon to kill the member at `memberUrl`. */
+function killLeader(memberUrl: string): Promise<void> {
+  lastKillId += 1;
+  const killId = lastKillId;
+  parentPort?.postMessage({ wish: killId, toKill: memberUrl } satisfies KillRequest);
+  return new Promise((resolve, reject) => {
+    pendingKills.set(killId, (error) => {
+      pendingKills.delete(killId);
+      if (error === undefined) resolve();
+      else reject(new Error(error));
+    });
+  });
+}
+
+parentPort?.on('message', ({ id, order: command }: WorkerRequest) => {
+  const respond = (response: WorkerResponse): void => parentPort?.postMessage(response);
+  handleCommand(command).then(
+    (result) => respond({ id, result }),
+    (error: unknown) => respond({ id, error: errorMessage(error) }),
+  );
+});

@@ -1,0 +1,209 @@
+// The client proxy of one node. Programs on the host connect to it, and it relays their bytes to
+// the node. This allows the connections to be cut, delayed, throttled, reset or refused while they
+// are in use.
+import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
+import type { Server, Socket } from 'node:net';
+import { listenBacklog, resetConnection, setPauseAwareTimer, systemErrorCode } from '@corral/kit';
+import type { Clock, Prng } from '@corral/kit';
+import { passRule } from '../../model/runtime/runtime.js';
+import type { LinkProbe, LinkRule } from '../../model/runtime/runtime.js';
+import type { Endpoint } from '../relay/shaped-pipe.js';
+import { RelayedConnection } from '../relay/relayed-connection.js';
+import { listenBlackhole, connectTimeoutMs } from './blackhole-listener.js';
+
+export type ClientProxyPlan = {
+  readonly host: string;
+  /** The ports that the proxy listens on, each with the address that it forwards to. */
+  readonly targets: readonly { readonly port: number; readonly to: Address }[];
+};
+type Address = { readonly host: string; readonly port: number };
+
+export type ClientProxyState = {
+  /** Whether the node's store is serving. */
+  readonly isUp: boolean;
+  /** `there` is the rule for bytes from clients to the node, and `back` the rule for the opposite direction. */
+  readonly there: LinkRule;
+  readonly back: LinkRule;
+};
+
+export type ClientProxyDependencies = {
+  readonly clock: Clock;
+  readonly prng: Prng;
+  /**
+   * Intercepts a connection to the member at `url`, and returns the endpoint to relay the client
+   * to. Undefined means that the connection is used directly.
+   */
+  readonly intercept: (member: Socket, url: string) => Endpoint | undefined;
+};
+
+/** How a port treats connection attempts: `open` accepts them, `deaf` lets them hang, and `shut` refuses them. */
+type ListenerMode = 'open' | 'deaf' | 'shut';
+
+export class ClientProxy {
+  readonly plan: ClientProxyPlan;
+  readonly #dependencies: ClientProxyDependencies;
+  readonly #listeners: readonly PortListener[];
+  readonly #connections = new Set<RelayedConnection>();
+  readonly #unwatchedConnections = new Set<RelayedConnection>();
+  /** The open client sockets. Some never send data, such as Corral's own probes. */
+  readonly #clientSockets = new Set<Socket>();
+  #wasUsed = false;
+  #state: ClientProxyState = { isUp: false, there: passRule, back: passRule };
+
+  constructor(plan: ClientProxyPlan, dependencies: ClientProxyDependencies) {
+    this.plan = plan;
+    this.#dependencies = dependencies;
+    this.#listeners = plan.targets.map(
+      ({ port, to: address }) =>
+        new PortListener({ host: plan.host, port }, dependencies.clock, (accepted) =>
+          this.#relay(accepted, address),
+        ),
+    );
+  }
+
+  /** The number of connections that bypass the fault proxy. */
+  get unwatchedCount(): number {
+    return this.#unwatchedConnections.size;
+  }
+
+  /** Whether a client has sent data through this proxy. */
+  get isUsed(): boolean {
+    return this.#wasUsed || [...this.#clientSockets].some(({ bytesRead }) => bytesRead > 0);
+  }
+
+  /** The URLs that this proxy forwards to. */
+  get urls(): readonly string[] {
+    return this.plan.targets.map(({ to: address }) => toUrl(address));
+  }
+
+  /** Applies `state`. Resolves once it is in effect for new connections. */
+  async setState(state: ClientProxyState): Promise<void> {
+    this.#state = state;
+    for (const connection of this.#connections) connection.setRules(state.there, state.back);
+    const mode = toListenerMode(state);
+    await Promise.all(this.#listeners.map((listener) => listener.setMode(mode)));
+  }
+
+  /** Resets both sides of every connection. */
+  reset(): void {
+    for (const connection of this.#connections) connection.reset();
+  }
+
+  /** Probes the proxy with a bare TCP connect, because the protocol on the connection may be encrypted. */
+  probe(): Promise<LinkProbe> {
+    const { host, targets } = this.plan;
+    return new Promise((resolve) => {
+      const socket = connect({ host, port: targets[0]?.port ?? 0 });
+      const finish = (result: LinkProbe): void => {
+        timer.cancel();
+        socket.destroy();
+        resolve(result);
+      };
+      const timer = setPauseAwareTimer(this.#dependencies.clock, connectTimeoutMs, () =>
+        finish('silent'),
+      );
+      socket.on('connect', () => finish('passes'));
+      socket.on('error', (error) =>
+        finish(systemErrorCode(error) === 'ECONNREFUSED' ? 'refused' : 'silent'),
+      );
+    });
+  }
+
+  async close(): Promise<void> {
+    for (const connection of this.#connections) connection.destroy();
+    await Promise.all(this.#listeners.map((listener) => listener.setMode('shut')));
+  }
+
+  #relay(accepted: Socket, address: Address): void {
+    this.#clientSockets.add(accepted);
+    accepted.once('close', () => {
+      this.#clientSockets.delete(accepted);
+      this.#wasUsed ||= accepted.bytesRead > 0;
+    });
+    const target = connect({ ...address, allowHalfOpen: true, noDelay: true });
+    accepted.on('error', () => target.destroy());
+    target.once('error', () => resetConnection(accepted));
+    target.once('connect', () => {
+      target.removeAllListeners('error');
+      accepted.removeAllListeners('error');
+      const intercepted = this.#dependencies.intercept(target, toUrl(address));
+      const options = { accepted, target: intercepted ?? target, ...this.#dependencies };
+      const connection = new RelayedConnection(options, () => {
+        this.#connections.delete(connection);
+        this.#unwatchedConnections.delete(connection);
+      });
+      this.#connections.add(connection);
+      if (intercepted === undefined) this.#unwatchedConnections.add(connection);
+      connection.setRules(this.#state.there, this.#state.back);
+      connection.start();
+    });
+  }
+}
+
+/** Formats the address as the URL by which the daemon knows the member. */
+function toUrl({ host, port }: Address): string {
+  return `http://${host}:${port}`;
+}
+
+/**
+ * A cut in either direction makes connection attempts hang, because both a handshake and a refusal
+ * need a round trip.
+ */
+function toListenerMode({ isUp, there: toNode, back: toClient }: ClientProxyState): ListenerMode {
+  if (toNode.cut || toClient.cut) return 'deaf';
+  return isUp && !toNode.refuse && !toClient.refuse ? 'open' : 'shut';
+}
+
+/** The listener on one port of a client proxy. */
+class PortListener {
+  readonly #address: Address;
+  readonly #clock: Clock;
+  readonly #onConnection: (accepted: Socket) => void;
+  #desiredMode: ListenerMode = 'shut';
+  #mode: ListenerMode = 'shut';
+  #closeListener: () => Promise<void> = () => Promise.resolve();
+  #transition: Promise<void> = Promise.resolve();
+
+  constructor(address: Address, clock: Clock, onConnection: (accepted: Socket) => void) {
+    this.#address = address;
+    this.#clock = clock;
+    this.#onConnection = onConnection;
+  }
+
+  /** Switches to `mode`. Transitions run one at a time, and a mode that has been superseded is skipped. */
+  setMode(mode: ListenerMode): Promise<void> {
+    this.#desiredMode = mode;
+    const transition = this.#transition.then(() => this.#applyMode());
+    this.#transition = transition.catch(() => undefined);
+    return transition;
+  }
+
+  async #applyMode(): Promise<void> {
+    const mode = this.#desiredMode;
+    if (mode === this.#mode) return;
+    await this.#closeListener();
+    this.#closeListener = () => Promise.resolve();
+    this.#mode = 'shut';
+    if (mode === 'open') this.#closeListener = await this.#listen();
+    if (mode === 'deaf') this.#closeListener = await listenBlackhole(this.#address, this.#clock);
+    this.#mode = mode;
+  }
+
+  async #listen(): Promise<() => Promise<void>> {
+    const server: Server = createServer(
+      { allowHalfOpen: true, pauseOnConnect: true, noDelay: true },
+      this.#onConnection,
+    );
+    server.listen({ ...this.#address, backlog: listenBacklog });
+    await once(server, 'listening');
+    // Ignore accept errors. If the process is out of file descriptors, a later connection may still
+    // succeed.
+    server.on('error', () => undefined);
+    return () => {
+      // Existing connections stay open.
+      server.close();
+      return Promise.resolve();
+    };
+  }
+}

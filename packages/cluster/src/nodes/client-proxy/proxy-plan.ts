@@ -1,0 +1,51 @@
+// Computes the address of a node's client proxy and the targets of its ports. Does no I/O.
+import { platform } from 'node:os';
+import {
+  clientProxyAddress,
+  publicPortUrl,
+  portBehindPublicPort,
+} from '../../model/plan/client-proxy-addresses.js';
+import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
+import { nodeUrls, withHost } from '../../model/store-settings/store-urls.js';
+import type { ClientProxyPlan } from './client-proxy.js';
+
+type ClusterInfo = Pick<ClusterPlan, 'runtime' | 'number'>;
+
+/**
+ * Plans a node's client proxy. Returns undefined if the node has no store that is reachable from
+ * the host, or if the host is not Linux. Only Linux provides the extra loopback addresses without
+ * setup.
+ */
+export function planClientProxy(
+  cluster: ClusterInfo,
+  node: NodePlan,
+  platformName: string = platform(),
+): ClientProxyPlan | undefined {
+  if (platformName !== 'linux') return undefined;
+  if (node.openDoor !== undefined) {
+    const to = { host: node.address, port: portBehindPublicPort };
+    return { host: '0.0.0.0', targets: [{ port: node.openDoor.port, to }] };
+  }
+  const ports = new Set(nodeUrls(node).client.map(parsePort));
+  const targets = [...ports].flatMap((port) => {
+    if (cluster.runtime === 'process') return [{ port, to: { host: node.address, port } }];
+    const published = node.published?.[port];
+    return published === undefined ? [] : [{ port, to: { host: '127.0.0.1', port: published } }];
+  });
+  return targets.length === 0 ? undefined : { host: clientProxyAddress(cluster, node), targets };
+}
+
+/** Returns the client URLs that reach a node through its client proxy. */
+export function clientProxyUrls(cluster: ClusterInfo, node: NodePlan): readonly string[] {
+  if (node.openDoor !== undefined) return [publicPortUrl(node.openDoor)];
+  const proxyPlan = planClientProxy(cluster, node);
+  return proxyPlan === undefined
+    ? []
+    : nodeUrls(node)
+        .client.filter((url) => proxyPlan.targets.some(({ port }) => port === parsePort(url)))
+        .map((url) => withHost(url, proxyPlan.host));
+}
+
+function parsePort(url: string): number {
+  return Number(new URL(url).port);
+}

@@ -1,0 +1,104 @@
+// Creates a node's container and provides its configuration files. They arrive through a mounted
+// directory at the first start, and are copied into the container before later starts.
+import { join } from 'node:path';
+import type Docker from 'dockerode';
+import { createContainer } from '@corral/images/engine';
+import { seedDataCommand, initialDataName } from '../../../model/plan/initial-data.js';
+import { etcdCommand } from '../../../model/store-settings/etcd-plan.js';
+import { storeDropIn, storeDropInPath } from '../../../model/store-settings/store-unit.js';
+import { resourceName, pinnedImageLabel } from '../engine/labels.js';
+import { MountedDirs } from './mounted-dirs.js';
+import { nodeContainerOptions } from './node-container.js';
+import { nodeFiles, unitFiles } from './node-files.js';
+import type { DockerNodeOptions } from './node-options.js';
+import { adaptForPodman } from './podman.js';
+import { toNodeError, removeContainer } from '../engine/removal.js';
+import { createTar } from '../archive/tar.js';
+
+export class NodeContainerFactory {
+  readonly name: string;
+  readonly volume: string;
+  readonly mountedDirs: MountedDirs;
+  readonly #options: DockerNodeOptions;
+
+  constructor(options: DockerNodeOptions) {
+    const { key, node, clusterDir } = options;
+    this.#options = options;
+    this.name = resourceName(key, node.name);
+    this.volume = resourceName(key, `${node.name}-docker`);
+    this.mountedDirs = new MountedDirs(join(clusterDir, 'nodes', node.name));
+  }
+
+  /**
+   * Creates the container, replacing `existing`, which never ran and so holds no data. Unless
+   * `image` is set, keeps the image that the node was pinned to.
+   */
+  async recreate(existing: Docker.ContainerInspectInfo | undefined, image?: string): Promise<void> {
+    const { engine, pinnedImage } = this.#options;
+    const selectedImage = image ?? existing?.Config.Labels[pinnedImageLabel] ?? pinnedImage;
+    if (existing !== undefined) await removeContainer(engine, this.name);
+    await this.create(this.name, selectedImage);
+  }
+
+  /** Creates a container from `pinnedImage`, or by default from the image that matches this copy of Corral. */
+  async create(name: string, pinnedImage: string | undefined): Promise<Docker.Container> {
+    const { engine, key, ensureNetwork, node, plan, clusterDir } = this.#options;
+    const configFiles = await this.#configFiles();
+    const image = pinnedImage ?? (await this.#options.image());
+    await this.mountedDirs.writeInitialFiles([...configFiles, ...unitFiles(node)]);
+    const options = nodeContainerOptions({
+      key,
+      node,
+      image,
+      isImagePinned: pinnedImage !== undefined,
+      name,
+      volume: this.volume,
+      mountedDirs: this.mountedDirs,
+      etcd: plan.etcd?.file,
+      data: plan.data && join(clusterDir, initialDataName),
+    });
+    await ensureNetwork();
+    const engineOptions = engine.isPodman
+      ? await adaptForPodman(engine, options, this.#options)
+      : options;
+    return createContainer(engine, engineOptions).catch((error: unknown) => {
+      throw toNodeError(node.name, 'created', error);
+    });
+  }
+
+  /**
+   * Copies the current configuration files into the container. The cloud-config is applied at each
+   * boot, and may have changed since the last one.
+   */
+  async updateConfigFiles(container: Docker.Container): Promise<void> {
+    const { node } = this.#options;
+    const dropIn = {
+      path: storeDropInPath,
+      text: storeDropIn(node, this.#command, this.#preStartCommand),
+    };
+    const files = await createTar([...(await this.#configFiles()), dropIn]);
+    await container.putArchive(files, { path: '/' }).catch((error: unknown) => {
+      throw toNodeError(node.name, 'given its cloud-config', error);
+    });
+  }
+
+  async #configFiles(): Promise<ReturnType<typeof nodeFiles>> {
+    const { node, getCaCert, publicKey } = this.#options;
+    return nodeFiles({
+      node,
+      command: this.#command,
+      preStartCommand: this.#preStartCommand,
+      caCert: await getCaCert(),
+      publicKey: await publicKey(),
+    });
+  }
+
+  get #preStartCommand(): string {
+    return seedDataCommand(this.#options.plan, this.#options.node);
+  }
+
+  get #command(): readonly string[] {
+    const { plan, node, nodes } = this.#options;
+    return etcdCommand(plan, node, nodes());
+  }
+}

@@ -1,0 +1,89 @@
+// Decides which ports of a node are published on 127.0.0.1, and at which host ports. They are
+// chosen once and stored in the plan, because Docker would assign new ones at each start.
+import { planCloudConfig } from '@corral/cloudinit';
+import { nodeUrls } from '../../model/store-settings/store-urls.js';
+import { getUserData } from '../../model/plan/cloud-config.js';
+import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
+import { allocatePort } from '../host/plan-inputs.js';
+
+/** Returns the store's client ports, the ports of the cloud-config's socket units, and the sshd port. */
+export function portsToPublish(node: NodePlan): readonly number[] {
+  const storePorts = nodeUrls(node).client.map((url) => Number(new URL(url).port));
+  return [...new Set([...storePorts, ...socketPorts(node, () => true), sshPort(node)])];
+}
+
+/** Returns the node's ssh port. It is 22 unless the cloud-config sets another one for sshd or `sshd.socket`. */
+export function sshPort(node: NodePlan): number {
+  const socketPort = socketPorts(node, (name) => name === 'sshd.socket').at(-1);
+  return sshdConfigPort(node) ?? socketPort ?? 22;
+}
+
+/**
+ * Returns the port from `sshd_config`. Returns undefined unless the cloud-config starts
+ * `sshd.service`, because socket activation ignores that setting.
+ */
+function sshdConfigPort(node: NodePlan): number | undefined {
+  const userData = getUserData(node);
+  if (userData.kind !== 'cloud-config') return undefined;
+  const steps = planCloudConfig(userData.config, {}, { onFailure: () => undefined });
+  const isStarted = steps.some(
+    (step) =>
+      step.kind === 'unit-command' &&
+      step.unit === 'sshd.service' &&
+      /^(start|restart|reload-or-restart)$/.test(step.command),
+  );
+  if (!isStarted) return undefined;
+  const files = steps.flatMap((step) =>
+    step.kind === 'file' && step.path === '/etc/ssh/sshd_config' ? [step.bytes.toString()] : [],
+  );
+  const [, port = '22'] = /^\s*Port[\s=]+(\d+)/im.exec(files.at(-1) ?? '') ?? [];
+  return Number(port);
+}
+
+/**
+ * Returns the ports of the selected socket units, from lines such as `ListenStream=2375` or
+ * `ListenStream=0.0.0.0:2375`. (systemd.socket(5))
+ */
+function socketPorts(node: NodePlan, matchesName: (name: string) => boolean): readonly number[] {
+  const userData = getUserData(node);
+  const units = userData.kind === 'cloud-config' ? userData.config.units : [];
+  return units
+    .filter(({ name }) => name.endsWith('.socket') && matchesName(name))
+    .flatMap(({ content, dropIns }) => [content, ...dropIns.map((dropIn) => dropIn.content)])
+    .flatMap((text) => [...text.matchAll(/^ListenStream=(?:.*:)?(\d{1,5})\s*$/gm)])
+    .map((match) => Number(match[1]));
+}
+
+/** Returns the ports on 127.0.0.1 that a plan already uses. */
+export function reservedPorts({ discoveryPort, nodes }: ClusterPlan): ReadonlySet<number> {
+  return new Set([discoveryPort, ...nodes.flatMap((node) => Object.values(node.published ?? {}))]);
+}
+
+/**
+ * Returns the nodes with a free port on 127.0.0.1 assigned to each port that they publish. Skips
+ * the ports in `reserved`.
+ */
+export async function publishPorts(
+  nodes: readonly NodePlan[],
+  reserved: ReadonlySet<number>,
+): Promise<readonly NodePlan[]> {
+  const usedPorts = new Set(reserved);
+  const publishedNodes: NodePlan[] = [];
+  for (const node of nodes) {
+    const published: Record<string, number> = {};
+    for (const port of portsToPublish(node)) {
+      published[port] = await allocatePort(`${node.machineId}:${port}`, usedPorts);
+    }
+    publishedNodes.push({ ...node, published });
+  }
+  return publishedNodes;
+}
+
+/** Returns the client URLs of a node's store as seen from the host. */
+export function publishedUrls(node: NodePlan): readonly string[] {
+  return nodeUrls(node).client.flatMap((url) => {
+    const { port, protocol } = new URL(url);
+    const published = node.published?.[port];
+    return published === undefined ? [] : [`${protocol}//127.0.0.1:${published}`];
+  });
+}

@@ -1,0 +1,71 @@
+// Predicts how `corral up` would handle a cloud-config for one role, if the other role uses the
+// built-in one.
+import { ClusterError } from '@corral/kit';
+import { parseUserData } from '@corral/cloudinit';
+import { checkCentralNodes } from '../../model/planner/check-central-nodes.js';
+import { inspectCloudConfig } from '../../model/plan/cloud-config.js';
+import type {
+  CloudConfigFile,
+  ClusterSpec,
+  Role,
+  RuntimeKind,
+} from '../../model/plan/cluster-plan.js';
+import { makePlan } from '../../model/planner/plan.js';
+import { loopbackWarnings } from '../../model/planner/loopback-warnings.js';
+
+export type RoleDryRun = {
+  /**
+   * The warnings of `up`, with file and line, about how the members find each other. Excludes the
+   * findings about the file itself.
+   */
+  readonly warnings: readonly string[];
+  /** The store settings that the cluster adds or overrides, such as `discovery`. */
+  readonly settings: readonly string[];
+  /** The error with which `up` would reject the file. */
+  readonly refusal?: ClusterError;
+};
+
+/**
+ * The number of central nodes that `up` boots by default. A file that sets a host name is checked
+ * with one node instead.
+ */
+const defaultCentralCount = 3;
+const placeholderInputs = { number: 2, discoveryPort: 1, token: 'forecast-1', createdAt: '' };
+
+export function dryRunRole(file: CloudConfigFile, role: Role, runtime: RuntimeKind): RoleDryRun {
+  const spec = {
+    name: 'forecast',
+    runtime,
+    central: defaultCentralCount,
+    workers: 1,
+    ignoreUnknown: false,
+    cloudConfigs: { [role]: file },
+  };
+  try {
+    return dryRunSpec(setsHostname(file) ? { ...spec, central: 1 } : spec, role);
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    return { warnings: [], settings: [], refusal: error };
+  }
+}
+
+function dryRunSpec(spec: ClusterSpec, role: Role): RoleDryRun {
+  const { plan, warnings } = makePlan(spec, placeholderInputs);
+  checkCentralNodes(plan);
+  const nodes = plan.nodes.filter((node) => node.role === role);
+  const findings = nodes.flatMap((node) => inspectCloudConfig(node, spec)).map(({ text }) => text);
+  const planWarnings = warnings.map(({ text }) => text).filter((text) => !findings.includes(text));
+  const processWarnings = plan.runtime === 'process' ? nodes.flatMap(loopbackWarnings) : [];
+  const variables = nodes.flatMap(({ store = {} }) => Object.keys(store));
+  return {
+    warnings: [...new Set([...planWarnings, ...processWarnings])],
+    settings: [...new Set(variables)].map((name) =>
+      name.replace('ETCD_', '').toLowerCase().replaceAll('_', '-'),
+    ),
+  };
+}
+
+function setsHostname({ text }: CloudConfigFile): boolean {
+  const userData = parseUserData(text);
+  return userData.kind === 'cloud-config' && userData.config.hostname !== '';
+}

@@ -1,0 +1,57 @@
+// Predicts which units a process node would start, skip or reject. It writes their files to a
+// temporary directory and applies the supervisor's rules, without starting anything.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { applyPlan, rootTarget } from '@corral/cloudinit';
+import type { Step, Target } from '@corral/cloudinit';
+import { programNamesIn } from '@corral/kit';
+import { dryRunBoot } from '@corral/units';
+import type { DryRunUnit, UnitCommand } from '@corral/units';
+import { isBuiltinServer } from '../process/environment/mapping.js';
+import { writeShippedFiles, writeShippedUnits } from '../process/system-files.js';
+
+const programs = Object.fromEntries(
+  programNamesIn('everywhere', 'process nodes').map((name) => [name, name]),
+);
+const machineId = '0'.repeat(32);
+const unitPathPattern = /^\/(etc|run)\/systemd\//;
+
+/** Dry-runs `steps`, the plan of a cloud-config, and returns the outcome for each unit. */
+export async function dryRunUnits(
+  steps: readonly Step[],
+  hostname = 'localhost',
+): Promise<readonly DryRunUnit[]> {
+  const root = mkdtempSync(join(tmpdir(), 'corral-forecast-'));
+  try {
+    writeShippedUnits(root);
+    writeShippedFiles(root, {});
+    const commands: UnitCommand[] = [];
+    const baseTarget = rootTarget({ root });
+    const target: Target = {
+      ...baseTarget,
+      writeFile: ({ path, bytes, mode }) =>
+        baseTarget.writeFile({ path, bytes: redactContents(path, bytes), mode, owner: '' }),
+      command: (command, unit) => {
+        commands.push({ command, unit });
+        return Promise.resolve('done');
+      },
+    };
+    const kinds: readonly Step['kind'][] = ['file', 'mask', 'unmask', 'enable', 'unit-command'];
+    const relevantSteps = steps.filter(({ kind }) => kinds.includes(kind));
+    await applyPlan(relevantSteps, target, { onFailure: () => undefined });
+    const specifiers = { hostname, machineId, bootId: machineId };
+    const isOwnServer = (path: string): boolean => isBuiltinServer(path, root, programs);
+    return dryRunBoot({ root, mapping: { specifiers, isOwnServer } }, commands);
+  } finally {
+    rmSync(root, { recursive: true, force: true });
+  }
+}
+
+/**
+ * Replaces the contents of files outside the systemd directories, which may hold secrets. The dry
+ * run only checks whether such a file exists and is empty.
+ */
+function redactContents(path: string, bytes: Buffer): Buffer {
+  return unitPathPattern.test(path) ? bytes : Buffer.alloc(Math.min(1, bytes.length), '.');
+}

@@ -1,0 +1,170 @@
+// The checks that run before a process cluster is created: the platform, free addresses and disk
+// space. The first check that fails throws an error, which names the conflicting process if there
+// is one.
+import { statfsSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { ClusterError, systemClock, systemErrorCode, unbracketHost } from '@corral/kit';
+import { checkCentralNodes } from '../../model/planner/check-central-nodes.js';
+import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
+import { nodeUrls } from '../../model/store-settings/store-urls.js';
+import { planToSpec, formatUpCommand } from '../../model/planner/up-command.js';
+import { findSocketOwner, findListeningInodes } from './socket-owner.js';
+import type { SocketOwner } from './socket-owner.js';
+
+const freeBytesMin = 256 * 1024 * 1024;
+const listenAttemptsMax = 10;
+const listenRetryMs = 20;
+
+/** The properties of the host that the preflight checks, apart from its ports. */
+export type HostSystem = {
+  readonly platform: string;
+  freeBytes(path: string): number;
+};
+
+export const currentSystem: HostSystem = {
+  platform: process.platform,
+  freeBytes(path) {
+    const { bavail, bsize } = statfsSync(path);
+    return bavail * bsize;
+  },
+};
+
+/**
+ * Runs the checks and returns a one-line summary for the user. Throws ClusterError
+ * E_UNSUPPORTED_SYSTEM, E_DISK_LOW, E_PORT_TAKEN, E_CONFIG or E_CLOUD_CONFIG.
+ */
+export async function preflight(
+  plan: ClusterPlan,
+  home: string,
+  system: HostSystem = currentSystem,
+): Promise<string> {
+  if (system.platform !== 'linux') {
+    throw new ClusterError(
+      'E_UNSUPPORTED_SYSTEM',
+      `process nodes need Linux (or WSL2); this is ${system.platform}`,
+    );
+  }
+  const availableBytes = system.freeBytes(home);
+  if (availableBytes < freeBytesMin) {
+    throw new ClusterError(
+      'E_DISK_LOW',
+      `only ${Math.round(availableBytes / 1048576)} MiB free in the directory for ` +
+        `clusters (${home}), ${freeBytesMin / 1048576} MiB required`,
+      {
+        remedies: [
+          'corral gc  # removes leftovers of old clusters',
+          `CORRAL_HOME=ELSEWHERE ${formatUpCommand(planToSpec(plan))}`,
+        ],
+      },
+    );
+  }
+  checkCentralNodes(plan);
+  let portCount = 0;
+  for (const node of plan.nodes) portCount += await requirePorts(node, '. Nothing was created');
+  await requireDiscoveryPort('127.0.0.1', plan.discoveryPort);
+  return `node ${process.versions.node} · ${Math.round(availableBytes / 2 ** 30)} GiB free · ${portCount + 1} ports free`;
+}
+
+/**
+ * Checks that a node's store can listen on its URLs, and returns their number. Otherwise throws a
+ * ClusterError whose message ends with `messageSuffix`.
+ */
+export async function requirePorts(node: NodePlan, messageSuffix = ''): Promise<number> {
+  const { client, peer } = nodeUrls(node);
+  const urls = [...client, ...peer].map((url) => new URL(url));
+  for (const { hostname, port } of urls) {
+    await requireNodePort(unbracketHost(hostname), Number(port), messageSuffix);
+  }
+  return urls.length;
+}
+
+/** Whether this process can listen on the address. */
+export async function isPortFree(host: string, port: number): Promise<boolean> {
+  return (await tryListen(host, port)) === undefined;
+}
+
+/** Checks the port of the cluster's discovery service. Throws ClusterError E_PORT_TAKEN if it is not available. */
+export async function requireDiscoveryPort(host: string, port: number): Promise<void> {
+  const failure = await findListenFailure(host, port);
+  if (failure === undefined) return;
+  const { error, owner } = failure;
+  const ownerText =
+    owner === undefined ? error.message : `in use by "${owner.name}", pid ${owner.pid}`;
+  throw new ClusterError(
+    'E_PORT_TAKEN',
+    `the cluster's discovery service needs ${host}:${port}: ${ownerText}`,
+    {
+      details: { host, port, pid: owner?.pid },
+      remedies: [owner === undefined ? 'free the port' : `stop pid ${owner.pid}`],
+    },
+  );
+}
+
+async function requireNodePort(host: string, port: number, messageSuffix: string): Promise<void> {
+  const failure = await findListenFailure(host, port);
+  if (failure === undefined) return;
+  const { error, owner } = failure;
+  if (systemErrorCode(error) === 'EACCES') {
+    throw new ClusterError(
+      'E_PORT_TAKEN',
+      `port ${port} needs root: ${error.message}${messageSuffix}`,
+      {
+        remedies: ['use port 1024 or higher in the cloud-config'],
+      },
+    );
+  }
+  if (systemErrorCode(error) === 'EADDRNOTAVAIL') {
+    throw new ClusterError(
+      'E_CONFIG',
+      `${host} is not an address of this machine${messageSuffix}`,
+      {
+        details: { host, port },
+        remedies: ['use $private_ipv4 or 0.0.0.0 in the cloud-config'],
+      },
+    );
+  }
+  const ownerText = owner === undefined ? 'another process' : `"${owner.name}", pid ${owner.pid}`;
+  throw new ClusterError(
+    'E_PORT_TAKEN',
+    `Port ${port} is in use by ${ownerText}: cannot listen on ${host}:${port}${messageSuffix}`,
+    {
+      details: { host, port, pid: owner?.pid },
+      remedies: [
+        ...(owner === undefined ? [] : ([`stop pid ${owner.pid}`] as const)),
+        'use another port in the cloud-config',
+      ],
+    },
+  );
+}
+
+type ListenFailure = { readonly error: Error; readonly owner: SocketOwner | undefined };
+
+/**
+ * Returns the reason why listening on the address fails, if it does. Retries on EADDRINUSE, because
+ * another command that is looking for free ports binds each one briefly.
+ */
+async function findListenFailure(host: string, port: number): Promise<ListenFailure | undefined> {
+  for (let attempt = 1; ; attempt += 1) {
+    const error = await tryListen(host, port);
+    if (error === undefined) return undefined;
+    const shouldRetry = systemErrorCode(error) === 'EADDRINUSE' && attempt < listenAttemptsMax;
+    if (!shouldRetry) return { error, owner: findPortOwner(host, port) };
+    await systemClock.sleep(listenRetryMs);
+  }
+}
+
+function tryListen(host: string, port: number): Promise<Error | undefined> {
+  return new Promise((resolve) => {
+    const server = createServer();
+    server.once('error', resolve);
+    server.listen({ host, port }, () => server.close(() => resolve(undefined)));
+  });
+}
+
+/**
+ * Finds the process that listens on `port` at `host` or at the wildcard address, using /proc.
+ * Returns undefined if it is unknown.
+ */
+export function findPortOwner(host: string, port: number): SocketOwner | undefined {
+  return findSocketOwner(findListeningInodes(host, port));
+}

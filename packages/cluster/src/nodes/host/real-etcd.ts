@@ -1,0 +1,109 @@
+// Finds a real etcd binary on the host (not Corral's implementation) that is recent enough to run
+// as a cluster member.
+import { execFile } from 'node:child_process';
+import { accessSync, constants, realpathSync, statSync } from 'node:fs';
+import { basename, isAbsolute, join } from 'node:path';
+import { promisify } from 'node:util';
+import { ClusterError, errorMessage, etcdShimDirectory } from '@corral/kit';
+import type { ClusterPlan, ClusterSpec, RealEtcd } from '../../model/plan/cluster-plan.js';
+import { checkSettingNames } from '../../model/store-settings/requested-settings.js';
+import { formatUpCommand } from '../../model/planner/up-command.js';
+import type { Environment } from '../../model/runtime/provider.js';
+
+const versionMin = { major: 3, minor: 4 };
+const defaultPath = '/usr/local/bin:/usr/bin:/bin';
+const execTimeoutMs = 10_000;
+
+/** Returns the first suitable etcd on PATH. Throws ClusterError E_UNSUPPORTED_SYSTEM if there is none. */
+export async function findEtcd(spec: ClusterSpec, { PATH }: Environment): Promise<RealEtcd> {
+  const rejections: string[] = [];
+  for (const file of findOnPath(PATH ?? defaultPath, 'etcd')) {
+    const result = await inspectEtcd(file);
+    if (typeof result !== 'string') {
+      if (spec.set !== undefined) await checkFlags(spec, result);
+      return result;
+    }
+    rejections.push(`${file} ${result}`);
+  }
+  const { major, minor } = versionMin;
+  const details = rejections.length === 0 ? 'none was found on PATH' : rejections.join(', ');
+  const message = `--store etcd needs a real etcd, ${major}.${minor} or later, on this machine: ${details}`;
+  throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
+    remedies: [
+      'sudo apt-get install etcd-server  # on Debian and Ubuntu',
+      `PATH=/PATH/TO/ETCD:$PATH ${formatUpCommand(spec)}  # uses an etcd from another directory`,
+      `${formatUpCommand({ ...spec, store: undefined })}  # uses Corral's etcd`,
+    ],
+  });
+}
+
+/** Throws ClusterError E_CONFIG if the spec has a setting that this etcd does not support. */
+async function checkFlags(spec: ClusterSpec, { file, version }: RealEtcd): Promise<void> {
+  const options = { timeout: execTimeoutMs, env: {} };
+  const { stdout } = await promisify(execFile)(file, ['--help'], options);
+  const flags = [...stdout.matchAll(/^\s+--([\w-]+)/gm)].map(([, name = '']) => name);
+  checkSettingNames(spec, { flags, etcdName: `etcd ${version}` }, (set) =>
+    formatUpCommand({ ...spec, set }),
+  );
+}
+
+/**
+ * Checks that the etcd binary that the cluster was booted with still exists, because the cluster
+ * keeps using it. Throws ClusterError E_UNSUPPORTED_SYSTEM otherwise.
+ */
+export function requireEtcd({ name, etcd }: Pick<ClusterPlan, 'name' | 'etcd'>): void {
+  if (etcd === undefined) return;
+  try {
+    accessSync(etcd.file, constants.X_OK);
+  } catch {
+    const message = `"${name}" runs ${describeEtcd(etcd)}, but that binary is missing or not executable`;
+    throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
+      remedies: [`put etcd ${etcd.version} or later, or a symlink to it, at ${etcd.file}`],
+    });
+  }
+}
+
+export function describeEtcd({ file, version }: RealEtcd): string {
+  return `etcd ${version} (${file})`;
+}
+
+/** Runs `etcd --version`. Returns the binary's details, or a string that says why it is unsuitable. */
+async function inspectEtcd(file: string): Promise<RealEtcd | string> {
+  let output: string;
+  try {
+    const options = { timeout: execTimeoutMs, env: {} };
+    output = (await promisify(execFile)(file, ['--version'], options)).stdout;
+  } catch (error) {
+    return `cannot be run (${errorMessage(error).split('\n')[0] ?? ''})`;
+  }
+  const [, version = '', major = '', minor = ''] =
+    /^etcd Version: ((\d+)\.(\d+)\.\S+)/m.exec(output) ?? [];
+  if (version === '') return 'is not etcd';
+  // Corral's etcd does not report a real Go version.
+  if (!/^Go Version: go\d/m.test(output)) return "is Corral's etcd";
+  const isRecentEnough =
+    Number(major) > versionMin.major ||
+    (Number(major) === versionMin.major && Number(minor) >= versionMin.minor);
+  return isRecentEnough ? { file, version } : `is ${version}`;
+}
+
+/**
+ * Lists the executables called `name` on `path`. Each file appears once, even if PATH directories
+ * are symlinks to each other.
+ */
+function findOnPath(path: string, name: string): readonly string[] {
+  const filesByRealPath = new Map<string, string>();
+  for (const dir of path.split(':').filter(isAbsolute)) {
+    if (basename(dir) === etcdShimDirectory) continue;
+    const file = join(dir, name);
+    try {
+      accessSync(file, constants.X_OK);
+      const realPath = realpathSync(file);
+      if (statSync(realPath).isFile() && !filesByRealPath.has(realPath))
+        filesByRealPath.set(realPath, file);
+    } catch {
+      // This directory has no such executable.
+    }
+  }
+  return [...filesByRealPath.values()];
+}

@@ -1,0 +1,66 @@
+// Decides when other nodes can reach a node's store, which is as soon as it listens. Waiting for
+// readiness would deadlock, because the store only becomes ready after the others have connected
+// and sent their data. Earlier connections are refused, as they would be without relays.
+import { connect } from 'node:net';
+import { unbracketHost } from '@corral/kit';
+import type { Clock } from '@corral/kit';
+import type { UnitState } from '@corral/units';
+import { findListeningInodes } from '../../host/socket-owner.js';
+
+const pollIntervalMs = 20;
+
+export type StoreReachabilityOptions = {
+  readonly urls: readonly string[];
+  readonly clock: Clock;
+  readonly onChange: (isReachable: boolean) => Promise<void>;
+};
+
+export class StoreReachability {
+  readonly #options: StoreReachabilityOptions;
+  #generation = 0;
+
+  constructor(options: StoreReachabilityOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Handles a new state of the store's unit. Resolves once `onChange` has handled that state,
+   * without waiting for the store to listen.
+   */
+  update(state: UnitState['state']): Promise<void> {
+    this.#generation += 1;
+    const notified = this.#options.onChange(state === 'active');
+    if (state === 'activating') void this.#notifyWhenListening(this.#generation);
+    return notified;
+  }
+
+  async #notifyWhenListening(generation: number): Promise<void> {
+    const { urls, clock, onChange } = this.#options;
+    for (const url of urls) {
+      while (!(await isListening(url))) {
+        await clock.sleep(pollIntervalMs);
+        if (generation !== this.#generation) return;
+      }
+    }
+    if (generation === this.#generation) await onChange(true);
+  }
+}
+
+/**
+ * Whether a server listens at `url`. It connects, because reading /proc takes milliseconds. For
+ * https it reads /proc anyway, because a TLS server logs an error for a connection that sends
+ * nothing.
+ */
+function isListening(url: string): boolean | Promise<boolean> {
+  const { protocol, hostname, port } = new URL(url);
+  const [host, portNumber] = [unbracketHost(hostname), Number(port)];
+  if (protocol === 'https:') return findListeningInodes(host, portNumber).size > 0;
+  return new Promise((resolve) => {
+    const socket = connect({ host, port: portNumber });
+    socket.on('error', () => resolve(false));
+    socket.on('connect', () => {
+      resolve(true);
+      socket.destroy();
+    });
+  });
+}

@@ -1,0 +1,271 @@
+// Starts a process that keeps a set of namespaces alive, and builds the command that enters them.
+// It uses util-linux and needs no privileges. When that process exits, the kernel kills everything
+// in its PID namespace.
+import { spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { readFileSync, readdirSync, writeFileSync, existsSync } from 'node:fs';
+import { delimiter } from 'node:path';
+import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';
+import type { Hint } from '@corral/kit';
+import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
+import { planToSpec, formatUpCommand } from '../../../model/planner/up-command.js';
+
+/** The PATH for helper programs. The user's PATH must not take precedence over the system's tools. */
+export const systemPath = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'].join(delimiter);
+
+export type NamespaceOptions = {
+  /** `unit` also isolates processes. `person` (for a user's command) isolates only the files and the host name. */
+  readonly kind: 'unit' | 'person';
+  /**
+   * A script file that sh runs as root in the new namespaces. It must write `given` to fd 3 once it
+   * has them, write `ready` when its setup is done, and then wait for EOF on stdin.
+   */
+  readonly script: string;
+  readonly args: readonly string[];
+  /** The environment of the namespace process. Programs that enter the namespaces have their own. */
+  readonly environment: Readonly<Record<string, string>>;
+};
+
+export type NamespaceProcess = {
+  /** The host PID of a process that is in all the namespaces. */
+  readonly pid: number;
+  /** The nsenter command line. Append the command to run. */
+  readonly enterCommand: readonly string[];
+  readonly isAlive: () => boolean;
+  /** Sends SIGKILL to the namespace process, which also kills everything in its PID namespace. */
+  readonly kill: () => void;
+  readonly exited: Promise<void>;
+};
+
+const unshareFlags = {
+  unit: ['--mount', '--uts', '--ipc', '--pid', '--fork'],
+  person: ['--mount', '--uts'],
+} as const;
+
+/** Thrown if the host does not allow namespaces. The message gives the reason and the fix. */
+export class NoNameSpaces extends ClusterError {
+  constructor(cause: unknown) {
+    super('E_FAILED', explainNamespaceError(errorMessage(cause)), { cause });
+  }
+}
+
+/**
+ * Creates the namespaces and runs the script in them. Rejects with `NoNameSpaces` if they are not
+ * allowed, or with the script's error if it fails later.
+ */
+export async function createNamespaces(options: NamespaceOptions): Promise<NamespaceProcess> {
+  const { kind, script, args, environment } = options;
+  // Wait for the ID mapping between the two unshare calls. Only then is the shell root, which may
+  // create the other namespaces.
+  const bootstrap = `echo mapped >&3; read -r go; exec unshare ${unshareFlags[kind].join(' ')} sh "$@"`;
+  const child = spawn('unshare', ['--user', 'sh', '-c', bootstrap, 'sh', script, ...args], {
+    env: { ...environment, PATH: systemPath },
+    cwd: '/',
+    detached: true,
+    stdio: ['pipe', 'ignore', 'pipe', 'pipe'],
+  });
+  const exited = new Promise<void>((resolve) => {
+    child.once('error', () => resolve());
+    child.once('exit', () => resolve());
+  });
+  const progress = { text: '' };
+  try {
+    await waitUntilReady(child, progress);
+  } catch (error) {
+    child.kill('SIGKILL');
+    throw progress.text.includes('given') ? error : new NoNameSpaces(error);
+  }
+  const unsharePid = child.pid ?? 0;
+  const pid = kind === 'unit' ? (findFirstChild(unsharePid) ?? unsharePid) : unsharePid;
+  child.unref();
+  return {
+    pid,
+    enterCommand: ['nsenter', `--target=${pid}`, '--preserve-credentials', ...nsenterFlags(kind)],
+    isAlive: () => child.exitCode === null && child.signalCode === null,
+    kill() {
+      trySignal(pid, 'SIGKILL');
+      // unshare exits after the processes in the namespaces, but not while it is stopped, so resume it.
+      trySignal(unsharePid, 'SIGCONT');
+    },
+    exited,
+  };
+}
+
+function nsenterFlags(kind: NamespaceOptions['kind']): readonly string[] {
+  const commonFlags = ['--user', '--mount', '--uts'];
+  return kind === 'unit'
+    ? [...commonFlags, '--ipc', '--pid', '--no-fork']
+    : [...commonFlags, '--wd'];
+}
+
+/** Writes the ID mappings once the user namespace exists, and resolves when the script reports `ready`. */
+function waitUntilReady(child: ChildProcess, progress: { text: string }): Promise<void> {
+  const { stdin, stderr, stdio } = child;
+  let stderrTail = '';
+  stdin?.on('error', () => undefined);
+  stderr?.on('data', (data: Buffer) => {
+    stderrTail = (stderrTail + data.toString()).slice(-2000);
+  });
+  return new Promise((resolve, reject) => {
+    child.once('error', reject);
+    child.once('close', (code) => {
+      reject(new Error(stderrTail.trim() === '' ? `it exited with ${code}` : stderrTail.trim()));
+    });
+    stdio[3]?.on('data', (data: Buffer) => {
+      const isMapped = progress.text.includes('mapped');
+      progress.text += data.toString();
+      if (progress.text.includes('ready')) resolve();
+      if (isMapped || !progress.text.includes('mapped')) return;
+      try {
+        mapIds(child.pid ?? 0);
+        stdin?.write('go\n');
+      } catch (error) {
+        reject(error instanceof Error ? error : new Error(String(error)));
+      }
+    });
+  });
+}
+
+/**
+ * Writes the ID mappings. Root keeps all its IDs. Any other user has a single ID, which is mapped
+ * to root. (user_namespaces(7))
+ */
+function mapIds(pid: number): void {
+  const identityMap = (file: string): string =>
+    readFileSync(`/proc/self/${file}`, 'utf8').replace(/^ *(\d+) +\d+ +(\d+)$/gm, '$1 $1 $2');
+  if (hasFullIdRange()) {
+    writeFileSync(`/proc/${pid}/uid_map`, identityMap('uid_map'));
+    writeFileSync(`/proc/${pid}/gid_map`, identityMap('gid_map'));
+    return;
+  }
+  writeFileSync(`/proc/${pid}/uid_map`, `0 ${process.geteuid?.() ?? 0} 1\n`);
+  writeFileSync(`/proc/${pid}/setgroups`, 'deny');
+  writeFileSync(`/proc/${pid}/gid_map`, `0 ${process.getegid?.() ?? 0} 1\n`);
+}
+
+/**
+ * Whether this process is root with a full range of UIDs, as on a host or in a container. False for
+ * root in a single-user namespace.
+ */
+export function hasFullIdRange(): boolean {
+  if (process.geteuid?.() !== 0) return false;
+  const lines = readFileSync('/proc/self/uid_map', 'utf8').trim().split('\n');
+  return lines.some((line) => Number(line.trim().split(/\s+/)[2]) > 65_000);
+}
+
+/** Returns the first child of a process. Without CONFIG_PROC_CHILDREN it has to scan all processes. (proc(5)) */
+export function findFirstChild(pid: number): number | undefined {
+  try {
+    const [firstPid] = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ');
+    return firstPid === undefined || firstPid === '' ? undefined : Number(firstPid);
+  } catch (error) {
+    if (systemErrorCode(error) !== 'ENOENT') throw error;
+  }
+  const childPid = readdirSync('/proc').find((name) => {
+    if (!/^\d+$/.test(name)) return false;
+    try {
+      const stat = readFileSync(`/proc/${name}/stat`, 'utf8');
+      return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1] === String(pid);
+    } catch {
+      return false;
+    }
+  });
+  return childPid === undefined ? undefined : Number(childPid);
+}
+
+function trySignal(pid: number, name: NodeJS.Signals): void {
+  try {
+    process.kill(pid, name);
+  } catch {
+    // The process has already exited.
+  }
+}
+
+/** A minimal script that prints the messages that `createNamespaces` waits for. */
+const probeScript = 'echo given >&3; mount -t proc proc /proc; echo ready >&3; exec cat >/dev/null';
+
+/**
+ * Checks that namespaces are available. A real etcd needs them to see its node's host names and
+ * files. Throws ClusterError E_UNSUPPORTED_SYSTEM with a hint on how to allow them.
+ */
+export async function requireNamespaces(plan: ClusterPlan): Promise<void> {
+  try {
+    const namespaces = await createNamespaces({
+      kind: 'unit',
+      script: '-c',
+      args: [probeScript],
+      environment: {},
+    });
+    namespaces.kill();
+  } catch (error) {
+    if (!(error instanceof NoNameSpaces)) throw error;
+    const fallbackCommand = formatUpCommand({ ...planToSpec(plan), store: undefined });
+    const message = `a real etcd must run in the namespaces of its node, but ${error.message}`;
+    throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
+      cause: error,
+      remedies: [`${fallbackCommand}  # uses Corral's etcd, which needs no namespaces`],
+    });
+  }
+}
+
+/** Reads a file, or returns undefined if it does not exist. */
+type ReadSetting = (path: string) => string | undefined;
+
+/** The kernel settings that can block namespaces. */
+const blockingSysctls = [
+  {
+    file: '/proc/sys/kernel/apparmor_restrict_unprivileged_userns',
+    blockingValue: '1',
+    name: 'kernel.apparmor_restrict_unprivileged_userns',
+    allowingValue: '0',
+    exempt: 'root',
+  },
+  {
+    file: '/proc/sys/kernel/unprivileged_userns_clone',
+    blockingValue: '0',
+    name: 'kernel.unprivileged_userns_clone',
+    allowingValue: '1',
+    exempt: 'root',
+  },
+  {
+    file: '/proc/sys/user/max_user_namespaces',
+    blockingValue: '0',
+    name: 'user.max_user_namespaces',
+    allowingValue: '15000',
+    exempt: 'nobody',
+  },
+] as const;
+
+/**
+ * Explains in one line why the kernel, a security policy or a container denies namespaces, and how
+ * to allow them. `errorText` is the output of the failed attempt.
+ */
+export function explainNamespaceError(
+  errorText: string,
+  read: ReadSetting = readSetting,
+  isRoot = process.geteuid?.() === 0,
+): string {
+  const missingTool =
+    /\b(unshare|nsenter|setpriv|setsid|mount|pivot_root)\b.*(ENOENT|not found)/.exec(errorText);
+  if (missingTool !== null) {
+    return `${missingTool[1]} was not found on this machine: install util-linux`;
+  }
+  const sysctl = blockingSysctls.find(
+    ({ file, blockingValue, exempt }) =>
+      read(file) === blockingValue && !(isRoot && exempt === 'root'),
+  );
+  if (sysctl !== undefined) {
+    const { name, blockingValue, allowingValue } = sysctl;
+    return `this machine does not allow namespaces (${name}=${blockingValue}): sudo sysctl -w ${name}=${allowingValue}` satisfies Hint;
+  }
+  const firstLine = errorText.split('\n').at(0) ?? '';
+  const isContainer = read('/.dockerenv') !== undefined || read('/run/.containerenv') !== undefined;
+  if (!isContainer) return `this machine does not allow namespaces (${firstLine})`;
+  const options = ['seccomp=unconfined', 'apparmor=unconfined', 'systempaths=unconfined'];
+  const flagsHint = options.map((option) => `--security-opt ${option}`).join(' ');
+  return `the container that Corral runs in does not allow namespaces (${firstLine}): start it with ${flagsHint}`;
+}
+
+function readSetting(path: string): string | undefined {
+  return existsSync(path) ? readFileSync(path, 'utf8').trim() : undefined;
+}

@@ -1,0 +1,219 @@
+// Builds the root file system that a node's programs see. It consists of the node's directory, the
+// host's /usr (read-only), and the few files and devices that programs need. This code writes as a
+// host process, so it resolves every path that a unit could have replaced within the node's root.
+import {
+  chmodSync,
+  copyFileSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  statSync,
+} from 'node:fs';
+import { dirname, join, relative, sep } from 'node:path';
+import { pathExists, resolveInRoot } from '@corral/units';
+import type { ProgramPaths } from '../../../model/installation/installation.js';
+import { nodeDevDir } from '../environment/mapping.js';
+import { etcdPathOnNode } from '../../../model/store-settings/etcd-plan.js';
+import type { HostsEntry } from '../../../model/store-settings/etcd-plan.js';
+import type { Mount } from '../../../model/state/mounts.js';
+import { ensureSymlink, ensureDirInRoot, runtimeDir, bindReadOnly, touch } from './mount-points.js';
+import { sandboxPrograms, writeIfChanged, writePrograms } from './shims.js';
+
+export type RootPlan = {
+  /** Contains `root` (the node's files) and `inside` (the runtime's files for the sandbox). */
+  readonly nodeDir: string;
+  readonly hostname: string;
+  readonly address: string;
+  /** The entries of the node's /etc/hosts. */
+  readonly hosts: readonly HostsEntry[];
+  /** The host path of the etcd binary, if the node runs real etcd. */
+  readonly etcd?: string | undefined;
+  readonly programs: ProgramPaths;
+  readonly nodeBinary: string;
+  /** The path of the cluster's CA certificate. */
+  readonly caCertFile: string;
+};
+
+export type RootMounts = {
+  /** Mounts that must succeed for the root file system to work. */
+  readonly required: readonly Mount[];
+  /** Mounts that may fail, because some hosts do not support them. */
+  readonly optional: readonly Mount[];
+};
+
+const nodeDirs = '/usr /var/log /tmp /home /opt/bin /root /srv /run /mnt /media'.split(' ');
+/** Files in the host's /etc that the host's programs read. The node's own versions take precedence. */
+const hostEtcFiles = (
+  'ld.so.cache ld.so.conf ld.so.conf.d alternatives services protocols mime.types ssl/certs ' +
+  'ssl/openssl.cnf pki ca-certificates crypto-policies terminfo inputrc bash.bashrc profile ' +
+  'login.defs pam.d security'
+).split(' ');
+const generatedHeader = '# Written by Corral; without this line the file stays as it is.\n';
+
+/**
+ * Creates or updates the node's unmounted files, and returns the mounts for the rest.
+ * `programsSubdir` selects a separate directory of programs for callers other than the node's
+ * units. Such a caller may be another installation of Corral, whose code is at other paths.
+ */
+export function prepareRoot(plan: RootPlan, programsSubdir = '.'): RootMounts {
+  const root = join(plan.nodeDir, 'root');
+  const sandboxDir = join(plan.nodeDir, 'inside');
+  const ensureDir = (path: string): string => ensureDirInRoot(root, path);
+  for (const path of nodeDirs) ensureDir(path);
+  chmodSync(ensureDir('/tmp'), 0o1777);
+  writeEtcFiles(root, plan);
+  const { programPaths, mounts: codeMounts } = prepareCodeMounts(
+    plan,
+    ensureDir(runtimeDir),
+    sandboxDir,
+  );
+  mkdirSync(join(sandboxDir, 'own', 'bin'), { recursive: true });
+  installPrograms(join(sandboxDir, programsSubdir), sandboxPrograms(programPaths));
+  writeIfChanged(join(sandboxDir, 'own', 'address'), `${plan.address}\n`);
+  if (existsSync(plan.caCertFile)) {
+    writeIfChanged(join(sandboxDir, 'own', 'ca.pem'), readFileSync(plan.caCertFile, 'utf8'));
+  }
+  const runtimeMount = bindReadOnly(join(sandboxDir, 'own'), ensureDir(runtimeDir));
+  const devDir = nodeDevDir(root);
+  mkdirSync(devDir, { recursive: true });
+  return {
+    required: [
+      runtimeMount,
+      bindReadOnly(
+        join(sandboxDir, programsSubdir, 'usr', 'bin'),
+        join(ensureDir(runtimeDir), 'bin'),
+      ),
+      bindReadOnly(devDir, join(ensureDir(runtimeDir), 'dev')),
+      ...codeMounts,
+      ...prepareEtcdMount(plan, sandboxDir, root),
+    ],
+    optional: hostEtcFiles.flatMap((path) => mountHostEtcFile(root, path)),
+  };
+}
+
+function writeEtcFiles(root: string, plan: RootPlan): void {
+  writeHosts(root, plan.hosts);
+  writeManagedFile(root, '/etc/nsswitch.conf', 'passwd: files\ngroup: files\nhosts: files dns\n');
+  if (existsSync('/etc/resolv.conf')) {
+    writeManagedFile(root, '/etc/resolv.conf', readFileSync('/etc/resolv.conf', 'utf8'));
+  }
+  ensureSymlink('../run', resolveInRoot(root, '/var/run', { followLast: false }));
+}
+
+/** Writes the node's /etc/hosts. Running programs pick up the change. */
+export function writeHosts(root: string, hosts: readonly HostsEntry[]): void {
+  const entries = hosts.map(({ name, address }) => `${address} ${name}\n`).join('');
+  writeManagedFile(root, '/etc/hosts', `127.0.0.1 localhost\n::1 localhost\n${entries}`);
+}
+
+/**
+ * Writes a file with `generatedHeader`. An existing file without that header belongs to the user,
+ * and is not overwritten.
+ */
+export function writeManagedFile(root: string, path: string, text: string): void {
+  const hostPath = resolveInRoot(root, path);
+  mkdirSync(dirname(hostPath), { recursive: true });
+  if (existsSync(hostPath) && !readFileSync(hostPath, 'utf8').startsWith(generatedHeader)) return;
+  writeIfChanged(hostPath, generatedHeader + text);
+}
+
+/** Returns a mount for a file or directory of the host's /etc, unless the node has its own. */
+function mountHostEtcFile(root: string, path: string): readonly Mount[] {
+  const from = `/etc/${path}`;
+  if (!existsSync(from)) return [];
+  const to = resolveInRoot(root, from);
+  const isDirectory = statSync(from).isDirectory();
+  if (pathExists(to) && !isEmpty(to)) {
+    // If the node has its own certificates, copy in the host's CA bundle so that both are trusted.
+    const bundle = 'ca-certificates.crt';
+    const [hostBundle, nodeBundle] = [join(from, bundle), join(to, bundle)];
+    if (path === 'ssl/certs' && existsSync(hostBundle) && !pathExists(nodeBundle))
+      copyFileSync(hostBundle, nodeBundle);
+    return [];
+  }
+  if (isDirectory) mkdirSync(to, { recursive: true });
+  else touch(to);
+  return [bindReadOnly(from, to)];
+}
+
+function isEmpty(path: string): boolean {
+  const stat = lstatSync(path);
+  if (stat.isDirectory()) return readdirSync(path).length === 0;
+  return stat.isFile() && stat.size === 0;
+}
+
+/**
+ * Writes the programs to usr/bin, and links them from usr/sbin. The links are skipped if the host's
+ * /usr/sbin is a symlink, because an overlay directory would hide its contents.
+ */
+function installPrograms(dir: string, programs: Readonly<Record<string, string>>): void {
+  writePrograms(join(dir, 'usr', 'bin'), programs);
+  if (!pathExists('/usr/sbin') || lstatSync('/usr/sbin').isSymbolicLink()) return;
+  mkdirSync(join(dir, 'usr', 'sbin'), { recursive: true });
+  for (const name of Object.keys(programs)) {
+    ensureSymlink(`../bin/${name}`, join(dir, 'usr', 'sbin', name));
+  }
+}
+
+/** Returns the bind mounts that provide /usr with Corral's programs, for a kernel without overlay file systems. */
+export function systemMounts(nodeDir: string): readonly Mount[] {
+  const [sandboxDir, root] = [join(nodeDir, 'inside'), join(nodeDir, 'root')];
+  const programs = ['/usr/bin', '/usr/sbin']
+    .filter((dir) => existsSync(sandboxDir + dir))
+    .flatMap((dir) => readdirSync(sandboxDir + dir).map((name) => `${dir}/${name}`))
+    .filter((path) => existsSync(path));
+  return [
+    bindReadOnly('/usr', join(root, 'usr'), true),
+    ...programs.map((path) => bindReadOnly(sandboxDir + path, root + path)),
+  ];
+}
+
+/**
+ * Returns the mounts for Corral's programs, the Node.js binary, and the modules that they import.
+ * The rest of the installation directory is not exposed.
+ */
+function prepareCodeMounts(
+  { programs, nodeBinary }: RootPlan,
+  runtimeDirPath: string,
+  sandboxDir: string,
+): { readonly programPaths: ProgramPaths; readonly mounts: readonly Mount[] } {
+  const programPaths: Record<string, string> = {};
+  const sourcesByPart = new Map<string, string>();
+  for (const [name, file] of Object.entries(programs)) {
+    // A program without a node_modules directory above it is a self-contained bundle.
+    const modulesRoot = findModulesRoot(file);
+    const base = modulesRoot ?? dirname(dirname(file));
+    const [topDir = ''] = relative(base, file).split(sep);
+    for (const part of modulesRoot === undefined ? [topDir] : new Set(['node_modules', topDir])) {
+      sourcesByPart.set(join('code', part), join(base, part));
+    }
+    programPaths[name] = join(runtimeDir, 'code', relative(base, file));
+  }
+  for (const part of [...sourcesByPart.keys(), 'dev']) {
+    mkdirSync(join(sandboxDir, 'own', part), { recursive: true });
+  }
+  touch(join(sandboxDir, 'own', 'node'));
+  return {
+    programPaths,
+    mounts: [
+      bindReadOnly(nodeBinary, join(runtimeDirPath, 'node')),
+      ...[...sourcesByPart].map(([part, from]) => bindReadOnly(from, join(runtimeDirPath, part))),
+    ],
+  };
+}
+
+/** Mounts the etcd binary at a fixed path, because it can be anywhere on the host. */
+function prepareEtcdMount({ etcd }: RootPlan, sandboxDir: string, root: string): readonly Mount[] {
+  if (etcd === undefined) return [];
+  touch(join(sandboxDir, 'own', relative(runtimeDir, etcdPathOnNode.process)));
+  return [bindReadOnly(etcd, join(root, etcdPathOnNode.process))];
+}
+
+function findModulesRoot(file: string): string | undefined {
+  for (let dir = dirname(file); dir !== dirname(dir); dir = dirname(dir)) {
+    if (existsSync(join(dir, 'node_modules', '@corral', 'kit'))) return dir;
+  }
+  return undefined;
+}

@@ -1,0 +1,145 @@
+// The sandbox for a user's command on a node. The node's directories replace the host's, but the
+// user's home, working directory and PATH entries stay visible.
+import { accessSync, constants, existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
+import { resolveInRoot } from '@corral/units';
+import type { Environment } from '../../../model/runtime/provider.js';
+import { sessionDeviceMounts } from './devices.js';
+import { formatFstab, readMountTable } from '../../../model/state/mounts.js';
+import type { Mount } from '../../../model/state/mounts.js';
+import { createNamespaces } from './namespaces.js';
+import type { NamespaceProcess } from './namespaces.js';
+import { prepareRoot } from './node-root.js';
+import { ensureDirInRoot, bindReadWrite } from './mount-points.js';
+import type { RootPlan } from './node-root.js';
+
+/** The directories that the node replaces. All others come from the host, as does the process list. */
+const replacedDirs = ['/etc', '/var', '/run', '/opt', '/srv', '/home', '/root', '/tmp'];
+
+/** The directory of the session's programs, under the node's `inside` directory. */
+const programsSubdir = 'person';
+
+/**
+ * Sets up the mounts. The /usr overlay comes last, because it has its own `node` command, which
+ * would hide the host binary that an earlier mount uses as its source.
+ */
+const setupScript = `set -e
+mount --make-rprivate /
+echo given >&3
+cd "$1"
+hostname "$3" 2>/dev/null || :
+mount --all --fstab "$2.wanted" 2>/dev/null || :
+mount --all --fstab "$2"
+mount -t overlay overlay -o ro,lowerdir=inside/${programsSubdir}/usr:root/usr:/usr /usr 2>/dev/null || :
+cd "$1/root"
+echo ready >&3
+exec 3>&-
+exec cat >/dev/null
+`;
+
+export type UserContext = {
+  readonly environment: Environment;
+  /** Host directories that the program always needs, whatever the user's environment is. */
+  readonly directories: readonly string[];
+};
+
+/**
+ * Whether `program` can be found in the session's sandbox. A program that is only on the host, or
+ * missing, is run without the sandbox.
+ */
+export function isVisibleInSession(program: string, nodeDir: string, user: UserContext): boolean {
+  const root = join(nodeDir, 'root');
+  const userDirs = findUserDirs(user);
+  const isVisible = (path: string): boolean =>
+    !replacedDirs.some((dir) => isWithin(path, dir)) || userDirs.some((dir) => isWithin(path, dir));
+  const isAvailable = (path: string): boolean =>
+    isExecutableFile(resolveInRoot(root, path)) || (isVisible(path) && isExecutableFile(path));
+  if (isAbsolute(program)) return isAvailable(program);
+  if (program.includes('/')) return isExecutableFile(resolve(root, program));
+  const searchPath = (user.environment['PATH'] ?? '').split(':').filter(isAbsolute);
+  return searchPath.some((dir) => isAvailable(join(dir, program)));
+}
+
+/** Creates the namespaces for a user's command. Rejects if the host does not allow namespaces. */
+export async function createSessionSandbox(
+  plan: RootPlan,
+  user: UserContext,
+): Promise<NamespaceProcess> {
+  const root = join(plan.nodeDir, 'root');
+  const rootMounts = prepareRoot(plan, programsSubdir);
+  const devices = sessionDeviceMounts(plan.nodeDir);
+  const mounts: Mount[] = [...rootMounts.required, ...devices.required];
+  const userDirs = findUserDirs(user);
+  for (const dir of userDirs.filter((candidate) => !replacedDirs.includes(candidate))) {
+    mounts.push(bindReadWrite(dir, ensureDirInRoot(root, dir)));
+  }
+  // Mount the directory that contains the node's root last, because it hides the sources of the
+  // other mounts.
+  const topDirs = replacedDirs.filter((dir) => existsSync(dir) && !userDirs.includes(dir));
+  const nodeAncestors = topDirs.filter((dir) => isWithin(root, dir));
+  for (const dir of [
+    ...topDirs.filter((candidate) => !nodeAncestors.includes(candidate)),
+    ...nodeAncestors,
+  ]) {
+    mounts.push(bindReadWrite(ensureDirInRoot(root, dir), dir));
+  }
+  const mountTable = readMountTable();
+  const fstabFile = join(plan.nodeDir, 'inside', `person-${process.pid}`);
+  const fstabs = {
+    [fstabFile]: mounts,
+    [`${fstabFile}.wanted`]: [...rootMounts.optional, ...devices.optional],
+  };
+  for (const [path, entries] of Object.entries(fstabs))
+    writeFileSync(path, formatFstab(entries, mountTable));
+  writeFileSync(`${fstabFile}.sh`, setupScript);
+  try {
+    const args = [plan.nodeDir, fstabFile, plan.hostname];
+    return await createNamespaces({
+      kind: 'person',
+      script: `${fstabFile}.sh`,
+      args,
+      environment: {},
+    });
+  } finally {
+    for (const path of [...Object.keys(fstabs), `${fstabFile}.sh`]) rmSync(path, { force: true });
+  }
+}
+
+/** Returns the user's directories that must stay visible, omitting those inside another one. */
+function findUserDirs({ environment, directories }: UserContext): readonly string[] {
+  const { HOME = '', PWD = '', PATH = '' } = environment;
+  const programDirs = PATH.split(':')
+    // The node has its own programs in /opt/bin.
+    .filter((dir) => dir !== '/opt/bin')
+    // Keep the parent of a bin directory, because an installation needs more than its executables.
+    .map((dir) => (/^[.]?bin$/.test(basename(dir)) ? dirname(dir) : dir));
+  const isDirectory = (path: string): boolean =>
+    isAbsolute(path) && existsSync(path) && statSync(path).isDirectory();
+  const candidates = [HOME, PWD, ...directories, ...programDirs]
+    .filter(isDirectory)
+    .map((path) => resolve(path))
+    // Keep only paths inside a replaced directory. The one exception is /root itself, if it is the
+    // user's home.
+    .filter((path) => (path === HOME && path === '/root') || isInsideReplacedDir(path));
+  const uniqueDirs = [...new Set(candidates)];
+  return uniqueDirs.filter(
+    (path) => !uniqueDirs.some((other) => other !== path && isWithin(path, other)),
+  );
+}
+
+function isInsideReplacedDir(path: string): boolean {
+  return replacedDirs.some((dir) => path !== dir && isWithin(path, dir));
+}
+
+function isWithin(path: string, dir: string): boolean {
+  return path === dir || path.startsWith(`${dir}/`);
+}
+
+function isExecutableFile(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK);
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,138 @@
+// Tests that a cluster check refuses to run against code older than the working tree's sources, and
+// reports which code it checked.
+import { mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { beforeEach, describe, expect, it } from 'vitest';
+import {
+  identifyCodeUnderTest,
+  requireFreshBuild,
+} from '../../src/client/check/code-under-test.js';
+import { hashStoreCode } from '../../src/model/installation/store-code.js';
+import { findInstallation } from '../../src/model/installation/installation.js';
+import type { Installation } from '../../src/model/installation/installation.js';
+import type { NodeStatus } from '../../src/model/status/status.js';
+import { stoppedStatus } from '../../src/model/status/status.js';
+import { createTempDir } from '../support/temp-dir.js';
+import { testPlan } from '../support/plan.js';
+
+let dir: string;
+let installation: Installation;
+
+const writeFile = (path: string, text: string, mtimeSeconds: number): void => {
+  const file = join(dir, path);
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, text);
+  utimesSync(file, mtimeSeconds, mtimeSeconds);
+};
+
+function createStatus(
+  nodes: readonly Partial<NodeStatus>[],
+): Parameters<typeof identifyCodeUnderTest>[0] {
+  const { name, nodes: plannedNodes } = stoppedStatus(testPlan({ name: 'one' }));
+  const [firstNode] = plannedNodes;
+  if (firstNode === undefined) throw new Error('the plan has no nodes');
+  return { name, nodes: nodes.map((node) => ({ ...firstNode, state: 'running', ...node })) };
+}
+
+const installedCode = (): string => hashStoreCode(installation) ?? 'none';
+
+/** Creates a fake working tree with the store (kv-raft), its dependency (raft) and an unrelated package (cli). */
+beforeEach(() => {
+  dir = createTempDir();
+  const dependenciesByPackage = { 'kv-raft': { '@corral/raft': '1' }, raft: {}, cli: {} };
+  for (const [name, dependencies] of Object.entries(dependenciesByPackage)) {
+    writeFile(`packages/${name}/package.json`, JSON.stringify({ dependencies }), 1_000);
+    writeFile(`packages/${name}/src/main.ts`, '', 1_000);
+    writeFile(`packages/${name}/dist/.tsbuildinfo`, name, 1_001);
+  }
+  const programs = { etcd2: join(dir, 'packages/kv-raft/bin/etcd2.js') };
+  installation = { ...findInstallation(), folder: dir, programs };
+});
+
+describe('code under test in a working tree', () => {
+  it('accepts nodes that run the current build and returns its hash', async () => {
+    const code = installedCode();
+
+    expect(() => requireFreshBuild(installation)).not.toThrow();
+    expect(code).toMatch(/^[0-9a-f]{12}$/);
+    expect(await identifyCodeUnderTest(createStatus([{ code }, { code }]), installation)).toBe(
+      `etcd2 ${code}`,
+    );
+  });
+
+  it('accepts nodes that run the packaged bundle instead of the compiled files', async () => {
+    writeFile('dist/programs/etcd2.mjs', 'package', 1_002);
+    const code = hashStoreCode(findInstallation(join(dir, 'dist'))) ?? 'none';
+
+    expect(code).not.toBe(installedCode());
+    expect(await identifyCodeUnderTest(createStatus([{ code }]), installation)).toBe(
+      `etcd2 ${code}`,
+    );
+  });
+
+  it('requires a rebuild only when a source file of the store has changed', async () => {
+    const code = installedCode();
+    writeFile('packages/cli/src/main.ts', '//', 1_002);
+    expect(() => requireFreshBuild(installation)).not.toThrow();
+
+    writeFile('packages/raft/src/main.ts', '//', 1_002);
+
+    const reason = 'packages/raft/src/main.ts has changed since the last build';
+    expect(() => requireFreshBuild(installation)).toThrow(
+      expect.objectContaining({
+        code: 'E_INSTALLATION',
+        message: `nodes would run older code than the sources: ${reason}`,
+        remedies: [`cd ${dir} && npm run package`],
+      }),
+    );
+    await expect(
+      identifyCodeUnderTest(createStatus([{ name: 'n1', code }]), installation),
+    ).rejects.toMatchObject({
+      code: 'E_INSTALLATION',
+      message: `n1 runs code that differs from the sources: ${reason}`,
+      remedies: ['corral dev kv-raft -n one'],
+    });
+  });
+
+  it('accepts a container only if its image matches the sources', async () => {
+    const nodes = createStatus([{ name: 'n1', container: 'c', code: '0123456789ab' }]);
+    const checkWithImageCode = (code: string): Promise<string | undefined> =>
+      identifyCodeUnderTest(nodes, installation, () => Promise.resolve(code));
+
+    expect(await checkWithImageCode('0123456789ab')).toBe('etcd2 0123456789ab');
+    await expect(checkWithImageCode('ba9876543210')).rejects.toMatchObject({
+      message: 'n1 runs code that differs from the sources',
+    });
+    writeFile('packages/raft/src/main.ts', '//', 1_002);
+    await expect(checkWithImageCode('0123456789ab')).rejects.toThrow(
+      'has changed since the last build',
+    );
+  });
+
+  it('rejects a node that started before the last build', async () => {
+    const oldCode = installedCode();
+    writeFile('packages/raft/dist/.tsbuildinfo', 'new', 1_003);
+    const code = installedCode();
+
+    const result = identifyCodeUnderTest(
+      createStatus([
+        { name: 'n1', code },
+        { name: 'n2', code: oldCode },
+      ]),
+      installation,
+    );
+
+    await expect(result).rejects.toMatchObject({
+      message: 'n2 runs code that differs from the sources',
+    });
+  });
+});
+
+it('reports whatever code is running when the installation has no sources', async () => {
+  rmSync(join(dir, 'packages/kv-raft/src'), { recursive: true });
+  const nodes = [{ code: 'a' }, { dev: { etcd2: 'b' } }, { state: 'killed', code: 'c' }] as const;
+
+  expect(() => requireFreshBuild(installation)).not.toThrow();
+  expect(await identifyCodeUnderTest(createStatus(nodes), installation)).toBe('etcd2 a, b');
+  expect(await identifyCodeUnderTest(createStatus([{}]), installation)).toBe(undefined);
+});

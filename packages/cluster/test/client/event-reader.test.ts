@@ -1,0 +1,57 @@
+// Tests how the daemon's events are added to the timeline of a workload.
+import { systemClock } from '@corral/kit';
+import { Timeline } from '@corral/trials';
+import { expect, it } from 'vitest';
+import type { ClusterEvent } from '../../src/model/events/events.js';
+import { EventReader } from '../../src/client/event-reader.js';
+
+const spec = { kind: 'kill', node: 'n1' } as const;
+
+/** Returns a fake daemon connection that serves `events`. */
+function createFakeDaemon(
+  events: readonly ClusterEvent[],
+): ConstructorParameters<typeof EventReader>[0] {
+  const callIfHeld = (_call: string, { after = 0 }: { readonly after?: number }) =>
+    Promise.resolve({ events: events.filter(({ id }) => id > after), isWhole: true });
+  return { callIfHeld } as ConstructorParameters<typeof EventReader>[0];
+}
+
+it('adds each event once when two reads run concurrently', async () => {
+  const timeline = new Timeline();
+  const events: ClusterEvent[] = [];
+  const reader = new EventReader(createFakeDaemon(events), timeline);
+  const eventTime = systemClock.wallTime() + 1_000;
+  events.push({ kind: 'fault', fault: 1, spec, id: 1, at: eventTime });
+
+  await Promise.all([reader.syncTimeline(false), reader.syncTimeline(false)]);
+
+  expect(timeline.marks.map(({ text }) => text)).toEqual(['kill n1']);
+});
+
+it('matches each heal to its fault when fault IDs repeat after a restart', async () => {
+  const timeline = new Timeline();
+  const startTime = systemClock.wallTime() + 1_000;
+  const healed = { kind: 'healed', fault: 1, spec } as const;
+  const fault = { kind: 'fault', fault: 1, spec } as const;
+  const events = [fault, healed, fault, fault, healed].map((event, i) => ({
+    ...event,
+    id: i + 1,
+    at: startTime + i * 1_000,
+  }));
+
+  await new EventReader(createFakeDaemon(events), timeline).syncTimeline(false);
+
+  const durationsMs = timeline.marks.map(({ at, until }) => until && Math.round(until - at));
+  expect(durationsMs).toEqual([1_000, undefined, 1_000]);
+});
+
+// The checkers must not treat any part of a membership change as a fault-free period.
+it('marks the full duration of a membership change', async () => {
+  const timeline = new Timeline();
+  const added = { kind: 'member', node: 'n2', role: 'central', change: 'added' } as const;
+  const events = [{ ...added, id: 1, at: systemClock.wallTime() + 1_000, tookMs: 13_000 }];
+
+  await new EventReader(createFakeDaemon(events), timeline).syncTimeline(false);
+
+  expect(timeline.marks.map(({ at, until = at }) => Math.round(until - at))).toEqual([13_000]);
+});

@@ -1,0 +1,269 @@
+// Tests the controller's node operations against the in-memory runtime.
+import { ManualClock, RecordingLog } from '@corral/kit/testing';
+import { seededPrng, systemClock } from '@corral/kit';
+import type { Clock } from '@corral/kit';
+import { describe, expect, it } from 'vitest';
+import { Controller } from '../../../src/daemon/controller/controller.js';
+import { cleanStop } from '../../../src/model/runtime/runtime.js';
+import type { ClusterPlan, RealEtcd } from '../../../src/model/plan/cluster-plan.js';
+import { MemoryRuntime } from '../../support/memory-runtime.js';
+import { testPlan } from '../../support/plan.js';
+import { serve } from '../../support/serve.js';
+
+function createFixture(
+  clock: Clock = systemClock,
+  etcd?: RealEtcd,
+): {
+  readonly runtime: MemoryRuntime;
+  readonly controller: Controller;
+  readonly plans: ClusterPlan[];
+} {
+  const plan = testPlan({ name: 'm', central: 3, workers: 1 }, { etcd });
+  const runtime = new MemoryRuntime();
+  const plans: ClusterPlan[] = [];
+  const controller = new Controller({
+    plan,
+    runtime,
+    writePlan: (newPlan) => plans.push(newPlan),
+    clock,
+    prng: seededPrng(1),
+    logger: new RecordingLog(),
+  });
+  return { runtime, controller, plans };
+}
+
+describe('Controller', () => {
+  it('reports every planned node as stopped before the boot', async () => {
+    const { controller } = createFixture();
+
+    const status = await controller.status();
+
+    expect(status.nodes.map(({ name, state }) => `${name} ${state}`)).toEqual([
+      'n1 stopped',
+      'n2 stopped',
+      'n3 stopped',
+      'w1 stopped',
+    ]);
+    expect(status).toMatchObject({ state: 'stopped', leader: null, discovery: null });
+  });
+
+  it('fails the boot with the error of a node that cannot start', async () => {
+    const { controller, runtime } = createFixture();
+    runtime.nodes.get('n2')!.startError = new Error('etcd2 of n2 does not start');
+    const steps: unknown[] = [];
+
+    const booting = controller.boot((event) => steps.push(event), new AbortController().signal);
+
+    await expect(booting).rejects.toThrow('etcd2 of n2 does not start');
+    expect(steps).toContainEqual(expect.objectContaining({ name: 'discovery', state: 'done' }));
+    expect(steps.at(-1)).toMatchObject({ name: 'central nodes', state: 'started' });
+  });
+
+  it('rejects an aborted boot with the abort reason', async () => {
+    const { controller } = createFixture();
+    const abort = new AbortController();
+    // In-memory nodes never elect a leader, so the boot would keep waiting unless it is aborted.
+    const booting = controller.boot((event) => {
+      const { name, state } = event as { readonly name: string; readonly state: string };
+      if (name === 'central nodes' && state === 'started')
+        abort.abort(new Error('aborted by test'));
+    }, abort.signal);
+
+    await expect(booting).rejects.toThrow('aborted by test');
+  });
+
+  // etcd's gateway waits a minute before it retries members that were not up yet, so it must start
+  // after them.
+  it.each([
+    ['built-in proxies together with the members', undefined, 'running'],
+    [
+      'an etcd gateway only after the members',
+      { file: '/usr/bin/etcd', version: '3.4.23' },
+      'stopped',
+    ],
+  ])('starts %s', async (_label, etcd, state) => {
+    const { controller, runtime } = createFixture(systemClock, etcd);
+    const abort = new AbortController();
+    const booting = controller.boot((event) => {
+      const { name } = event as { readonly name: string };
+      if (name === 'central nodes') setImmediate(() => abort.abort(new Error('aborted by test')));
+    }, abort.signal);
+
+    await expect(booting).rejects.toThrow('aborted by test');
+
+    expect(runtime.nodes.get('n3')!.state).toBe('running');
+    expect(runtime.nodes.get('w1')!.state).toBe(state);
+  });
+
+  it('clears the node fault on a manual start, but keeps link faults', async () => {
+    const { controller, runtime } = createFixture();
+    for (const node of runtime.nodes.values()) await node.start();
+    await controller.inject({ kind: 'kill', node: 'n1' }, 0);
+    await controller.inject({ kind: 'cut', links: [{ from: 'n1', to: 'n2' }] }, 0);
+
+    await controller.act('n1', 'start');
+
+    const [n1] = (await controller.status()).nodes;
+    expect(n1).toMatchObject({ state: 'running', faults: ['cut:n1>n2'] });
+  });
+
+  it('reports a unit as active, or as skipped on a stopped node', async () => {
+    const { controller, runtime } = createFixture();
+    await runtime.nodes.get('n1')!.start();
+
+    const [n1, n2] = (await controller.status()).nodes;
+
+    expect(n1?.units).toEqual([{ name: 'etcd2.service', state: 'active' }]);
+    expect(n2?.units).toEqual([{ name: 'etcd2.service', state: 'skipped', reason: 'stopped' }]);
+  });
+
+  it('marks an unresponsive member as slow, unless it was paused meanwhile', async () => {
+    const clock = new ManualClock();
+    const { controller, runtime } = createFixture(clock);
+    const requestedPaths = new Set<string>();
+    const { url } = await serve(({ url = '' }) => {
+      requestedPaths.add(url);
+      if (requestedPaths.size < 2) return;
+      void runtime.nodes.get('n2')!.pause();
+      void clock.advance(1_000);
+    });
+    for (const name of ['n1', 'n2']) {
+      const node = runtime.nodes.get(name)!;
+      node.clientUrls.push(`${url}/${name}`);
+      await node.start();
+    }
+
+    const { state, nodes } = await controller.status();
+
+    expect(nodes.map((node) => [node.state, node.slowToAnswer])).toEqual([
+      ['running', true],
+      ['paused', undefined],
+      ['stopped', undefined],
+      ['stopped', undefined],
+    ]);
+    expect(state).toBe('no-quorum');
+  });
+
+  it('lists the existing nodes when given an unknown node', async () => {
+    const { controller } = createFixture();
+
+    await expect(controller.act('n9', 'stop')).rejects.toMatchObject({
+      code: 'E_UNKNOWN_NODE',
+      message: expect.stringContaining('no node "n9" in "m". Nodes: n1 n2 n3 w1') as string,
+    });
+  });
+
+  it('rolls back a worker that fails to start, and frees its name', async () => {
+    const { controller, runtime, plans } = createFixture();
+    const create = runtime.create.bind(runtime);
+    runtime.create = (plan) => {
+      const node = create(plan);
+      node.startError = new Error('no such program');
+      return node;
+    };
+
+    await expect(controller.addNode('worker')).rejects.toThrow('no such program');
+    await expect(controller.addNode('worker')).rejects.toThrow('no such program');
+
+    const names = plans.map(({ nodes }) => nodes.map((node) => node.name).join(' '));
+    expect(names).toEqual(['n1 n2 n3 w1 w2', 'n1 n2 n3 w1', 'n1 n2 n3 w1 w2', 'n1 n2 n3 w1']);
+    expect(runtime.nodes.has('w2')).toBe(false);
+  });
+
+  it('clears the faults of a removed node', async () => {
+    const { controller, runtime } = createFixture();
+    for (const node of runtime.nodes.values()) await node.start();
+    await controller.inject({ kind: 'kill', node: 'w1' }, 0);
+    await controller.inject({ kind: 'cut', links: [{ from: 'w1', to: 'n1' }] }, 0);
+
+    await controller.removeNode('w1');
+
+    expect(controller.faults.list()).toEqual([]);
+    expect((await controller.status()).nodes.map((node) => node.name)).toEqual(['n1', 'n2', 'n3']);
+  });
+
+  it('starts stopped nodes, and killed ones only when the whole cluster is down', async () => {
+    const { controller, runtime } = createFixture();
+    const states = (): string => [...runtime.nodes.values()].map(({ state }) => state).join(' ');
+    const startStoppedNodes = async (): Promise<string> => {
+      const events: unknown[] = [];
+      await controller.startDownNodes((event) => events.push(event), new AbortController().signal);
+      return (events.at(-1) as { readonly text: string } | undefined)?.text ?? 'nothing';
+    };
+    for (const name of ['n1', 'n3']) await runtime.nodes.get(name)!.start();
+    await controller.inject({ kind: 'kill', node: 'n1' }, 0);
+
+    const startedFirst = await startStoppedNodes();
+    const statesAfterFirst = states();
+    for (const node of runtime.nodes.values()) await node.stop();
+    const startedSecond = await startStoppedNodes();
+
+    expect([startedFirst, statesAfterFirst]).toEqual(['n2 w1', 'killed running running running']);
+    expect([startedSecond, states()]).toEqual(['n1 n2 n3 w1', 'running running running running']);
+    expect(controller.faults.list()).toEqual([]);
+    expect(await startStoppedNodes()).toBe('nothing');
+  });
+
+  it('stops workers before members during a graceful shutdown', async () => {
+    const { controller, runtime } = createFixture();
+    for (const node of runtime.nodes.values()) await node.start();
+    const worker = runtime.nodes.get('w1')!;
+    worker.slowUnits = ['db.service'];
+    const messages: string[] = [];
+    const states = (): readonly string[] => [...runtime.nodes.values()].map(({ state }) => state);
+
+    const shutdown = controller.shutdown({ orderly: true, remove: false }, (text) =>
+      messages.push(text),
+    );
+    await expect.poll(() => worker.isStopping).toBe(true);
+    const statesWhileStopping = states();
+    worker.finishStop({ killedUnits: ['db.service'], isKilled: false });
+    await shutdown;
+
+    expect(statesWhileStopping).toEqual(['running', 'running', 'running', 'running']);
+    expect(messages).toEqual([expect.stringMatching(/^db\.service on w1 .*was killed/)]);
+    expect(new Set(states())).toEqual(new Set(['killed']));
+  });
+
+  it('cuts a graceful shutdown short on killAll', async () => {
+    const { controller, runtime } = createFixture();
+    for (const node of runtime.nodes.values()) await node.start();
+    runtime.nodes.get('w1')!.slowUnits = ['db.service'];
+    const shutdown = controller.shutdown({ orderly: true, remove: false });
+    await expect.poll(() => runtime.nodes.get('w1')!.isStopping).toBe(true);
+
+    await controller.killAll();
+
+    await expect(shutdown).resolves.toBeUndefined();
+  });
+
+  it('does not count slow unit shutdown against the boot timeout of a reboot', async () => {
+    const clock = new ManualClock();
+    const { controller, runtime } = createFixture(clock);
+    const node = runtime.nodes.get('n1')!;
+    await node.start();
+    node.slowUnits = ['db.service'];
+    const messages: string[] = [];
+
+    const reboot = controller.act('n1', 'reboot', (text) => messages.push(text));
+    await expect.poll(() => node.isStopping).toBe(true);
+    await clock.advance(10 * 60_000);
+    node.finishStop(cleanStop);
+    await reboot;
+
+    expect(messages).toEqual(['n1 is waiting for db.service to stop']);
+    expect(node.state).toBe('running');
+  });
+
+  it('stops every node and closes the runtime on shutdown', async () => {
+    const { controller, runtime } = createFixture();
+    for (const node of runtime.nodes.values()) await node.start();
+
+    await controller.shutdown({ orderly: true, remove: false });
+
+    expect([...runtime.nodes.values()].map((node) => node.state)).toEqual(
+      Array.from({ length: 4 }, () => 'killed'),
+    );
+    expect(runtime.closed).toBe(true);
+  });
+});

@@ -1,0 +1,138 @@
+// Tests that an event is timestamped when its operation starts. Otherwise an application would
+// appear to see the effect before the cause.
+import { seededPrng } from '@corral/kit';
+import { ManualClock, RecordingLog } from '@corral/kit/testing';
+import { expect, it } from 'vitest';
+import { Controller } from '../../../src/daemon/controller/controller.js';
+import { cleanStop } from '../../../src/model/runtime/runtime.js';
+import { MemoryRuntime } from '../../support/memory-runtime.js';
+import { testPlan } from '../../support/plan.js';
+import { serve } from '../../support/serve.js';
+
+async function createFixture() {
+  const runtime = new MemoryRuntime();
+  const clock = new ManualClock({ wallTime: 1_000 });
+  const events: object[] = [];
+  const controller = new Controller({
+    plan: testPlan({ name: 'm', central: 3, workers: 1 }),
+    runtime,
+    writePlan: () => undefined,
+    recordEvent: (event, time = clock.wallTime()) => events.push({ ...event, at: time }),
+    clock,
+    prng: seededPrng(1),
+    logger: new RecordingLog(),
+  });
+  for (const node of runtime.nodes.values()) await node.start();
+  const node = runtime.nodes.get('w1')!;
+  node.slowUnits = ['db.service'];
+  return { runtime, clock, controller, events, node };
+}
+
+it('timestamps a node fault with the start of its injection', async () => {
+  const { controller, clock, events, node } = await createFixture();
+
+  const stopping = controller.inject({ kind: 'stop', node: 'w1' }, 0);
+  await clock.advance(300);
+  node.finishStop(cleanStop);
+  await stopping;
+
+  expect(events).toMatchObject([{ kind: 'fault', at: 1_000 }]);
+});
+
+it.each([
+  [{ kind: 'discovery' } as const],
+  [{ kind: 'reset', links: [{ from: 'n1', to: 'n2' }] } as const],
+])('timestamps the fault %j with the start of its injection', async (spec) => {
+  const { controller, runtime, clock, events } = await createFixture();
+  runtime.discovery.stop = runtime.resetLink = () => clock.sleep(40);
+
+  await Promise.all([controller.inject(spec, 0), clock.advance(40)]);
+
+  expect(events).toMatchObject([{ kind: 'fault', at: 1_000 }]);
+});
+
+it('ends a replaced fault at the time that its replacement starts', async () => {
+  const { controller, clock, events, node } = await createFixture();
+  await controller.inject({ kind: 'pause', node: 'w1' }, 0);
+  await clock.advance(100);
+
+  const stopping = controller.inject({ kind: 'stop', node: 'w1' }, 0);
+  await clock.advance(300);
+  node.finishStop(cleanStop);
+  await stopping;
+
+  expect(events).toMatchObject([
+    { kind: 'fault', fault: 1, at: 1_000 },
+    { kind: 'healed', fault: 1, at: 1_100 },
+    { kind: 'fault', fault: 2, at: 1_100 },
+  ]);
+});
+
+it('never ends a fault before its start, even if an earlier injection replaces it', async () => {
+  const { controller, clock, events, node } = await createFixture();
+
+  const stopping = controller.inject({ kind: 'stop', node: 'w1' }, 0);
+  await clock.advance(100);
+  await controller.inject({ kind: 'pause', node: 'w1' }, 0);
+  await clock.advance(200);
+  node.finishStop(cleanStop);
+  await stopping;
+
+  expect(events).toMatchObject([
+    { kind: 'fault', fault: 1, at: 1_100 },
+    { kind: 'healed', fault: 1, at: 1_100 },
+    { kind: 'fault', fault: 2, at: 1_000 },
+  ]);
+});
+
+it('never ends a fault before it was reinstated by a failed heal', async () => {
+  const { controller, clock, events, node } = await createFixture();
+  await controller.inject({ kind: 'kill', node: 'w1' }, 0);
+  node.startError = new Error('stopped while it started');
+
+  const stopping = controller.inject({ kind: 'stop', node: 'w1' }, 0);
+  await clock.advance(100);
+  await expect(controller.heal({ id: 1 })).rejects.toThrow('while it started');
+  await clock.advance(200);
+  node.finishStop(cleanStop);
+  await stopping;
+
+  expect(events.slice(2)).toMatchObject([
+    { kind: 'fault', fault: 1, at: 1_100 },
+    { kind: 'healed', fault: 1, at: 1_100 },
+    { kind: 'fault', fault: 2, at: 1_000 },
+  ]);
+});
+
+it('timestamps an added node with the start of the operation', async () => {
+  const { controller, runtime, clock, events } = await createFixture();
+  const { url } = await serve((_request, response) => {
+    void clock.advance(300).then(() => response.end('{"action":"set","node":{"key":"/a"}}'));
+  });
+  const create = runtime.create.bind(runtime);
+  runtime.create = (plan) => {
+    const node = create(plan);
+    node.clientUrls.push(url);
+    return node;
+  };
+
+  await controller.addNode('worker');
+
+  expect(clock.wallTime()).toBeGreaterThan(1_000);
+  expect(events).toEqual([
+    { kind: 'member', node: 'w2', role: 'worker', change: 'added', at: 1_000 },
+  ]);
+});
+
+it('timestamps a removed node with the start of the operation', async () => {
+  const { controller, clock, events, node } = await createFixture();
+
+  const removing = controller.removeNode('w1');
+  await clock.advance(300);
+  node.finishStop(cleanStop);
+  await removing;
+
+  expect(events).toEqual([
+    { kind: 'member', node: 'w1', role: 'worker', change: 'removed', at: 1_000 },
+  ]);
+});

@@ -1,0 +1,325 @@
+// Tests the set of active faults: their effects, that each heals independently of the others, and
+// which are rejected.
+import { ManualClock, RecordingLog } from '@corral/kit/testing';
+import { describe, expect, it } from 'vitest';
+import { linksBetween } from '@corral/trials';
+import { FaultManager } from '../../../src/daemon/controller/faults.js';
+import { listMemberLinks } from '../../../src/daemon/controller/member-links.js';
+import { cleanStop } from '../../../src/model/runtime/runtime.js';
+import type { LinkRule } from '../../../src/model/runtime/runtime.js';
+import { ClusterError } from '../../../src/model/errors.js';
+import { makePlan } from '../../../src/model/planner/plan.js';
+import { MemoryRuntime } from '../../support/memory-runtime.js';
+import type { MemoryNode } from '../../support/memory-runtime.js';
+
+const planInputs = { number: 7, discoveryPort: 4000, token: 't', createdAt: '' };
+const wallTime = Date.UTC(2026, 0, 1);
+
+async function createFixture(): Promise<{
+  readonly runtime: MemoryRuntime;
+  readonly clock: ManualClock;
+  readonly faults: FaultManager;
+  readonly log: RecordingLog;
+  readonly rule: (link: string) => LinkRule | undefined;
+  readonly states: () => string;
+}> {
+  const runtime = new MemoryRuntime();
+  const clock = new ManualClock({ wallTime });
+  const log = new RecordingLog();
+  const spec = { name: 'm', central: 3, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
+  const { plan } = makePlan(spec, planInputs);
+  for (const node of plan.nodes) await runtime.create(node).start();
+  await runtime.discovery.start();
+  const getNode = (name: string): MemoryNode => {
+    const node = runtime.nodes.get(name);
+    if (node !== undefined) return node;
+    throw new ClusterError('E_UNKNOWN_NODE', name);
+  };
+  const start = (name: string): Promise<void> => getNode(name).start();
+  const faults = new FaultManager({
+    runtime,
+    clock,
+    logger: log,
+    handle: getNode,
+    start,
+    linksOfMembers: () => listMemberLinks(plan),
+  });
+  return {
+    runtime,
+    clock,
+    faults,
+    log,
+    rule: (link) => runtime.rules.get(link),
+    states: () => [...runtime.nodes.values()].map((node) => node.state).join(' '),
+  };
+}
+
+describe('Faults', () => {
+  it('keeps a node fault active and listed until it is healed', async () => {
+    const { faults, states } = await createFixture();
+
+    const killRecord = await faults.inject({ kind: 'kill', node: 'n1' }, 0);
+    await faults.inject({ kind: 'pause', node: 'n2' }, 0);
+    await faults.inject({ kind: 'stop', node: 'n3' }, 0);
+    const faultyStates = states();
+    const labels = ['n1', 'n2', 'n3'].map((node) => faults.labelsOf(node));
+    await faults.healAll();
+
+    expect(killRecord).toEqual({
+      id: 1,
+      spec: { kind: 'kill', node: 'n1' },
+      since: '2026-01-01T00:00:00.000Z',
+      until: null,
+    });
+    expect(faultyStates).toBe('killed paused stopped');
+    expect(labels).toEqual([['kill'], ['pause'], ['stop']]);
+    expect(states()).toBe('running running running');
+    expect(faults.list()).toEqual([]);
+  });
+
+  it('reports a pending injection on a node, even after a concurrent one finishes', async () => {
+    const { faults, runtime } = await createFixture();
+    const node = runtime.nodes.get('n1')!;
+    node.slowUnits = ['db.service'];
+
+    const stopping = faults.inject({ kind: 'stop', node: 'n1' }, 0);
+    await faults.inject({ kind: 'kill', node: 'n1' }, 0);
+    const isBreaking = ['n1', 'n2'].map((name) => faults.isInjecting(name));
+    node.finishStop(cleanStop);
+    await stopping;
+
+    expect(isBreaking).toEqual([true, false]);
+    expect(faults.isInjecting('n1')).toBe(false);
+  });
+
+  it('accepts "client" as a link endpoint, for injecting and for healing', async () => {
+    const { faults, rule } = await createFixture();
+
+    await faults.inject({ kind: 'cut', links: linksBetween(['client'], ['n1', 'n2']) }, 0);
+    const wasCut = rule('client>n1')?.cut;
+    const labels = faults.labelsOf('n1');
+    await faults.healNode('n1');
+    const remainingLinks = faults.list().map(({ spec }) => ('links' in spec ? spec.links : []));
+    await faults.healNode('client');
+
+    expect(wasCut).toBe(true);
+    expect(labels).toEqual(['cut:client>n1', 'cut:n1>client']);
+    expect(remainingLinks).toEqual([linksBetween(['client'], ['n2'])]);
+    expect(faults.list()).toEqual([]);
+    expect(rule('client>n2')?.cut).toBe(false);
+  });
+
+  it('heals only the expired fault when its duration ends', async () => {
+    const { faults, clock, rule, states } = await createFixture();
+    await faults.inject({ kind: 'kill', node: 'n3' }, 0);
+    const cutRecord = await faults.inject(
+      { kind: 'cut', links: linksBetween(['n1'], ['n2'], { oneWay: true }) },
+      5_000,
+    );
+
+    await clock.advance(4_999);
+    const ruleBeforeExpiry = rule('n1>n2');
+    await clock.advance(1);
+
+    expect(cutRecord?.until).toBe('2026-01-01T00:00:05.000Z');
+    expect(ruleBeforeExpiry?.cut).toBe(true);
+    expect(rule('n1>n2')?.cut).toBe(false);
+    expect(states()).toBe('running running killed');
+    expect(faults.list().map(({ spec }) => spec.kind)).toEqual(['kill']);
+  });
+
+  it('verifies a fault while it is active, and counts that time toward its duration', async () => {
+    const { faults, clock, runtime, rule } = await createFixture();
+    const probe = runtime.probeLink.bind(runtime);
+    const injectCut = async (probeMs: number): Promise<unknown> => {
+      runtime.probeLink = async (link) => {
+        await clock.advance(probeMs);
+        return probe(link);
+      };
+      const links = [{ from: 'n1', to: 'n2' }];
+      const record = await faults.inject({ kind: 'cut', links }, 2_000);
+      const wasCut = rule('n1>n2')?.cut;
+      const remainingMs = Date.parse(record?.until ?? '') - clock.wallTime();
+      await clock.advance(remainingMs);
+      return { wasCut, remainingMs, isCut: rule('n1>n2')?.cut };
+    };
+
+    expect(await injectCut(500)).toEqual({ wasCut: true, remainingMs: 1_500, isCut: false });
+    // If the probe takes longer than the fault's duration, the fault ends as soon as the probe has
+    // finished.
+    expect(await injectCut(3_000)).toEqual({ wasCut: true, remainingMs: 0, isCut: false });
+  });
+
+  it('cancels the expiry timer of a manually healed fault', async () => {
+    const { faults, clock, states } = await createFixture();
+    await faults.inject({ kind: 'kill', node: 'n1' }, 1_000);
+    await faults.heal(1);
+    await faults.inject({ kind: 'kill', node: 'n1' }, 0);
+
+    await clock.advance(10_000);
+
+    expect(states()).toBe('killed running running');
+    expect(clock.pendingTimers).toBe(0);
+  });
+
+  it('logs a failed automatic heal and keeps the fault', async () => {
+    const { faults, clock, log, runtime } = await createFixture();
+    await faults.inject({ kind: 'kill', node: 'n1' }, 1_000);
+    runtime.nodes.get('n1')!.startError = new Error('no such program');
+
+    await clock.advance(1_000);
+
+    expect(log.lines.map(({ message, fields }) => [message, fields['error']])).toEqual([
+      ['failed to heal a fault automatically', 'no such program'],
+    ]);
+    expect(faults.labelsOf('n1')).toEqual(['kill']);
+    runtime.nodes.get('n1')!.startError = undefined;
+    await faults.heal(1);
+    expect(faults.labelsOf('n1')).toEqual([]);
+  });
+
+  it('replaces an earlier fault on the same node', async () => {
+    const { faults, clock, states } = await createFixture();
+    await faults.inject({ kind: 'pause', node: 'n1' }, 1_000);
+    await faults.inject({ kind: 'kill', node: 'n1' }, 0);
+
+    await clock.advance(2_000);
+
+    expect(states()).toBe('killed running running');
+    expect(faults.labelsOf('n1')).toEqual(['kill']);
+  });
+
+  it('keeps the existing fault when an injection fails', async () => {
+    const { faults, states } = await createFixture();
+    await faults.inject({ kind: 'kill', node: 'n1' }, 0);
+
+    await expect(faults.inject({ kind: 'pause', node: 'n1' }, 0)).rejects.toThrow('n1 is killed');
+
+    expect(faults.labelsOf('n1')).toEqual(['kill']);
+    expect(states()).toBe('killed running running');
+  });
+
+  it('rejects an unknown node or unavailable kind without side effects', async () => {
+    const { faults, runtime } = await createFixture();
+    const links = [{ from: 'n1', to: 'n9' }];
+
+    await expect(faults.inject({ kind: 'cut', links }, 0)).rejects.toMatchObject({
+      code: 'E_UNKNOWN_NODE',
+    });
+    await expect(faults.inject({ kind: 'clock', on: 'n1' }, 0)).rejects.toMatchObject({
+      code: 'E_FAULT_UNAVAILABLE',
+      message: 'fault clock is not available here: process nodes share the clock of this machine',
+    });
+    expect(faults.list()).toEqual([]);
+    expect(runtime.rules.size).toBe(0);
+  });
+});
+
+describe('link faults', () => {
+  it('combines faults on one link and heals each separately', async () => {
+    const { faults, rule } = await createFixture();
+    const links = [{ from: 'n1', to: 'n2' }];
+    const slow = { kind: 'slow', links, delayMs: 10, jitterMs: 1 } as const;
+    await faults.inject({ ...slow, bytesPerSecond: 500 }, 0);
+    await faults.inject({ ...slow, bytesPerSecond: 300 }, 0);
+    await faults.inject({ kind: 'cut', links }, 0);
+
+    const combinedRule = rule('n1>n2');
+    await faults.heal(3);
+    const slowRule = rule('n1>n2');
+    await faults.heal(1);
+
+    expect(combinedRule).toMatchObject({
+      cut: true,
+      delayMs: 20,
+      jitterMs: 2,
+      bytesPerSecond: 300,
+    });
+    expect(slowRule).toMatchObject({ cut: false, delayMs: 20 });
+    expect(rule('n1>n2')).toMatchObject({ cut: false, delayMs: 10, bytesPerSecond: 300 });
+    expect(faults.labelsOf('n2')).toEqual(['slow:n1>n2']);
+    expect(faults.labelsOf('n3')).toEqual([]);
+  });
+
+  it('heals the links of one node without affecting the others', async () => {
+    const { faults, rule } = await createFixture();
+    await faults.inject({ kind: 'cut', links: linksBetween(['n1'], ['n2', 'n3']) }, 0);
+    await faults.inject({ kind: 'kill', node: 'n2' }, 0);
+
+    await faults.healNode('n2');
+
+    expect([rule('n1>n2')?.cut, rule('n2>n1')?.cut]).toEqual([false, false]);
+    expect([rule('n1>n3')?.cut, rule('n3>n1')?.cut]).toEqual([true, true]);
+    expect(faults.labelsOf('n2')).toEqual([]);
+    expect(faults.labelsOf('n1')).toEqual(['cut:n1>n3', 'cut:n3>n1']);
+  });
+
+  it('cuts all links between members for the duration of no-leader', async () => {
+    const { faults, clock, runtime } = await createFixture();
+    const countCuts = (): number => [...runtime.rules.values()].filter(({ cut }) => cut).length;
+
+    const record = await faults.inject({ kind: 'no-leader' }, 5_000);
+    const whileActive = [countCuts(), faults.labelsOf('n2')];
+    await clock.advance(4_999);
+    const cutsBeforeExpiry = countCuts();
+    await clock.advance(1);
+
+    expect(record).toMatchObject({
+      spec: { kind: 'no-leader' },
+      until: '2026-01-01T00:00:05.000Z',
+    });
+    expect([...whileActive, cutsBeforeExpiry, countCuts()]).toEqual([6, ['no-leader'], 6, 0]);
+    expect(faults.list()).toEqual([]);
+  });
+
+  it('ends no-leader entirely when one node is healed, but keeps other cuts', async () => {
+    const { faults, rule } = await createFixture();
+    await faults.inject({ kind: 'cut', links: [{ from: 'n1', to: 'n2' }] }, 0);
+    await faults.inject({ kind: 'no-leader' }, 0);
+
+    await faults.healNode('n3');
+
+    expect([rule('n1>n2')?.cut, rule('n2>n1')?.cut, rule('n2>n3')?.cut]).toEqual([
+      true,
+      false,
+      false,
+    ]);
+    expect(faults.list().map(({ spec }) => spec.kind)).toEqual(['cut']);
+  });
+
+  it('resets open connections for refuse and reset, but keeps only refuse active', async () => {
+    const { faults, runtime, rule } = await createFixture();
+    const links = [{ from: 'n1', to: 'n2' }];
+
+    const resetRecord = await faults.inject({ kind: 'reset', links }, 0);
+    const ruleAfterReset = rule('n1>n2');
+    await faults.inject({ kind: 'refuse', links }, 0);
+
+    expect(resetRecord).toBeUndefined();
+    expect(ruleAfterReset).toBeUndefined();
+    expect(rule('n1>n2')?.refuse).toBe(true);
+    expect(runtime.resets).toEqual(['n1>n2', 'n1>n2']);
+    expect(faults.list().length).toBe(1);
+  });
+
+  it('rolls back and reports a fault that has no effect', async () => {
+    const { faults, runtime, rule } = await createFixture();
+    runtime.ineffectiveLinks.add('n1>n2');
+
+    await expect(
+      faults.inject({ kind: 'cut', links: [{ from: 'n1', to: 'n2' }] }, 0),
+    ).rejects.toThrow('the fault had no effect: traffic still passes on n1:n2');
+
+    expect(faults.list()).toEqual([]);
+    expect(rule('n1>n2')?.cut).toBe(false);
+  });
+
+  it('forgets the link faults of a removed node', async () => {
+    const { faults } = await createFixture();
+    await faults.inject({ kind: 'cut', links: linksBetween(['n1', 'n3'], ['n2']) }, 0);
+
+    faults.forgetLinks('n2');
+
+    expect(faults.list()).toEqual([]);
+  });
+});

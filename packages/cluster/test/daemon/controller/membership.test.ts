@@ -1,0 +1,210 @@
+// Tests adding and removing members when the members API fails or rejects requests.
+import type { RequestListener } from 'node:http';
+import { describe, expect, it } from 'vitest';
+import { registerMember, unregisterMember } from '../../../src/daemon/controller/membership.js';
+import { planAddedNode } from '../../../src/model/planner/plan.js';
+import { stoppedStatus } from '../../../src/model/status/status.js';
+import type { ClusterStatus } from '../../../src/model/status/status.js';
+import { v2Adapter } from '../../../src/model/store-adapters/v2-adapter.js';
+import { v3Adapter } from '../../../src/model/store-adapters/v3-adapter.js';
+import { testPlan } from '../../support/plan.js';
+import { serve } from '../../support/serve.js';
+
+const plan = testPlan({ name: 'm', central: 3 });
+const newNode = planAddedNode(plan, 'central');
+
+/** Returns the status of a healthy cluster whose members all have the client URL `url`. */
+function healthyStatus(url: string, clusterPlan = plan): ClusterStatus {
+  const raft = { role: 'leader', term: 2, commit: 1, applied: 1 } as const;
+  const stopped = stoppedStatus(clusterPlan);
+  const nodes = stopped.nodes.map((node) => ({
+    ...node,
+    state: 'running' as const,
+    clientUrls: [url],
+    raft,
+  }));
+  return { ...stopped, state: 'healthy', nodes, leader: 'n1' };
+}
+
+describe('adding a member', () => {
+  // The new member refuses to start if its initial cluster has a different member count.
+  it('includes members that are down in the initial cluster', async () => {
+    const members = [
+      { id: 'a', name: 'one', peerURLs: ['http://10.0.0.1:2380'] },
+      { id: 'b', name: 'dead', peerURLs: ['http://10.0.0.2:2380'] },
+      { id: 'c', name: '', peerURLs: ['http://10.0.0.3:2380'] },
+    ];
+    const { url } = await serve((request, response) => {
+      if (request.method === 'GET') response.end(JSON.stringify({ members }));
+      else {
+        request.setEncoding('utf8').on('data', (text: string) => {
+          members.push({ id: 'd', name: '', ...(JSON.parse(text) as { peerURLs: string[] }) });
+          response.writeHead(201).end('{}');
+        });
+      }
+    });
+    const status = healthyStatus(url);
+    // The status has no member IDs, so the members can only come from the members API.
+    const nodes = status.nodes.map((node) => ({ ...node, memberId: null }));
+
+    const view = { status: { ...status, nodes }, faults: [], wallTime: 0 };
+    const environment = await registerMember(newNode, view, v2Adapter);
+
+    const peerUrl = environment['ETCD_INITIAL_ADVERTISE_PEER_URLS'] ?? '';
+    expect(environment['ETCD_INITIAL_CLUSTER']?.split(',')).toEqual([
+      'one=http://10.0.0.1:2380',
+      'dead=http://10.0.0.2:2380',
+      'c=http://10.0.0.3:2380',
+      `n4=${peerUrl}`,
+    ]);
+    expect(environment['ETCD_NAME']).toBe('n4');
+  });
+
+  it('listens on the advertised peer port of a real etcd with a custom port', async () => {
+    const text = '#cloud-config\ncoreos:\n  etcd2:\n    listen-peer-urls: http://0.0.0.0:12380\n';
+    const cloudConfigs = { central: { file: 'own.yaml', text } };
+    const etcd = { file: '/usr/bin/etcd', version: '3.4.23' };
+    const etcdPlan = testPlan({ name: 'm', central: 3, cloudConfigs }, { etcd });
+    const { url } = await serve((request, response) => {
+      const isList = request.url?.endsWith('list') === true;
+      response.end(isList ? '{"members":[]}' : '{"member":{"ID":"4"}}');
+    });
+    const view = { status: healthyStatus(url), faults: [], wallTime: 0 };
+
+    expect(await registerMember(planAddedNode(etcdPlan, 'central'), view, v3Adapter)).toMatchObject(
+      {
+        ETCD_INITIAL_ADVERTISE_PEER_URLS: 'http://n4.corral:12380',
+        ETCD_LISTEN_PEER_URLS: `http://${newNode.address}:12380`,
+      },
+    );
+  });
+
+  it('suggests starting the stopped member when the cluster rejects the request', async () => {
+    const rejectAll: RequestListener = (_request, response) => {
+      response.writeHead(500).end('etcdserver: unhealthy cluster');
+    };
+    const status = healthyStatus((await serve(rejectAll)).url);
+    const nodes = status.nodes.map((node) =>
+      node.name === 'n2' ? { ...node, state: 'stopped' as const, raft: null } : node,
+    );
+    const view = { status: { ...status, nodes }, faults: [], wallTime: 0 };
+
+    await expect(registerMember(newNode, view, v2Adapter)).rejects.toMatchObject({
+      message: 'the cluster refused a new member: etcdserver: unhealthy cluster',
+      remedies: ['corral node start n2 -n m'],
+    });
+  });
+
+  it('retries while the running members have not been connected long enough', async () => {
+    const rejection = [
+      500,
+      '{"message":"unhealthy cluster: 1 connected for five seconds"}',
+    ] as const;
+    const { requests } = await addMember([[200, '{"members":[]}']], [rejection, rejection]);
+
+    const post = 'POST /v2/members';
+    expect(requests).toEqual([post, post, post, 'GET /v2/members']);
+  });
+
+  /**
+   * Adds n4 through a fake members API, and returns the requests that the API received. The API
+   * first sends `rejections`, then accepts n4 with the ID `d4`, then sends `laterResponses`.
+   */
+  async function addMember(
+    laterResponses: readonly (readonly [status: number, body: string])[],
+    rejections: typeof laterResponses = [],
+  ): Promise<{ readonly requests: readonly string[]; readonly error: unknown }> {
+    const requests: string[] = [];
+    const responses = [
+      ...rejections,
+      [201, '{"id":"d4","name":"","peerURLs":[]}'] as const,
+      ...laterResponses,
+    ];
+    const { url } = await serve((request, response) => {
+      const [status, body] = responses[requests.length] ?? [500, 'too many requests'];
+      requests.push(`${request.method ?? ''} ${request.url ?? ''}`);
+      response.writeHead(status).end(body);
+    });
+    const view = { status: healthyStatus(url), faults: [], wallTime: 0 };
+    const error: unknown = await registerMember(newNode, view, v2Adapter).catch(
+      (thrown: unknown) => thrown,
+    );
+    return { requests, error };
+  }
+
+  /** Listing or removing members fails only after all three members have sent this response. */
+  const busy = [503, 'busy'] as const;
+
+  it('removes the new member again when the members cannot be listed', async () => {
+    const { requests, error } = await addMember([busy, busy, busy, [204, '']]);
+
+    expect(requests.at(-1)).toBe('DELETE /v2/members/d4');
+    expect(error).toMatchObject({
+      message: "n4 cannot join: failed to list the cluster's members: busy",
+    });
+  });
+
+  it('reports a leftover member and how to remove it when the rollback fails', async () => {
+    const { error } = await addMember([busy, busy, busy, busy, busy, busy]);
+
+    expect(error).toMatchObject({
+      code: 'E_FAILED',
+      message:
+        "n4 cannot join: failed to list the cluster's members: busy. A member at " +
+        `http://${newNode.address}:2380 is still registered, but will never start`,
+      remedies: ['corral etcdctl -n m member remove d4'],
+    });
+  });
+
+  it('tries another member when one fails to list the members', async () => {
+    const { requests, error } = await addMember([busy, [200, '{"members":[]}']]);
+
+    expect(error).toMatchObject({ ETCD_INITIAL_CLUSTER: `n4=http://${newNode.address}:2380` });
+    expect(requests).toEqual(['POST /v2/members', 'GET /v2/members', 'GET /v2/members']);
+  });
+});
+
+describe('removing a member', () => {
+  /**
+   * Removes n3 from a cluster of `central` members while n2 is down. The fake API rejects the first
+   * two rounds of requests, as a cluster does right after a boot.
+   */
+  async function removeWithMemberDown(central: number): Promise<string> {
+    const { nodes: nodePlans, ...rest } = testPlan({ name: 'm', central });
+    const leavingNode = nodePlans[2]!;
+    const members = [{ id: 'c', name: 'n3', peerURLs: [v2Adapter.peerUrlOf(leavingNode)] }];
+    let rejectionsLeft = 2 * (central - 2);
+    const { url } = await serve((request, response) => {
+      if (request.method === 'GET') response.end(JSON.stringify({ members }));
+      else if (rejectionsLeft-- > 0) response.writeHead(500).end('{"message":"unhealthy cluster"}');
+      else response.writeHead(204).end();
+    });
+    const status = healthyStatus(url, { ...rest, nodes: nodePlans });
+    const nodes = status.nodes.map((node) =>
+      node.name === 'n2' ? { ...node, state: 'stopped' as const, raft: null } : node,
+    );
+    const view = { status: { ...status, nodes }, faults: [], wallTime: 0 };
+    return unregisterMember(leavingNode, view, v2Adapter).then(
+      () => 'removed',
+      (error: unknown) => (error as Error).message,
+    );
+  }
+
+  it('retries with another member down only if a quorum would remain', async () => {
+    expect(await removeWithMemberDown(5)).toBe('removed');
+    expect(await removeWithMemberDown(3)).toBe(
+      'the cluster refused to remove n3: unhealthy cluster',
+    );
+  });
+
+  it('fails when the members cannot be listed to confirm the membership', async () => {
+    const { url } = await serve((_request, response) => response.writeHead(503).end('busy'));
+
+    const view = { status: healthyStatus(url), faults: [], wallTime: 0 };
+
+    await expect(unregisterMember(plan.nodes[2]!, view, v2Adapter)).rejects.toMatchObject({
+      code: 'E_FAILED',
+      message: "n3 cannot be removed: failed to list the cluster's members: busy",
+    });
+  });
+});

@@ -1,0 +1,92 @@
+// Tests the daemon process when a command dies early, or races with the daemon's exit or with
+// another command.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readdirSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { Cluster } from '../../src/client/cluster.js';
+import { ClusterState } from '../../src/model/state/cluster-state.js';
+import { createTempDir } from '../support/temp-dir.js';
+import { testPlan } from '../support/plan.js';
+
+const daemonMain = join(import.meta.dirname, '../../dist/daemon/main.js');
+const plan = testPlan({ name: 'k' }, { number: 244, discoveryPort: 0 });
+
+function createState(): ClusterState {
+  const home = createTempDir();
+  return new ClusterState(home, 'k');
+}
+
+describe('a daemon that receives no boot request', () => {
+  it.each([
+    ['up', false],
+    ['start', true],
+  ])('exits in mode "%s" (keeps the cluster directory: %s)', async (mode, keepsDir) => {
+    const state = createState();
+    expect(state.createPlan(plan, process.pid)).toBe(true);
+
+    const daemon = spawn(process.execPath, [daemonMain, state.dir, mode, '100'], {
+      stdio: 'ignore',
+    });
+    onTestFinished(() => void daemon.kill('SIGKILL'));
+
+    expect(await once(daemon, 'exit')).toEqual([0, null]);
+    expect(existsSync(state.dir)).toBe(keepsDir);
+  });
+});
+
+describe('a daemon that exits during a request', () => {
+  async function attachToExitingDaemon(): Promise<{
+    readonly cluster: Cluster;
+    readonly state: ClusterState;
+  }> {
+    const state = createState();
+    state.createPlan(plan, process.pid);
+    // The first connection only probes for a daemon. The second one carries the request.
+    let connectionCount = 0;
+    const daemon = createServer((socket) => {
+      connectionCount += 1;
+      if (connectionCount === 2) daemon.close();
+      socket.destroy();
+    });
+    daemon.listen({ path: state.socketPath() });
+    await once(daemon, 'listening');
+    onTestFinished(() => void daemon.close());
+    return { state, cluster: Cluster.attach(join(state.dir, '../..'), 'k') };
+  }
+
+  it('reports the cluster as stopped instead of throwing', async () => {
+    const { cluster } = await attachToExitingDaemon();
+
+    expect(await cluster.status()).toMatchObject({ name: 'k', state: 'stopped' });
+  });
+
+  it('does not prevent the cluster from being removed', async () => {
+    const { cluster, state } = await attachToExitingDaemon();
+
+    await cluster.down();
+
+    expect(state.exists).toBe(false);
+  });
+});
+
+describe('creating the cluster state', () => {
+  it('keeps the first plan when two commands create the same cluster', () => {
+    const state = createState();
+    const secondState = new ClusterState(join(state.dir, '../..'), 'k');
+
+    expect(state.createPlan(plan, process.pid)).toBe(true);
+    expect(secondState.createPlan({ ...plan, token: 'other' }, process.pid)).toBe(false);
+
+    expect(secondState.readPlan().token).toBe('t');
+    expect(readdirSync(state.dir).sort()).toEqual(['maker', 'plan.json']);
+  });
+
+  it('resolves a relative home to an absolute directory', () => {
+    const state = new ClusterState('home', 'k');
+
+    expect(state.dir).toBe(join(process.cwd(), 'home/clusters/k'));
+  });
+});

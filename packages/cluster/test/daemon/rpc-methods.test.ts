@@ -1,0 +1,48 @@
+// Tests how the daemon validates and dispatches the parameters of RPC calls.
+import { describe, expect, it } from 'vitest';
+import { dispatchCall, parseCallName } from '../../src/daemon/rpc/calls.js';
+import type { CallHandlers } from '../../src/daemon/rpc/calls.js';
+
+/** RPC handlers that each return their parameters. */
+const echoHandlers = new Proxy({} as CallHandlers, { get: () => (params: unknown) => params });
+const context = { signal: new AbortController().signal, emit: () => true, onRead: () => undefined };
+
+function send(method: string, params: Readonly<Record<string, unknown>>): Promise<unknown> {
+  return dispatchCall(echoHandlers, parseCallName(method), params, context);
+}
+
+describe('daemon RPC dispatch', () => {
+  it('passes only the declared parameters to the handler, with defaults', async () => {
+    const fault = { kind: 'kill', node: 'n1' };
+
+    expect(await send('act', { node: 'n1', action: 'stop', force: true })).toEqual({
+      node: 'n1',
+      action: 'stop',
+    });
+    expect(await send('inject', { spec: fault })).toEqual({ spec: fault, forMs: 0 });
+    expect(await send('shutdown', { remove: true })).toEqual({ remove: true, orderly: false });
+  });
+
+  it('treats null as an omitted parameter, as older versions send it', async () => {
+    const params = { component: 'kv-raft', text: null, nodes: null };
+
+    expect(await send('dev', params)).toEqual({ component: 'kv-raft', bootLater: [] });
+  });
+
+  it.each([
+    ['act', { node: 'n1', action: 'explode' }, 'one of start stop restart reboot as "action"'],
+    ['act', { action: 'stop' }, 'needs a string as "node" for act, but got null'],
+    ['shutdown', { remove: 'no' }, 'needs true or false as "remove"'],
+    ['inject', { spec: { kind: 'cut' } }, '"links" must be a list'],
+    ['dev', { component: 'kv-raft', nodes: 'n1' }, 'a list of strings as "nodes"'],
+    ['upgrade', {}, 'an object as "system"'],
+  ])('rejects %s with parameters %j', async (method, params, message) => {
+    await expect(send(method, params)).rejects.toThrow(message);
+  });
+
+  it('attributes an unknown method to a version mismatch', () => {
+    expect(() => parseCallName('toString')).toThrow(
+      'it was started by a different version of Corral',
+    );
+  });
+});

@@ -1,0 +1,74 @@
+// Tests HTTP requests to members. Connections are reused, and the server closing an idle one does
+// not count as a response.
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { createServer as createSecureServer } from 'node:https';
+import type { AddressInfo, Socket } from 'node:net';
+import { issueCertificates } from '@corral/kit';
+import { expect, it, onTestFinished } from 'vitest';
+import {
+  httpProbe,
+  httpProbeWithReason,
+  parseErrorMessage,
+} from '../../../src/model/store-adapters/http-probe.js';
+import { serve } from '../../support/serve.js';
+
+/**
+ * Starts a server that responds to the first request on each connection, and drops the connection
+ * on the second.
+ */
+async function startOneShotServer(): Promise<{ readonly url: string; readonly methods: string[] }> {
+  const usedSockets = new WeakSet<Socket>();
+  const methods: string[] = [];
+  const { url } = await serve((request, response) => {
+    methods.push(request.method ?? '');
+    if (usedSockets.has(request.socket)) request.socket.destroy();
+    else response.end('well');
+    usedSockets.add(request.socket);
+  });
+  return { url: `${url}/`, methods };
+}
+
+it('retries a read on a stale connection, but sends a write only once', async () => {
+  const { url, methods } = await startOneShotServer();
+
+  expect((await httpProbe(url))?.body).toBe('well');
+  expect((await httpProbe(url))?.body).toBe('well');
+  expect(methods).toEqual(['GET', 'GET', 'GET']);
+
+  methods.length = 0;
+  expect((await httpProbe(url, { method: 'PUT', body: 'value=1' }))?.body).toBe('well');
+  expect(methods).toEqual(['PUT']);
+});
+
+it('returns "none" when nothing is listening', async () => {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  server.close();
+
+  expect(await httpProbeWithReason(`http://127.0.0.1:${port}/`, {})).toBe('none');
+});
+
+it('accepts an https member regardless of who signed its certificate', async () => {
+  const { server } = issueCertificates({ authorityName: 'a', hosts: ['n1'], now: Date.now() });
+  const member = createSecureServer(server, (_request, response) => response.end('well'));
+  member.listen(0, '127.0.0.1');
+  onTestFinished(() => void member.close());
+  await once(member, 'listening');
+  const { port } = member.address() as AddressInfo;
+
+  expect((await httpProbe(`https://127.0.0.1:${port}/`))?.body).toBe('well');
+  expect((await httpProbe(`https://127.0.0.1:${port}/`, { method: 'PUT', body: 'a' }))?.body).toBe(
+    'well',
+  );
+});
+
+it.each([
+  ['{"message":"no member \\"n1\\" at \\u003curl\\u003e"}', 'no member "n1" at <url>'],
+  ['{"error":"etcdserver: no leader"}', 'etcdserver: no leader'],
+  ['404 page not found\n', '404 page not found'],
+  ['null', 'null'],
+])('extracts the error message from %j', (body, message) => {
+  expect(parseErrorMessage(body)).toBe(message);
+});

@@ -1,0 +1,48 @@
+// Tests adapting a node's container options to Podman. It does not boot a node, which is known to
+// work with Debian's Podman 4.3.
+import { readFileSync } from 'node:fs';
+import type { Engine } from '@corral/images/engine';
+import { expect, it } from 'vitest';
+import { MountedDirs } from '../../../../src/nodes/docker/container/mounted-dirs.js';
+import {
+  nodeContainerOptions,
+  seccompProfile,
+} from '../../../../src/nodes/docker/container/node-container.js';
+import { adaptForPodman } from '../../../../src/nodes/docker/container/podman.js';
+import { createTempDir } from '../../../support/temp-dir.js';
+import { testPlan } from '../../../support/plan.js';
+
+it('passes Podman a seccomp file, labeled volumes and the discovery address', async () => {
+  const clusterDir = createTempDir();
+  const plan = testPlan({ runtime: 'docker' });
+  const [node] = plan.nodes;
+  const dockerOptions = nodeContainerOptions({
+    key: { home: '/home/ada', name: 'x' },
+    node: node!,
+    image: 'corral/node:1',
+    name: 'x-n1',
+    volume: 'x-n1-docker',
+    mountedDirs: new MountedDirs(clusterDir),
+  });
+  const volumes: unknown[] = [];
+  const docker = { createVolume: (volume: unknown) => Promise.resolve(volumes.push(volume)) };
+
+  const podmanOptions = await adaptForPodman({ docker } as unknown as Engine, dockerOptions, {
+    clusterDir,
+    plan,
+  });
+
+  const profilePath = `${clusterDir}/system-calls.json`;
+  expect(JSON.parse(readFileSync(profilePath, 'utf8'))).toEqual(seccompProfile);
+  expect(podmanOptions).toEqual({
+    ...dockerOptions,
+    HostConfig: {
+      ...dockerOptions.HostConfig,
+      SecurityOpt: [`seccomp=${profilePath}`, 'apparmor=unconfined'],
+      ExtraHosts: [expect.stringMatching(/^discovery\.etcd\.io:10\.\d+\.\d+\.250$/)],
+    },
+  });
+  expect(volumes).toEqual([
+    { Name: 'x-n1-docker', Labels: expect.objectContaining({ 'io.corral.node': 'n1' }) as unknown },
+  ]);
+});

@@ -1,0 +1,106 @@
+// Tests a node whose container already exists, using a fake Docker daemon. Covers the files that it
+// receives when it starts again, and its unit status after a unit restart.
+import { silentLogger, systemClock } from '@corral/kit';
+import type { Clock } from '@corral/kit';
+import { ManualClock } from '@corral/kit/testing';
+import { expect, it } from 'vitest';
+import type { Engine } from '@corral/images/engine';
+import type { ExecResult } from '../../../../src/nodes/docker/exec/exec.js';
+import { nodeLabels } from '../../../../src/nodes/docker/engine/labels.js';
+import { DockerNode } from '../../../../src/nodes/docker/node.js';
+import type { DockerNodeOptions } from '../../../../src/nodes/docker/container/node-options.js';
+import type { NodePlan } from '../../../../src/model/plan/cluster-plan.js';
+import { planAddedNode } from '../../../../src/model/planner/plan.js';
+import { createTempDir } from '../../../support/temp-dir.js';
+import { testPlan } from '../../../support/plan.js';
+
+/** Returns node options for a fake container that reports `state` and has the given `methods`. */
+function createNodeOptions(
+  state: Readonly<Record<string, unknown>>,
+  methods: Readonly<Record<string, unknown>>,
+  clock: Clock = systemClock,
+): DockerNodeOptions {
+  const clusterDir = createTempDir();
+  const plan = testPlan({ runtime: 'docker' });
+  const node = plan.nodes[0]!;
+  const key = { home: clusterDir, name: 'x' };
+  const info = { State: state, Config: { Labels: nodeLabels(key, node) } };
+  const container = { inspect: () => Promise.resolve(info), ...methods };
+  const engine = { docker: { getContainer: () => container } } as unknown as Engine;
+  const resolveText = (): Promise<string> => Promise.resolve('text');
+  const noop = (): Promise<void> => Promise.resolve();
+  return {
+    engine,
+    key,
+    plan,
+    node,
+    clusterDir,
+    image: resolveText,
+    getCaCert: resolveText,
+    publicKey: resolveText,
+    nodes: () => plan.nodes,
+    isNew: () => false,
+    ensureNetwork: noop,
+    onStarted: noop,
+    onResumed: noop,
+    clock,
+    logger: silentLogger,
+  };
+}
+
+/** Returns container methods that record the uploaded archives and fail to start. */
+function recordUploads(uploads: string[]): Readonly<Record<string, unknown>> {
+  return {
+    update: () => Promise.resolve(),
+    putArchive: (tar: Buffer) => Promise.resolve(uploads.push(tar.toString())),
+    start: () => Promise.reject(new Error('this engine starts nothing')),
+  };
+}
+
+it('uploads the cloud-config before a restart even if it is unchanged', async () => {
+  const uploads: string[] = [];
+  const options = createNodeOptions({ Status: 'exited' }, recordUploads(uploads));
+
+  await expect(new DockerNode(options).start()).rejects.toThrow('this engine starts nothing');
+
+  expect(uploads).toEqual([expect.stringContaining(options.node.cloudConfig.text)]);
+});
+
+it('gives a restarting worker of a real etcd cluster the current member list', async () => {
+  const uploads: string[] = [];
+  const options = createNodeOptions({ Status: 'exited' }, recordUploads(uploads));
+  const etcd = { file: '/usr/bin/etcd', version: '3.4.23' };
+  const plan = testPlan({ workers: 1, runtime: 'docker' }, { etcd });
+  const added = planAddedNode(plan, 'central');
+  const nodes = (): readonly NodePlan[] => [...plan.nodes, added];
+  const worker = new DockerNode({ ...options, plan, node: plan.nodes[1]!, nodes });
+
+  await expect(worker.start()).rejects.toThrow('this engine starts nothing');
+
+  expect(uploads.join('')).toContain(`,${added.address}:2379`);
+});
+
+it('reports the new PID after a unit restart even if Docker is slow', async () => {
+  const clock = new ManualClock();
+  const unitListWithPid = (pid: number): ExecResult => ({
+    code: 0,
+    stdout: `etcd2.service\tactive\trunning\tsuccess\tyes\t${pid}\tnotify\n`,
+    stderr: '',
+  });
+  const responses = [unitListWithPid(10), unitListWithPid(20)];
+  class SlowNode extends DockerNode {
+    /** Hangs once the prepared responses are used up. */
+    override exec(): Promise<ExecResult> {
+      const response = responses.shift();
+      return response === undefined ? new Promise(() => undefined) : Promise.resolve(response);
+    }
+  }
+  const node = new SlowNode(createNodeOptions({ Running: true }, {}, clock));
+  const before = await node.inspect();
+
+  await node.restartUnit('etcd2.service');
+  const inspection = node.inspect();
+  await clock.advance(2_000);
+
+  expect([before.pid, (await inspection).pid]).toEqual([10, 20]);
+});

@@ -1,0 +1,58 @@
+// Tests a cluster's Docker labels, and rebuilding its plan from them.
+import { describe, expect, it } from 'vitest';
+import { ClusterError } from '../../../../src/model/errors.js';
+import {
+  clusterFilter,
+  resourceName,
+  belongsToCluster,
+  networkLabels,
+  nodeLabels,
+  planFromLabels,
+} from '../../../../src/nodes/docker/engine/labels.js';
+import { testPlan } from '../../../support/plan.js';
+
+const plan = testPlan(
+  { central: 3, workers: 2, runtime: 'docker' },
+  { discoveryPort: 20_000, createdAt: '2026-05-01' },
+);
+const key = { home: '/home/ada/.local/state/corral', name: 'x' };
+
+describe('cluster labels', () => {
+  it('rebuild the plan regardless of the order of the nodes', () => {
+    const nodes = plan.nodes.map((node) => nodeLabels(key, node)).reverse();
+
+    expect(planFromLabels(networkLabels(key, plan), nodes)).toEqual(plan);
+  });
+
+  it('do not turn the discovery container into a node', () => {
+    const discovery = { 'io.corral.cluster': 'x', 'io.corral.home': key.home };
+
+    expect(planFromLabels(networkLabels(key, plan), [discovery]).nodes).toEqual([]);
+  });
+
+  it('cause a ClusterError if they cannot be parsed', () => {
+    const parseLabels = (): unknown => planFromLabels({ 'io.corral.cluster': 'x' }, []);
+
+    expect(parseLabels).toThrow(ClusterError);
+    expect(parseLabels).toThrow(/the labels of cluster "x" cannot be read/);
+  });
+
+  it('filter by both the cluster name and its home', () => {
+    expect(clusterFilter(key)).toEqual({
+      label: ['io.corral.cluster=x', 'io.corral.home=/home/ada/.local/state/corral'],
+    });
+  });
+});
+
+describe('Docker resource names', () => {
+  it('differ for clusters with the same name in different homes', () => {
+    const otherKey = { ...key, home: '/home/bob/.local/state/corral' };
+
+    expect(resourceName(key, 'n1')).toMatch(/^corral-x-[0-9a-f]{6}-n1$/);
+    expect(resourceName(key, undefined)).toMatch(/^corral-x-[0-9a-f]{6}$/);
+    expect(resourceName(otherKey, 'n1')).not.toBe(resourceName(key, 'n1'));
+    expect(belongsToCluster(key, nodeLabels(key, plan.nodes[0]!))).toBe(true);
+    expect(belongsToCluster(key, nodeLabels(otherKey, plan.nodes[0]!))).toBe(false);
+    expect(belongsToCluster(key, undefined)).toBe(false);
+  });
+});

@@ -1,0 +1,77 @@
+// Tests parsing a container node's unit list and journal.
+import { expect, it } from 'vitest';
+import { parseEntries } from '../../../../src/nodes/docker/exec/journal.js';
+import {
+  parseMainPid,
+  parseConfigFailures,
+  parseUnits,
+} from '../../../../src/nodes/docker/exec/units.js';
+
+const units = [
+  'etcd2.service\tactive\trunning\tsuccess\tyes\t102',
+  'skipped.service\tinactive\tdead\tsuccess\tno\t0',
+  'never.service\tinactive\tdead\tsuccess\t-\t0',
+  'stopped.service\tinactive\tdead\tsuccess\tyes\t0\tsimple',
+  'done.service\tinactive\tdead\tsuccess\tyes\t0\toneshot',
+  'broken.service\tfailed\tfailed\texit-code\tyes\t0',
+  'again.service\tactivating\tauto-restart\texit-code\tyes\t0',
+  'late.service\tactivating\tauto-restart\ttimeout\tyes\t0\tnotify\twaits for x',
+  'telling.service\tactive\trunning\tsuccess\tyes\t8\tnotify\thas no z yet',
+  'waiting.service\tactivating\tstart\tsuccess\tyes\t7\tnotify\twaits for y',
+  "!\tline 4: creating user 'x' failed: no such group",
+  '',
+].join('\n');
+
+it('parses unit states and omits units that were never started', () => {
+  expect(parseUnits(units)).toEqual([
+    { name: 'etcd2.service', state: 'active' },
+    { name: 'skipped.service', state: 'skipped', reason: 'a condition of the unit is not met' },
+    { name: 'stopped.service', state: 'inactive' },
+    { name: 'done.service', state: 'inactive', detail: 'done' },
+    { name: 'broken.service', state: 'failed', reason: 'failed, exit-code' },
+    {
+      name: 'again.service',
+      state: 'activating',
+      detail: 'restarting',
+      reason: 'it exited (exit-code)',
+    },
+    {
+      name: 'late.service',
+      state: 'activating',
+      detail: 'restarting',
+      reason: 'it exited (timeout): waits for x',
+    },
+    { name: 'telling.service', state: 'active', reason: 'has no z yet' },
+    { name: 'waiting.service', state: 'activating', reason: 'waits for y' },
+  ]);
+});
+
+it('parses cloud-config failures separately from the units', () => {
+  expect(parseConfigFailures(units)).toEqual(["line 4: creating user 'x' failed: no such group"]);
+});
+
+it('returns the main PID of a unit, or null if it has none', () => {
+  expect(parseMainPid(units, 'etcd2.service')).toBe(102);
+  expect(parseMainPid(units, 'skipped.service')).toBeNull();
+  expect(parseMainPid(units, 'nosuch.service')).toBeNull();
+});
+
+it('keeps JSON journal messages unchanged and prefixes others with time and source', () => {
+  const commonFields = { __REALTIME_TIMESTAMP: '1700000000123456', SYSLOG_IDENTIFIER: 'app' };
+  const entries = [
+    { ...commonFields, __CURSOR: 'a', MESSAGE: '{"time":"x","msg":"ours"}', _PID: '7' },
+    { ...commonFields, __CURSOR: 'b', MESSAGE: 'theirs', _PID: '7' },
+    { ...commonFields, __CURSOR: 'c', MESSAGE: ['first', 'last'] },
+    { ...commonFields, __CURSOR: 'd', MESSAGE: [195, 164] },
+  ];
+
+  const text = entries.map((entry) => `${JSON.stringify(entry)}\n`).join('');
+
+  const time = '2023-11-14T22:13:20.123Z';
+  expect(parseEntries(text, 'n1')).toEqual([
+    { node: 'n1', time, cursor: 'a', text: '{"time":"x","msg":"ours"}' },
+    { node: 'n1', time, cursor: 'b', text: `${time} app[7]: theirs` },
+    { node: 'n1', time, cursor: 'c', text: `${time} app: last` },
+    { node: 'n1', time, cursor: 'd', text: `${time} app: ä` },
+  ]);
+});

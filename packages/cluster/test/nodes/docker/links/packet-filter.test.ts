@@ -1,0 +1,104 @@
+// Tests the iptables-restore and tc input that is generated for link rules.
+import { describe, expect, it } from 'vitest';
+import { filterTable, trafficScript } from '../../../../src/nodes/docker/links/packet-filter.js';
+import { passRule } from '../../../../src/model/runtime/runtime.js';
+import type { LinkRule } from '../../../../src/model/runtime/runtime.js';
+
+const rule = (overrides: Partial<LinkRule>): LinkRule => ({ ...passRule, ...overrides });
+const [nodeAddress, peer] = ['10.213.0.1', '10.213.0.2'];
+
+describe('filterTable', () => {
+  it('returns empty chains if there are no rules', () => {
+    expect(filterTable([], nodeAddress)).toBe(
+      '*filter\n:CORRAL - [0:0]\n:CORRAL-IN - [0:0]\nCOMMIT\n',
+    );
+  });
+
+  it('drops one direction of a cut link at both sender and receiver', () => {
+    const sender = filterTable([{ peer, out: rule({ cut: true }), in: undefined }], nodeAddress);
+    const receiver = filterTable([{ peer, out: undefined, in: rule({ cut: true }) }], nodeAddress);
+
+    expect(sender).toContain('-A CORRAL -d 10.213.0.2/32 -j DROP\n');
+    expect(sender).not.toContain('-s 10.213.0.2');
+    expect(receiver).toContain('-A CORRAL -s 10.213.0.2/32 -j DROP\n');
+    expect(receiver).not.toContain('-d 10.213.0.2');
+  });
+
+  it('refuses new connections with a reset at the receiver only', () => {
+    const receiver = filterTable(
+      [{ peer, out: undefined, in: rule({ refuse: true }) }],
+      nodeAddress,
+    );
+    const sender = filterTable([{ peer, out: rule({ refuse: true }), in: undefined }], nodeAddress);
+
+    expect(receiver).toContain('-s 10.213.0.2/32 -p tcp --syn -j REJECT --reject-with tcp-reset');
+    expect(sender).not.toContain('REJECT');
+  });
+
+  it('drops the configured share of outgoing packets', () => {
+    const table = filterTable(
+      [{ peer, out: rule({ lossRatio: 0.25 }), in: undefined }],
+      nodeAddress,
+    );
+
+    expect(table).toContain(
+      '-d 10.213.0.2/32 -m statistic --mode random --probability 0.250000 -j DROP',
+    );
+  });
+
+  it('drops a share of incoming packets if the peer is the host', () => {
+    const loss = rule({ lossRatio: 0.25 });
+    const table = filterTable([{ peer, out: undefined, in: loss, isHost: true }], nodeAddress);
+
+    expect(table.split('\n').filter((line) => line.startsWith('-A'))).toEqual([
+      '-A CORRAL -s 10.213.0.2/32 -m statistic --mode random --probability 0.250000 -j DROP',
+    ]);
+  });
+
+  it('matches packets that a peer forwards by its MAC address', () => {
+    const combinedRule = rule({ cut: true, refuse: true, lossRatio: 0.25 });
+
+    const table = filterTable([{ peer, out: undefined, in: combinedRule }], nodeAddress);
+
+    const matchSender = '-A CORRAL-IN -m mac --mac-source 02:42:0a:d5:00:02';
+    expect(table.split('\n').filter((line) => line.startsWith('-A CORRAL-IN'))).toEqual([
+      `${matchSender} -j DROP`,
+      `${matchSender} -p tcp --syn -j REJECT --reject-with tcp-reset`,
+      // The sender has already applied the loss to these packets.
+      '-A CORRAL-IN -m conntrack --ctdir ORIGINAL --ctorigdst 10.213.0.1/32 -j RETURN',
+      '-A CORRAL-IN -m conntrack --ctdir REPLY --ctrepldst 10.213.0.1/32 -j RETURN',
+      `${matchSender} -m statistic --mode random --probability 0.250000 -j DROP`,
+    ]);
+  });
+});
+
+describe('trafficScript', () => {
+  it('removes traffic shaping if no outgoing link is slowed', () => {
+    const rules = [{ peer, out: rule({ cut: true }), in: rule({ bytesPerSecond: 1 }) }];
+
+    expect(trafficScript(rules)).toBe('tc qdisc del dev eth0 root 2>/dev/null; true');
+  });
+
+  it('limits the rate to each peer separately, in bits per second', () => {
+    const script = trafficScript([
+      { peer, out: rule({ bytesPerSecond: 125_000 }), in: undefined },
+      { peer: '10.213.0.3', out: rule({ bytesPerSecond: 1_000 }), in: undefined },
+    ]);
+
+    expect(script).toContain('htb default 1');
+    expect(script).toContain('classid 1:10 htb rate 1000000bit');
+    expect(script).toContain('match ip dst 10.213.0.2/32 flowid 1:10');
+    expect(script).toContain('match ether dst 02:42:0a:d5:00:02 flowid 1:10');
+    expect(script).toContain('classid 1:11 htb rate 8000bit');
+    expect(script).toContain('match ip dst 10.213.0.3/32 flowid 1:11');
+    expect(script).not.toContain('netem');
+  });
+
+  it('configures netem for latencies from the delay to the delay plus jitter', () => {
+    const out = rule({ delayMs: 80, jitterMs: 20 });
+
+    const script = trafficScript([{ peer, out, in: undefined }]);
+
+    expect(script).toContain('parent 1:10 handle 10: netem delay 90ms 10ms');
+  });
+});

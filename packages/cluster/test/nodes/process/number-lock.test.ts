@@ -1,0 +1,62 @@
+// Tests that a cluster number stays locked across homes, even while none of the cluster's nodes is
+// listening.
+import { expect, it, onTestFinished } from 'vitest';
+import { lockClusterNumber } from '../../../src/nodes/process/number-lock.js';
+import { ProcessProvider } from '../../../src/nodes/process/provider.js';
+import { createTempDir } from '../../support/temp-dir.js';
+
+const spec = { name: 'one', central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
+
+/** Chooses and locks a number as `corral up` would. The same home and name always try the same number first. */
+async function chooseNumber(
+  home: string,
+): Promise<{ readonly number: number; readonly release: () => void }> {
+  const provider = new ProcessProvider();
+  onTestFinished(() => provider.release());
+  const { plan } = await provider.choose(home, spec);
+  return { number: plan.number, release: () => provider.release() };
+}
+
+/** Whether the number is locked, for example because another cluster on this host has just taken it. */
+async function isLocked(number: number): Promise<boolean> {
+  const locks = await Promise.all([
+    lockClusterNumber(number, 'maker'),
+    lockClusterNumber(number, 'keeper'),
+  ]);
+  for (const lock of locks) lock?.close();
+  return locks.includes(undefined);
+}
+
+it('gives different numbers to clusters that are created concurrently', async () => {
+  const home = createTempDir();
+
+  const [first, second] = await Promise.all([chooseNumber(home), chooseNumber(home)]);
+
+  expect(first.number).not.toBe(second.number);
+});
+
+it('reuses a released number, but not one that a daemon has locked', async () => {
+  const home = createTempDir();
+  const first = await chooseNumber(home);
+  first.release();
+  const second = await chooseNumber(home);
+  const daemonLock = await lockClusterNumber(second.number, 'keeper');
+  onTestFinished(() => void daemonLock?.close());
+  second.release();
+
+  const third = await chooseNumber(home);
+
+  expect(second.number === first.number || (await isLocked(first.number))).toBe(true);
+  expect(third.number).not.toBe(first.number);
+});
+
+it('chooses a number on other platforms too, so that a plan can be shown', async () => {
+  const home = createTempDir();
+  const { number } = await chooseNumber(home);
+  const { platform } = process;
+  onTestFinished(() => void Object.defineProperty(process, 'platform', { value: platform }));
+  Object.defineProperty(process, 'platform', { value: 'darwin' });
+
+  // Other platforms have no locks, so the same number is chosen again.
+  expect((await chooseNumber(home)).number).toBe(number);
+});

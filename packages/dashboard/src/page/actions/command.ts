@@ -1,0 +1,65 @@
+// Formats the `corral` command that is equivalent to an action on the dashboard. Pure.
+import { nameFlag } from '@corral/cluster/status';
+import { shellQuote } from '@corral/kit/page';
+import {
+  faultParameters,
+  getFaultParameters,
+  getPartitionSides,
+  clusterFaults,
+} from '@corral/trials/faults';
+import type { Fault, LinkFault } from '@corral/trials/faults';
+import { formatPercent } from '@corral/cluster/words';
+import type { UserAction } from './user-action.js';
+
+/** Returns one shell command line. It joins several commands with `&&` if no single command performs the action. */
+export function formatCommand(action: UserAction, cluster: string): string {
+  const corral = (...args: readonly string[]): string =>
+    `corral ${args.map(shellQuote).join(' ')}${nameFlag(cluster)}`;
+  switch (action.kind) {
+    case 'fault':
+      return toFaultArgs(action.spec)
+        .map((args) => corral('fault', ...args, ...durationFlag(action.forMs)))
+        .join(' && ');
+    case 'isolate':
+      return corral('fault', 'isolate', action.node, ...durationFlag(action.forMs));
+    case 'act':
+      return corral('node', action.action, action.node);
+    case 'heal': {
+      const { id, node } = action.target;
+      return corral('fault', 'heal', id === undefined ? (node ?? '--all') : String(id));
+    }
+    default:
+      return action satisfies never;
+  }
+}
+
+function toFaultArgs(spec: Fault): readonly (readonly string[])[] {
+  if ('node' in spec) return [[spec.kind, spec.node]];
+  if (!('links' in spec)) return [clusterFaults[spec.kind].command];
+  if (spec.kind !== 'cut') {
+    return spec.links.map(({ from, to }) => [spec.kind, `${from}:${to}`, ...measureFlags(spec)]);
+  }
+  const { left, right, isMutual } = getPartitionSides(spec.links);
+  const groups = [left.join(','), '/', right.join(',')];
+  return [['partition', ...groups, ...(isMutual ? [] : ['--one-way'])]];
+}
+
+function measureFlags(spec: LinkFault): readonly string[] {
+  const amounts = getFaultParameters(spec);
+  const nonZero = amounts.filter(([, amount]) => amount > 0);
+  // The command requires at least one flag, so keep the first if all amounts are zero.
+  return (nonZero.length === 0 ? amounts.slice(0, 1) : nonZero).flatMap(([name, amount]) => {
+    const { flag, value } = faultParameters[name];
+    const formatted = {
+      duration: `${amount}ms`,
+      rate: `${(amount * 8) / 1000}kbit`,
+      percent: formatPercent(amount),
+    };
+    return [`--${flag}`, formatted[value]];
+  });
+}
+
+function durationFlag(forMs: number | undefined): readonly string[] {
+  if (forMs === undefined || forMs === 0) return [];
+  return ['--for', forMs % 1000 === 0 ? `${forMs / 1000}s` : `${forMs}ms`];
+}

@@ -1,0 +1,109 @@
+// Describes each node's condition in a word or two, and the cluster's health as a headline. Pure.
+import { alarmNames, describeVerdict, explainAbsent } from '@corral/cluster/status';
+import type { ClusterStatus, NodeStatus } from '@corral/cluster';
+import type { StatusResponse } from '../../server/api-types.js';
+import { formatFaultLabel, formatList } from '@corral/cluster/words';
+
+export type Condition =
+  | 'well'
+  | 'killed'
+  | 'paused'
+  | 'stopped'
+  | 'cut off'
+  | 'slow to respond'
+  /** The member has not had quorum since it started, and does not serve clients. */
+  | 'waiting'
+  /** The node is running but does not respond. */
+  | 'unresponsive';
+
+/** Returns the condition of each unhealthy node. Healthy nodes are omitted. */
+export function findNodeConditions(
+  { status, faults }: StatusResponse,
+  wallTime: number,
+): ReadonlyMap<string, Condition> {
+  const absenceReasons = new Map(
+    explainAbsent({ status, faults, wallTime }).map(({ node, why: absenceReason }) => [
+      node,
+      absenceReason,
+    ]),
+  );
+  return new Map(
+    status.nodes.flatMap((node): (readonly [string, Condition])[] => {
+      const condition = classifyNode(node, absenceReasons.get(node.name));
+      return condition === 'well' ? [] : [[node.name, condition]];
+    }),
+  );
+}
+
+function classifyNode(
+  { state, slowToAnswer, waitsForQuorum, faults }: NodeStatus,
+  absenceReason: string | undefined,
+): Condition {
+  if (state !== 'running') return state;
+  // The node itself is healthy. The `no-leader` fault keeps all members from voting.
+  if (faults.includes('no-leader')) return 'well';
+  if (absenceReason?.startsWith('cut off') === true) return 'cut off';
+  if (slowToAnswer === true) return 'slow to respond';
+  if (waitsForQuorum === true) return 'waiting';
+  return absenceReason === undefined ? 'well' : 'unresponsive';
+}
+
+export type Headline = {
+  readonly title: string;
+  /** The text that follows `title`, such as ", can lose 1" or ": n2 killed". */
+  readonly suffix: string;
+  /** The explanation that `corral status` prints. Empty if the title and `suffix` say everything. */
+  readonly explanation: string;
+};
+
+const titles = {
+  HEALTHY: 'Healthy',
+  DEGRADED: 'Degraded',
+  'SLOW TO ANSWER': 'Slow to respond',
+  'NO QUORUM': 'No quorum',
+  STOPPED: 'Stopped',
+} as const;
+
+/** The number of reasons that fit in a headline. */
+const reasonsMax = 3;
+
+export function buildHeadline(cluster: StatusResponse, wallTime: number): Headline {
+  const { status, faults } = cluster;
+  const { title, words: description } = describeVerdict({ status, faults, wallTime });
+  if (title === 'HEALTHY')
+    return { title: titles[title], suffix: `, ${description}`, explanation: '' };
+  if (title === 'STOPPED') return { title: titles[title], suffix: '', explanation: '' };
+  return {
+    title: titles[title],
+    suffix: formatSuffix(cluster, title, wallTime),
+    explanation: description,
+  };
+}
+
+function formatSuffix(
+  cluster: StatusResponse,
+  title: keyof typeof titles,
+  wallTime: number,
+): string {
+  const conditions = [...findNodeConditions(cluster, wallTime)];
+  if (title === 'SLOW TO ANSWER') return `: ${formatList(conditions.map(([name]) => name))}`;
+  const nodeReasons =
+    conditions.length > 0
+      ? conditions.map(([name, condition]) => `${name} ${condition}`)
+      : cluster.faults.map(({ spec }) => formatFaultLabel(spec));
+  const reasons = [...alarmNames(cluster.status).map((name) => `alarm ${name}`), ...nodeReasons];
+  const omittedCount = reasons.length - reasonsMax;
+  const visibleReasons = [
+    ...reasons.slice(0, reasonsMax),
+    ...(omittedCount > 0 ? [`${omittedCount} more`] : []),
+  ];
+  return visibleReasons.length === 0 ? '' : `: ${visibleReasons.join(', ')}`;
+}
+
+/** Returns a role such as "leader", "follower", "candidate", "learner" or "worker". */
+export function describeRole({ role, raft }: ClusterStatus['nodes'][number]): string {
+  if (role === 'worker') return 'worker';
+  if (raft === null) return 'central node';
+  if (raft.learner === true) return 'learner';
+  return raft.role;
+}

@@ -1,0 +1,245 @@
+// Generates a vitest test that replays the recorded steps in order while a workload writes. Nodes
+// are identified by the roles that they had, since another node may lead when the test runs. Pure.
+import type { ClusterStatus } from '@corral/cluster';
+import { getFaultParameters, getAffectedNodes, getPartitionSides } from '@corral/trials/faults';
+import type { Fault } from '@corral/trials/faults';
+import type { UserAction } from '../actions/user-action.js';
+import { NodeVariables } from './node-variables.js';
+import type { StepContext, Step } from '../actions/steps.js';
+
+export const testFileName = 'by-hand.test.ts';
+
+/** Returns the source of the test file. `finalState` is the cluster's state after the last step. */
+export function generateTestFile(
+  status: ClusterStatus,
+  steps: readonly Step[],
+  finalState: StepContext,
+): string {
+  const variables = new NodeVariables(status.nodes);
+  const lines = steps.flatMap((step, index) => {
+    const next = steps[index + 1]?.before ?? finalState;
+    const isHealedLater = steps.some(
+      ({ order: action }) =>
+        action.kind === 'heal' && action.target.id !== undefined && action.target.id === step.fault,
+    );
+    return ['', ...generateStep(step, { steps, variables, next, isHealedLater })];
+  });
+  const timeoutMs = 60_000 + 15_000 * steps.length;
+  const body = [
+    'const load = cluster.workload({ seed });',
+    'await load.start();',
+    ...lines,
+    '',
+    ...generateCleanup(steps, variables),
+    `await cluster.waitFor.converged({ within: '30s' });`,
+    'const history = await load.stop();',
+    'expect(history).toHaveLostNoAcknowledgedWrite();',
+  ];
+  const options = `{ timeout: ${formatNumberLiteral(timeoutMs)} }`;
+  return `// Replays the actions recorded in the dashboard of the cluster "${status.name}" while a workload runs.
+//
+//     npx vitest run ${testFileName}
+import { expect, test } from 'corral/vitest';
+${generateSpecOverride(status)}
+test('no acknowledged write is lost', ${options}, async ({ cluster, seed }) => {
+${body.map((line) => (line === '' ? '' : `  ${line}`)).join('\n')}
+});
+`;
+}
+
+/** Returns a `test.override` call for the settings in which the cluster differs from the default test cluster. */
+function generateSpecOverride({ nodes, runtime, etcd, failover }: ClusterStatus): string {
+  const central = nodes.filter(({ role }) => role === 'central').length;
+  const workers = nodes.length - central;
+  const parts = [
+    ...(central === 3 ? [] : [`central: ${central}`]),
+    ...(workers === 0 ? [] : [`workers: ${workers}`]),
+    ...(runtime === 'process' ? [] : [`runtime: '${runtime}'`]),
+    ...(etcd === undefined ? [] : [`store: 'etcd'`]),
+    ...(failover === undefined ? [] : [`failover: '${failover}'`]),
+  ];
+  return parts.length === 0 ? '' : `\ntest.override('spec', { ${parts.join(', ')} });\n`;
+}
+
+type ReplayContext = {
+  readonly steps: readonly Step[];
+  readonly variables: NodeVariables;
+  readonly next: StepContext;
+  /** Whether a later step heals this step's fault by its ID. */
+  readonly isHealedLater: boolean;
+};
+
+function generateStep(step: Step, context: ReplayContext): readonly string[] {
+  const { variables } = context;
+  const { order: action, before } = step;
+  // A recovery must target the node that was broken, so do not rebind that node even if it leads again.
+  const binding = variables.bind(
+    listAffectedNodes(step),
+    isRecovery(action) ? null : before.leader,
+  );
+  const call = generateCall(step, context);
+  if (call === undefined)
+    return ['// Skipped: this step healed a fault that was not injected from the dashboard.'];
+  const assignment =
+    context.isHealedLater && step.fault !== null ? `const fault${step.fault} = ` : '';
+  const leader = before.leader === null ? undefined : variables.getVariable(before.leader);
+  const isLeaderLost = hasCertainEffect(action) && context.next.leader !== before.leader;
+  const waits = generateWaits(step, context, isLeaderLost ? leader : undefined);
+  return [...binding, `${assignment}await ${call};`, ...waits];
+}
+
+function isRecovery(action: UserAction): boolean {
+  return action.kind === 'heal' || (action.kind === 'act' && action.action === 'start');
+}
+
+/**
+ * Whether the action takes out the same nodes on every run. A fault that only degrades nodes can
+ * have a different outcome each time.
+ */
+function hasCertainEffect(action: UserAction): boolean {
+  if (action.kind === 'isolate') return true;
+  if (action.kind === 'act') return action.action !== 'start';
+  if (action.kind === 'heal') return false;
+  const { spec } = action;
+  return (
+    'node' in spec ||
+    spec.kind === 'no-leader' ||
+    (spec.kind === 'cut' && getPartitionSides(spec.links).isMutual)
+  );
+}
+
+/** Returns statements that wait for the state that the cluster had reached before the next recorded step. */
+function generateWaits(
+  { order: action, before }: Step,
+  { next }: ReplayContext,
+  lostLeader: string | undefined,
+): readonly string[] {
+  if (next.state === 'no-quorum' || next.leader === null) {
+    if (before.state === 'no-quorum' || !hasCertainEffect(action)) return [];
+    return [
+      `await cluster.waitFor.until('the loss of quorum', ({ state }) =>`,
+      `  state === 'no-quorum' ? true : undefined,`,
+      ');',
+    ];
+  }
+  return [
+    ...(lostLeader === undefined ? [] : [`await cluster.waitFor.leader({ not: ${lostLeader} });`]),
+    ...(next.state === 'healthy' ? [`await cluster.waitFor.healthy({ within: '30s' });`] : []),
+    'await load.progress(20);',
+  ];
+}
+
+function generateCall(
+  { order: action }: Step,
+  { steps, variables }: ReplayContext,
+): string | undefined {
+  const nameExpression = (node: string): string => variables.nameExpression(node);
+  switch (action.kind) {
+    case 'isolate':
+      return `cluster.isolate(${formatArgs(nameExpression(action.node), action.forMs)})`;
+    case 'act':
+      return `cluster.act(${nameExpression(action.node)}, '${action.action}')`;
+    case 'heal': {
+      const { id, node } = action.target;
+      if (node !== undefined) return `cluster.heal({ node: ${nameExpression(node)} })`;
+      if (id === undefined) return 'cluster.heal()';
+      return steps.some(({ fault }) => fault === id)
+        ? `cluster.heal({ id: fault${id}?.id })`
+        : undefined;
+    }
+    case 'fault':
+      return generateFaultCall(action.spec, action.forMs, nameExpression);
+    default:
+      return action satisfies never;
+  }
+}
+
+function generateFaultCall(
+  spec: Fault,
+  forMs: number | undefined,
+  nameExpression: (node: string) => string,
+): string {
+  const formatGroup = (names: readonly string[]): string =>
+    names.length === 1
+      ? nameExpression(names[0] ?? '')
+      : `[${names.map(nameExpression).join(', ')}]`;
+  if (spec.kind === 'kill' || spec.kind === 'pause') {
+    return `cluster.${spec.kind}(${formatArgs(nameExpression(spec.node), forMs)})`;
+  }
+  if (spec.kind === 'no-leader') return `cluster.loseLeader(${formatArgs('', forMs)})`;
+  if (spec.kind === 'cut') {
+    const { left, right, isMutual } = getPartitionSides(spec.links);
+    const sides = `${formatGroup(left)}, ${formatGroup(right)}`;
+    return `cluster.partition(${formatArgs(sides, forMs, isMutual ? [] : ['oneWay: true'])})`;
+  }
+  const fields = [`kind: '${spec.kind}'`];
+  if ('node' in spec) fields.push(`node: ${nameExpression(spec.node)}`);
+  if ('links' in spec) {
+    const links = spec.links.map(
+      ({ from, to }) => `{ from: ${nameExpression(from)}, to: ${nameExpression(to)} }`,
+    );
+    fields.push(`links: [${links.join(', ')}]`);
+    fields.push(
+      ...getFaultParameters(spec).map(
+        ([measure, amount]) => `${measure}: ${formatNumberLiteral(amount)}`,
+      ),
+    );
+  }
+  return `cluster.inject(${formatArgs(`{ ${fields.join(', ')} }`, forMs)})`;
+}
+
+function formatArgs(
+  firstArg: string,
+  forMs: number | undefined,
+  extraOptions: readonly string[] = [],
+): string {
+  const options = [
+    ...extraOptions,
+    ...(forMs === undefined ? [] : [`forMs: ${formatNumberLiteral(forMs)}`]),
+  ];
+  const optionsArg = options.length === 0 ? [] : [`{ ${options.join(', ')} }`];
+  return [...(firstArg === '' ? [] : [firstArg]), ...optionsArg].join(', ');
+}
+
+/** Returns statements that heal the remaining faults and start the nodes that are still stopped. */
+function generateCleanup(steps: readonly Step[], variables: NodeVariables): readonly string[] {
+  let unhealed: readonly Step[] = [];
+  const stopped = new Set<string>();
+  for (const step of steps) {
+    const { order: action } = step;
+    if (action.kind === 'heal') {
+      const { id, node } = action.target;
+      unhealed = unhealed.filter(
+        (faultStep) =>
+          (id !== undefined && faultStep.fault !== id) ||
+          (node !== undefined && !listAffectedNodes(faultStep).includes(node)),
+      );
+    } else if (action.kind !== 'act') unhealed = [...unhealed, step];
+    else if (action.action === 'stop') stopped.add(action.node);
+    else stopped.delete(action.node);
+  }
+  return [
+    ...(unhealed.length === 0 ? [] : ['await cluster.heal();']),
+    ...[...stopped].map((node) => `await cluster.act(${variables.nameExpression(node)}, 'start');`),
+  ];
+}
+
+function listAffectedNodes({ order: action }: Step): readonly string[] {
+  switch (action.kind) {
+    case 'isolate':
+    case 'act':
+      return [action.node];
+    case 'heal':
+      return action.target.node === undefined ? [] : [action.target.node];
+    case 'fault':
+      return getAffectedNodes(action.spec);
+    default:
+      return action satisfies never;
+  }
+}
+
+/** Formats a number with separators, such as `60_000`. */
+function formatNumberLiteral(value: number): string {
+  if (!Number.isInteger(value)) return String(value);
+  return String(value).replace(/\B(?=(\d{3})+$)/g, '_');
+}

@@ -1,0 +1,91 @@
+// Pulls and inspects a base image: an existing image with Node and apt, on which Corral's images
+// can be built.
+import type Docker from 'dockerode';
+import { ClusterError, shellQuote } from '@corral/kit';
+import { createContainer } from './engine/create.js';
+import type { Engine } from './engine/engine.js';
+import { engineErrorMessage, engineStatusCode } from './engine/engine.js';
+import { followProgress } from './progress-stream.js';
+import { defaultBaseImage, loadImageRemedy } from './names.js';
+import { createBuildError } from './disk-space.js';
+import { inspectImage } from './local-images.js';
+
+export type BaseImage = {
+  readonly name: string;
+  readonly id: string;
+  readonly nodePath: string;
+};
+
+const nodePaths = ['/usr/bin/node', '/usr/local/bin/node'];
+
+/**
+ * Finds the ID and the Node binary of a local base image. Throws ClusterError E_IMAGE_MISSING if
+ * the image is absent, and E_IMAGE_BUILD if it has no Node.
+ */
+export async function inspectBaseImage(engine: Engine, name: string): Promise<BaseImage> {
+  const image = await inspectImage(engine, name);
+  if (image === undefined) {
+    throw new ClusterError('E_IMAGE_MISSING', `the base image ${name} is not on this machine`, {
+      remedies: [
+        `corral image build --base ${shellQuote(name)} --pull`,
+        'corral image build  # needs mmdebstrap, but no registry',
+      ],
+    });
+  }
+  const container = await createContainer(engine, { Image: name, Cmd: ['true'] });
+  try {
+    for (const nodePath of nodePaths) {
+      if (await existsInContainer(container, nodePath)) return { name, id: image.id, nodePath };
+    }
+  } finally {
+    await container.remove({ force: true });
+  }
+  throw new ClusterError(
+    'E_IMAGE_BUILD',
+    `the base image ${name} does not contain Node: ${nodePaths.join(' and ')} do not exist`,
+    { remedies: [`corral image build --base ${defaultBaseImage} --pull`] },
+  );
+}
+
+/**
+ * Pulls a base image. Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW with the message from the
+ * registry or the Docker daemon.
+ */
+export async function pullBaseImage(
+  engine: Engine,
+  name: string,
+  options: {
+    readonly signal?: AbortSignal | undefined;
+    readonly onLine?: ((line: string) => void) | undefined;
+  },
+): Promise<void> {
+  try {
+    const response = await engine.docker.pull(name, {
+      ...(options.signal && { abortSignal: options.signal }),
+    });
+    await followProgress(response, ({ status = '' }) => options.onLine?.(status));
+  } catch (error) {
+    options.signal?.throwIfAborted();
+    const reason = engineErrorMessage(error);
+    throw createBuildError(`cannot pull ${name}: ${reason}`, reason, {
+      cause: error,
+      remedies: [
+        'sudo apt-get install mmdebstrap  # on Debian or Ubuntu; builds then need no registry',
+        loadImageRemedy,
+        'corral up --runtime process  # needs no images',
+      ],
+    });
+  }
+}
+
+async function existsInContainer(container: Docker.Container, path: string): Promise<boolean> {
+  try {
+    const response = (await container.infoArchive({ path })) as NodeJS.ReadableStream;
+    // An unread response would keep its connection open, which would keep this process alive.
+    response.resume();
+    return true;
+  } catch (error) {
+    if (engineStatusCode(error) === 404) return false;
+    throw error;
+  }
+}

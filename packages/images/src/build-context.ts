@@ -1,0 +1,130 @@
+// Writes the build context of an image as a tar stream: the source files, the bundles of Corral's
+// programs, and the Node binary.
+import { createReadStream, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { makeTempDir } from '@corral/kit/temporary';
+import type { Pack } from './tar.js';
+import { listInstallationFiles } from './installation-files.js';
+import { includesInstallation, usesRootImage } from './names.js';
+import type { ImageTarget } from './names.js';
+import type { BaseImage } from './base-image.js';
+import type { NodeBinary } from './node-binary.js';
+import { createBuildError } from './disk-space.js';
+import {
+  readContextFiles,
+  readDockerfile,
+  readFilesRecursively,
+  isProgramFile,
+  isPackagedInstall,
+} from './sources.js';
+import { startTool } from './tool.js';
+import type { Environment } from './tool.js';
+
+/** Files that programs expect on any system, but that an image built from scratch lacks. */
+const minimalSystemFiles = {
+  '/etc/passwd': 'root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/false\n',
+  '/etc/group': 'root:x:0:\nnogroup:x:65534:\n',
+  '/etc/nsswitch.conf': 'hosts: files dns\n',
+};
+
+const programsDirName = 'programs';
+
+/**
+ * Programs bundled by tools/bundle.js, in the `programs` subdirectory of `dir`. Disposing removes
+ * the directory if it was created for this build.
+ */
+export type Bundles = { readonly dir: string } & Disposable;
+
+/**
+ * Bundles the named programs, unless the installation ships them prebuilt. Throws ClusterError
+ * E_IMAGE_BUILD or E_DISK_LOW with the bundler's output.
+ */
+export async function bundlePrograms(
+  names: readonly string[],
+  options: {
+    readonly installDir: string;
+    readonly environment?: Environment | undefined;
+    readonly signal?: AbortSignal | undefined;
+  },
+): Promise<Bundles> {
+  if (isPackagedInstall(options.installDir)) {
+    return { dir: join(options.installDir, 'dist'), [Symbol.dispose]: () => undefined };
+  }
+  const outDir = makeTempDir();
+  const remove = (): void => rmSync(outDir, { recursive: true, force: true });
+  const bundlerPath = join(options.installDir, 'tools', 'bundle.js');
+  const args = [bundlerPath, '--out', join(outDir, programsDirName), ...names];
+  const { code, log } = await startTool({ ...options, program: process.execPath, args }).exited;
+  if (code === 0) return { dir: outDir, [Symbol.dispose]: remove };
+  remove();
+  options.signal?.throwIfAborted();
+  throw createBuildError(`bundling ${names.join(', ')} failed`, log.join('\n'), {
+    details: { log },
+    remedies: ['npm ci && npm run build', 'read the output above'],
+  });
+}
+
+/**
+ * Writes the build context to `pack` and finalizes it. A `base` image provides its own Node.
+ * Otherwise the host's Node binary is added, along with its shared libraries for component images,
+ * which are built from scratch.
+ */
+export async function writeBuildContext(
+  pack: Pack,
+  options: {
+    readonly target: ImageTarget;
+    readonly installDir: string;
+    /** The directory of the bundles, or `undefined` if the image has none. */
+    readonly bundlesDir: string | undefined;
+    readonly binary: NodeBinary | undefined;
+    readonly base: BaseImage | undefined;
+  },
+): Promise<void> {
+  const { target, installDir, bundlesDir, binary, base } = options;
+  // All entries get the same mtime, because the store's bundle is used only if no file next to it
+  // is newer.
+  const mtime = new Date();
+  const addEntry = (path: string, bytes: Buffer | string, mode = 0o644): void => {
+    pack.entry({ name: path, mode, mtime }, bytes as string);
+  };
+  addEntry('Dockerfile', readDockerfile(target, installDir));
+  for (const name of ['libs', 'node-binary']) pack.entry({ name, type: 'directory', mode: 0o755 });
+  for (const { path, bytes, mode } of readContextFiles(target, installDir))
+    addEntry(path, bytes, mode);
+  if (bundlesDir !== undefined) {
+    const belongsToTarget = (path: string): boolean =>
+      isProgramFile(target, path.slice(`${programsDirName}/`.length));
+    for (const { path, bytes } of readFilesRecursively(
+      bundlesDir,
+      programsDirName,
+      belongsToTarget,
+    ))
+      addEntry(path, bytes);
+  }
+  if (includesInstallation(target)) {
+    const { files, links } = listInstallationFiles(installDir);
+    for (const { path, bytes, mode } of files) addEntry(`installation/${path}`, bytes, mode);
+    for (const { path, target: linkTarget } of links) {
+      pack.entry({ name: `installation/${path}`, type: 'symlink', linkname: linkTarget });
+    }
+  }
+  if (base !== undefined && base.nodePath !== '/usr/bin/node') {
+    const name = 'node-binary/usr/bin/node';
+    pack.entry({ name, type: 'symlink', linkname: base.nodePath });
+  }
+  if (binary !== undefined) {
+    await addExecutable(pack, 'node-binary/usr/bin/node', binary.path);
+    if (!usesRootImage(target)) {
+      for (const { path, file } of binary.libraries) await addExecutable(pack, `libs${path}`, file);
+      for (const [path, text] of Object.entries(minimalSystemFiles)) addEntry(`libs${path}`, text);
+    }
+  }
+  pack.finalize();
+}
+
+async function addExecutable(pack: Pack, name: string, path: string): Promise<void> {
+  // Preserve the mtime, because code that Node compiled on the host is valid only for the same file.
+  const { size, mtime } = statSync(path);
+  await pipeline(createReadStream(path), pack.entry({ name, size, mtime, mode: 0o755 }));
+}

@@ -1,0 +1,148 @@
+// Finds the endpoints at which to look for a Docker daemon, following the rules of the Docker CLI.
+// An endpoint that the user selected is the only one tried. The default sockets are tried only if
+// none was selected.
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { ClusterError, homeDirectory, currentUserId, systemErrorCode } from '@corral/kit';
+import { readDockerCliFile } from './docker-cli-files.js';
+import { outerDockerHost } from './docker-host.js';
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+export type EngineEndpoint = {
+  /** Where the address came from, such as "DOCKER_HOST", `context "x"` or "rootless socket". */
+  readonly source: string;
+  readonly address: string;
+  /** The connection settings, as Docker environment variables. */
+  readonly settings?: EngineSettings | undefined;
+};
+
+/**
+ * Connection settings by variable name: DOCKER_TLS_VERIFY or DOCKER_TLS, DOCKER_CERT_PATH and
+ * DOCKER_API_VERSION.
+ */
+export type EngineSettings = Readonly<Record<string, string>>;
+
+const supportedAddressPattern = /^(unix:\/\/\/|tcp:\/\/[^/]|http:\/\/[^/])/;
+const supportedSchemesMessage = 'only unix:// and tcp:// are supported';
+
+/**
+ * Returns the endpoints to try, in order. Throws ClusterError E_NO_DOCKER if the selected host or
+ * context is unusable.
+ */
+export function candidateEndpoints(
+  environment: Environment,
+  home: string = homeDirectory(),
+): readonly EngineEndpoint[] {
+  const dockerHost = outerDockerHost(environment);
+  if (dockerHost !== '') {
+    if (supportedAddressPattern.test(dockerHost)) {
+      const settings = readSettings(environment, dockerHost, home);
+      return [{ source: 'DOCKER_HOST', address: dockerHost, settings }];
+    }
+    throw new ClusterError('E_NO_DOCKER', `DOCKER_HOST=${dockerHost}: ${supportedSchemesMessage}`, {
+      remedies: ['unset DOCKER_HOST', 'export DOCKER_HOST=unix:///var/run/docker.sock'],
+    });
+  }
+  const contextEndpoint = selectedContextEndpoint(environment, home);
+  if (contextEndpoint !== undefined) return [contextEndpoint];
+  const runtimeDir = environment['XDG_RUNTIME_DIR'] ?? `/run/user/${currentUserId()}`;
+  const sockets = [
+    { source: 'socket', address: 'unix:///var/run/docker.sock' },
+    { source: 'rootless socket', address: `unix://${join(runtimeDir, 'docker.sock')}` },
+  ];
+  const settings = readSettings(environment, '', home);
+  return sockets.map((socket) => ({ ...socket, settings }));
+}
+
+/**
+ * Returns the connection settings in `environment`, or `undefined` if there are none. TLS settings
+ * apply only to TCP addresses.
+ */
+function readSettings(
+  environment: Environment,
+  address: string,
+  home: string,
+): EngineSettings | undefined {
+  const tls = ['DOCKER_TLS_VERIFY', 'DOCKER_TLS'].find((name) => environment[name]);
+  const version = environment['DOCKER_API_VERSION'];
+  const settings = {
+    ...(version && { DOCKER_API_VERSION: version }),
+    ...(tls !== undefined &&
+      !address.startsWith('unix:') &&
+      address !== '' && {
+        [tls]: '1',
+        DOCKER_CERT_PATH: resolve(environment['DOCKER_CERT_PATH'] || join(home, '.docker')),
+      }),
+  };
+  return Object.keys(settings).length === 0 ? undefined : settings;
+}
+
+/**
+ * Returns the endpoint of the context selected by DOCKER_CONTEXT or `docker context use`, or
+ * `undefined` for the default context.
+ */
+function selectedContextEndpoint(
+  environment: Environment,
+  home: string,
+): EngineEndpoint | undefined {
+  const configDir = environment['DOCKER_CONFIG'] || join(home, '.docker');
+  const name = environment['DOCKER_CONTEXT'] || readCurrentContext(configDir) || 'default';
+  if (name === 'default') return undefined;
+  const selectedBy = environment['DOCKER_CONTEXT'] ? 'DOCKER_CONTEXT' : 'docker context use';
+  const reject = (reason: string): never => {
+    throw new ClusterError(
+      'E_NO_DOCKER',
+      `the Docker context "${name}" (${selectedBy}) ${reason}`,
+      {
+        details: { context: name },
+        remedies: ['choose another context: docker context use default', 'use --runtime process'],
+      },
+    );
+  };
+  const id = createHash('sha256').update(name).digest('hex');
+  const file = join(configDir, 'contexts', 'meta', id, 'meta.json');
+  const { Host: address = '', SkipTLSVerify: isUnverified = false } = readContextEndpoint(
+    file,
+    reject,
+  );
+  if (!supportedAddressPattern.test(address))
+    reject(`points to ${address || 'no address'}: ${supportedSchemesMessage}`);
+  const certDir = join(configDir, 'contexts', 'tls', id, 'docker');
+  const tls = existsSync(certDir) && {
+    [isUnverified ? 'DOCKER_TLS' : 'DOCKER_TLS_VERIFY']: '1',
+    DOCKER_CERT_PATH: certDir,
+  };
+  const version = environment['DOCKER_API_VERSION'];
+  const settings = { ...(version && { DOCKER_API_VERSION: version }), ...tls };
+  const hasSettings = Object.keys(settings).length > 0;
+  return { source: `context "${name}"`, address, settings: hasSettings ? settings : undefined };
+}
+
+type ContextEndpoint = { readonly Host?: string; readonly SkipTLSVerify?: boolean };
+
+function readContextEndpoint(file: string, reject: (reason: string) => never): ContextEndpoint {
+  try {
+    const meta = JSON.parse(readDockerCliFile(file)) as {
+      readonly Endpoints?: { readonly docker?: ContextEndpoint };
+    };
+    return meta.Endpoints?.docker ?? {};
+  } catch (error) {
+    if (error instanceof ClusterError) throw error;
+    const isMissing = systemErrorCode(error) === 'ENOENT';
+    return reject(isMissing ? 'does not exist' : `cannot be read from ${file}`);
+  }
+}
+
+/** Returns the context selected in config.json. Like Docker, it treats an unreadable file as no configuration. */
+function readCurrentContext(configDir: string): string | undefined {
+  try {
+    const text = readDockerCliFile(join(configDir, 'config.json'));
+    return (JSON.parse(text) as { readonly currentContext?: string }).currentContext;
+  } catch (error) {
+    // Do not ignore an oversized file, which may be valid and select another daemon.
+    if (error instanceof ClusterError) throw error;
+    return undefined;
+  }
+}

@@ -1,0 +1,226 @@
+// Lists, removes and loads Corral's images on the Docker daemon. An image counts as Corral's only
+// if both its label and its name match, because a user's image that is derived from Corral's
+// inherits the label.
+import type { Readable } from 'node:stream';
+import { ClusterError } from '@corral/kit';
+import type { Engine } from './engine/engine.js';
+import { engineErrorMessage, engineStatusCode } from './engine/engine.js';
+import { followProgress } from './progress-stream.js';
+import { contentLabel, imageLabel, imageTargets, repositoryName, rootImageName } from './names.js';
+import type { ImageTarget } from './names.js';
+import { contentHash, findInstallDir } from './sources.js';
+
+export type StoredImage = {
+  /** The image target, or "root" for the minimal Debian that node images are built on. */
+  readonly name: string;
+  readonly id: string;
+  /** The image's tags in the form corral/NAME:TAG, sorted. */
+  readonly references: readonly string[];
+  /** The content hash from the image's label, if it has one. */
+  readonly content: string | undefined;
+  readonly bytes: number;
+  /** The creation time in ISO 8601 format. */
+  readonly createdAt: string;
+  /** Whether the current source tree would build this same image. */
+  readonly current: boolean;
+};
+
+export type RemovedImage = { readonly references: readonly string[]; readonly bytes: number };
+
+export type LoadedImage = { readonly reference: string; readonly current: boolean };
+
+export type InspectedImage = {
+  readonly id: string;
+  readonly bytes: number;
+  readonly labels: Readonly<Record<string, string>>;
+};
+
+/** Returns `undefined` if the Docker daemon has no such image. */
+export async function inspectImage(
+  engine: Engine,
+  reference: string,
+): Promise<InspectedImage | undefined> {
+  try {
+    const info = await engine.docker.getImage(reference).inspect();
+    // `Labels` is null for an image without labels, although the types say otherwise.
+    const config = info.Config as { readonly Labels?: Record<string, string> | null } | null;
+    return { id: info.Id, bytes: info.Size, labels: config?.Labels ?? {} };
+  } catch (error) {
+    if (engineStatusCode(error) === 404) return undefined;
+    throw error;
+  }
+}
+
+/**
+ * Inspects the image that the current source tree would build. An image transferred with
+ * `docker save corral/NAME:latest` has lost its content hash tag but not its label, so this
+ * function restores the tag.
+ */
+export async function inspectCurrentImage(
+  engine: Engine,
+  target: ImageTarget,
+  tag = contentHash(target, findInstallDir()),
+): Promise<InspectedImage | undefined> {
+  const repo = repositoryName(target);
+  const tagged = await inspectImage(engine, `${repo}:${tag}`);
+  if (tagged !== undefined) return tagged;
+  const latest = await inspectImage(engine, `${repo}:latest`);
+  if (latest?.labels[contentLabel] !== tag) return undefined;
+  await engine.docker.getImage(latest.id).tag({ repo, tag });
+  return latest;
+}
+
+/** Removes an image if it has no tags and nothing uses it. */
+export async function removeIfUntagged(engine: Engine, id: string): Promise<void> {
+  try {
+    const image = engine.docker.getImage(id);
+    const { RepoTags: tags } = await image.inspect();
+    if (tags.length === 0) await image.remove();
+  } catch {
+    // The image is gone, or another image or a container uses it. Either way there is nothing to
+    // clean up.
+  }
+}
+
+/** Lists Corral's images, sorted by name and then newest first. */
+export async function listImages(engine: Engine): Promise<readonly StoredImage[]> {
+  const summaries = await engine.docker.listImages({ filters: { label: [imageLabel] } });
+  const images = summaries.flatMap((image): StoredImage[] => {
+    const labels = image.Labels as Readonly<Record<string, string>>;
+    const name = labels[imageLabel] ?? '';
+    const tags = (image.RepoTags as readonly string[] | null) ?? [];
+    // Podman prefixes images that did not come from a registry with "localhost/".
+    const localTags = tags.map((tag) => tag.replace(/^localhost\//, ''));
+    const references = localTags.filter((tag) => tag.startsWith('corral/')).sort();
+    if (references.length === 0) return [];
+    const content = labels[contentLabel];
+    return [
+      {
+        name,
+        id: image.Id,
+        references,
+        content,
+        bytes: image.Size,
+        createdAt: new Date(image.Created * 1000).toISOString(),
+        current: content !== undefined && content === currentContentHash(name),
+      },
+    ];
+  });
+  const sortKey = (image: StoredImage): string => `${image.name}\0${image.createdAt}`;
+  return images.sort((a, b) =>
+    a.name === b.name ? (sortKey(a) < sortKey(b) ? 1 : -1) : sortKey(a) < sortKey(b) ? -1 : 1,
+  );
+}
+
+/**
+ * Removes all of Corral's images, or those named by target, tag or reference. Root images go last,
+ * because the others are built on them. Throws ClusterError E_IMAGE_MISSING if a name matches no
+ * image, and E_FAILED if a container uses one.
+ */
+export async function removeImages(
+  engine: Engine,
+  selection: { readonly all: true } | { readonly names: readonly string[] },
+): Promise<readonly RemovedImage[]> {
+  const images = await listImages(engine);
+  const names = 'all' in selection ? undefined : selection.names;
+  for (const name of names ?? []) {
+    if (images.some((image) => matchesName(image, name))) continue;
+    throw new ClusterError('E_IMAGE_MISSING', `no Corral image is named ${name}`, {
+      details: { known: images.flatMap(({ references }) => references) },
+      remedies: ['corral image ls  # lists the images'],
+    });
+  }
+  const selected = images.filter(
+    (image) => names === undefined || names.some((name) => matchesName(image, name)),
+  );
+  const ordered = [
+    ...selected.filter(({ name }) => name !== rootImageName),
+    ...selected.filter(({ name }) => name === rootImageName),
+  ];
+  const removed: RemovedImage[] = [];
+  for (const image of ordered) {
+    for (const reference of image.references) await removeTag(engine, reference);
+    removed.push({ references: image.references, bytes: image.bytes });
+  }
+  return removed;
+}
+
+/** Loads images from a `docker save` archive. Throws ClusterError E_FAILED if the input is not such an archive. */
+export async function loadImage(
+  engine: Engine,
+  archive: Readable,
+): Promise<readonly LoadedImage[]> {
+  const references: string[] = [];
+  try {
+    const response = await engine.docker.loadImage(archive);
+    await followProgress(response, ({ stream = '' }) => {
+      const reference = /^Loaded image: (\S+)/.exec(stream)?.[1];
+      if (reference !== undefined) references.push(reference);
+    });
+  } catch (error) {
+    throw createLoadError(engineErrorMessage(error), error);
+  }
+  if (references.length === 0) throw createLoadError('it contains no tagged image', undefined);
+  const loaded: LoadedImage[] = [];
+  for (const reference of references) {
+    loaded.push({ reference, current: await isCurrentImage(engine, reference) });
+  }
+  return loaded;
+}
+
+/**
+ * Whether a loaded image matches the current source tree, by its tag or its label. A match by label
+ * also restores the content hash tag that `docker save` omitted.
+ */
+async function isCurrentImage(engine: Engine, reference: string): Promise<boolean> {
+  const [, name = '', tag = ''] = /^corral\/([^:]+):(.*)$/.exec(reference) ?? [];
+  const target = imageTargets.find((candidate) => candidate === name);
+  const hash = currentContentHash(name);
+  if (target === undefined || hash === undefined) return false;
+  if (tag === hash) return true;
+  if ((await inspectImage(engine, reference))?.labels[contentLabel] !== hash) return false;
+  return (await inspectCurrentImage(engine, target)) !== undefined;
+}
+
+function createLoadError(reason: string, cause: unknown): ClusterError {
+  return new ClusterError('E_FAILED', `cannot load an image from the archive: ${reason}`, {
+    cause,
+    remedies: ['docker save -o FILE.tar corral/node:latest  # creates a suitable archive'],
+  });
+}
+
+function matchesName(image: StoredImage, name: string): boolean {
+  return (
+    image.name === name ||
+    image.references.some((candidate) => candidate === name || candidate.endsWith(`:${name}`)) ||
+    image.id === name
+  );
+}
+
+/** Returns `undefined` if `name` is not an image target, or if this installation cannot build images. */
+function currentContentHash(name: string): string | undefined {
+  const target = imageTargets.find((candidate) => candidate === name);
+  if (target === undefined) return undefined;
+  try {
+    return contentHash(target, findInstallDir());
+  } catch (error) {
+    if (error instanceof ClusterError) return undefined;
+    throw error;
+  }
+}
+
+async function removeTag(engine: Engine, reference: string): Promise<void> {
+  try {
+    await engine.docker.getImage(reference).remove();
+  } catch (error) {
+    if (engineStatusCode(error) === 404) return;
+    if (engineStatusCode(error) !== 409) throw error;
+    throw new ClusterError('E_FAILED', `cannot remove ${reference}: ${engineErrorMessage(error)}`, {
+      cause: error,
+      remedies: [
+        'corral ls  # shows the clusters',
+        'corral down NAME  # removes the cluster that uses the image',
+      ],
+    });
+  }
+}

@@ -1,0 +1,42 @@
+// Decides whether a build needs a registry. It does if a requested image needs a Debian root image
+// that does not exist, and the host has no tool to bootstrap one.
+import type { Engine } from './engine/engine.js';
+import { usesRootImage } from './names.js';
+import type { ImageTarget } from './names.js';
+import { findBootstrapper, rootImageReference } from './root-image.js';
+import { readDebianPackages } from './sources.js';
+import { inspectCurrentImage, inspectImage } from './local-images.js';
+import type { Environment } from './tool.js';
+
+export async function needsRegistry(
+  engine: Engine,
+  targets: readonly ImageTarget[],
+  installDir: string,
+  options: {
+    readonly mirror?: string | undefined;
+    readonly environment?: Environment | undefined;
+    /** Directories to search for tools in addition to PATH. */
+    readonly systemFolders?: readonly string[];
+  },
+): Promise<boolean> {
+  // A base image from a registry would install its packages from elsewhere, ignoring the mirror
+  // that the user asked for.
+  if (options.mirror !== undefined) return false;
+  const isRootMissing = await Promise.all(
+    targets.filter(usesRootImage).map(async (target) => {
+      if ((await inspectCurrentImage(engine, target)) !== undefined) return false;
+      const packages = readDebianPackages(target, installDir);
+      return (
+        (await inspectImage(engine, rootImageReference({ packages, mirror: undefined }))) ===
+        undefined
+      );
+    }),
+  );
+  if (!isRootMissing.includes(true)) return false;
+  try {
+    findBootstrapper(options.environment, undefined, options.systemFolders);
+    return false;
+  } catch {
+    return true;
+  }
+}

@@ -1,0 +1,294 @@
+// Builds the root image, the Debian system under the node and cli images, without a registry.
+// mmdebstrap (or else debootstrap) bootstraps it from a Debian mirror, and the Docker daemon
+// imports the output as a stream. The tag is a hash of the inputs, so each variant is built only
+// once.
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { chmodSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import type { Readable } from 'node:stream';
+import { ClusterError, findTool, systemBinDirs } from '@corral/kit';
+import { makeTempDir, removeTempDir } from '@corral/kit/temporary';
+import type { Engine } from './engine/engine.js';
+import { engineErrorMessage } from './engine/engine.js';
+import type { BaseImage } from './base-image.js';
+import { buildOnEngine } from './engine-build.js';
+import { followProgress } from './progress-stream.js';
+import { imageLabel, loadImageRemedy, repositoryName, rootImageName } from './names.js';
+import { createBuildError } from './disk-space.js';
+import { startTool } from './tool.js';
+import type { Environment, RunningTool, ToolResult, ToolCommand } from './tool.js';
+
+const debianSuite = 'bookworm';
+const defaultMirror = 'http://deb.debian.org/debian';
+/** Directories under /usr/share that no node needs. They make up a third of the size. */
+const excludedShareDirs = ['doc', 'man', 'locale', 'info', 'lintian', 'doc-base'];
+
+export type RootSystem = {
+  readonly packages: readonly string[];
+  /** The URL of a Debian mirror, or `undefined` for the official mirror including its updates. */
+  readonly mirror: string | undefined;
+};
+
+export type BootstrapOptions = {
+  readonly environment: Environment | undefined;
+  readonly signal?: AbortSignal | undefined;
+  readonly onLine?: ((line: string) => void) | undefined;
+};
+
+export type Bootstrapper = { readonly name: 'mmdebstrap' | 'debootstrap'; readonly path: string };
+
+/** Returns the reference of the root image for a package list and mirror. */
+export function rootImageReference({ packages, mirror }: RootSystem): string {
+  const hash = createHash('sha256');
+  hash.update([debianSuite, process.arch, mirror ?? '', ...packages].join('\n'));
+  return `${repositoryName(rootImageName)}:${hash.digest('hex').slice(0, 12)}`;
+}
+
+/**
+ * Picks the tool to bootstrap Debian with, without running it. Throws ClusterError E_IMAGE_BUILD,
+ * naming the tool to install, if none is usable.
+ */
+export function findBootstrapper(
+  environment: Environment | undefined,
+  uid: number = process.getuid?.() ?? 0,
+  systemDirs?: readonly string[],
+): Bootstrapper {
+  const mmdebstrap = findTool('mmdebstrap', environment, systemDirs);
+  if (mmdebstrap !== undefined) return { name: 'mmdebstrap', path: mmdebstrap };
+  const debootstrap = findTool('debootstrap', environment, systemDirs);
+  const pullRemedy = 'corral image build --pull  # needs a registry';
+  if (debootstrap === undefined) {
+    throw new ClusterError(
+      'E_IMAGE_BUILD',
+      'building the node image needs mmdebstrap or debootstrap to bootstrap Debian, and neither is installed',
+      { remedies: ['sudo apt-get install mmdebstrap', pullRemedy, loadImageRemedy] },
+    );
+  }
+  if (uid !== 0) {
+    throw new ClusterError(
+      'E_IMAGE_BUILD',
+      'debootstrap needs root, and mmdebstrap, which works without root, is not installed',
+      { remedies: ['sudo apt-get install mmdebstrap', 'sudo corral image build', pullRemedy] },
+    );
+  }
+  return { name: 'debootstrap', path: debootstrap };
+}
+
+/** Returns the reference of the root image that has `packages` installed on top of `base`. */
+export function baseRootImageReference(packages: readonly string[], base: BaseImage): string {
+  const hash = createHash('sha256').update([base.id, ...packages].join('\n'));
+  return `${repositoryName(rootImageName)}:${hash.digest('hex').slice(0, 12)}`;
+}
+
+/** Builds a root image by installing packages on a base image. Throws ClusterError E_IMAGE_BUILD. */
+export async function installPackagesOnBase(
+  engine: Engine,
+  image: {
+    readonly packages: readonly string[];
+    readonly base: BaseImage;
+    readonly reference: string;
+  },
+  options: BootstrapOptions,
+): Promise<void> {
+  const { packages, base, reference } = image;
+  const installCommand = `apt-get install -y --no-install-recommends ${packages.join(' ')}`;
+  const dockerfile = [
+    'ARG BASE',
+    'FROM ${BASE} AS packages',
+    `RUN apt-get update && DEBIAN_FRONTEND=noninteractive ${installCommand} && rm -rf /var/lib/apt/lists/*`,
+  ].join('\n');
+  await buildOnEngine(engine, {
+    target: 'packages',
+    tags: [reference],
+    labels: { [imageLabel]: rootImageName },
+    buildArguments: { BASE: base.name },
+    writeContext: (pack) => {
+      pack.entry({ name: 'Dockerfile' }, dockerfile);
+      pack.finalize();
+      return Promise.resolve();
+    },
+    ...options,
+  });
+}
+
+/**
+ * Bootstraps a Debian system and imports it into the Docker daemon as the root image. Throws
+ * ClusterError E_IMAGE_BUILD or E_DISK_LOW.
+ */
+export async function buildRootImage(
+  engine: Engine,
+  system: RootSystem,
+  bootstrapper: Bootstrapper,
+  options: BootstrapOptions,
+): Promise<void> {
+  const tempDir = makeTempDir();
+  // apt downloads as a separate user, which needs access to this directory.
+  chmodSync(tempDir, 0o755);
+  try {
+    const tool =
+      bootstrapper.name === 'mmdebstrap'
+        ? startMmdebstrap(bootstrapper.path, system, options, tempDir)
+        : await startDebootstrap(bootstrapper.path, system, options, tempDir);
+    await importImage(engine, system, tool, options);
+  } finally {
+    await removeTempDir(tempDir);
+  }
+}
+
+function startMmdebstrap(
+  program: string,
+  system: RootSystem,
+  options: BootstrapOptions,
+  tempDir: string,
+): RunningTool {
+  const excludeFlags = excludedShareDirs.map(
+    (name) => `--dpkgopt=path-exclude=/usr/share/${name}/*`,
+  );
+  const args = [
+    '--variant=minbase',
+    '--format=tar',
+    ...includeFlags(system),
+    ...excludeFlags,
+    // Skip fsync. The image is written once and discarded on failure, so no file needs to reach the
+    // disk.
+    '--dpkgopt=force-unsafe-io',
+    debianSuite,
+    '-',
+    ...(system.mirror === undefined ? [] : [system.mirror]),
+  ];
+  return startTool(withSystemPath(options, [`TMPDIR=${tempDir}`, program, ...args]), {
+    exposeStdout: true,
+  });
+}
+
+function includeFlags({ packages }: RootSystem): readonly string[] {
+  return packages.length === 0 ? [] : [`--include=${packages.join(',')}`];
+}
+
+/**
+ * Runs a command with only the system directories on PATH. Package scripts expect Debian's
+ * programs, not those that the user has put ahead of them.
+ */
+function withSystemPath(options: BootstrapOptions, args: readonly string[]): ToolCommand {
+  return { ...options, program: 'env', args: [`PATH=${systemBinDirs.join(':')}`, ...args] };
+}
+
+async function startDebootstrap(
+  program: string,
+  system: RootSystem,
+  options: BootstrapOptions,
+  tempDir: string,
+): Promise<RunningTool> {
+  const root = join(tempDir, 'root');
+  mkdirSync(root);
+  const args = [
+    '--variant=minbase',
+    ...includeFlags(system),
+    debianSuite,
+    root,
+    system.mirror ?? defaultMirror,
+  ];
+  const result = await startTool(withSystemPath(options, [program, ...args])).exited;
+  if (result.code !== 0) throw createBootstrapError(result, system, options);
+  const excludeFlags = excludedShareDirs.map((name) => `--exclude=./usr/share/${name}/*`);
+  const excludeArchives = '--exclude=./var/cache/apt/archives/*.deb';
+  const tarArgs = [
+    '--numeric-owner',
+    '--xattrs',
+    ...excludeFlags,
+    excludeArchives,
+    '-C',
+    root,
+    '-c',
+    '.',
+  ];
+  return startTool({ ...options, program: 'tar', args: tarArgs }, { exposeStdout: true });
+}
+
+/**
+ * Streams the tool's output into the Docker daemon as an image. The request starts only with the
+ * first byte, because the daemon drops a request that is silent for minutes. The output of a failed
+ * tool does not become an image.
+ */
+async function importImage(
+  engine: Engine,
+  system: RootSystem,
+  tool: RunningTool,
+  options: BootstrapOptions,
+): Promise<void> {
+  const { stdout } = tool;
+  const body = new PassThrough();
+  // If the tool produced no output, the stream has no reader to handle its error.
+  body.on('error', () => undefined);
+  const exited = tool.exited.then((result) => {
+    if (result.code === 0) body.end();
+    else body.destroy(new Error('aborted'));
+    return result;
+  });
+  const [repo, tag] = rootImageReference(system).split(':');
+  const importDone = (async () => {
+    await once(stdout, 'readable');
+    if (stdout.readableLength === 0) {
+      stdout.resume();
+      return new Error('the bootstrap produced no output');
+    }
+    stdout.pipe(body, { end: false });
+    return sendImport(engine, body, { repo, tag }).then(
+      () => undefined,
+      (error: unknown) => {
+        // Drain the remaining output so that the tool can exit.
+        stdout.unpipe(body);
+        stdout.resume();
+        return error;
+      },
+    );
+  })();
+  const result = await exited;
+  const error = await importDone;
+  options.signal?.throwIfAborted();
+  if (result.code !== 0) throw createBootstrapError(result, system, options);
+  if (error === undefined) return;
+  const reason = engineErrorMessage(error);
+  throw createBuildError(`Docker failed to import the Debian system: ${reason}`, reason, {
+    cause: error,
+    remedies: [
+      'docker info  # shows the state of the Docker daemon',
+      'corral image build  # retries',
+    ],
+  });
+}
+
+async function sendImport(
+  engine: Engine,
+  body: Readable,
+  name: { readonly repo: string | undefined; readonly tag: string | undefined },
+): Promise<void> {
+  const changes = `LABEL ${imageLabel}=${rootImageName}`;
+  const response = await engine.docker.importImage(body, { ...name, changes });
+  await followProgress(response, () => undefined);
+}
+
+function createBootstrapError(
+  result: ToolResult,
+  system: RootSystem,
+  options: BootstrapOptions,
+): Error {
+  options.signal?.throwIfAborted();
+  const text = result.log.join('\n');
+  const mirror = system.mirror ?? defaultMirror;
+  const isMirrorUnreachable =
+    /resolv|Unable to connect|Could not connect|Failed to fetch|Failed getting|timed out|unreachable/i.test(
+      text,
+    );
+  const reason = isMirrorUnreachable
+    ? `the Debian mirror ${mirror} cannot be reached`
+    : `bootstrapping Debian failed (exit code ${result.code ?? 'none'})`;
+  return createBuildError(`cannot build the node image: ${reason}`, text, {
+    details: { log: result.log },
+    remedies: isMirrorUnreachable
+      ? ['corral image build --mirror URL  # or set http_proxy', loadImageRemedy]
+      : ['read the output above', 'sudo corral image build  # if user namespaces are disabled'],
+  });
+}

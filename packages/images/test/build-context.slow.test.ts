@@ -1,0 +1,122 @@
+import { writeFileSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { extract, pack as newPack } from 'tar-stream';
+import { describe, expect, it } from 'vitest';
+import type { BaseImage } from '../src/base-image.js';
+import { bundlePrograms, writeBuildContext } from '../src/build-context.js';
+import type { ImageTarget } from '../src/names.js';
+import type { NodeBinary } from '../src/node-binary.js';
+import { catchClusterError } from './errors.js';
+import { createTestInstallation } from './installation.js';
+
+type TarEntry = { readonly mode: number; readonly text: string };
+
+async function readBuildContext(options: {
+  readonly target: ImageTarget;
+  readonly installDir: string;
+  readonly base?: BaseImage;
+}): Promise<ReadonlyMap<string, TarEntry>> {
+  const { target, installDir, base } = options;
+  const bundlesDir = join(installDir, 'bundles');
+  mkdirSync(join(bundlesDir, 'programs/etcd2'), { recursive: true });
+  for (const name of ['coreos-cloudinit.mjs', 'etcd2.mjs', 'etcd2/main.cjs']) {
+    writeFileSync(join(bundlesDir, 'programs', name), `// ${name}\n`);
+  }
+  writeFileSync(join(installDir, 'node'), 'binary');
+  writeFileSync(join(installDir, 'libm'), 'library');
+  const binary: NodeBinary = {
+    path: join(installDir, 'node'),
+    libraries: [{ path: '/lib/libm.so.6', file: join(installDir, 'libm') }],
+  };
+  const pack = newPack();
+  const contextWritten = writeBuildContext(pack, {
+    target,
+    installDir,
+    bundlesDir,
+    base,
+    binary: base === undefined ? binary : undefined,
+  });
+  const entries = new Map<string, TarEntry>();
+  for await (const entry of pack.pipe(extract())) {
+    let text = entry.header.type === 'symlink' ? entry.header.linkname : '';
+    for await (const chunk of entry) text += String(chunk);
+    entries.set(entry.header.name, { mode: entry.header.mode, text });
+  }
+  await contextWritten;
+  return entries;
+}
+
+describe('the build context', () => {
+  it('has the files, units, programs and host Node binary for the node image', async () => {
+    using installation = createTestInstallation();
+
+    const entries = await readBuildContext({ target: 'node', installDir: installation.dir });
+
+    expect(entries.get('node/usr/lib/corral/launch')?.mode).toBe(0o755);
+    expect(entries.get('units/usr/lib/systemd/system/fleet.service')?.text).toContain(
+      'ExecStart=/usr/bin/fleetd',
+    );
+    expect(entries.get('programs/coreos-cloudinit.mjs')?.text).toBe('// coreos-cloudinit.mjs\n');
+    expect(entries.get('programs/etcd2/main.cjs')?.text).toBe('// etcd2/main.cjs\n');
+    expect(entries.get('node-binary/usr/bin/node')).toEqual({ mode: 0o755, text: 'binary' });
+    expect(entries.get('Dockerfile')?.text).toMatch(/^FROM \S+ AS node$/m);
+    expect(entries.get('Dockerfile')?.text).not.toContain('AS etcd2');
+    expect([...entries.keys()].some((name) => name.startsWith('libs/lib'))).toBe(false);
+  });
+
+  it('has the Node libraries and minimal system files for a component', async () => {
+    using installation = createTestInstallation();
+
+    const entries = await readBuildContext({ target: 'etcd2', installDir: installation.dir });
+
+    expect(entries.get('libs/lib/libm.so.6')).toEqual({ mode: 0o755, text: 'library' });
+    expect(entries.get('libs/etc/passwd')?.text).toMatch(/^root:x:0:0:/);
+    expect(entries.get('libs/etc/nsswitch.conf')?.text).toBe('hosts: files dns\n');
+  });
+
+  it('links to the Node of a base image and omits its libraries', async () => {
+    using installation = createTestInstallation();
+    const base = { name: 'node:20', id: 'sha256:b', nodePath: '/usr/local/bin/node' };
+
+    const entries = await readBuildContext({ target: 'etcd2', installDir: installation.dir, base });
+
+    expect(entries.get('node-binary/usr/bin/node')?.text).toBe('/usr/local/bin/node');
+    expect([...entries.keys()].filter((name) => name.startsWith('libs/'))).toEqual([]);
+  });
+
+  it('has the installation without development files for the cli image', async () => {
+    using installation = createTestInstallation();
+
+    const entries = await readBuildContext({ target: 'cli', installDir: installation.dir });
+
+    const names = [...entries.keys()].filter((name) => name.startsWith('installation/'));
+    expect(names).toContain('installation/packages/cluster/dist/index.js');
+    expect(names).toContain('installation/node_modules/yaml/index.js');
+    expect(names).toContain('installation/packages/cli/node_modules/yaml/index.js');
+    expect(names).toContain('installation/docker/Dockerfile');
+    expect(names.filter((name) => /vitest|README|\.d\.ts$|\/src\//.test(name))).toEqual([]);
+    expect(entries.get('installation/node_modules/.bin/corral')?.text).toBe(
+      '../../packages/cli/bin/corral.js',
+    );
+    expect(entries.get('installation/node_modules/@corral/cli')?.text).toBe('../../packages/cli');
+  });
+});
+
+describe('bundling programs', () => {
+  it('includes the output of the bundler in the error', async () => {
+    using installation = createTestInstallation();
+    installation.writeFile(
+      'tools/bundle.js',
+      "console.error('no such module'); process.exitCode = 1;\n",
+    );
+
+    const error = await catchClusterError(() =>
+      bundlePrograms(['etcd2'], { installDir: installation.dir }),
+    );
+
+    expect(error.code).toBe('E_IMAGE_BUILD');
+    expect(error.message).toBe('bundling etcd2 failed');
+    expect(error.details['log']).toEqual(['no such module']);
+    expect(error.remedies[0]).toBe('npm ci && npm run build');
+  });
+});

@@ -1,0 +1,26 @@
+import { describe, expect, it } from 'vitest';
+import { requireFreeSpace } from '../src/disk-space.js';
+import { catchClusterError } from './errors.js';
+
+const mebibyte = 1_048_576;
+
+describe('the disk space check', () => {
+  it('reports the directory and the free and required space', async () => {
+    const error = await catchClusterError(() =>
+      requireFreeSpace('/var/lib/docker', 411.4 * mebibyte, 1100 * mebibyte),
+    );
+
+    expect(error).toMatchObject({ code: 'E_DISK_LOW', exitCode: 5 });
+    expect(error.message).toBe(
+      'only 411 MiB free in the directory where images are built (/var/lib/docker), 1100 MiB required',
+    );
+    expect(error.remedies[0]).toBe('corral image rm --all');
+  });
+
+  it.each([
+    ['just enough', 10],
+    ['unknown', undefined],
+  ])('passes when the free space is %s', (_label, freeBytes) => {
+    expect(() => requireFreeSpace('/x', freeBytes, 10)).not.toThrow();
+  });
+});

@@ -1,0 +1,275 @@
+import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { poll, systemClock } from '@corral/kit';
+import type { ClusterError } from '@corral/kit';
+import {
+  findBootstrapper,
+  installPackagesOnBase,
+  buildRootImage,
+  baseRootImageReference,
+  rootImageReference,
+} from '../src/root-image.js';
+import type { Bootstrapper } from '../src/root-image.js';
+import { catchClusterError } from './errors.js';
+import { FakeEngine } from './fake-engine.js';
+
+const system = { packages: ['systemd', 'curl'], mirror: undefined };
+const environment = { PATH: process.env['PATH'] };
+
+/**
+ * Creates a temporary directory with a shell script that fakes mmdebstrap or debootstrap. The
+ * directory is deleted when disposed.
+ */
+function createFakeTool(
+  name: Bootstrapper['name'],
+  script: string,
+): { readonly bootstrapper: Bootstrapper; readonly dir: string } & Disposable {
+  const dir = mkdtempSync(join(tmpdir(), 'corral-tool-'));
+  const path = join(dir, name);
+  writeFileSync(path, `#!/bin/sh\n${script}\n`);
+  chmodSync(path, 0o755);
+  return {
+    bootstrapper: { name, path },
+    dir,
+    [Symbol.dispose]: () => rmSync(dir, { recursive: true, force: true }),
+  };
+}
+
+describe('choosing the bootstrap tool', () => {
+  it('prefers mmdebstrap, which works without root', () => {
+    using tool = createFakeTool('mmdebstrap', '');
+    writeFileSync(join(tool.dir, 'debootstrap'), '', { mode: 0o755 });
+
+    const bootstrapper = findBootstrapper({ PATH: tool.dir }, 1000);
+
+    expect(bootstrapper).toEqual({ name: 'mmdebstrap', path: join(tool.dir, 'mmdebstrap') });
+  });
+
+  it('falls back to debootstrap only for root', async () => {
+    using tool = createFakeTool('debootstrap', '');
+    const toolEnvironment = { PATH: tool.dir };
+
+    const bootstrapper = findBootstrapper(toolEnvironment, 0, []);
+    const error = await catchClusterError(() => findBootstrapper(toolEnvironment, 1000, []));
+
+    expect(bootstrapper.name).toBe('debootstrap');
+    expect(error.code).toBe('E_IMAGE_BUILD');
+    expect(error.message).toMatch(/^debootstrap needs root/);
+    expect(error.remedies).toContain('sudo corral image build');
+  });
+
+  it('suggests what to install, and alternatives, when neither exists', async () => {
+    using tool = createFakeTool('debootstrap', '');
+    rmSync(join(tool.dir, 'debootstrap'));
+
+    const error = await catchClusterError(() => findBootstrapper({ PATH: tool.dir }, 0, []));
+
+    expect(error.message).toContain(
+      'mmdebstrap or debootstrap to bootstrap Debian, and neither is installed',
+    );
+    expect(error.remedies).toEqual([
+      'sudo apt-get install mmdebstrap',
+      'corral image build --pull  # needs a registry',
+      expect.stringContaining('corral image load FILE.tar'),
+    ]);
+  });
+});
+
+describe('the root image reference', () => {
+  it('depends on the packages, the mirror and the base image', () => {
+    const base = { name: 'node:20', id: 'sha256:a', nodePath: '/usr/local/bin/node' };
+
+    const tags = [
+      rootImageReference(system),
+      rootImageReference({ ...system, packages: ['systemd'] }),
+      rootImageReference({ ...system, mirror: 'http://mirror/debian' }),
+      baseRootImageReference(system.packages, base),
+      baseRootImageReference(system.packages, { ...base, id: 'sha256:b' }),
+    ];
+
+    expect(new Set(tags).size).toBe(5);
+    for (const tag of tags) expect(tag).toMatch(/^corral\/root:[0-9a-f]{12}$/);
+    expect(rootImageReference({ ...system })).toBe(tags[0]);
+  });
+});
+
+describe('building a root image', () => {
+  const importRoutes = { 'POST /images/create': { lines: [{ status: 'sha256:1' }] } };
+  const catchBuildError = (
+    fake: FakeEngine,
+    tool: { readonly bootstrapper: Bootstrapper },
+  ): Promise<ClusterError> =>
+    catchClusterError(() =>
+      buildRootImage(fake.engine, system, tool.bootstrapper, { environment }),
+    );
+
+  it('imports the output of the tool with the tag and label', async () => {
+    using tool = createFakeTool('mmdebstrap', 'echo "$*" >&2; printf system');
+    await using fake = await FakeEngine.start(importRoutes);
+    const lines: string[] = [];
+
+    await buildRootImage(fake.engine, { ...system, mirror: 'http://m/debian' }, tool.bootstrapper, {
+      environment,
+      onLine: (line) => lines.push(line),
+    });
+
+    const [repo, tag] = rootImageReference({ ...system, mirror: 'http://m/debian' }).split(':');
+    expect(fake.requests).toMatchObject([
+      { query: { fromSrc: '-', repo, tag, changes: 'LABEL io.corral.image=root' } },
+    ]);
+    expect(fake.requests[0]!.body.toString()).toBe('system');
+    expect(fake.requests[0]!.complete).toBe(true);
+    expect(lines[0]).toMatch(/--include=systemd,curl .*bookworm - http:\/\/m\/debian$/);
+  });
+
+  it('does not connect to Docker until the tool produces output', async () => {
+    using tool = createFakeTool(
+      'mmdebstrap',
+      'echo making >&2; until [ -e "${0%/*}/made" ]; do sleep 0.01; done; printf system',
+    );
+    await using fake = await FakeEngine.start(importRoutes);
+    let onLine = (): void => undefined;
+    const toolStarted = new Promise<void>((resolve) => (onLine = resolve));
+
+    const building = buildRootImage(fake.engine, system, tool.bootstrapper, {
+      environment,
+      onLine,
+    });
+    await toolStarted;
+    // Connections are accepted in order, so after this ping any earlier connection has been counted.
+    await fake.engine.docker.ping().catch(() => undefined);
+    const connectionsBeforeOutput = fake.connections;
+    writeFileSync(join(tool.dir, 'made'), '');
+    await building;
+
+    expect(connectionsBeforeOutput).toBe(1);
+    expect(fake.requests.at(-1)?.body.toString()).toBe('system');
+  });
+
+  it('fails when Docker disconnects while the tool is still writing', async () => {
+    using tool = createFakeTool('mmdebstrap', 'head -c 8000000 /dev/zero');
+    await using fake = await FakeEngine.start({ 'POST /images/create': 'disconnect' });
+
+    const error = await catchBuildError(fake, tool);
+
+    expect(error.message).toContain('Docker failed to import the Debian system');
+  });
+
+  it('runs the tool with the system PATH instead of that of the user', async () => {
+    using tool = createFakeTool('mmdebstrap', 'echo "$PATH" >&2; printf system');
+    await using fake = await FakeEngine.start(importRoutes);
+    const lines: string[] = [];
+
+    await buildRootImage(fake.engine, system, tool.bootstrapper, {
+      environment: { PATH: `/home/me/bin:${environment.PATH}` },
+      onLine: (line) => lines.push(line),
+    });
+
+    expect(lines).toEqual(['/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin']);
+  });
+
+  it('archives the directory that debootstrap creates', async () => {
+    using tool = createFakeTool('debootstrap', 'mkdir -p "$4/etc"; echo bookworm >"$4/etc/name"');
+    await using fake = await FakeEngine.start(importRoutes);
+
+    await buildRootImage(fake.engine, system, tool.bootstrapper, { environment });
+
+    expect(fake.requests[0]!.body.toString('latin1')).toContain('./etc/name');
+  });
+
+  it('reports the output of a failed tool and aborts the import', async () => {
+    using tool = createFakeTool(
+      'mmdebstrap',
+      'printf half; echo "E: no such package: curl" >&2; exit 25',
+    );
+    await using fake = await FakeEngine.start(importRoutes);
+
+    const error = await catchBuildError(fake, tool);
+
+    expect(error.code).toBe('E_IMAGE_BUILD');
+    expect(error.message).toBe(
+      'cannot build the node image: bootstrapping Debian failed (exit code 25)',
+    );
+    expect(error.details['log']).toEqual(['E: no such package: curl']);
+    expect(fake.requests.filter(({ complete }) => complete)).toEqual([]);
+  });
+
+  it.each([
+    'E: Failed to fetch http://deb.debian.org/x',
+    "W: Temporary failure resolving 'deb.debian.org'",
+    'E: Failed getting release file http://deb.debian.org/debian/dists/bookworm/Release',
+  ])('reports an unreachable mirror and suggests --mirror for "%s"', async (line) => {
+    using tool = createFakeTool('mmdebstrap', `echo "${line}" >&2; exit 25`);
+    await using fake = await FakeEngine.start(importRoutes);
+
+    const error = await catchBuildError(fake, tool);
+
+    expect(error.message).toContain('mirror http://deb.debian.org/debian cannot be reached');
+    expect(error.remedies[0]).toContain('--mirror URL');
+  });
+
+  it('kills the tool and removes its temporary directory when aborted', async () => {
+    using tool = createFakeTool('mmdebstrap', 'echo "$TMPDIR" >"${0%/*}/where"; exec sleep 600');
+    await using fake = await FakeEngine.start(importRoutes);
+    const abortController = new AbortController();
+    const tmpdirFile = join(tool.dir, 'where');
+    const options = { environment, signal: abortController.signal };
+
+    const building = buildRootImage(fake.engine, system, tool.bootstrapper, options);
+    const outcome = building.catch((error: unknown) => error);
+    const tempDir = await poll(
+      () => (existsSync(tmpdirFile) && readFileSync(tmpdirFile, 'utf8').trim()) || undefined,
+      { clock: systemClock, what: 'the tool to start', timeoutMs: 20_000 },
+    );
+    abortController.abort(new Error('interrupted'));
+
+    expect(await outcome).toMatchObject({ message: 'interrupted' });
+    expect(existsSync(tempDir)).toBe(false);
+  });
+
+  it('reports the message from Docker when the import fails', async () => {
+    using tool = createFakeTool('mmdebstrap', 'printf system');
+    await using fake = await FakeEngine.start({
+      'POST /images/create': { lines: [{ error: 'no space left on device' }] },
+    });
+
+    const error = await catchBuildError(fake, tool);
+
+    expect(error.code).toBe('E_DISK_LOW');
+    expect(error.message).toContain('failed to import the Debian system: no space left');
+  });
+
+  it('reports E_DISK_LOW with cleanup remedies when the disk is full', async () => {
+    using tool = createFakeTool(
+      'mmdebstrap',
+      'echo "tar: x: No space left on device" >&2; exit 25',
+    );
+    await using fake = await FakeEngine.start(importRoutes);
+
+    const error = await catchBuildError(fake, tool);
+
+    expect(error.code).toBe('E_DISK_LOW');
+    expect(error.remedies).toEqual(['corral image rm --all', 'corral gc', 'df -h']);
+  });
+});
+
+describe('installing packages on a base image', () => {
+  it('runs apt-get in a build that starts from the base image', async () => {
+    const base = { name: 'node:20', id: 'sha256:b', nodePath: '/usr/local/bin/node' };
+    await using fake = await FakeEngine.start({ 'POST /build': { lines: [] } });
+
+    const image = { packages: system.packages, base, reference: 'corral/root:x' };
+    await installPackagesOnBase(fake.engine, image, { environment: undefined });
+
+    const [buildRequest] = fake.requests;
+    expect(buildRequest!.query).toMatchObject({
+      t: 'corral/root:x',
+      buildargs: '{"BASE":"node:20"}',
+    });
+    expect(buildRequest!.body.toString()).toMatch(
+      /apt-get install -y --no-install-recommends systemd curl/,
+    );
+  });
+});

@@ -1,0 +1,109 @@
+// Waits until an API server's caches reflect a reset, which was written directly to the store.
+import { poll, systemClock } from '@corral/kit';
+import { crdKeyPrefix, tryParseObject } from '../changes/stored-objects.js';
+import { Refusal } from '../control-plane/api.js';
+import type { KubernetesApi } from '../control-plane/api.js';
+import type { RestoredObject } from '../control-plane/baseline.js';
+import type { AuditedRequest } from './audit-log.js';
+
+type Resource = { readonly name: string; readonly kind: string };
+type Crd = {
+  readonly spec: {
+    readonly group: string;
+    readonly names: { readonly plural: string };
+    readonly versions: readonly { readonly name: string }[];
+  };
+};
+
+/** Admission controllers cache lookups of these resources for 30 s, and that cache cannot be cleared. */
+const cachedByAdmission = /^(limitranges|resourcequotas)$/;
+/** Admission controllers recompile these policies once a second. */
+const admissionPolicies = /^(validating|mutating)admissionpolic/;
+const policyRefreshMs = 1_200;
+const removalTimeoutMs = 10_000;
+
+/** Waits until the watch caches and discovery reflect the restored objects. */
+export async function waitForCaches(
+  api: KubernetesApi,
+  restored: readonly RestoredObject[],
+  signal: AbortSignal,
+): Promise<void> {
+  const crds = restored.filter(({ key }) => key.startsWith(crdKeyPrefix));
+  await Promise.all(
+    crds.map(({ value }) => waitForCrdRemoval(api, JSON.parse(value) as Crd, signal)),
+  );
+  const kinds = new Map<string, { apiVersion: string; kind: string; revision: number }>();
+  for (const { key, value, revision } of restored) {
+    const object = key.startsWith(crdKeyPrefix) ? undefined : tryParseObject(value);
+    if (object !== undefined)
+      kinds.set(`${object.apiVersion} ${object.kind}`, { ...object, revision });
+  }
+  await Promise.all(
+    [...kinds.values()].map(async ({ apiVersion, kind, revision }) => {
+      const resource = (await listResources(api, apiVersion)).find(
+        (candidate) => candidate.kind === kind && !candidate.name.includes('/'),
+      );
+      if (resource === undefined) return;
+      // The watch cache serves this list as soon as it has reached the revision. The server's
+      // informers watch that cache.
+      const query = `resourceVersion=${revision}&fieldSelector=metadata.name=none`;
+      await api.askForText('GET', `${getApiPath(apiVersion)}/${resource.name}?${query}`);
+    }),
+  );
+}
+
+/**
+ * Call this after `waitForCaches`. Rejects if admission controllers may still act on objects that
+ * `requests` created.
+ */
+export async function waitForAdmission(
+  requests: readonly AuditedRequest[],
+  signal: AbortSignal,
+): Promise<void> {
+  const hasWritten = (resources: RegExp): boolean =>
+    requests.some(
+      ({ verb, resource = '' }) => /^(create|update|patch)$/.test(verb) && resources.test(resource),
+    );
+  if (hasWritten(cachedByAdmission))
+    throw new Error('admission controllers may have cached a quota or a limit range');
+  if (hasWritten(admissionPolicies)) await systemClock.sleep(policyRefreshMs, { signal });
+}
+
+/**
+ * Tests that define a kind again wait for it to appear in discovery, so the old definition must be
+ * gone from there.
+ */
+async function waitForCrdRemoval(
+  api: KubernetesApi,
+  { spec }: Crd,
+  signal: AbortSignal,
+): Promise<void> {
+  const isGone = async (): Promise<true | undefined> => {
+    for (const version of spec.versions.map(({ name }) => `${spec.group}/${name}`)) {
+      const resources = await listResources(api, version);
+      if (resources.some(({ name }) => name === spec.names.plural)) return undefined;
+      if (resources.length > 0) continue;
+      if ((await api.askForText('GET', '/apis')).includes(`"${version}"`)) return undefined;
+    }
+    return true;
+  };
+  await poll(isGone, {
+    clock: systemClock,
+    what: 'the removal of a CRD',
+    timeoutMs: removalTimeoutMs,
+    signal,
+  });
+}
+
+async function listResources(api: KubernetesApi, apiVersion: string): Promise<readonly Resource[]> {
+  try {
+    return (await api.ask<{ resources: Resource[] }>('GET', getApiPath(apiVersion))).resources;
+  } catch (error) {
+    if (error instanceof Refusal && error.status === 404) return [];
+    throw error;
+  }
+}
+
+function getApiPath(apiVersion: string): string {
+  return `/${apiVersion.includes('/') ? 'apis' : 'api'}/${apiVersion}`;
+}

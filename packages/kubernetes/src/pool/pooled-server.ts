@@ -1,0 +1,202 @@
+// A reusable API server with a test suite's flags. Corral owns it, and resets it for each lease.
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, mkdirSync, openSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Etcd3Client } from '@corral/etcd-client/v3';
+import { poll, systemClock } from '@corral/kit';
+import { findFreePort } from '@corral/witness/kubernetes';
+import {
+  crdKeyPrefix,
+  isAutoRegistered,
+  isWrittenByServer,
+  jsonStorageFlags,
+  tryParseObject,
+} from '../changes/stored-objects.js';
+import { KubernetesApi } from '../control-plane/api.js';
+import { Baseline } from '../control-plane/baseline.js';
+import { formatFlags } from '../control-plane/control-plane.js';
+import { spawnGuarded } from '../control-plane/spawn-guarded.js';
+import type { KubernetesBinaries } from '../control-plane/binaries.js';
+import type { Secrets } from '../control-plane/secrets.js';
+import { AuditLog } from './audit-log.js';
+import { waitForAdmission, waitForCaches } from './caches.js';
+import { backdateCrds } from './backdate-crds.js';
+import { findInitialCrdWrites, findInstalledCrds } from './installed-crds.js';
+
+export type ServerSpec = {
+  /** Starts that have the same key can share a server. */
+  readonly key: string;
+  /** If a flag names an input file, `content` holds that file's data. */
+  readonly flags: readonly {
+    readonly name: string;
+    readonly value: string | undefined;
+    readonly content: Buffer | undefined;
+  }[];
+  readonly variables: Readonly<Record<string, string | undefined>>;
+};
+
+export type PooledServerOptions = {
+  readonly programs: KubernetesBinaries;
+  readonly etcdServers: readonly string[];
+  readonly secrets: Secrets;
+  readonly store: Etcd3Client;
+  readonly folder: string;
+};
+
+const [bootTimeoutMs, resetTimeoutMs] = [90_000, 10_000];
+const bootObjects = [
+  ...['default', 'kube-system', 'kube-public', 'kube-node-lease'].map(
+    (name) => `namespaces/${name}`,
+  ),
+  'namespaces/default/services/kubernetes',
+];
+
+export class PooledServer {
+  readonly key: string;
+  /** The prefix of the server's keys in the store. */
+  readonly prefix: string;
+  /** The server's port on 127.0.0.1. It is set during `boot`. */
+  port = 0;
+  /** The working directory of the most recent lease. */
+  cwd: string | undefined;
+  readonly #options: PooledServerOptions;
+  readonly #spec: ServerSpec;
+  readonly #dir: string;
+  readonly #audit: AuditLog;
+  readonly #stopped = new AbortController();
+  #process: ChildProcess | undefined;
+  #api: KubernetesApi | undefined;
+  #baseline: Baseline | undefined;
+  #keptCrds: ReadonlySet<string> = new Set();
+  #isRetired = false;
+
+  constructor(options: PooledServerOptions, spec: ServerSpec, index: number) {
+    this.#options = options;
+    this.#spec = spec;
+    this.key = spec.key;
+    this.prefix = `/kept-${index}/`;
+    this.#dir = join(options.folder, `kept-${index}`);
+    this.#audit = new AuditLog(this.#dir);
+  }
+
+  async boot(): Promise<void> {
+    const { secrets, store } = this.#options;
+    const { signal } = this.#stopped;
+    this.port = await findFreePort();
+    signal.throwIfAborted();
+    this.#spawn();
+    const { ca, front } = secrets;
+    const api = new KubernetesApi({ url: `https://127.0.0.1:${this.port}`, ca, front });
+    this.#api = api;
+    const isReady = async (): Promise<true> => {
+      await api.askForText('GET', '/readyz');
+      for (const path of bootObjects) await api.askForText('GET', `/api/v1/${path}`);
+      return true;
+    };
+    const pollOptions = {
+      clock: systemClock,
+      what: 'a ready API server',
+      timeoutMs: bootTimeoutMs,
+      signal,
+    };
+    await poll(() => isReady().catch(() => undefined), pollOptions);
+    this.#baseline = await Baseline.capture(store, this.prefix);
+    // Do not wait for envtest's discovery poll, because a CRD may be established before it.
+    const shouldBackdate = async (name: string): Promise<boolean> =>
+      findInitialCrdWrites(await this.#audit.read()).names.has(name);
+    backdateCrds(store, this.prefix, { shouldBackdate, signal }).catch(() => this.retire());
+  }
+
+  /**
+   * Resets the server before a lease. This also removes any write of the previous lease that was
+   * stored after `cleanUp`.
+   */
+  async prepareFor(cwd: string): Promise<void> {
+    if (cwd !== this.cwd) this.#keptCrds = new Set();
+    this.cwd = cwd;
+    await this.#reset();
+    this.#audit.clear();
+  }
+
+  /** Resets the server after a lease. Rejects if the server cannot be reused. */
+  async cleanUp(): Promise<void> {
+    const requests = await this.#audit.read();
+    if (requests.length > 0) this.#keptCrds = findInstalledCrds(requests);
+    await this.#reset();
+    await waitForAdmission(requests, this.#stopped.signal);
+  }
+
+  /** Makes the current lease the server's last. */
+  retire(): void {
+    this.#isRetired = true;
+  }
+
+  async stop(): Promise<void> {
+    const process = this.#process;
+    const isRunning = process !== undefined && !this.#stopped.signal.aborted;
+    this.#stopped.abort();
+    this.#api?.close();
+    // SIGKILL is safe, because all state is in the store.
+    if (isRunning && process.kill('SIGKILL')) await once(process, 'exit');
+    rmSync(this.#dir, { recursive: true, force: true });
+  }
+
+  #spawn(): void {
+    const { programs: binaries, secrets, etcdServers } = this.#options;
+    mkdirSync(this.#dir, { mode: 0o700 });
+    const suiteArgs = this.#spec.flags.map(({ name, value, content }, i) => {
+      if (content === undefined) return value === undefined ? `--${name}` : `--${name}=${value}`;
+      // Copy the file, because envtest deletes its directories.
+      const copy = join(this.#dir, `${i}-${name}`);
+      writeFileSync(copy, content, { mode: 0o600 });
+      return `--${name}=${copy}`;
+    });
+    const corralArgs = formatFlags({
+      ...secrets.servingFlags,
+      ...jsonStorageFlags,
+      ...this.#audit.writeFlags(),
+      'secure-port': String(this.port),
+      'cert-dir': this.#dir,
+      'etcd-servers': etcdServers.join(),
+      'etcd-prefix': this.prefix.slice(0, -1),
+    });
+    const log = openSync(join(this.#dir, 'kube-apiserver.log'), 'a');
+    const variables = Object.entries(this.#spec.variables).map((variable) => variable.join('='));
+    this.#process = spawnGuarded(
+      ['env', ...variables, binaries.apiServer, ...suiteArgs, ...corralArgs],
+      log,
+    );
+    closeSync(log);
+    for (const event of ['exit', 'error']) this.#process.once(event, () => this.#stopped.abort());
+  }
+
+  async #reset(): Promise<void> {
+    const [api, baseline] = [this.#api, this.#baseline];
+    if (this.#isRetired || api === undefined || baseline === undefined) {
+      throw new Error('the API server cannot be reused');
+    }
+    const { signal } = this.#stopped;
+    const restore = async (): Promise<true> => {
+      const restored = await baseline.restore(
+        (round) => (round === 1 ? Promise.resolve() : systemClock.sleep(50)),
+        { shouldKeep: (key, value, isNew) => this.#shouldKeep(key, value, isNew) },
+      );
+      await waitForCaches(api, restored, signal);
+      return true;
+    };
+    await poll(restore, { clock: systemClock, what: 'a reset', timeoutMs: resetTimeoutMs, signal });
+  }
+
+  #shouldKeep(key: string, value: string, isNew: boolean): boolean {
+    if (key.startsWith(crdKeyPrefix)) return this.#keptCrds.has(key.slice(crdKeyPrefix.length));
+    const object = tryParseObject(value);
+    if (object === undefined) return false;
+    if (isAutoRegistered(object)) return true;
+    // The server writes a few objects, and the status of a few others, only after it is ready.
+    const mayBeLateWrite = isNew
+      ? !key.startsWith('ipaddresses/')
+      : /^(flowschemas|servicecidrs)\//.test(key);
+    return mayBeLateWrite && isWrittenByServer(object);
+  }
+}

@@ -1,0 +1,35 @@
+// Tests when the pool stops booting servers for a test suite's flags.
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { PooledServer } from '../src/pool/pooled-server.js';
+import { ServerPool } from '../src/pool/server-pool.js';
+
+/**
+ * Takes three leases, and returns whether each got a server. `failures` says, in order, whether
+ * each new server's first reset fails.
+ */
+async function leaseThreeTimes(failures: readonly boolean[]): Promise<boolean[]> {
+  onTestFinished(() => void vi.restoreAllMocks());
+  const remaining = [...failures];
+  vi.spyOn(PooledServer.prototype, 'boot').mockResolvedValue();
+  vi.spyOn(PooledServer.prototype, 'stop').mockResolvedValue();
+  vi.spyOn(PooledServer.prototype, 'prepareFor').mockImplementation(() =>
+    remaining.shift() === true ? Promise.reject(new Error('timeout')) : Promise.resolve(),
+  );
+  const options = { folder: 'unused', store: { delete: () => Promise.resolve() } };
+  const pool = new ServerPool(options as unknown as ConstructorParameters<typeof ServerPool>[0]);
+  const spec = { key: 'a', flags: [], variables: {} };
+  const leases = [];
+  for (let i = 0; i < 3; i += 1) {
+    leases.push(await pool.lease(spec, '.', new AbortController().signal));
+  }
+  await pool.close();
+  return leases.map((server) => server !== undefined);
+}
+
+it('boots another server after a single failure', async () => {
+  expect(await leaseThreeTimes([true, false, true])).toEqual([true, true, true]);
+});
+
+it('gives up after two failures in a row', async () => {
+  expect(await leaseThreeTimes([true, true])).toEqual([false, false, false]);
+});

@@ -1,0 +1,30 @@
+// The catalog of all planted bugs.
+import type { Mutant } from './mutant.js';
+import { dataDirMutants } from './data-dir.js';
+import { electionMutants } from './elections.js';
+import { walMutants } from './wal.js';
+import { membershipMutants } from './membership.js';
+import { readMutants } from './reads.js';
+import { replicationMutants } from './replication.js';
+import { requestMutants } from './requests.js';
+import { v3Mutants } from './v3.js';
+
+const unsorted = [
+  electionMutants,
+  replicationMutants,
+  membershipMutants,
+  readMutants,
+  requestMutants,
+  walMutants,
+  dataDirMutants,
+  v3Mutants,
+].flat();
+
+/** All planted bugs, sorted by rule: R1, R2 and so on, then the S rules, then the V rules. */
+export const mutants: readonly Mutant[] = unsorted.sort(
+  (a, b) => ruleSortKey(a.rule) - ruleSortKey(b.rule),
+);
+
+function ruleSortKey(rule: string): number {
+  return 1_000 * 'RSV'.indexOf(rule.charAt(0)) + Number(rule.slice(1));
+}

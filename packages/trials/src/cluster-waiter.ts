@@ -1,0 +1,163 @@
+// Waits for cluster conditions. Each method resolves only after it has observed the condition, and
+// describes the current state on a timeout.
+import { ClusterError, PollTimeoutError, toMilliseconds, poll, systemClock } from '@corral/kit';
+import type { Duration } from '@corral/kit';
+import { compareMembers } from './compare-members.js';
+import { blockingKinds } from './faults.js';
+import { suggestQuickFailover } from './store/failover-advice.js';
+import { storeApis } from './store/store-apis.js';
+import type { ApiName } from './store/store-apis.js';
+import type { ClusterView, NodeView } from './cluster-view.js';
+
+export type WaitOptions = {
+  /** The timeout. Default: 15 seconds. */
+  readonly within?: Duration;
+  readonly signal?: AbortSignal | undefined;
+};
+
+export class ClusterWaiter<View extends ClusterView> {
+  readonly #fetchStatus: () => Promise<View>;
+  readonly #api: () => ApiName;
+  readonly #canShortenLimits: () => boolean;
+
+  /**
+   * `api` returns the API that the cluster's store is configured for. `canShortenLimits` says
+   * whether a timeout error may suggest shorter limits (see store/failover-advice.ts).
+   */
+  constructor(
+    fetchStatus: () => Promise<View>,
+    api: () => ApiName = () => 'v2',
+    canShortenLimits: () => boolean = () => false,
+  ) {
+    this.#fetchStatus = coalesce(fetchStatus);
+    this.#api = api;
+    this.#canShortenLimits = canShortenLimits;
+  }
+
+  /** Waits for a leader that can reach a quorum, other than the node in `not`. */
+  leader(
+    options: WaitOptions & { readonly not?: string | { readonly name: string } } = {},
+  ): Promise<View['nodes'][number]> {
+    const excluded = typeof options.not === 'object' ? options.not.name : options.not;
+    const description = excluded === undefined ? 'a leader' : `a leader other than ${excluded}`;
+    return this.until(
+      description,
+      ({ nodes, leader }) => {
+        const candidate = nodes.find(({ name }) => name === leader && name !== excluded);
+        return candidate === undefined || isDeposed(candidate, nodes) ? undefined : candidate;
+      },
+      options,
+    );
+  }
+
+  /** Waits until all nodes are running, no fault or alarm is active, and every central node follows the leader. */
+  healthy(options: WaitOptions = {}): Promise<View> {
+    const check = (status: View): View | undefined =>
+      status.state === 'healthy' ? status : undefined;
+    return this.until('a healthy cluster', check, options);
+  }
+
+  /**
+   * Waits until all central nodes follow one leader and hold the same keys, values and indexes.
+   * Throws `ClusterError` E_DIVERGED if members at the same applied index keep holding different
+   * data. If the store has several APIs, `api` selects whose keys to compare.
+   */
+  async converged(
+    options: WaitOptions & { readonly api?: ApiName | undefined } = {},
+  ): Promise<View> {
+    const api = storeApis[options.api ?? this.#api()];
+    let difference: ClusterError | undefined;
+    const description = 'all members to converge';
+    return this.until(
+      description,
+      async (status) => {
+        const comparison = await compareMembers(status, api);
+        difference = typeof comparison === 'string' ? undefined : comparison;
+        return comparison === undefined ? status : undefined;
+      },
+      options,
+    ).catch((error: unknown) => {
+      throw difference ?? error;
+    });
+  }
+
+  /**
+   * Polls until `check` returns something other than undefined, and returns that. Throws
+   * `ClusterError` E_TIMEOUT.
+   */
+  async until<T>(
+    description: string,
+    check: (status: View) => T | undefined | Promise<T | undefined>,
+    { within = 15_000, signal }: WaitOptions = {},
+  ): Promise<T> {
+    const timeoutMs = toMilliseconds(within);
+    let lastStatus: View | undefined;
+    try {
+      return await poll(
+        async () => {
+          lastStatus = await this.#fetchStatus();
+          return check(lastStatus);
+        },
+        {
+          clock: systemClock,
+          what: description,
+          timeoutMs,
+          intervalMaxMs: 50,
+          ...(signal === undefined ? {} : { signal }),
+        },
+      );
+    } catch (error) {
+      if (!(error instanceof PollTimeoutError)) throw error;
+      const state = lastStatus === undefined ? 'no response' : describeCluster(lastStatus);
+      const message = `waited ${timeoutMs} ms for ${description}; current state: ${state}`;
+      const advice = suggestQuickFailover(timeoutMs, this.#canShortenLimits());
+      throw new ClusterError('E_TIMEOUT', `${message}${advice}`, { cause: error });
+    }
+  }
+}
+
+/** Whether a leader has lost its quorum. Such a node still reports itself as the leader until it notices. */
+function isDeposed({ name, raft, faults }: NodeView, nodes: readonly NodeView[]): boolean {
+  const voters = nodes.filter((node) => node.role === 'central' && node.raft?.learner !== true);
+  const unreachable = voters.filter(
+    (other) =>
+      (other.raft?.term ?? 0) > (raft?.term ?? 0) ||
+      blockingKinds.some((kind) =>
+        [`${kind}:${name}>${other.name}`, `${kind}:${other.name}>${name}`].some((faultName) =>
+          faults.includes(faultName),
+        ),
+      ),
+  );
+  return faults.includes('no-leader') || unreachable.length >= voters.length / 2;
+}
+
+/** Returns a summary such as "degraded, n1 leader term 3 applied 41, n2 killed, n3 follower ... (cut:n1>n3)". */
+function describeCluster({ state, nodes, alarms = [] }: ClusterView): string {
+  const nodeSummaries = nodes.map(({ name, state: nodeState, raft, slowToAnswer, faults }) => {
+    const role =
+      raft === null ? nodeState : `${raft.role} term ${raft.term} applied ${raft.applied}`;
+    const slow = slowToAnswer === true ? ', slow to respond' : '';
+    return `${name} ${role}${slow}${faults.length === 0 ? '' : ` (${faults.join(' ')})`}`;
+  });
+  return [state, ...new Set(alarms.map(({ alarm }) => `alarm ${alarm}`)), ...nodeSummaries].join(
+    ', ',
+  );
+}
+
+/**
+ * Wraps `fetch` so that each caller gets the result of a fetch that started after its call. Callers
+ * that arrive while a fetch is in flight share the next one.
+ */
+function coalesce<T>(fetch: () => Promise<T>): () => Promise<T> {
+  let inFlight: Promise<unknown> = Promise.resolve();
+  let next: Promise<T> | undefined;
+  return () => {
+    next ??= inFlight.then(() => {
+      next = undefined;
+      const current = fetch();
+      inFlight = current.catch(() => undefined);
+      return current;
+    });
+    return next;
+  };
+}

@@ -1,0 +1,86 @@
+// Checks an external cluster. Faults come from the user's nemesis command, if there is one, and the
+// check's keys are deleted afterward.
+import type { TimelineEvent } from '@corral/checker';
+import { ClusterError } from '@corral/kit';
+import { validateCheckOptions } from '../check/options.js';
+import type { CheckOptions } from '../check/options.js';
+import { runCheck } from '../check/run.js';
+import type { CheckRun } from '../check/run.js';
+import { defaultWorkloads } from '../check/workloads.js';
+import type { WorkloadName } from '../check/workloads.js';
+import { validateCommand } from './validate-command.js';
+import type { ClusterInfo } from './resolve-cluster.js';
+import type { CommandOptions } from './command.js';
+import { ExternalCluster } from './external-cluster.js';
+import type { ExternalClusterOptions } from './external-cluster.js';
+import { CommandNemesis } from './command-nemesis.js';
+
+/** The default rate in requests per second. It is low because others may be using the cluster. */
+export const externalClusterRate = 50;
+
+export type ExternalCheckOptions = Omit<
+  CheckOptions,
+  'faults' | 'loseQuorum' | 'api' | 'workload'
+> & {
+  /** Default: `watch` and `lock` with the v3 API, `register` with the v2 API. */
+  readonly workload?: CheckOptions['workload'] | undefined;
+  /** The command to run with `start` and `stop` for each fault. Without it, no faults are injected. */
+  readonly nemesis?: CommandOptions | undefined;
+};
+
+/** What is known about a check before its first write. */
+export type ExternalCheckInfo = ClusterInfo & {
+  /** The prefix of all keys that the check writes. */
+  readonly folder: string;
+  readonly workload: readonly WorkloadName[];
+  readonly rate: number;
+};
+
+export type ExternalCheckRun = CheckRun & {
+  /** The error that kept the check's keys from being deleted, or undefined if they were deleted. */
+  readonly left: ClusterError | undefined;
+};
+
+/**
+ * Throws `ClusterError` before writing anything if the cluster cannot be checked. Later errors are
+ * returned in the result. `onStart` is called once all preconditions are met.
+ */
+export async function checkEndpoints(
+  access: ExternalClusterOptions,
+  options: ExternalCheckOptions,
+  onStart: (info: ExternalCheckInfo) => void = () => undefined,
+): Promise<ExternalCheckRun> {
+  const { rate = externalClusterRate, nemesis: command, ...rest } = options;
+  validateCheckOptions({ ...rest, rate });
+  if (command !== undefined) validateCommand(command);
+  await using cluster = await ExternalCluster.connect(access);
+  const { info, keyPrefix, waitFor } = cluster;
+  const workload = [options.workload ?? defaultWorkloads(info.api)].flat();
+  onStart({ ...info, folder: keyPrefix, workload, rate });
+  const environment = {
+    waitFor,
+    fetchStatus: () => cluster.fetchStatus(),
+    members: info.members,
+    addEvent: (event: TimelineEvent) => cluster.addEvent(event),
+  };
+  const nemesis =
+    command === undefined ? undefined : new CommandNemesis(command, environment, options);
+  cluster.heal = async () => nemesis?.heal();
+  let cleanupError: ClusterError | undefined;
+  let run: CheckRun;
+  try {
+    run = await runCheck(
+      cluster,
+      { ...rest, workload, rate, api: info.api },
+      nemesis?.plan ?? noFaults,
+    );
+  } finally {
+    await cluster.deleteKeys().catch((error: unknown) => {
+      if (!(error instanceof ClusterError)) throw error;
+      cleanupError = error;
+    });
+  }
+  return { ...run, left: cleanupError };
+}
+
+const noFaults = { first: [], nameOf: () => '', strike: () => Promise.resolve('') };

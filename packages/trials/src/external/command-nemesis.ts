@@ -1,0 +1,176 @@
+// Injects faults through the user's nemesis command, which is called with `start` and `stop` as in
+// Jepsen.
+import { relative, resolve } from 'node:path';
+import type { TimelineEvent } from '@corral/checker';
+import { ClusterError, hasErrorCode, seededPrng, systemClock } from '@corral/kit';
+import { formatRecovery } from '../check/nemesis.js';
+import type { NemesisPlan } from '../check/nemesis.js';
+import type { CheckOptions } from '../check/options.js';
+import { recoveryTimeoutMs } from '../check/fault-cycle.js';
+import { generateRandomFaults, planInitialFaults } from '../check/fault-schedule.js';
+import type { ClusterWaiter } from '../cluster-waiter.js';
+import type { ClusterView } from '../cluster-view.js';
+import type { ExternalMember } from './resolve-cluster.js';
+import { runCommand } from './command.js';
+import type { Action, CommandOptions, CommandResult } from './command.js';
+
+/** The minimum time that `start` gets to run, however short the check is. */
+const startTimeoutMsMin = 1_000;
+
+export type NemesisEnvironment = {
+  readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'healthy'>;
+  readonly fetchStatus: () => Promise<ClusterView>;
+  /** In the order in which the user listed them. */
+  readonly members: readonly ExternalMember[];
+  readonly addEvent: (event: TimelineEvent) => void;
+};
+
+/** A fault that `start` may have injected. */
+type ActiveFault = {
+  readonly variables: Readonly<Record<string, string>>;
+  readonly event: { -readonly [Key in keyof TimelineEvent]: TimelineEvent[Key] };
+};
+
+export class CommandNemesis {
+  readonly #command: CommandOptions;
+  readonly #cluster: NemesisEnvironment;
+  readonly #options: Pick<CheckOptions, 'seed' | 'timeMs' | 'signal'>;
+  #faultCount = 0;
+  #activeFault: ActiveFault | undefined;
+
+  constructor(
+    command: CommandOptions,
+    cluster: NemesisEnvironment,
+    options: Pick<CheckOptions, 'seed' | 'timeMs' | 'signal'>,
+  ) {
+    this.#command = command;
+    this.#cluster = cluster;
+    this.#options = options;
+  }
+
+  get plan(): NemesisPlan {
+    const { seed, timeMs } = this.#options;
+    const prng = seededPrng(seed).fork('faults');
+    const centralCount = this.#cluster.members.length;
+    return {
+      first: planInitialFaults(['kill'], timeMs),
+      later: generateRandomFaults(prng, { kinds: ['kill'], central: centralCount, victimsMax: 1 }),
+      nameOf: () => 'nemesis',
+      strike: async ({ victims: [targetIndex = 0], holdMs }, { end: deadline, hold }) => {
+        const { output, timedOut } = await this.#start(targetIndex, deadline);
+        if (!timedOut) await hold(holdMs);
+        const healedAt = systemClock.now();
+        await this.heal();
+        await this.#waitUntilHealthy();
+        return `${output} · ${formatRecovery(systemClock.now() - healedAt)}`;
+      },
+    };
+  }
+
+  /**
+   * Runs `stop` if a fault may be active. Throws `ClusterError` if that fails, in which case the
+   * fault may still be active.
+   */
+  async heal(): Promise<void> {
+    const fault = this.#activeFault;
+    if (fault === undefined) return;
+    const result = await this.#run('stop', fault.variables, AbortSignal.timeout(recoveryTimeoutMs));
+    this.#assertSucceeded('stop', result);
+    this.#activeFault = undefined;
+    fault.event.until = systemClock.now();
+    if (result.output !== '') {
+      this.#cluster.addEvent({ at: fault.event.until, kind: 'note', text: result.output });
+    }
+  }
+
+  /**
+   * Runs `start`, and returns its output. If the command hangs, it is terminated when the check's
+   * time is up, and `timedOut` is set.
+   */
+  async #start(
+    targetIndex: number,
+    deadline: number,
+  ): Promise<{ readonly output: string; readonly timedOut: boolean }> {
+    const { signal, seed } = this.#options;
+    const { nodes, leader } = await this.#waitUntilHealthy();
+    const urls = nodes.map(({ clientUrls: [url = ''] }) => url);
+    const leaderUrl = nodes.find(({ name }) => name === leader)?.clientUrls[0];
+    const leaderFirst = urls.toSorted((a, b) => Number(b === leaderUrl) - Number(a === leaderUrl));
+    this.#faultCount += 1;
+    const variables = {
+      NEMESIS_STRIKE: String(this.#faultCount),
+      NEMESIS_SEED: String(seed),
+      NEMESIS_ENDPOINTS: urls.join(','),
+      NEMESIS_LEADER: leaderUrl ?? '',
+      NEMESIS_TARGET: leaderFirst[targetIndex] ?? '',
+    };
+    const startedAt = systemClock.now();
+    const event: ActiveFault['event'] = {
+      at: startedAt,
+      kind: 'fault',
+      text: `${this.#command.command} start`,
+    };
+    this.#cluster.addEvent(event);
+    this.#activeFault = { variables, event };
+    const timeout = AbortSignal.timeout(
+      Math.ceil(Math.max(startTimeoutMsMin, deadline - startedAt)),
+    );
+    const stopSignal = signal === undefined ? timeout : AbortSignal.any([signal, timeout]);
+    const result = await this.#run('start', variables, stopSignal);
+    if (result.output !== '') event.text = result.output;
+    const timedOut = result.exitCode === undefined;
+    if (timedOut) event.text += ' (start was still running and was terminated)';
+    else this.#assertSucceeded('start', result);
+    return { output: event.text, timedOut };
+  }
+
+  /** On a timeout, rejects with an error that names the members that did not come back. */
+  async #waitUntilHealthy(): Promise<ClusterView> {
+    try {
+      return await this.#cluster.waitFor.healthy({ within: recoveryTimeoutMs });
+    } catch (cause) {
+      if (!hasErrorCode(cause, 'E_TIMEOUT')) throw cause;
+      const { nodes } = await this.#cluster.fetchStatus();
+      const missing = nodes
+        .filter(({ raft }) => raft === null)
+        .map(({ name, clientUrls: [url = ''] }) => `${name} (${url})`);
+      const problem =
+        missing.length === 0
+          ? 'the members did not agree on a leader'
+          : `${missing.join(', ')} did not come back`;
+      const message = `${problem} within ${recoveryTimeoutMs / 1_000} s${this.#logHint}`;
+      throw new ClusterError('E_TIMEOUT', message, { cause });
+    }
+  }
+
+  /** A hint for error messages that points to the command's log. Empty until the command has run. */
+  get #logHint(): string {
+    if (this.#faultCount === 0) return '';
+    const { command, log, folder: cwd = '.' } = this.#command;
+    const relativePath = relative(resolve(cwd), log);
+    return `; the output of "${command}" is in ${relativePath.startsWith('..') ? log : relativePath}`;
+  }
+
+  #run(
+    action: Action,
+    variables: ActiveFault['variables'],
+    signal: AbortSignal,
+  ): Promise<CommandResult> {
+    const environment = { ...this.#command.environment, ...variables };
+    return runCommand({ ...this.#command, environment }, action, signal);
+  }
+
+  #assertSucceeded(action: Action, { exitCode, output }: CommandResult): void {
+    if (exitCode === 0) return;
+    const outcome =
+      exitCode === undefined
+        ? `did not exit within ${recoveryTimeoutMs / 1_000} s`
+        : `exited with ${exitCode}`;
+    const warning = action === 'stop' ? '; the fault may still be active' : '';
+    const details = output === '' ? '' : `: ${output}`;
+    throw new ClusterError(
+      'E_FAILED',
+      `"${this.#command.command} ${action}" ${outcome}${details}${warning}${this.#logHint}`,
+    );
+  }
+}

@@ -1,0 +1,207 @@
+// An external cluster as the target of a check. The check writes only under its own key prefix, and
+// this class never injects faults itself.
+import { randomBytes } from 'node:crypto';
+import type { TimelineEvent } from '@corral/checker';
+import { ClusterError, PollTimeoutError, errorMessage, poll, systemClock } from '@corral/kit';
+import type { CheckedCluster } from '../check/checked-cluster.js';
+import { compareMembers } from '../compare-members.js';
+import type { ContentDigest, StoreAccess, StoreApi, StoreClient } from '../store/store-api.js';
+import { storeApis } from '../store/store-apis.js';
+import type { ApiName } from '../store/store-apis.js';
+import type { ClusterView } from '../cluster-view.js';
+import { ClusterWaiter } from '../cluster-waiter.js';
+import type { WaitOptions } from '../cluster-waiter.js';
+import type { WorkloadOptions } from '../workload/options.js';
+import { Workload } from '../workload/workload.js';
+import { resolveCluster } from './resolve-cluster.js';
+import type { ClusterInfo } from './resolve-cluster.js';
+import { ClusterMonitor } from './cluster-monitor.js';
+import { inspectEndpoints } from './inspect-endpoints.js';
+
+/** How long to wait for a leader, in case an election is in progress when the check starts. */
+const leaderTimeoutMs = 8_000;
+const requestTimeoutMs = 5_000;
+const removalTimeoutMs = 15_000;
+
+export type ExternalClusterOptions = StoreAccess & {
+  /** Each endpoint must lead to a different member. */
+  readonly endpoints: readonly string[];
+  /** Default: v3 if all members serve it. */
+  readonly api?: ApiName | undefined;
+  /** The check writes its keys in a new directory under this prefix. Default: the root. */
+  readonly prefix?: string | undefined;
+};
+
+export class ExternalCluster implements CheckedCluster, AsyncDisposable {
+  readonly info: ClusterInfo;
+  /** The prefix of all keys that the check writes. */
+  readonly keyPrefix: string;
+  readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'converged' | 'healthy'>;
+  /** Heals the faults that the nemesis command injected for this check. */
+  heal: () => Promise<void> = () => Promise.resolve();
+  readonly #access: StoreAccess;
+  readonly #api: StoreApi;
+  readonly #observer: ClusterMonitor;
+
+  private constructor(info: ClusterInfo, access: StoreAccess, prefix: string) {
+    this.info = info;
+    this.keyPrefix = `${prefix}/corral-check-${randomBytes(4).toString('hex')}`;
+    this.#access = access;
+    this.#api = storeApis[info.api];
+    this.#observer = new ClusterMonitor(info.members, { api: info.api, access });
+    const waiter = new ClusterWaiter(() => this.#observer.fetchStatus());
+    this.waitFor = {
+      healthy: (options) => waiter.healthy(options),
+      converged: (options) => this.#waitForConvergence(waiter, options),
+    };
+  }
+
+  /** Connects without writing anything. Throws `ClusterError` if the cluster cannot be checked. */
+  static async connect(options: ExternalClusterOptions): Promise<ExternalCluster> {
+    const { endpoints, api, prefix = '', ...access } = options;
+    const info = resolveCluster(await inspectEndpoints(endpoints, access), api);
+    const cluster = new ExternalCluster(info, access, prefix.replace(/\/+$/, ''));
+    try {
+      await cluster.#checkLeader();
+      await cluster.#checkWritePermission();
+      return cluster;
+    } catch (error) {
+      await cluster[Symbol.asyncDispose]();
+      throw error;
+    }
+  }
+
+  workload(options: WorkloadOptions): Workload {
+    const { members, api } = this.info;
+    return new Workload(
+      { ...options, directory: this.keyPrefix },
+      {
+        stores: () => Promise.resolve(members),
+        api,
+        access: this.#access,
+        marks: () => this.#observer.events,
+      },
+    );
+  }
+
+  fetchStatus(): Promise<ClusterView> {
+    return this.#observer.fetchStatus();
+  }
+
+  addEvent(event: TimelineEvent): void {
+    this.#observer.add(event);
+  }
+
+  /** Deletes all of the check's keys. Throws `ClusterError` if no member confirms the deletion. */
+  async deleteKeys(): Promise<void> {
+    const client = this.#connect();
+    let cause: unknown;
+    const remove = (): Promise<true | undefined> =>
+      client.remove(this.keyPrefix).then(
+        () => true,
+        (error: unknown) => void (cause = error),
+      );
+    try {
+      await poll(remove, {
+        clock: systemClock,
+        what: 'the keys to be deleted',
+        timeoutMs: removalTimeoutMs,
+      });
+    } catch (error) {
+      if (!(error instanceof PollTimeoutError)) throw error;
+      const message = `could not delete the keys under ${this.keyPrefix}: ${errorMessage(cause)}`;
+      throw new ClusterError('E_TIMEOUT', message, { cause });
+    } finally {
+      client.close();
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#observer.stop();
+  }
+
+  #connect(urls = this.info.members.map(({ url }) => url)): StoreClient {
+    return this.#api.connect({ ...this.#access, endpoints: urls, timeoutMs: requestTimeoutMs });
+  }
+
+  /** Verifies that all members follow one leader. */
+  async #checkLeader(): Promise<void> {
+    await this.#observer.fetchStatus();
+    const { loadBalancedMember: loadBalanced } = this.#observer;
+    if (loadBalanced !== undefined) {
+      const message = `several members respond at ${loadBalanced.url}: list each member in --endpoints instead of a load balancer`;
+      throw new ClusterError('E_CONFIG', message);
+    }
+    await this.waitFor.healthy({ within: leaderTimeoutMs }).catch(async (error: unknown) => {
+      const { state } = await this.#observer.fetchStatus();
+      const code = state === 'no-quorum' ? 'E_NO_QUORUM' : 'E_FAILED';
+      const problem = state === 'no-quorum' ? 'has no leader' : 'is not healthy';
+      throw new ClusterError(
+        code,
+        `cannot start the check because the cluster ${problem}: ${errorMessage(error)}`,
+        { cause: error },
+      );
+    });
+  }
+
+  /**
+   * Sends an update for a key that does not exist. It needs the same permission and quorum as a
+   * real write, but changes nothing.
+   */
+  async #checkWritePermission(): Promise<void> {
+    const client = this.#connect();
+    const { outcome, failure = '' } = await client.perform(`${this.keyPrefix}/try`, {
+      kind: 'update',
+      value: '',
+    });
+    client.close();
+    if (outcome.kind === 'refused') return;
+    const isPermissionError = /user|permission|auth|credential/i.test(failure);
+    if (outcome.kind === 'unknown' || !isPermissionError) {
+      throw new ClusterError('E_NO_QUORUM', `the cluster does not accept writes: ${failure}`);
+    }
+    throw new ClusterError(
+      'E_CONFIG',
+      `not permitted to write under ${this.keyPrefix}: ${failure}`,
+      {
+        remedies: [
+          'set ETCDCTL_USER and ETCDCTL_PASSWORD, or pass --user, which prompts for the password',
+          'choose a key prefix that the user can write to: --prefix /PREFIX',
+        ],
+      },
+    );
+  }
+
+  /** Compares only the keys under `keyPrefix`, because other clients may be writing all the time. */
+  async #waitForConvergence(
+    waiter: ClusterWaiter<ClusterView>,
+    options: WaitOptions = {},
+  ): Promise<ClusterView> {
+    const reader = this.#connect();
+    const memberClients = new Map(this.info.members.map(({ url }) => [url, this.#connect([url])]));
+    let difference: ClusterError | undefined;
+    const compare = async (view: ClusterView): Promise<ClusterView | undefined> => {
+      const { index } = await reader.list(this.keyPrefix, requestTimeoutMs);
+      const content = async (url: string): Promise<ContentDigest | undefined> => {
+        const memberContent = await memberClients
+          .get(url)
+          ?.content(this.keyPrefix)
+          .catch(() => undefined);
+        // Cap the index, because later changes come from other clients.
+        return memberContent && { ...memberContent, index: Math.min(memberContent.index, index) };
+      };
+      const comparison = await compareMembers(view, { content });
+      difference = typeof comparison === 'string' ? undefined : comparison;
+      return comparison === undefined ? view : undefined;
+    };
+    const tryCompare = (view: ClusterView): Promise<ClusterView | undefined> =>
+      compare(view).catch(() => undefined);
+    try {
+      return await waiter.until('all members to converge', tryCompare, options);
+    } catch (error) {
+      throw difference ?? error;
+    } finally {
+      for (const client of [reader, ...memberClients.values()]) client.close();
+    }
+  }
+}

@@ -1,0 +1,49 @@
+// Creates the job that a workload's options specify.
+import type { KeyVersion } from '@corral/checker';
+import { ClusterError } from '@corral/kit';
+import type { Prng } from '@corral/kit';
+import { TaskGenerator, KeySpace, validateMix } from './task-generator.js';
+import type { KeyCount, OperationMix } from './task-generator.js';
+import { KeysJob } from './job.js';
+import type { Job } from './job.js';
+import { LockJob } from './lock.js';
+import type { ApiName } from '../store/store-apis.js';
+import type { WorkloadOptions } from './options.js';
+import { QueueJob } from './queue.js';
+
+/** Throws `ClusterError` E_CONFIG if the workload needs features that the v2 API lacks. */
+export function validateApi({ keys, watchers = 0 }: WorkloadOptions, api: ApiName): void {
+  const feature = keys === 'lock' ? 'lease-based locks need' : 'watchers need';
+  if (api === 'v3' || (keys !== 'lock' && watchers === 0)) return;
+  throw new ClusterError('E_CONFIG', `${feature} the v3 API, but this workload uses ${api}`, {
+    remedies: ["use the v3 API: --api v3, or api: 'v3' in a test"],
+  });
+}
+
+/** Throws `ClusterError` E_CONFIG if the mix is invalid. */
+export function createJob(
+  { keys = 6, mix }: Pick<WorkloadOptions, 'keys' | 'mix'>,
+  directory: string,
+  latest: (key: string) => KeyVersion | undefined,
+): Job {
+  let valueCount = 0;
+  const value = (): string => {
+    valueCount += 1;
+    return `v${valueCount}`;
+  };
+  if (keys === 'queue' || keys === 'lock') {
+    if (mix !== undefined)
+      throw new ClusterError('E_CONFIG', `a ${keys} workload does not accept a mix`);
+    return keys === 'queue' ? new QueueJob(directory, value) : new LockJob(directory, value);
+  }
+  const effectiveMix = mix ?? defaultMix(keys);
+  validateMix(effectiveMix, keys);
+  const keySpace = new KeySpace(directory, keys);
+  const createGenerator = (prng: Prng): TaskGenerator =>
+    new TaskGenerator({ keys: keySpace, mix: effectiveMix, prng, latest, value });
+  return new KeysJob(createGenerator, () => keySpace.all());
+}
+
+function defaultMix(keys: KeyCount): OperationMix {
+  return keys === 'fresh' ? { create: 9, get: 1 } : { set: 5, cas: 2, get: 3 };
+}

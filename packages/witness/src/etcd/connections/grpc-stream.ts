@@ -1,0 +1,72 @@
+// The proxy's state for one gRPC call: what it has forwarded so far, and what it must drop.
+import { rpcs } from '@corral/etcd3';
+import type { RpcName } from '@corral/etcd3';
+import { MessageSplitter } from '@corral/grpc/messages';
+import { BoundedStream } from '../calls/bounded-body.js';
+import type { CallObserver } from '../calls/call-observer.js';
+import { tryRead } from '../../host/try-read.js';
+import { tryGunzip } from '../calls/gunzip.js';
+import type { FaultAction } from '../../injection/run.js';
+
+export class GrpcStream {
+  readonly id: number;
+  readonly name: RpcName;
+  readonly contentType: string;
+  /**
+   * Set while a fault holds the request. Each callback processes one frame that the client has sent
+   * in the meantime.
+   */
+  deferredFrames: (() => void)[] | undefined;
+  /** Whether the response is being dropped instead of forwarded to the client. */
+  dropsResponse = false;
+  /** Whether the call has ended for the client. No further frames are forwarded. */
+  isClosed = false;
+  /** Whether the response headers have been forwarded to the client. */
+  hasSentHeaders = false;
+  /** Whether the client has finished sending. */
+  isHalfClosed = false;
+  readonly #call: CallObserver;
+  readonly #requests = createMessageStream();
+  readonly #responses = createMessageStream();
+
+  constructor(id: number, name: RpcName, call: CallObserver, contentType: string) {
+    this.id = id;
+    this.name = name;
+    this.contentType = contentType;
+    this.#call = call;
+  }
+
+  onRequestData(data: Buffer): FaultAction | undefined {
+    return inspectMessages(this.#requests.read(data), rpcs[this.name].request, (message) =>
+      this.#call.onRequest(message),
+    );
+  }
+
+  onResponseData(data: Buffer): FaultAction | undefined {
+    return inspectMessages(this.#responses.read(data), rpcs[this.name].response, (message) =>
+      this.#call.onResponse(message),
+    );
+  }
+
+  onEnd(code: number | undefined, message = ''): void {
+    this.#call.onEnd(code, message);
+  }
+}
+
+function createMessageStream(): BoundedStream<Buffer> {
+  const splitter = new MessageSplitter(tryGunzip);
+  return new BoundedStream((chunk) => splitter.read(chunk));
+}
+
+function inspectMessages(
+  messages: readonly Buffer[],
+  type: { decode(bytes: Uint8Array): object },
+  onMessage: (message: object) => FaultAction | undefined,
+): FaultAction | undefined {
+  let action: FaultAction | undefined;
+  for (const bytes of messages) {
+    const message = tryRead(() => type.decode(bytes));
+    if (message !== undefined) action = onMessage(message) ?? action;
+  }
+  return action;
+}

@@ -1,0 +1,26 @@
+// Rewrites an HTTP/2 DATA frame that contains the member list, so that it has the proxy's URLs.
+import { rpcs } from '@corral/etcd3';
+import type { Member, MessageType, RpcName } from '@corral/etcd3';
+import { frameFlag, buildFrame, frameType } from '@corral/grpc/http2';
+import { MessageSplitter, frameMessage } from '@corral/grpc/messages';
+import { returnsMemberList } from '../calls/member-url-rewriter.js';
+import type { MemberUrlRewriter } from '../calls/member-url-rewriter.js';
+import { tryGunzip } from '../calls/gunzip.js';
+
+/** Returns undefined if the frame should be forwarded unchanged. */
+export function rewriteMemberListFrame(
+  name: RpcName,
+  flags: number,
+  streamId: number,
+  data: Buffer,
+  urlRewriter: MemberUrlRewriter,
+): Buffer | undefined {
+  if (!returnsMemberList(name)) return undefined;
+  const [message] = new MessageSplitter(tryGunzip).read(data);
+  if (message === undefined) return undefined;
+  const type = rpcs[name].response as unknown as MessageType<{ members: readonly Member[] }>;
+  const response = type.decode(message);
+  const members = urlRewriter.rewriteMembers(response.members);
+  const payload = frameMessage(type.encode({ ...response, members }));
+  return buildFrame(frameType.data, flags & frameFlag.endStream, streamId, payload);
+}

@@ -1,0 +1,206 @@
+// A loopback port that forwards to one member. It refuses connections whenever the member does.
+import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
+import type { Server, Socket } from 'node:net';
+import { TLSSocket, createSecureContext } from 'node:tls';
+import type { SecureContext } from 'node:tls';
+import type { Clock } from '@corral/kit';
+import { blockPortsMax, systemErrorCode } from '@corral/kit';
+import type { Address } from './address.js';
+import { ProxiedConnection } from './proxied-connection.js';
+import { rejectConnection } from './reject-connection.js';
+import { nextPort } from '../../host/ports.js';
+
+const host = '127.0.0.1';
+/** How often to check whether a member that is down has come back. */
+const pollIntervalMs = 20;
+
+export type MemberProxyOptions = {
+  readonly clock: Clock;
+  readonly member: Address;
+  /** Called with each client connection, paired with its connection to the member. */
+  readonly onConnection: (connection: ProxiedConnection) => void;
+  /** Called for each new connection. If it returns false, the connection is reset. */
+  readonly admitConnection?: () => boolean;
+  /** If undefined, clients connect without TLS, as they would to the member. */
+  readonly tls: ProxyTlsOptions | undefined;
+};
+
+/** The proxy's TLS settings, in PEM format. */
+export type ProxyTlsOptions = {
+  readonly cert: string;
+  readonly key: string;
+  /** The proxy requests a client certificate signed by this CA, but does not require one. */
+  readonly ca: string;
+};
+
+/**
+ * HTTP/1.1 is preferred, because a client that offers both protocols wants the JSON gateway.
+ * Without TLS, members serve the gateway only over HTTP/1.1.
+ */
+const alpnProtocols = ['http/1.1', 'h2'];
+
+export class MemberProxy {
+  readonly #clock: Clock;
+  readonly #secureContext: SecureContext | undefined;
+  readonly #member: Address;
+  readonly #onConnection: (connection: ProxiedConnection) => void;
+  readonly #admitConnection: () => boolean;
+  readonly #connections = new Set<ProxiedConnection>();
+  #server: Server | undefined;
+  /** Pending while the server is starting to listen. */
+  #opening: Promise<void> | undefined;
+  #port = 0;
+  #isPortClosed = false;
+  #isMemberDown = false;
+  #isClosed = false;
+  /** An idle connection to the member, used to detect when the member goes down. */
+  #monitorSocket: Socket | undefined;
+  #monitorLoop: Promise<void> | undefined;
+
+  private constructor({
+    clock,
+    member,
+    onConnection,
+    admitConnection = () => true,
+    tls,
+  }: MemberProxyOptions) {
+    this.#clock = clock;
+    this.#member = member;
+    this.#onConnection = onConnection;
+    this.#admitConnection = admitConnection;
+    this.#secureContext = tls && createSecureContext(tls);
+  }
+
+  static async open(options: MemberProxyOptions): Promise<MemberProxy> {
+    const proxy = new MemberProxy(options);
+    for (let attempt = 1; ; attempt += 1) {
+      proxy.#port = await nextPort();
+      try {
+        await proxy.#listen();
+        proxy.#monitorLoop = proxy.#monitorMember();
+        return proxy;
+      } catch (error) {
+        if (systemErrorCode(error) !== 'EADDRINUSE' || attempt === blockPortsMax) throw error;
+      }
+    }
+  }
+
+  get url(): string {
+    return `http${this.#secureContext === undefined ? '' : 's'}://${host}:${this.#port}`;
+  }
+
+  get isMemberUp(): boolean {
+    return !this.#isMemberDown;
+  }
+
+  closeConnections(): void {
+    for (const connection of this.#connections) connection.destroy();
+  }
+
+  /** Closes or reopens the port. While it is closed, connections are refused. */
+  setPortClosed(isClosed: boolean): void {
+    this.#isPortClosed = isClosed;
+    this.#updateListener();
+  }
+
+  /** Probes the member, and resolves once the port accepts or refuses connections accordingly. */
+  async syncWithMember(): Promise<void> {
+    const socket = connect(this.#member);
+    this.#setMemberUp(await isReachable(socket));
+    socket.destroy();
+    await this.#opening;
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#monitorSocket?.destroy();
+    this.closeConnections();
+    this.#updateListener();
+    await Promise.all([this.#opening, this.#monitorLoop]);
+  }
+
+  async #listen(): Promise<void> {
+    const options = { allowHalfOpen: true, noDelay: true };
+    const server = createServer(options, (rawSocket) => this.accept(rawSocket));
+    await once(server.listen({ host, port: this.#port }), 'listening');
+    this.#server = server;
+  }
+
+  /** Starts or stops listening to match the current state. */
+  #updateListener(): void {
+    if (this.#opening !== undefined) return;
+    const shouldListen = !this.#isPortClosed && !this.#isMemberDown && !this.#isClosed;
+    if (shouldListen && this.#server === undefined) {
+      this.#opening = this.#listen()
+        // Another process may hold the port briefly, so wait and retry.
+        .catch(() => this.#clock.sleep(pollIntervalMs))
+        .then(() => {
+          this.#opening = undefined;
+          this.#updateListener();
+        });
+    } else if (!shouldListen) {
+      this.#server?.close();
+      this.#server = undefined;
+    }
+  }
+
+  /** Proxies a client connection, which may have been accepted on another port. */
+  accept(rawSocket: Socket): void {
+    if (!this.#admitConnection()) {
+      rejectConnection(rawSocket);
+      return;
+    }
+    const secureContext = this.#secureContext;
+    const client =
+      secureContext === undefined
+        ? rawSocket
+        : new TLSSocket(rawSocket, {
+            isServer: true,
+            secureContext,
+            ALPNProtocols: alpnProtocols,
+            requestCert: true,
+            rejectUnauthorized: false,
+          });
+    const member = connect({ ...this.#member, allowHalfOpen: true, noDelay: true });
+    const connection = new ProxiedConnection({ client, member, rawSocket }, this.#member.url, () =>
+      this.#checkMemberUp(),
+    );
+    this.#connections.add(connection);
+    client.once('close', () => this.#connections.delete(connection));
+    this.#onConnection(connection);
+    client.resume();
+  }
+
+  /** Checks whether the member is still up after it has closed a connection. */
+  async #checkMemberUp(): Promise<boolean> {
+    if (!this.#isMemberDown && !this.#isClosed) await this.syncWithMember();
+    return !this.#isMemberDown;
+  }
+
+  /** Keeps a connection to the member open, and probes the member again whenever that connection closes. */
+  async #monitorMember(): Promise<void> {
+    while (!this.#isClosed) {
+      const socket = connect(this.#member);
+      this.#monitorSocket = socket.resume();
+      const closed = new Promise((resolve) => socket.once('close', resolve));
+      this.#setMemberUp(await isReachable(socket));
+      await closed;
+      await this.#clock.sleep(pollIntervalMs);
+    }
+  }
+
+  #setMemberUp(isUp: boolean): void {
+    this.#isMemberDown = !isUp;
+    this.#updateListener();
+  }
+}
+
+/** Resolves to false only if the connection is refused. */
+function isReachable(socket: Socket): Promise<boolean> {
+  return new Promise((resolve) => {
+    socket.once('connect', () => resolve(true));
+    socket.on('error', (error) => resolve(systemErrorCode(error) !== 'ECONNREFUSED'));
+    socket.once('close', () => resolve(true));
+  });
+}

@@ -1,0 +1,85 @@
+// Joins a client socket and a member socket into one connection. Data, backpressure and the way of
+// closing propagate from each to the other.
+import type { Socket } from 'node:net';
+import { resetConnection } from '@corral/kit';
+import type { Connection } from '../../injection/client-registry.js';
+import type { ConnectionPorts } from '../../host/processes.js';
+
+type Sockets = {
+  readonly client: Socket;
+  readonly member: Socket;
+  /** The TCP socket underneath `client`. The two differ only with TLS. */
+  readonly rawSocket: Socket;
+};
+
+export class ProxiedConnection implements Connection {
+  readonly client: Socket;
+  readonly member: Socket;
+  readonly #rawSocket: Socket;
+  /** The member's client URL. */
+  readonly url: string;
+  readonly ports: ConnectionPorts;
+  /** Calls `callback` when the client closes its connection. */
+  readonly onClientClose = (callback: () => void): void => {
+    // 'end' fires first. 'close' follows only after the member has closed its side too.
+    for (const event of ['end', 'close']) this.client.once(event, callback);
+  };
+
+  /**
+   * `onMemberEnd` is called when the member closes the connection. The client is notified only
+   * after it resolves, and its result says whether the member is still up.
+   */
+  constructor(
+    { client, member, rawSocket }: Sockets,
+    url: string,
+    onMemberEnd: () => Promise<boolean>,
+  ) {
+    this.client = client;
+    this.member = member;
+    this.#rawSocket = rawSocket;
+    this.url = url;
+    this.ports = { client: rawSocket.remotePort ?? 0, proxy: rawSocket.localPort ?? 0 };
+    // Propagate an error as a reset, and a clean close as a clean close.
+    client.on('error', () => resetConnection(member));
+    client.on('end', () => member.end());
+    client.on('close', () => member.destroy());
+    member.on('error', () => void onMemberEnd().then(() => resetConnection(rawSocket)));
+    member.on('end', () => void onMemberEnd().then((isMemberUp) => this.#endClient(isMemberUp)));
+    client.on('drain', () => member.resume());
+    member.on('drain', () => client.resume());
+  }
+
+  /** Writes to one of the two sockets. If its buffer is full, pauses the other socket until it drains. */
+  send(target: Socket, bytes: Uint8Array): void {
+    if (target.destroyed || target.writableEnded || target.write(bytes)) return;
+    (target === this.client ? this.member : this.client).pause();
+  }
+
+  /**
+   * Ends the client's side. With TLS, resets it if the member is down, because a killed member
+   * sends no close_notify alert.
+   */
+  #endClient(isMemberUp: boolean): void {
+    const { client } = this;
+    if (client === this.#rawSocket || isMemberUp) client.end();
+    else if (!client.writableEnded) {
+      client.write(Buffer.alloc(0), () => resetConnection(this.#rawSocket));
+    }
+  }
+
+  /** Closes the connection after the client has received all pending data. */
+  end(): void {
+    this.client.end().resume();
+    this.member.destroy();
+  }
+
+  reset(): void {
+    resetConnection(this.#rawSocket);
+    this.member.destroy();
+  }
+
+  destroy(): void {
+    this.client.destroy();
+    this.member.destroy();
+  }
+}

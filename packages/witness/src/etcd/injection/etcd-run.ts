@@ -1,0 +1,167 @@
+// One run of an application that uses etcd. Tracks its leases, and injects the faults that act on
+// the store.
+import { errorMessage } from '@corral/kit';
+import type { Clock } from '@corral/kit';
+import { mapKeys } from '../../requests/request-label.js';
+import type { RequestFaultKind } from '../../requests/types.js';
+import type { Connection } from '../../injection/client-registry.js';
+import type {
+  RequestSource,
+  RequestEntry,
+  InterceptedRequest,
+} from '../../injection/request-entry.js';
+import { Run } from '../../injection/run.js';
+import type { RunOptions, FaultAction } from '../../injection/run.js';
+import type { LeaderRequirement } from '../requests/leader-requirement.js';
+import type { EtcdRequestRecord } from '../requests/request-record.js';
+import type { KeyChange } from '../requests/v3-keys.js';
+import type { EtcdRequestSource } from './request-source.js';
+import { LeaderOutage } from './leader-outage.js';
+import { LeaseLossTracker } from './lease-loss-tracker.js';
+import { LeaseTracker } from './lease-tracker.js';
+import { RestartOutage } from './restart-outage.js';
+import type { StoreAdmin } from './store-admin.js';
+
+const etcdctlPattern = /(^|\/)etcdctl(\.js)?$/;
+
+type EtcdRequest = InterceptedRequest &
+  Pick<EtcdRequestRecord, 'isV2'> & {
+    readonly source: EtcdRequestSource;
+    readonly leaderRequirement?: LeaderRequirement | undefined;
+  };
+
+export class EtcdRun extends Run {
+  readonly leases: LeaseTracker;
+  readonly restartOutage: RestartOutage;
+  readonly #storeAdmin: StoreAdmin;
+  readonly #hasPlannedFault: boolean;
+  readonly #leaseLosses: LeaseLossTracker | undefined;
+  readonly #leaderOutage: LeaderOutage;
+  readonly #connectionNumbers = new WeakMap<Connection, number>();
+  #connectionCount = 0;
+
+  constructor(clock: Clock, storeAdmin: StoreAdmin, options: RunOptions = {}) {
+    const expiresLeases = options.failure?.kind === 'lease-expired';
+    // Only a process lookup reliably identifies which client lost a lease.
+    super(
+      clock,
+      etcdctlPattern,
+      expiresLeases ? { ...options, clients: { ...options.clients, isNamed: true } } : options,
+    );
+    this.#leaseLosses = expiresLeases ? new LeaseLossTracker() : undefined;
+    this.#storeAdmin = storeAdmin;
+    this.leases = new LeaseTracker(storeAdmin);
+    this.#hasPlannedFault = options.failure !== undefined;
+    this.restartOutage = new RestartOutage(clock);
+    this.#leaderOutage = new LeaderOutage(clock);
+  }
+
+  override get isIdle(): boolean {
+    return super.isIdle && !this.#leaderOutage.isActive && !this.restartOutage.isActive;
+  }
+
+  override intercept(request: EtcdRequest): [entry: RequestEntry, verdict?: FaultAction] {
+    if (this.isIdle) return super.intercept(request);
+    const parts = mapKeys(request.label.parts, (key) => this.leases.maskLeaseIds(key));
+    const connection = this.#getConnectionNumber(request.source.connection);
+    const extraFields = { connection, leases: this.leases.size, isV2: request.isV2 ?? false };
+    const [entry, initialAction] = super.intercept({ ...request, parts, extraFields });
+    this.#leaseLosses?.onSent(entry, this.#getOwnerId(request.source));
+    // A fault on a watch event always ends the watch, even if the fault itself cannot be injected.
+    if (entry.sort === 'event')
+      void initialAction?.ready?.then(() => (entry.failure ??= 'watch-ended'));
+    const action =
+      initialAction?.kind === 'no-leader' ? this.#applyLeaderOutage(entry, request) : initialAction;
+    return action === undefined ? [entry] : [entry, action];
+  }
+
+  /** Called after the store has applied a v3 request. */
+  onApplied(
+    entry: RequestEntry | undefined,
+    changes: readonly KeyChange[],
+  ): FaultAction | undefined {
+    if (entry !== undefined) this.#leaseLosses?.onApplied(entry, changes);
+    return this.onWritten(
+      entry,
+      changes.map(({ keys }) => keys),
+    );
+  }
+
+  /** Holds back a watch event until the store has been compacted past its revision. */
+  compact(entry: RequestEntry, revision: number, token: string | undefined): FaultAction {
+    const compacted = this.#storeAdmin.compactPast(revision, token);
+    const ready = compacted
+      .catch((error: unknown) => {
+        entry.problem = errorMessage(error);
+        entry.failure = 'watch-ended';
+      })
+      .then(() => this.onSettled(entry));
+    return { kind: 'watch-compacted', ready };
+  }
+
+  protected getOngoingFault({ leaderRequirement }: EtcdRequest): RequestFaultKind | undefined {
+    if (this.restartOutage.isActive) return 'unavailable';
+    return this.#leaderOutage.isActive && leaderRequirement !== undefined ? 'no-leader' : undefined;
+  }
+
+  protected findMissingPrecondition(
+    kind: RequestFaultKind,
+    { sort, isV2 }: EtcdRequestRecord,
+  ): string | undefined {
+    if (kind === 'lease-expired' && this.leases.size === 0) {
+      return 'a lease that the application holds';
+    }
+    if (kind === 'renewal-lost' && sort !== 'renewal') return 'a lease renewal';
+    if (kind === 'watch-ended' && sort !== 'watch' && sort !== 'event') {
+      return 'a watch or a watch event';
+    }
+    if (kind === 'watch-compacted' && (sort !== 'event' || isV2 === true)) {
+      return 'a v3 watch event';
+    }
+    return undefined;
+  }
+
+  protected startFault(
+    kind: RequestFaultKind,
+    entry: RequestEntry,
+    { token, connection }: RequestSource,
+  ): Promise<unknown> | undefined {
+    if (kind === 'no-leader') this.#leaderOutage.start();
+    if (kind === 'unavailable') this.restartOutage.start();
+    if (kind === 'lease-expired') {
+      const expire = (): Promise<ReadonlySet<bigint>> => this.leases.expire(token);
+      return this.#leaseLosses?.trackExpiry(expire, entry) ?? expire();
+    }
+    return kind === 'leader-killed' ? this.#storeAdmin.killLeader(connection.url) : undefined;
+  }
+
+  protected settlesLater({ sort }: RequestEntry, kind: RequestFaultKind | undefined): boolean {
+    if (kind === 'no-leader') return sort === 'read' || sort === 'write';
+    return kind === 'watch-compacted';
+  }
+
+  #getConnectionNumber(connection: Connection): number {
+    const number = this.#connectionNumbers.get(connection) ?? ++this.#connectionCount;
+    this.#connectionNumbers.set(connection, number);
+    return number;
+  }
+
+  #getOwnerId({ connection, isPooled }: EtcdRequestSource): string {
+    const { letter = '', pid = 0 } = this.clientOf(connection) ?? {};
+    return isPooled ? String(pid) : letter;
+  }
+
+  #applyLeaderOutage(
+    entry: RequestEntry,
+    { leaderRequirement, source }: EtcdRequest,
+  ): FaultAction | undefined {
+    const action = this.#leaderOutage.decideAction(leaderRequirement, source.connection.url);
+    // A search counts only the requests that the outage affects. `getOngoingFault` marks the later
+    // ones.
+    if (action === undefined && this.#hasPlannedFault) delete entry.failure;
+    if (action?.error !== undefined) {
+      void Promise.resolve(action.ready).then(() => this.onSettled(entry));
+    }
+    return action;
+  }
+}

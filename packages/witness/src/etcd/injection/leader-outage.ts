@@ -1,0 +1,47 @@
+// Simulates the leaderless period of the `no-leader` fault, and how etcd treats requests during it
+// (etcd 3.5, v3rpc/interceptor.go and v3_server.go).
+import { failures } from '@corral/etcd3';
+import type { Clock } from '@corral/kit';
+import { outageMs } from '../../injection/run.js';
+import type { FaultAction } from '../../injection/run.js';
+import type { LeaderRequirement } from '../requests/leader-requirement.js';
+
+const kind = 'no-leader';
+
+export class LeaderOutage {
+  readonly #clock: Clock;
+  /** Resolves when the cluster has a leader again. Undefined outside of an outage. */
+  #elected: Promise<void> | undefined;
+  /** The URLs of the members that have requested a read index during this outage. */
+  readonly #membersWithReadIndex = new Set<string>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get isActive(): boolean {
+    return this.#elected !== undefined;
+  }
+
+  start(): void {
+    this.#elected ??= this.#clock.sleep(outageMs).then(() => {
+      this.#elected = undefined;
+      this.#membersWithReadIndex.clear();
+    });
+  }
+
+  /** Decides what happens to a request during the outage. Returns undefined if the member can serve it normally. */
+  decideAction(
+    requirement: LeaderRequirement | undefined,
+    member: string,
+  ): FaultAction | undefined {
+    const ready = this.#elected;
+    if (ready === undefined || requirement === undefined) return undefined;
+    if (requirement === 'hasleader') return { kind, error: failures.noLeader };
+    if (requirement === 'leader' || this.#membersWithReadIndex.has(member)) return { kind, ready };
+    // A member requests one read index at a time. After the election, that read fails, and the
+    // reads queued behind it succeed.
+    this.#membersWithReadIndex.add(member);
+    return { kind, ready, error: failures.leaderChanged };
+  }
+}

@@ -1,0 +1,71 @@
+// Tracks which clients lost a key to an injected lease expiry, and which of their writes were
+// applied afterward.
+import { haveCommonKeys } from '../../requests/key-ranges.js';
+import type { KeyRange } from '../../requests/key-ranges.js';
+import type { RequestEntry } from '../../injection/request-entry.js';
+import type { EtcdRequestRecord } from '../requests/request-record.js';
+import type { KeyChange } from '../requests/v3-keys.js';
+
+type LeasedKey = { readonly keys: KeyRange; readonly lease: bigint; readonly owner: string };
+
+export class LeaseLossTracker {
+  #leasedKeys: readonly LeasedKey[] = [];
+  /** The revoked leases. Undefined until the expiry has been injected. */
+  #revoked: ReadonlySet<bigint> | undefined;
+  readonly #owners = new WeakMap<RequestEntry, string>();
+  /** Clients that lost a key, and have not attached a key to a lease since. */
+  readonly #affectedOwners = new Set<string>();
+  /**
+   * Requests that reached the store after the expiry. Requests in flight are excluded, because they
+   * may have been applied before it.
+   */
+  readonly #sentAfterExpiry = new WeakSet<RequestEntry>();
+
+  /** Records that a request was sent. `owner` uniquely identifies the sending client. */
+  onSent(entry: RequestEntry, owner: string): void {
+    this.#owners.set(entry, owner);
+    if (this.#revoked !== undefined) this.#sentAfterExpiry.add(entry);
+  }
+
+  /** Runs `expire`, which returns the leases that it revoked. `heldRequest` is forwarded to the store afterward. */
+  async trackExpiry(
+    expire: () => Promise<ReadonlySet<bigint>>,
+    heldRequest: RequestEntry,
+  ): Promise<void> {
+    const keysBefore = new Set(this.#leasedKeys);
+    const revoked = await expire();
+    this.#revoked = revoked;
+    for (const { lease, owner } of [...keysBefore, ...this.#leasedKeys]) {
+      if (revoked.has(lease)) this.#affectedOwners.add(owner);
+    }
+    this.#leasedKeys = this.#leasedKeys.filter(({ lease }) => !revoked.has(lease));
+    // A fast client may attach a key to a new lease before the last revocation is acknowledged.
+    for (const leasedKey of this.#leasedKeys)
+      if (!keysBefore.has(leasedKey)) this.#affectedOwners.delete(leasedKey.owner);
+    this.#sentAfterExpiry.add(heldRequest);
+  }
+
+  onApplied(entry: RequestEntry, changes: readonly KeyChange[]): void {
+    const owner = this.#owners.get(entry);
+    if (owner === undefined) return;
+    for (const { keys, lease } of changes) {
+      if (lease === 'kept') continue;
+      this.#leasedKeys = this.#leasedKeys.filter(
+        (leasedKey) => !haveCommonKeys([leasedKey.keys], [keys]),
+      );
+      if (lease === 'deleted' || lease === 0n) continue;
+      this.#leasedKeys = [...this.#leasedKeys, { keys, lease, owner }];
+      // The store rejects a put with an expired lease, so either this put came just before the
+      // expiry, or its lease is new.
+      if (this.#revoked?.has(lease) === true && !this.#sentAfterExpiry.has(entry)) {
+        this.#affectedOwners.add(owner);
+        return;
+      }
+      this.#affectedOwners.delete(owner);
+    }
+    const hasPut = changes.some(({ lease }) => lease !== 'deleted');
+    if (hasPut && this.#sentAfterExpiry.has(entry) && this.#affectedOwners.has(owner)) {
+      Object.assign(entry, { isAfterLeaseLoss: true } satisfies Partial<EtcdRequestRecord>);
+    }
+  }
+}

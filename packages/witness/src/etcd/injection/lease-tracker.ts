@@ -1,0 +1,73 @@
+// Tracks the leases granted to the application. Their IDs may appear in key names.
+import { formatLeaseId } from '../requests/v3-requests.js';
+import type { StoreAdmin } from './store-admin.js';
+
+/** Most leases expire without the proxy noticing. Above this limit, the oldest are forgotten. */
+const leasesMax = 10_000;
+/** The number of ways to format a lease ID: decimal, hex and zero-padded hex. */
+const formatsPerLease = 3;
+
+export class LeaseTracker {
+  readonly #storeAdmin: StoreAdmin;
+  readonly #held = new Set<bigint>();
+  /** Lease IDs as they may appear in keys. IDs stay in this set after their lease has ended. */
+  readonly #formattedIds = new Set<string>();
+
+  constructor(storeAdmin: StoreAdmin) {
+    this.#storeAdmin = storeAdmin;
+  }
+
+  /** The number of leases that the application holds. */
+  get size(): number {
+    return this.#held.size;
+  }
+
+  onGranted(id: bigint): void {
+    addAsNewest(this.#held, id, leasesMax);
+    const hex = formatLeaseId(id);
+    for (const text of [String(id), hex, hex.padStart(16, '0')]) {
+      addAsNewest(this.#formattedIds, text, leasesMax * formatsPerLease);
+    }
+  }
+
+  onRenewed(id: bigint): void {
+    if (this.#held.has(id)) this.onGranted(id);
+  }
+
+  onEnded(id: bigint): void {
+    this.#held.delete(id);
+  }
+
+  /** Replaces each known lease ID in `key` with `{lease}`. */
+  maskLeaseIds(key: string): string {
+    if (this.#formattedIds.size === 0) return key;
+    const maskIfLease = (digits: string): string =>
+      this.#formattedIds.has(digits) ? '{lease}' : digits;
+    // IDs shorter than 8 digits are chosen by applications, and could be any other number in a key.
+    return key.replace(/\d{8,}/g, maskIfLease).replace(/[\da-f]{8,}/gi, maskIfLease);
+  }
+
+  /** Revokes all leases, and returns the IDs of those that were still alive. Rejects if no lease was revoked. */
+  async expire(token: string | undefined): Promise<ReadonlySet<bigint>> {
+    const revoked = new Set<bigint>();
+    const outcomes = await Promise.allSettled(
+      [...this.#held].map(async (id) => {
+        if (await this.#storeAdmin.revoke(id, token)) revoked.add(id);
+        this.onEnded(id);
+      }),
+    );
+    if (revoked.size > 0) return revoked;
+    const rejection = outcomes.find((outcome) => outcome.status === 'rejected');
+    throw rejection?.reason ?? new Error("the application's leases had already expired");
+  }
+}
+
+/** Adds `value` as the newest element, and evicts the oldest ones beyond `max`. */
+function addAsNewest<T>(set: Set<T>, value: T, max: number): void {
+  set.delete(value);
+  set.add(value);
+  for (const oldest of set) {
+    if (set.size <= max) return;
+    set.delete(oldest);
+  }
+}

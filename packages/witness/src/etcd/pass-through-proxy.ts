@@ -1,0 +1,66 @@
+// A proxy for one member that injects no faults. It can hold back requests, for example while the
+// cluster has no leader.
+import type { Clock } from '@corral/kit';
+import { parseMemberAddress } from './connections/address.js';
+import { MemberProxy } from './connections/member-proxy.js';
+import type { ProxyTlsOptions } from './connections/member-proxy.js';
+import type { ProxiedConnection } from './connections/proxied-connection.js';
+
+export class PassThroughProxy {
+  #proxy: MemberProxy | undefined;
+  /** The data that clients have sent since `hold`. Undefined while requests are not being held. */
+  #held: [pair: ProxiedConnection, bytes: Buffer][] | undefined;
+  /** The number of connections accepted so far. */
+  connections = 0;
+
+  /** Starts listening. Throws `WitnessError` if `member` is not an http URL. */
+  static async open(options: {
+    readonly member: string;
+    readonly clock: Clock;
+    readonly tls?: ProxyTlsOptions | undefined;
+  }): Promise<PassThroughProxy> {
+    const proxy = new PassThroughProxy();
+    const { clock, tls } = options;
+    const onConnection = (connection: ProxiedConnection): void => proxy.#forward(connection);
+    proxy.#proxy = await MemberProxy.open({
+      clock,
+      tls,
+      onConnection,
+      member: parseMemberAddress(options.member),
+    });
+    return proxy;
+  }
+
+  get url(): string {
+    return this.#proxy?.url ?? '';
+  }
+
+  /** Whether any client has connected. */
+  get isUsed(): boolean {
+    return this.connections > 0;
+  }
+
+  /** Buffers client data until `release` is called. */
+  hold(): void {
+    this.#held ??= [];
+  }
+
+  release(): void {
+    const held = this.#held ?? [];
+    this.#held = undefined;
+    for (const [connection, bytes] of held) connection.send(connection.member, bytes);
+  }
+
+  async close(): Promise<void> {
+    await this.#proxy?.close();
+  }
+
+  #forward(connection: ProxiedConnection): void {
+    this.connections += 1;
+    connection.client.on('data', (bytes: Buffer) => {
+      if (this.#held === undefined) connection.send(connection.member, bytes);
+      else this.#held.push([connection, bytes]);
+    });
+    connection.member.on('data', (bytes: Buffer) => connection.send(connection.client, bytes));
+  }
+}

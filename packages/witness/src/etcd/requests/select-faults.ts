@@ -1,0 +1,284 @@
+// Chooses the faults to try against etcd: one for each fault kind and class of similar requests,
+// most promising first.
+import type { RequestFault, RequestFaultKind, RequestType } from '../../requests/types.js';
+import type { EtcdRequestRecord as Seen } from './request-record.js';
+import type { LabelParts } from '../../requests/request-label.js';
+import { haveCommonKeys } from '../../requests/key-ranges.js';
+import type { KeyRange } from '../../requests/key-ranges.js';
+import { extractKeys, mapKeys } from '../../requests/request-label.js';
+import { canDelayFor, computeDelayMs } from '../../requests/race-delay.js';
+import type { KeyVocabulary } from '../../requests/vocabulary.js';
+import { RequestNamer } from '../../requests/vocabulary.js';
+
+/**
+ * Limits the search for a competing request. Competing requests are close together, and a long run
+ * has many requests.
+ */
+const scannedRequestsMax = 1_000;
+
+type Candidate = {
+  readonly name: string;
+  readonly group: string;
+  readonly sort: RequestType;
+  /** All requests that have this name. */
+  readonly occurrences: Seen[];
+};
+
+/** Returns the faults to try, most promising first, based on the requests of a baseline run. */
+export function selectFaults(
+  baseline: readonly Seen[],
+  vocabulary: KeyVocabulary,
+): readonly RequestFault[] {
+  return findAllClasses(baseline, vocabulary)
+    .flatMap(({ faults }) => faults.slice(0, 1))
+    .concat({ name: '', count: 1, kind: 'late-start' });
+}
+
+/**
+ * Returns faults for the remaining requests of each class, to try if time is left. The smallest
+ * classes come first.
+ */
+export function selectSimilarFaults(
+  baseline: readonly Seen[],
+  vocabulary: KeyVocabulary,
+): readonly RequestFault[] {
+  return findAllClasses(baseline, vocabulary)
+    .filter(({ hasVariants }) => hasVariants)
+    .toSorted((a, b) => a.faults.length - b.faults.length)
+    .flatMap(({ faults }) => faults.slice(1));
+}
+
+/** Returns an `overtaken` fault for every request that could race with another one. */
+export function selectRaceFaults(
+  baseline: readonly Seen[],
+  vocabulary: KeyVocabulary,
+): readonly RequestFault[] {
+  return findRaceClasses(nameRequests(baseline, vocabulary)).flatMap(({ faults }) => faults);
+}
+
+function findAllClasses(
+  baseline: readonly Seen[],
+  vocabulary: KeyVocabulary,
+): readonly FaultClass[] {
+  const namedRequests = nameRequests(baseline, vocabulary);
+  return [...findFaultClasses(namedRequests), ...findRaceClasses(namedRequests)];
+}
+
+/**
+ * Finds the writes and watches of previously read keys that race with a later request. If the later
+ * request writes one of the keys, the application may lose that write when the order changes. If it
+ * is a read by another client, that client might have acted differently had it come first. Races
+ * with a write sort first, closest first, because a close write is the most likely to recur.
+ */
+function findRaceClasses({ requests: namedRequests, root }: NamedRequests): readonly FaultClass[] {
+  const counts = new Map<string, number>();
+  const races = new Map<string, RequestFault[]>();
+  for (const [i, { request, parts }] of namedRequests.entries()) {
+    const name = parts.join('');
+    const count = (counts.get(name) ?? 0) + 1;
+    counts.set(name, count);
+    const { sort, keys = [] } = request;
+    if (sort !== 'write' && sort !== 'watch') continue;
+    const laterRequests = namedRequests
+      .slice(i + 1, i + 1 + scannedRequestsMax)
+      .map((entry) => entry.request);
+    const precedingRead = namedRequests
+      .slice(Math.max(0, i - scannedRequestsMax), i)
+      .findLast(({ request: earlier }) => isReadOf(keys, earlier))?.request;
+    if (precedingRead === undefined) continue;
+    const competitor =
+      findCompetingWrite(request, laterRequests) ??
+      findCompetingRead(request, precedingRead, laterRequests);
+    if (competitor === undefined) continue;
+    const withinMs = computeDelayMs(competitor.at - request.at);
+    const group = getGroupKey(sort, parts, root);
+    const until = competitor.sort === 'read' && ({ until: 'read' } as const);
+    const race: RequestFault = { name, count, kind: 'overtaken', withinMs, ...until };
+    races.set(group, [...(races.get(group) ?? []), race]);
+  }
+  return [...races.values()].map((faults) => ({
+    hasVariants: true,
+    faults: faults.toSorted(
+      (a, b) =>
+        Number('until' in a) - Number('until' in b) || (a.withinMs ?? 0) - (b.withinMs ?? 0),
+    ),
+  }));
+}
+
+/**
+ * Returns the next write to one of the request's keys. Failing that, returns the next write by a
+ * client that read such a key and then wrote elsewhere. Without this request, that client would
+ * have written the same key, as when two people book the same room.
+ */
+function findCompetingWrite(
+  { sort, keys = [], client }: Seen,
+  laterRequests: readonly Seen[],
+): Seen | undefined {
+  const overlaps = (ranges: readonly KeyRange[] = []): boolean => haveCommonKeys(ranges, keys);
+  // A run may end before its last responses arrive, so a write without a response counts as writing
+  // its keys.
+  const writer = laterRequests.find((other) =>
+    overlaps(other.answer === undefined && other.sort === 'write' ? other.keys : other.wrote),
+  );
+  if (writer !== undefined || sort !== 'write' || client === undefined) return writer;
+  const readerIndex = laterRequests.findIndex(
+    (other) => other.sort === 'read' && other.client !== client && overlaps(other.keys),
+  );
+  const reader = laterRequests[readerIndex];
+  return (
+    reader &&
+    laterRequests
+      .slice(readerIndex)
+      .find((other) => other.sort === 'write' && other.client === reader.client)
+  );
+}
+
+/**
+ * Finds a check-then-act race: the next read of a written key by another client. A client may reuse
+ * the letter of one that has disconnected, so repeating `precedingRead` over another connection
+ * also counts.
+ */
+function findCompetingRead(
+  write: Seen,
+  precedingRead: Seen,
+  laterRequests: readonly Seen[],
+): Seen | undefined {
+  const isFromOtherClient = ({ client, connection, text }: Seen): boolean =>
+    client !== write.client || (connection !== write.connection && text === precedingRead.text);
+  const reader = laterRequests.find(
+    (other) => isReadOf(write.wrote ?? [], other) && isFromOtherClient(other),
+  );
+  return reader !== undefined && canDelayFor(reader.at - write.at) ? reader : undefined;
+}
+
+function isReadOf(keys: readonly KeyRange[], { sort, keys: readKeys = [] }: Seen): boolean {
+  return sort === 'read' && haveCommonKeys(readKeys, keys);
+}
+
+type NamedRequests = {
+  readonly requests: readonly { readonly request: Seen; readonly parts: LabelParts }[];
+  /** The application's own key prefix; see `findRootDir`. */
+  readonly root: string;
+};
+
+function nameRequests(baseline: readonly Seen[], vocabulary: KeyVocabulary): NamedRequests {
+  const namer = new RequestNamer(vocabulary);
+  const namedRequests = baseline.map((request) => ({ request, parts: namer.mask(request.parts) }));
+  return {
+    requests: namedRequests,
+    root: findRootDir(namedRequests.flatMap(({ parts }) => extractKeys(parts))),
+  };
+}
+
+function findFaultClasses({ requests: namedRequests, root }: NamedRequests): readonly FaultClass[] {
+  const candidates = new Map<string, Candidate>();
+  for (const { request, parts } of namedRequests) {
+    const name = parts.join('');
+    const existing = candidates.get(name);
+    if (existing === undefined) {
+      candidates.set(name, {
+        name,
+        group: getGroupKey(request.sort, parts, root),
+        sort: request.sort,
+        occurrences: [request],
+      });
+    } else existing.occurrences.push(request);
+  }
+  return faultRules.flatMap((kind) => groupCandidates(kind, [...candidates.values()]));
+}
+
+type FaultClass = {
+  readonly faults: readonly RequestFault[];
+  /** Whether the other faults of the class may reveal a bug that the first one does not. */
+  readonly hasVariants: boolean;
+};
+
+function groupCandidates(
+  { kind, appliesTo, groupsByType }: FaultRule,
+  candidates: readonly Candidate[],
+): readonly FaultClass[] {
+  const groups = new Map<string, Candidate[]>();
+  for (const candidate of candidates.filter((candidate) => candidate.occurrences.some(appliesTo))) {
+    const group = groupsByType === true ? candidate.sort : candidate.group;
+    groups.set(group, [...(groups.get(group) ?? []), candidate]);
+  }
+  return [...groups.values()].map((members) => ({
+    hasVariants: groupsByType !== true,
+    faults: members
+      // Frequent names come first, because they are the most likely to recur.
+      .toSorted((a, b) => b.occurrences.length - a.occurrences.length)
+      .map(({ name, sort, occurrences }): RequestFault => {
+        // Prefer the second renewal: at the first, the application has no key yet that would expire
+        // with the lease.
+        const count =
+          sort === 'renewal'
+            ? Math.min(occurrences.length, 2)
+            : occurrences.findIndex(appliesTo) + 1;
+        return { name, count, kind };
+      }),
+  }));
+}
+
+const unaryTypes: readonly RequestType[] = ['read', 'write'];
+
+type FaultRule = {
+  readonly kind: RequestFaultKind;
+  readonly appliesTo: (request: Seen) => boolean;
+  /** If true, one fault per request type (read, write and so on) is enough. */
+  readonly groupsByType?: boolean;
+};
+
+const isKillableWrite = ({ sort, isKillable }: Seen): boolean =>
+  sort === 'write' && isKillable === true;
+
+/** Watches count too, because an application must not miss changes made before its watch starts. */
+const canStartOutage = ({ sort }: Seen): boolean => unaryTypes.includes(sort) || sort === 'watch';
+
+const faultRules: readonly FaultRule[] = [
+  // Requests are killable only if the user asked for process kills.
+  { kind: 'killed-before', appliesTo: isKillableWrite },
+  { kind: 'killed-after', appliesTo: isKillableWrite },
+  { kind: 'answer-lost', appliesTo: ({ sort }) => unaryTypes.includes(sort) },
+  // Only writes: for a read, the application cannot tell `refused` from `answer-lost`.
+  { kind: 'refused', appliesTo: ({ sort }) => sort === 'write' },
+  {
+    kind: 'lease-expired',
+    appliesTo: ({ sort, leases = 0 }) => leases > 0 && sort !== 'event' && sort !== 'watch',
+  },
+  { kind: 'watch-ended', appliesTo: ({ sort }) => sort === 'event' },
+  { kind: 'renewal-lost', appliesTo: ({ sort }) => sort === 'renewal', groupsByType: true },
+  { kind: 'watch-compacted', appliesTo: ({ sort, isV2 }) => sort === 'event' && isV2 !== true },
+  // Events count too, because the watch has to resume on another member.
+  {
+    kind: 'leader-killed',
+    appliesTo: ({ sort }) => unaryTypes.includes(sort) || sort === 'event',
+    groupsByType: true,
+  },
+  { kind: 'no-leader', appliesTo: canStartOutage, groupsByType: true },
+  { kind: 'unavailable', appliesTo: canStartOutage, groupsByType: true },
+];
+
+/**
+ * Requests share a group key if their names differ only in digits, or only after the first key
+ * segment below `root`.
+ */
+function getGroupKey(sort: RequestType, parts: LabelParts, root: string): string {
+  const firstSegment = (key: string): string => {
+    const relativeKey = key.startsWith(root) ? key.slice(root.length) : key;
+    return /^\/?[^/]*/.exec(relativeKey)?.[0] ?? '';
+  };
+  return `${sort} ${mapKeys(parts, firstSegment).join('').replace(/\d+/g, '*')}`;
+}
+
+/**
+ * Returns the application's own key prefix: the directory that contains all keys, provided that it
+ * has subdirectories. Otherwise returns ''.
+ */
+function findRootDir(keys: readonly string[]): string {
+  const dirs = keys.filter((key) => key.includes('/')).map((key) => key.split('/').slice(0, -1));
+  const [first = []] = dirs;
+  const end = first.findIndex((part, index) => dirs.some((dir) => dir[index] !== part));
+  const common = end === -1 ? first : first.slice(0, end);
+  const hasSubdirs = dirs.some(({ length }) => length > common.length);
+  return hasSubdirs ? common.map((part) => `${part}/`).join('') : '';
+}

@@ -1,0 +1,113 @@
+// Identifies the clients of a run. Each gets a letter, and the processes to kill for
+// `killed-before` and `killed-after`.
+import { basename } from 'node:path';
+import { findProcessChain } from '../host/processes.js';
+import type { ConnectionPorts, ProcessInfo } from '../host/processes.js';
+import { isAdopted, isTestRunner, getProgramName, findKillablePids } from './killable-processes.js';
+
+/** A client's connection to one member. */
+export interface Connection {
+  /** The client URL of the member. */
+  readonly url: string;
+  readonly ports: ConnectionPorts;
+  /** Calls `callback` when the client closes the connection. */
+  onClientClose(callback: () => void): void;
+}
+
+export type Client = {
+  readonly letter: string;
+  readonly pid?: number;
+  /** The command line of the client's process, if the operating system reveals it. */
+  readonly process?: string;
+  /** The name of the executable or script, which is the same in every run. */
+  readonly program?: string;
+  /** Whether the process is a test runner, or the test command itself. */
+  readonly isTest?: boolean;
+  /**
+   * The PIDs to kill for a kill fault. Parents come first, because they would otherwise continue
+   * after their child has died.
+   */
+  readonly killablePids?: readonly number[];
+};
+
+/** Either option makes the proxy look up the process behind each connection, which takes a few milliseconds. */
+export type ClientOptions = {
+  /** Processes whose command line contains this text may be killed. */
+  readonly kill?: string | undefined;
+  /** Whether to record each client's command line in `process`. */
+  readonly isNamed?: boolean;
+};
+
+export class ClientRegistry {
+  readonly #cliToolPattern: RegExp;
+  readonly #killText: string | undefined;
+  readonly #looksUpProcesses: boolean;
+  readonly #clients = new Map<Connection, Client>();
+  /** The open connections from each process to each member. Each slot stands for a different client. */
+  readonly #slots = new Map<string, (Connection | undefined)[]>();
+  readonly #letters = new Map<string, string>();
+
+  /**
+   * `cliToolPattern` matches the tool that a shell script runs for each request. Such requests are
+   * attributed to the script.
+   */
+  constructor(cliToolPattern: RegExp, { kill, isNamed = false }: ClientOptions) {
+    this.#cliToolPattern = cliToolPattern;
+    this.#killText = kill;
+    this.#looksUpProcesses = isNamed || kill !== undefined;
+  }
+
+  /**
+   * Returns the client that owns a connection. A client has one connection per member, so a
+   * process's second connection to the same member belongs to another client.
+   */
+  identify(connection: Connection): Client {
+    const cached = this.#clients.get(connection);
+    if (cached !== undefined) return cached;
+    const processes = this.#looksUpProcesses ? findProcessChain(connection.ports) : [];
+    const owner = processes.find(
+      ({ args }) => !args.slice(0, 2).some((arg) => this.#cliToolPattern.test(arg)),
+    );
+    const slot = this.#assignSlot(connection, owner?.pid);
+    const letter = this.#letters.get(slot) ?? indexToLetters(this.#letters.size);
+    this.#letters.set(slot, letter);
+    const killablePids =
+      this.#killText === undefined ? undefined : findKillablePids(processes, this.#killText);
+    const client = {
+      letter,
+      ...(owner && describeProcess(owner, processes[processes.indexOf(owner) + 1])),
+      ...(killablePids && { killablePids }),
+    };
+    this.#clients.set(connection, client);
+    return client;
+  }
+
+  #assignSlot(connection: Connection, pid = 0): string {
+    const key = `${pid} ${connection.url}`;
+    const slots = this.#slots.get(key) ?? [];
+    this.#slots.set(key, slots);
+    const freeSlot = slots.indexOf(undefined);
+    const slot = freeSlot === -1 ? slots.length : freeSlot;
+    slots[slot] = connection;
+    connection.onClientClose(() => (slots[slot] = undefined));
+    return `${pid} ${slot}`;
+  }
+}
+
+function describeProcess(
+  owner: ProcessInfo,
+  parent: ProcessInfo | undefined,
+): Omit<Client, 'letter'> {
+  return {
+    pid: owner.pid,
+    process: owner.args.join(' '),
+    program: basename(getProgramName(owner.args)),
+    isTest: (parent?.pid === process.pid && !isAdopted(owner.pid)) || isTestRunner(owner, parent),
+  };
+}
+
+/** Returns A, B, ..., Z, AA, AB and so on. */
+export function indexToLetters(index: number): string {
+  const last = String.fromCharCode(65 + (index % 26));
+  return index < 26 ? last : indexToLetters(Math.floor(index / 26) - 1) + last;
+}

@@ -1,0 +1,115 @@
+// Decides which processes a kill fault may kill: only those that the test command started, and
+// never a test runner.
+import { basename } from 'node:path';
+import { getParentPid, getSessionId } from '../host/processes.js';
+import type { ProcessInfo } from '../host/processes.js';
+
+const interpreterPattern = /^(python[\d.]*|node|java|ruby|bun|deno|(ba|da)?sh)$/;
+/** Interpreter options whose value is a separate argument, which must not be mistaken for the program. */
+const optionWithValue = /^(-r|--require|--import|--loader|-X|-W)$/;
+const javaOptionWithValue =
+  /^(-cp|-classpath|-p|--(class-path|(upgrade-)?module-path|add-(opens|exports|modules|reads)|patch-module|limit-modules|enable-native-access|source))$/;
+/** Matches `Main`, `com.example.Main`, `module/com.example.Main` or `src/Main.java`. */
+const javaMain = /^([\w.]+\/)?(\w+\.)*[A-Z][\w$]*$|\.java$/;
+const runnerNamePattern =
+  /^(py\.?test|unittest|vitest|jest|mocha|ava|tap|tox|ctest|gradlew?|mvnw?)\b|junit|surefire|gradle|plexus\.classworlds|^org\.(apache\.maven|mvndaemon)\.|\.test$|\.(test|spec)\.\w+$|^test_\w+\.py$|_test\.py$/i;
+/** A test binary of `cargo test` or nextest. Its hash changes with the compiler and its flags. */
+const cargoTest = /((?:^|\/)deps\/[\w-]+)-[\da-f]{16}$/;
+/** A test binary of `go test`, or of Rust's documentation tests. */
+const testBinary = /\.test$|\/rustdoctest\w+\/rust_out$/;
+/** The script that a pytest-xdist worker runs with `python -c`. */
+const xdistWorker = 'import sys;exec(eval(sys.stdin.readline()))';
+/** JavaScript test runners start workers with arbitrary file names, and some set a process title. */
+const runnerModulePattern =
+  /\/node_modules\/(vitest|tinypool|jest[\w-]*|mocha|ava|tap)\/|^node \(vitest/;
+
+/**
+ * Returns the PIDs from the nearest process whose command line contains `killText` down to the
+ * client, parents first. `processes` is the client followed by its ancestors.
+ */
+export function findKillablePids(
+  processes: readonly ProcessInfo[],
+  killText: string,
+): readonly number[] | undefined {
+  const candidates = filterStartedByCommand(processes);
+  const index = candidates.findIndex(({ args }) => args.some((arg) => arg.includes(killText)));
+  const targets = candidates.slice(0, index + 1);
+  if (index === -1 || targets.some((target, i) => isTestRunner(target, processes[i + 1])))
+    return undefined;
+  return targets.map(({ pid }) => pid).toReversed();
+}
+
+/**
+ * Returns the processes that the test command started. The command itself, a child of this process,
+ * is excluded.
+ */
+function filterStartedByCommand(processes: readonly ProcessInfo[]): readonly ProcessInfo[] {
+  const selfIndex = processes.findIndex(({ pid }) => pid === process.pid);
+  if (selfIndex !== -1) {
+    const descendants = processes.slice(0, selfIndex);
+    return descendants.filter(({ pid }, i) => i < selfIndex - 1 || isAdopted(pid));
+  }
+  // A process that went into the background has lost its parents, but is still in the session that
+  // the command leads.
+  const outsiderIndex = processes.findIndex(({ pid }) => {
+    const leader = getSessionId(pid);
+    return leader === undefined || getParentPid(leader) !== process.pid;
+  });
+  return outsiderIndex === -1 ? processes : processes.slice(0, outsiderIndex);
+}
+
+/**
+ * Whether `child` is an orphan from a session that the command leads. If Corral is PID 1, it
+ * becomes the parent of every such background process.
+ */
+export function isAdopted(child: number): boolean {
+  const leader = getSessionId(child);
+  return leader !== undefined && leader !== child && getParentPid(leader) === process.pid;
+}
+
+/**
+ * Test runners must not be killed: tests whose clients run in the runner's process would die with
+ * it, and report nothing.
+ */
+export function isTestRunner({ args }: ProcessInfo, parent: ProcessInfo | undefined): boolean {
+  const [file = ''] = args;
+  // A compiled test often runs its own binary again as the application. That child is not a runner.
+  if (testBinary.test(file) || cargoTest.test(file)) return parent?.args[0] !== file;
+  if (args.includes(xdistWorker) || file.startsWith('[pytest-xdist ')) return true;
+  const program = getProgramName(args);
+  const isNodeTest = basename(file) === 'node' && args.includes('--test');
+  return (
+    isNodeTest || runnerNamePattern.test(basename(program)) || runnerModulePattern.test(program)
+  );
+}
+
+/**
+ * Returns the executable or, for an interpreter, the script, module or class that it runs. Other
+ * arguments are ignored, because they may be arbitrary paths.
+ */
+export function getProgramName([file = '', ...args]: readonly string[]): string {
+  if (!interpreterPattern.test(basename(file))) return file.replace(cargoTest, '$1');
+  if (basename(file) === 'java') return getJavaProgramName(args) ?? file;
+  const index = args.findIndex(
+    (arg, i) => !arg.startsWith('-') && !optionWithValue.test(args[i - 1] ?? ''),
+  );
+  const isInlineScript = /^-[ce]$/.test(args[index - 1] ?? '');
+  return isInlineScript ? file : (args[index] ?? file);
+}
+
+/**
+ * Strips the timestamps and random numbers that build tools put in the names of generated jars and
+ * argument files.
+ */
+function getJavaProgramName(args: readonly string[]): string | undefined {
+  const operands = args.flatMap((arg, i) => {
+    if (arg.startsWith('-') || javaOptionWithValue.test(args[i - 1] ?? '')) return [];
+    return [{ arg, isJar: args[i - 1] === '-jar' }];
+  });
+  const [first] = operands;
+  const main = operands.find(({ arg }) => !arg.startsWith('@'));
+  if (main?.isJar === true) return main.arg.replace(/(surefirebooter)[\d_-]+/, '$1');
+  if (main !== undefined && (main === first || javaMain.test(main.arg))) return main.arg;
+  // The main class is in an argument file, as when Surefire tests a module.
+  return first?.arg.slice(1).replace(/[_-]?\d{6}[\d_-]*(?=[^/]*$)/, '');
+}

@@ -1,0 +1,69 @@
+// Faults that are waiting for their target request: the planned fault of a run, and those added
+// with `failNext`.
+import type { RequestFault, RequestFaultKind, RecordedRequest } from '../requests/types.js';
+
+/** A fault that is waiting for its target request. */
+export interface PendingFault {
+  /**
+   * Resolves with the target request, including its response if it gets one. If the fault was
+   * injected, the request's `fault` is set. Otherwise `problem` gives the reason.
+   */
+  readonly came: Promise<RecordedRequest>;
+  /** Cancels the fault. Returns false if its request has already arrived. */
+  cancel(): boolean;
+}
+
+type FaultTrigger = Pick<RequestFault, 'name' | 'kind' | 'withinMs' | 'until'> & {
+  matches(name: string, count: number): boolean;
+  /** The number of injections left. */
+  times: number;
+  /** Called once the fault has been injected, or has turned out to be impossible. */
+  readonly onEnd: (request: RecordedRequest) => void;
+};
+
+export class PendingFaults {
+  readonly #triggers = new Set<FaultTrigger>();
+
+  constructor(fault?: RequestFault) {
+    if (fault === undefined) return;
+    const matches = (name: string, count: number): boolean =>
+      fault.name === name && fault.count <= count;
+    this.#triggers.add({ times: 1, ...fault, matches, onEnd: () => undefined });
+  }
+
+  get isEmpty(): boolean {
+    return this.#triggers.size === 0;
+  }
+
+  /** Adds a fault for the `count`th request from now on that matches `name`, in which `*` matches any text. */
+  add(name: string, kind: RequestFaultKind, count: number): PendingFault {
+    const pattern = globToRegExp(name);
+    let remaining = count;
+    const matches = (requestName: string): boolean => pattern.test(requestName) && --remaining <= 0;
+    let cancel = (): boolean => false;
+    const triggered = new Promise<RecordedRequest>((resolve) => {
+      const trigger = { name, kind, matches, times: 1, onEnd: resolve };
+      this.#triggers.add(trigger);
+      cancel = () => this.#triggers.delete(trigger);
+    });
+    return { came: triggered, cancel };
+  }
+
+  /** Returns the fault to inject into this request. If several match, the oldest wins. */
+  take(request: RecordedRequest): Omit<FaultTrigger, 'matches'> | undefined {
+    // Every trigger must count the request. A matching trigger that is not chosen fires on its next
+    // match.
+    const [first] = [...this.#triggers].filter((trigger) =>
+      trigger.matches(request.name, request.count),
+    );
+    if (first === undefined) return undefined;
+    first.times -= 1;
+    if (first.times === 0) this.#triggers.delete(first);
+    return first;
+  }
+}
+
+function globToRegExp(name: string): RegExp {
+  const parts = name.split('*').map((part) => part.replace(/[.+?^${}()|[\]\\]/g, '\\$&'));
+  return new RegExp(`^${parts.join('.*')}$`, 's');
+}

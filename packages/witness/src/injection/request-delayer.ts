@@ -1,0 +1,72 @@
+// Implements the `overtaken` fault: delays a request until another one has written or read one of
+// its keys.
+import type { Clock } from '@corral/kit';
+import { haveCommonKeys } from '../requests/key-ranges.js';
+import type { KeyRange } from '../requests/key-ranges.js';
+
+type DelayedRequest = {
+  readonly keys: readonly KeyRange[];
+  /** If set, a read over any connection other than this one also releases the request. */
+  readonly ownConnection: object | undefined;
+  readonly release: (isOvertaken: boolean) => void;
+};
+
+export class RequestDelayer {
+  readonly #clock: Clock;
+  readonly #delayed = new Map<object, DelayedRequest>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get isEmpty(): boolean {
+    return this.#delayed.size === 0;
+  }
+
+  /**
+   * Resolves to whether another request overtook `request` within `withinMs`. Resolves to false if
+   * the client abandons it first.
+   */
+  async wait(
+    request: object,
+    condition: Omit<DelayedRequest, 'release'>,
+    withinMs: number,
+  ): Promise<boolean> {
+    let isOvertaken = false;
+    const released = new AbortController();
+    this.#delayed.set(request, {
+      ...condition,
+      release: (wasOvertaken) => {
+        isOvertaken = wasOvertaken;
+        released.abort();
+      },
+    });
+    await this.#clock.sleep(withinMs, { signal: released.signal }).catch(() => undefined);
+    this.#delayed.delete(request);
+    return isOvertaken;
+  }
+
+  /** Releases an abandoned request, so that the application's own retry is not mistaken for a competing request. */
+  onAbandoned(request: object): void {
+    this.#delayed.get(request)?.release(false);
+    this.#delayed.delete(request);
+  }
+
+  /** Called after the store has served a read of these keys. */
+  onRead(keys: readonly KeyRange[], connection: object): void {
+    for (const {
+      keys: delayedKeys,
+      ownConnection = connection,
+      release,
+    } of this.#delayed.values()) {
+      if (ownConnection !== connection && haveCommonKeys(delayedKeys, keys)) release(true);
+    }
+  }
+
+  /** Called after the store has changed these keys. */
+  onWritten(keys: readonly KeyRange[]): void {
+    for (const delayed of this.#delayed.values()) {
+      if (haveCommonKeys(delayed.keys, keys)) delayed.release(true);
+    }
+  }
+}

@@ -1,0 +1,276 @@
+// One run of the application. Records its requests, and decides which one gets the fault. A
+// subclass for each protocol adds that protocol's faults.
+import { errorMessage } from '@corral/kit';
+import type { Clock } from '@corral/kit';
+import type { KeyRange } from '../requests/key-ranges.js';
+import type { KeyVocabulary } from '../requests/vocabulary.js';
+import { RequestNamer } from '../requests/vocabulary.js';
+import type { RequestFault, RequestFaultKind, RecordedRequest } from '../requests/types.js';
+import { PendingFaults } from './pending-faults.js';
+import type { PendingFault } from './pending-faults.js';
+import { ClientRegistry } from './client-registry.js';
+import type { Client, ClientOptions, Connection } from './client-registry.js';
+import { ProcessKiller } from './process-killer.js';
+import { RequestEntry } from './request-entry.js';
+import type { RequestSource, InterceptedRequest } from './request-entry.js';
+import { RequestDelayer } from './request-delayer.js';
+import { WitnessError } from './witness-error.js';
+
+/** How long a simulated outage lasts, during which the server has no leader or is unreachable. */
+export const outageMs = 2_000;
+const defaultOvertakenWithinMs = 2_000;
+
+/** The fault to apply to a message instead of simply forwarding it. It takes effect once `ready` has resolved. */
+export type FaultAction = {
+  readonly kind: RequestFaultKind;
+  readonly ready?: Promise<unknown>;
+  /** An error to send to the client on the server's behalf. The request never reaches the server. */
+  readonly error?: { readonly code: number; readonly message: string };
+};
+
+export type RunOptions = {
+  readonly failure?: RequestFault;
+  readonly vocabulary?: KeyVocabulary;
+  /**
+   * Whether to record requests. Set it to false for a long-running application, where only
+   * `failNext` injects faults.
+   */
+  readonly isNoted?: boolean;
+  /** If set, the run identifies the client of each request. */
+  readonly clients?: ClientOptions;
+};
+
+export abstract class Run {
+  readonly #requests: RequestEntry[] = [];
+  #error: WitnessError | undefined;
+  readonly #isRecording: boolean;
+  protected readonly clock: Clock;
+  readonly #startedAt: number;
+  readonly #namer: RequestNamer;
+  readonly #counts = new Map<string, number>();
+  readonly #delayer: RequestDelayer;
+  readonly #pendingFaults: PendingFaults;
+  readonly #clients: ClientRegistry | undefined;
+  readonly #processKiller: ProcessKiller;
+  /**
+   * Faulted requests that are still waiting for their response, each with the callback that reports
+   * its outcome.
+   */
+  readonly #awaitingResponse = new Map<RequestEntry, () => void>();
+
+  /** `cliToolPattern` matches the command-line tool that shell scripts use for this protocol. */
+  constructor(clock: Clock, cliToolPattern: RegExp, options: RunOptions) {
+    this.clock = clock;
+    this.#startedAt = clock.now();
+    this.#delayer = new RequestDelayer(clock);
+    this.#namer = new RequestNamer(options.vocabulary);
+    this.#pendingFaults = new PendingFaults(options.failure);
+    this.#isRecording = options.isNoted ?? true;
+    this.#clients = options.clients && new ClientRegistry(cliToolPattern, options.clients);
+    this.#processKiller = new ProcessKiller(this.#clients);
+  }
+
+  /**
+   * The recorded requests. Throws `WitnessError` after an exception in the proxy, because such a
+   * run says nothing about the application.
+   */
+  get requests(): readonly RequestEntry[] {
+    if (this.#error !== undefined) throw this.#error;
+    return this.#requests;
+  }
+
+  /** The time since the start of the run, as used in recorded requests. */
+  protected get elapsedMs(): number {
+    return this.clock.now() - this.#startedAt;
+  }
+
+  /** Reports an exception in the proxy's own code that made a client's request fail. */
+  reportInternalError(cause: unknown): void {
+    const message = `the fault-injection proxy failed and dropped a connection: ${errorMessage(cause)}; this is a bug in Corral, please report it`;
+    const error = new WitnessError('E_WITNESS_INTERNAL', message, { cause });
+    if (this.#isRecording) this.#error ??= error;
+    else process.emitWarning(error);
+  }
+
+  /** Whether requests can pass uninspected, because nothing is being recorded and no fault is pending. */
+  get isIdle(): boolean {
+    return (
+      !this.#isRecording &&
+      this.#pendingFaults.isEmpty &&
+      this.#delayer.isEmpty &&
+      this.#awaitingResponse.size === 0
+    );
+  }
+
+  /** See `PendingFaults.add`. */
+  failNext(name: string, kind: RequestFaultKind, count: number): PendingFault {
+    return this.#pendingFaults.add(name, kind, count);
+  }
+
+  /** Records a request just before it is forwarded. Returns its entry, and the fault to apply, if any. */
+  intercept(request: InterceptedRequest): [entry: RequestEntry, verdict?: FaultAction] {
+    const now = this.clock.now();
+    if (this.isIdle) return [createPlaceholderEntry(request)];
+    const entry = this.#record(request, now);
+    if (entry.isSpared === true) return [entry];
+    const trigger = this.#pendingFaults.take(entry);
+    const action = this.#decideAction(entry, request, trigger);
+    if (trigger !== undefined) this.#reportOutcome(entry, request.source, trigger.onEnd, action);
+    return action === undefined ? [entry] : [entry, action];
+  }
+
+  /**
+   * Calls `onEnd` once the fault's outcome is known. If the request reaches the member, the outcome
+   * includes its response.
+   */
+  #reportOutcome(
+    entry: RequestEntry,
+    { connection }: RequestSource,
+    onEnd: (request: RecordedRequest) => void,
+    { kind, ready }: Partial<FaultAction> = {},
+  ): void {
+    const report = (): void => {
+      if (ready === undefined) onEnd(entry);
+      else void ready.then(() => onEnd(entry));
+    };
+    const expectsResponse =
+      (entry.sort === 'read' || entry.sort === 'write') &&
+      (kind === 'answer-lost' || ready !== undefined);
+    if (!expectsResponse && !this.settlesLater(entry, kind)) {
+      report();
+      return;
+    }
+    this.#awaitingResponse.set(entry, report);
+    connection.onClientClose(() => this.onSettled(entry));
+  }
+
+  /** Called when nothing more will happen to this request. */
+  onSettled(entry: RequestEntry): void {
+    this.#awaitingResponse.get(entry)?.();
+    this.#awaitingResponse.delete(entry);
+  }
+
+  #record(request: InterceptedRequest, now: number): RequestEntry {
+    const {
+      label,
+      sort,
+      source,
+      keys = [],
+      parts = label.parts,
+      extraFields,
+      isSpared = false,
+    } = request;
+    const name = this.#namer.nameOf(parts);
+    const countKey = isSpared ? `\0${name}` : name;
+    const count = (this.#counts.get(countKey) ?? 0) + 1;
+    const text = label.parts.join('');
+    const arrivedAt = now - this.#startedAt;
+    const client = request.client ?? this.clientOf(source.connection);
+    const entry = new RequestEntry({ at: arrivedAt, text, name, count, sort, parts, keys }, client);
+    Object.assign(entry, extraFields);
+    if (isSpared) entry.isSpared = true;
+    if (this.#isRecording) {
+      this.#counts.set(countKey, count);
+      this.#requests.push(entry);
+    }
+    return entry;
+  }
+
+  #decideAction(
+    entry: RequestEntry,
+    request: InterceptedRequest,
+    trigger: Pick<RequestFault, 'kind' | 'withinMs' | 'until'> | undefined,
+  ): FaultAction | undefined {
+    const { source } = request;
+    const kind = trigger?.kind ?? this.getOngoingFault(request);
+    if (kind === undefined) return undefined;
+    const missing = this.findMissingPrecondition(kind, entry, source);
+    if (missing !== undefined) {
+      entry.problem = `${kind} needs ${missing}`;
+      return undefined;
+    }
+    if (kind === 'overtaken') {
+      return { kind, ready: this.#delayUntilOvertaken(entry, source, trigger) };
+    }
+    if (kind === 'killed-before' || kind === 'killed-after') {
+      return this.#processKiller.inject(kind, entry, source.connection) ? { kind } : undefined;
+    }
+    entry.failure = kind;
+    const ready = this.startFault(kind, entry, source)?.catch((error: unknown) => {
+      entry.problem = errorMessage(error);
+      delete entry.failure;
+    });
+    return { kind, ...(ready && { ready }) };
+  }
+
+  /**
+   * Holds the request. The fault counts as injected only if a competing request arrives in time,
+   * and before the application gives up.
+   */
+  async #delayUntilOvertaken(
+    entry: RequestEntry,
+    { connection }: RequestSource,
+    { withinMs = defaultOvertakenWithinMs, until }: Pick<RequestFault, 'withinMs' | 'until'> = {},
+  ): Promise<void> {
+    connection.onClientClose(() => this.onAbandoned(entry));
+    const condition = {
+      keys: entry.keys,
+      ownConnection: until === 'read' ? connection : undefined,
+    };
+    if (await this.#delayer.wait(entry, condition, withinMs)) entry.failure = 'overtaken';
+    else
+      entry.problem = `no other request ${until ?? 'wrote'} these keys while this one was delayed`;
+  }
+
+  /** Called when the application stops waiting for the response. */
+  onAbandoned(entry: RequestEntry): void {
+    this.#delayer.onAbandoned(entry);
+  }
+
+  /** Called after the server has served a read. */
+  onRead({ keys }: RequestEntry, { connection }: RequestSource): void {
+    this.#delayer.onRead(keys, connection);
+  }
+
+  /** Called after the server has changed these keys. */
+  onWritten(entry: RequestEntry | undefined, keys: readonly KeyRange[]): FaultAction | undefined {
+    if (entry !== undefined) entry.wrote = keys;
+    this.#delayer.onWritten(keys);
+    if (entry === undefined || !this.#processKiller.onApplied(entry)) return undefined;
+    return { kind: 'killed-after' };
+  }
+
+  protected clientOf(connection: Connection): Client | undefined {
+    return this.#clients?.identify(connection);
+  }
+
+  /** Returns the fault that started with an earlier request and also affects this one, if any. */
+  protected abstract getOngoingFault(request: InterceptedRequest): RequestFaultKind | undefined;
+
+  /**
+   * Describes the precondition of the fault that this request lacks, if any. Such a request is
+   * forwarded normally. This can happen because users combine faults and requests by hand.
+   */
+  protected abstract findMissingPrecondition(
+    kind: RequestFaultKind,
+    entry: RequestEntry,
+    source: RequestSource,
+  ): string | undefined;
+
+  /**
+   * Starts a fault. The request continues once the returned promise resolves. A rejection means
+   * that the fault was not injected.
+   */
+  protected abstract startFault(
+    kind: RequestFaultKind,
+    entry: RequestEntry,
+    source: RequestSource,
+  ): Promise<unknown> | undefined;
+
+  /** Whether the fault's outcome is unknown until `onSettled` is called. */
+  protected abstract settlesLater(entry: RequestEntry, kind: RequestFaultKind | undefined): boolean;
+}
+
+function createPlaceholderEntry({ label: { parts }, sort }: InterceptedRequest): RequestEntry {
+  return new RequestEntry({ at: 0, text: '', name: '', count: 0, sort, parts });
+}

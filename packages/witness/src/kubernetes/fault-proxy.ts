@@ -1,0 +1,91 @@
+// The fault proxy for Kubernetes API servers. It tracks the current run of the operator.
+import type { Clock } from '@corral/kit';
+import type { RequestFaultKind, RecordedRequest } from '../requests/types.js';
+import type { PendingFault } from '../injection/pending-faults.js';
+import { ProxyPort } from './connections/proxy-port.js';
+import type { ProxyPortOptions } from './connections/proxy-port.js';
+import { KubernetesRun } from './injection/kubernetes-run.js';
+import type { KubernetesRunOptions } from './injection/kubernetes-run.js';
+
+/** A proxy port in front of one API server. */
+export type OpenProxyPort = { readonly url: string; close(): void };
+
+export class KubernetesFaultProxy {
+  readonly #clock: Clock;
+  readonly #ports = new Set<ProxyPort>();
+  #run: KubernetesRun;
+  #isReached = false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#run = new KubernetesRun(clock, { isNoted: false });
+  }
+
+  /**
+   * Opens a port in front of an API server, and resolves once it is listening. All ports belong to
+   * the same run.
+   */
+  async standBefore(options: ProxyPortOptions): Promise<OpenProxyPort> {
+    const port = new ProxyPort(
+      options,
+      this.#clock,
+      () => this.#run,
+      () => (this.#isReached = true),
+    );
+    await port.listen();
+    this.#ports.add(port);
+    const close = (): void => {
+      this.#ports.delete(port);
+      port.close();
+    };
+    return { url: port.url, close };
+  }
+
+  /**
+   * The requests recorded since `begin`, except for the test's reads. The array keeps growing, and
+   * responses are filled in as they arrive. Throws `WitnessError` after an internal error.
+   */
+  get seen(): readonly RecordedRequest[] {
+    return this.#run.requests;
+  }
+
+  /** Whether any request has reached any of the ports since `begin`. */
+  get isReached(): boolean {
+    return this.#isReached;
+  }
+
+  /** Whether any request has used the direct, fault-free port since `begin`. */
+  get usesDirect(): boolean {
+    return this.#run.usesDirect;
+  }
+
+  /** See `KubernetesRun.fixedPorts`. */
+  get fixedPorts(): readonly number[] {
+    return [...this.#run.fixedPorts];
+  }
+
+  /**
+   * Starts a new run: closes the previous run's connections and clears the recorded requests. The
+   * fault in `options.failure` is injected once. Resolves when no write from the previous run is in
+   * flight.
+   */
+  async begin(options: KubernetesRunOptions = {}): Promise<void> {
+    this.#run = new KubernetesRun(this.#clock, options);
+    this.#isReached = false;
+    for (const port of this.#ports) port.closeConnections();
+    await Promise.all([...this.#ports].flatMap((port) => [port.drain(), port.listen()]));
+  }
+
+  /**
+   * Injects a fault into the `count`th request from now on in this run that matches `name`, in
+   * which `*` matches any text.
+   */
+  failNext(name: string, kind: RequestFaultKind, count = 1): PendingFault {
+    return this.#run.failNext(name, kind, count);
+  }
+
+  close(): void {
+    for (const port of this.#ports) port.close();
+    this.#ports.clear();
+  }
+}

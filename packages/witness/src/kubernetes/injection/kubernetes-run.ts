@@ -1,0 +1,284 @@
+// One run of an operator. Identifies the callers, and tracks the faults that outlast a single request.
+import type { Clock } from '@corral/kit';
+import { findFixedPorts } from '../../host/processes.js';
+import type { RequestFaultKind } from '../../requests/types.js';
+import { indexToLetters } from '../../injection/client-registry.js';
+import type { Client, Connection } from '../../injection/client-registry.js';
+import type { RequestSource, RequestEntry } from '../../injection/request-entry.js';
+import { Run, outageMs } from '../../injection/run.js';
+import type { RunOptions, FaultAction } from '../../injection/run.js';
+import type { WatchEvent } from '../requests/watch-events.js';
+import {
+  getObjectKeys,
+  labelRequest,
+  appendObject,
+  getRequestType,
+} from '../requests/api-request.js';
+import type { ApiRequest } from '../requests/api-request.js';
+import { mayBeTest, unknownProgram } from '../requests/request-record.js';
+import type { Caller, RequestInfo, KubernetesRequestRecord } from '../requests/request-record.js';
+import { staleMs } from '../requests/timeline.js';
+import { TestPauser } from './test-pauser.js';
+import type { Pause } from './test-pauser.js';
+import { SenderDetector } from './sender-detector.js';
+import type { InspectTest, RequestOrigin } from './sender-detector.js';
+
+/**
+ * How often to scan for the operator's listening ports. One scan is not enough, because a manager
+ * opens its ports while it starts.
+ */
+const portScanIntervalMs = 250;
+const cliToolPattern = /(^|\/)(kubectl|curl)$/;
+
+export type KubernetesRunOptions = RunOptions & {
+  /** Returns true for the test's requests, which are exempt from faults. */
+  readonly spares?: ((request: RequestInfo) => boolean) | undefined;
+  /** Inspects the test's process to find out what the test is doing. */
+  readonly look?: InspectTest | undefined;
+  readonly pause?: Pause | undefined;
+};
+
+/** A request, with everything that injecting a fault into it may require. */
+export type ApiCall = RequestSource & {
+  readonly apiRequest: ApiRequest;
+  readonly user: string | undefined;
+  readonly agent: string;
+  /** Whether the request arrived at the direct, fault-free port. */
+  readonly isDirect: boolean;
+  readonly isConditional: boolean;
+  /** Modifies the request's object as another user, to cause a conflict. */
+  readonly changeObject: () => Promise<unknown>;
+};
+
+export class KubernetesRun extends Run {
+  /** Whether the test has used the direct, fault-free port. */
+  usesDirect = false;
+  /** Whether the test has sent requests to the same port as the operator. */
+  sharesPortWithTest = false;
+  /** The ports that the operator listens on, except for ephemeral ones. Only runs without a fault scan for them. */
+  readonly fixedPorts = new Set<number>();
+  readonly #isExempt: (request: RequestInfo) => boolean;
+  readonly #senderDetector: SenderDetector | undefined;
+  readonly #pauser: TestPauser;
+  readonly #origins = new WeakMap<ApiCall, RequestOrigin>();
+  readonly #letters = new Map<string, string>();
+  /** For each resource, a promise that resolves when its watch events may flow again. */
+  readonly #staleUntil = new Map<string, Promise<unknown>>();
+  /** For each resource, the oldest version from which a watch may start. */
+  readonly #oldestVersions = new Map<string, bigint>();
+  /**
+   * Resources that the operator may be caching. A list counts too, because the operator may act on
+   * it before its watch starts.
+   */
+  readonly #cachedResources = new Set<string>();
+  #restartEndsAt = -Infinity;
+  #nextPortScanAt: number;
+
+  constructor(clock: Clock, options: KubernetesRunOptions = {}) {
+    super(clock, cliToolPattern, options);
+    const {
+      spares,
+      look: inspectTest,
+      pause,
+      failure: fault,
+      isNoted: isRecording = true,
+    } = options;
+    this.#isExempt = (info) => info.sender === 'test' || spares?.(info) === true;
+    this.#senderDetector = inspectTest && new SenderDetector(clock, inspectTest);
+    const view = {
+      requests: this.requests as unknown as KubernetesRequestRecord[],
+      now: () => this.elapsedMs,
+    };
+    this.#pauser = new TestPauser(clock, view, { pause, hasFault: fault !== undefined });
+    this.#nextPortScanAt = isRecording && fault === undefined ? 0 : Infinity;
+  }
+
+  /**
+   * Identifies the request's sender, and may hold the request if it is the test's. Call this before
+   * `interceptRequest`.
+   */
+  async admit(call: ApiCall): Promise<void> {
+    if (this.isIdle) return;
+    const { apiRequest, connection, isDirect } = call;
+    const caller = this.#identifyCaller(call, connection);
+    if (
+      this.#senderDetector !== undefined &&
+      mayBeTest(caller) &&
+      !caller.agent.startsWith('kubectl')
+    ) {
+      const origin = await this.#senderDetector.detectOrigin(apiRequest);
+      this.#origins.set(call, isDirect ? { ...origin, sender: 'test' } : origin);
+    }
+    const info = this.#buildRequestInfo(call, '');
+    if (!isDirect && !this.#isExempt(info)) return;
+    const released = this.#pauser.waitBefore(info, getRequestType(apiRequest) === 'write');
+    await (info.sender === 'test'
+      ? this.#senderDetector?.trackHeld(apiRequest.verb, released)
+      : released);
+  }
+
+  override onAbandoned(entry: RequestEntry): void {
+    super.onAbandoned(entry);
+    // This is called again when the connection of a held request closes, so keep the first end time.
+    if (!('endedAt' in entry)) Object.assign(entry, { endedAt: this.elapsedMs });
+  }
+
+  override get isIdle(): boolean {
+    return super.isIdle && this.clock.now() >= this.#restartEndsAt;
+  }
+
+  /**
+   * Records a request and decides on its fault. The test's reads get no entry, because they are
+   * only polling and explain nothing.
+   */
+  interceptRequest(call: ApiCall): [entry?: RequestEntry, verdict?: FaultAction] {
+    const { apiRequest, isDirect } = call;
+    const { verb, resource, subresource = '' } = apiRequest;
+    const info = this.#buildRequestInfo(call, `${verb} ${resource}/${subresource}`);
+    const isExempt = isDirect || this.#isExempt(info);
+    this.usesDirect ||= isDirect;
+    this.sharesPortWithTest ||= isExempt && !isDirect;
+    const sort = getRequestType(apiRequest);
+    if (isExempt && sort !== 'write') return [];
+    if (verb === 'list' || verb === 'watch') this.#cachedResources.add(resource);
+    const client = this.#identifyClient(call, info);
+    this.#scanPorts(client);
+    const request = {
+      label: labelRequest(apiRequest),
+      keys: getObjectKeys(apiRequest),
+      sort,
+      isSpared: isExempt,
+    };
+    return this.intercept({ ...request, source: call, client, extraFields: info });
+  }
+
+  /**
+   * Records an event of the watch that `call` started, just before it reaches the operator, and
+   * decides on its fault.
+   */
+  interceptEvent(
+    call: ApiCall,
+    { type, name, namespace }: WatchEvent,
+  ): [entry?: RequestEntry, verdict?: FaultAction] {
+    const { apiRequest } = call;
+    if (name === undefined || !['ADDED', 'MODIFIED', 'DELETED'].includes(type)) return [];
+    const label = labelRequest(apiRequest).append(`: ${type.toLowerCase()} `);
+    appendObject(label, name, apiRequest.namespace === undefined ? namespace : undefined);
+    // Omit the phase, which dates from the start of the watch and not from this event.
+    const { phase: _, ...info } = this.#buildRequestInfo(call, `${type} ${apiRequest.resource}`);
+    const client = this.#identifyClient(call, info);
+    const keys = getObjectKeys({ resource: apiRequest.resource, namespace, name });
+    return this.intercept({ label, keys, sort: 'event', source: call, client, extraFields: info });
+  }
+
+  /** Holds back the resource's watch events until `staleMs` after `pendingResponse` has settled. */
+  makeStale(resource: string, pendingResponse: Promise<unknown>): void {
+    const delay = (): Promise<void> => this.clock.sleep(staleMs);
+    this.#staleUntil.set(resource, pendingResponse.then(delay, delay));
+  }
+
+  /** Resolves when the resource's watch events may be forwarded. */
+  async waitUntilFresh(resource: string): Promise<void> {
+    await this.#staleUntil.get(resource);
+  }
+
+  /** Simulates that the server has discarded the history before this event. */
+  expire(resource: string, { resourceVersion = '' }: WatchEvent): void {
+    if (/^\d+$/.test(resourceVersion)) this.#oldestVersions.set(resource, BigInt(resourceVersion));
+  }
+
+  /** If the watch wants to resume from a discarded version, returns the oldest version that is still available. */
+  findExpiryVersion({ resource, query }: ApiRequest): bigint | undefined {
+    const startVersion = query.get('resourceVersion') ?? '';
+    if (!/^[1-9]\d*$/.test(startVersion) || query.get('sendInitialEvents') === 'true')
+      return undefined;
+    const oldest = this.#oldestVersions.get(resource) ?? 0n;
+    return BigInt(startVersion) < oldest ? oldest : undefined;
+  }
+
+  protected getOngoingFault(): RequestFaultKind | undefined {
+    return this.clock.now() < this.#restartEndsAt ? 'restarted' : undefined;
+  }
+
+  protected findMissingPrecondition(
+    kind: RequestFaultKind,
+    { sort }: RequestEntry,
+    { apiRequest }: ApiCall,
+  ): string | undefined {
+    if (kind === 'conflict') {
+      const isSingleObject = sort === 'write' && apiRequest.name !== undefined;
+      return isSingleObject ? undefined : 'a write to a named object';
+    }
+    if (kind === 'stale-cache') {
+      if (sort !== 'write') return 'a write';
+      const { resource } = apiRequest;
+      return this.#cachedResources.has(resource)
+        ? undefined
+        : `a client that lists or watches ${resource}`;
+    }
+    if (['restarted', 'overtaken', 'killed-before', 'killed-after'].includes(kind))
+      return undefined;
+    const isEventFault = kind === 'watch-ended' || kind === 'watch-expired';
+    if (isEventFault === (sort === 'event')) return undefined;
+    return isEventFault ? 'a watch event' : 'a request, not a watch event';
+  }
+
+  protected startFault(
+    kind: RequestFaultKind,
+    _: RequestEntry,
+    call: ApiCall,
+  ): Promise<unknown> | undefined {
+    if (kind === 'restarted' && this.getOngoingFault() === undefined) {
+      this.#restartEndsAt = this.clock.now() + outageMs;
+    }
+    return kind === 'conflict' ? call.changeObject() : undefined;
+  }
+
+  protected settlesLater(): boolean {
+    return false;
+  }
+
+  #buildRequestInfo(call: ApiCall, requestClass: string): RequestInfo {
+    const { apiRequest, connection, isConditional } = call;
+    const { verb, resource, name } = apiRequest;
+    const caller = this.#identifyCaller(call, connection);
+    const isSingleObject = name !== undefined;
+    const origin = this.#origins.get(call);
+    return {
+      caller,
+      ...origin,
+      verb,
+      resource,
+      class: requestClass,
+      isOfOne: isSingleObject,
+      isConditional,
+    };
+  }
+
+  #scanPorts({ pid }: Client): void {
+    if (pid === undefined || this.elapsedMs < this.#nextPortScanAt) return;
+    this.#nextPortScanAt = this.elapsedMs + portScanIntervalMs;
+    for (const port of findFixedPorts(pid)) this.fixedPorts.add(port);
+  }
+
+  #identifyCaller({ user, agent, isDirect }: ApiCall, connection: Connection): Caller {
+    // Skip the process lookup, which takes milliseconds and is not needed for the direct port.
+    if (isDirect) return { name: 'the test', program: '', agent, isTest: true };
+    const { program = unknownProgram, isTest = false } = this.clientOf(connection) ?? {};
+    const nameParts = [
+      program,
+      user && `as ${user}`,
+      agent !== program && agent && `(${agent})`,
+      isTest && "in the test's process",
+    ];
+    return { name: nameParts.filter(Boolean).join(' '), program, agent, isTest };
+  }
+
+  /** Assigns letters by caller and not by connection, because an HTTP/1.1 client has many connections. */
+  #identifyClient({ connection, isDirect }: ApiCall, { caller, sender }: RequestInfo): Client {
+    const name = sender === 'test' ? 'the test' : caller.name;
+    const letter = this.#letters.get(name) ?? indexToLetters(this.#letters.size);
+    this.#letters.set(name, letter);
+    return { ...(isDirect ? undefined : this.clientOf(connection)), letter };
+  }
+}

@@ -1,0 +1,139 @@
+// Identifies who sent a request when the test and the operator share a process and a client.
+// Nothing on the wire tells them apart. But the sender blocks on the response, so while the request
+// is held, the test's stack traces show whether the test sent it.
+import type { Clock } from '@corral/kit';
+import type { ApiRequest, Verb } from '../requests/api-request.js';
+import type { RequestInfo, Phase } from '../requests/request-record.js';
+
+/**
+ * Samples what the test's own code is doing, at some moment after the call. Resolves to undefined
+ * if that cannot be determined right now.
+ */
+export type InspectTest = () => Promise<TestActivity | undefined>;
+
+type TestActivity = {
+  readonly phase: Phase;
+  /** The function names on each of the test's threads, innermost first. */
+  readonly stacks: readonly (readonly string[])[];
+};
+
+export type RequestOrigin = Pick<RequestInfo, 'sender' | 'phase'>;
+
+/**
+ * After this many identical reads by the test, further ones are assumed to be its polling. This
+ * saves inspections, which pause the process.
+ */
+const pollCountMin = 3;
+/** Polling is still inspected now and then, because the operator may start to read the same object. */
+const pollsPerInspection = 8;
+/** An inspection is repeated because the test may be waiting for a different request that is about to finish. */
+const inspectionsMax = 5;
+const inspectionIntervalMs = 20;
+
+const clientGoFramePattern = /client-go\/rest\.\(\*Request\)\./;
+const httpFramePattern = /^net\/http\.\(\*Client\)\.do$/;
+/** Maps the prefix of a client method's name to its API verb. */
+const verbsByMethodPrefix: readonly (readonly [RegExp, Verb])[] = [
+  [/^get/i, 'get'],
+  [/^list/i, 'list'],
+  [/^watch/i, 'watch'],
+  [/^(create|evict|bind)/i, 'create'],
+  [/^update/i, 'update'],
+  [/^(patch|apply)/i, 'patch'],
+  [/^delete/i, 'delete'],
+];
+
+export class SenderDetector {
+  readonly #clock: Clock;
+  readonly #inspectTest: InspectTest;
+  /** For each target, how often the test has read it, or -Infinity once the operator has read it. */
+  readonly #pollCounts = new Map<string, number>();
+  /** The number of requests received for each verb. */
+  readonly #requestCounts = new Map<Verb, number>();
+  /** The test's requests that are waiting for a pause to end. */
+  readonly #held = new Set<{ readonly verb: Verb }>();
+  #lastTestVerb: Verb | undefined;
+
+  constructor(clock: Clock, inspectTest: InspectTest) {
+    this.#clock = clock;
+    this.#inspectTest = inspectTest;
+  }
+
+  /**
+   * Identifies the sender. The caller must hold the request until this resolves. An ambiguous
+   * request is attributed to the test, which at worst skips a fault.
+   */
+  async detectOrigin(apiRequest: ApiRequest): Promise<RequestOrigin> {
+    const { verb, path, query } = apiRequest;
+    const target = `${verb} ${path}?${query.toString()}`;
+    const isRead = verb === 'get' || verb === 'list';
+    const pollCount = this.#pollCounts.get(target) ?? 0;
+    this.#requestCounts.set(verb, (this.#requestCounts.get(verb) ?? 0) + 1);
+    const isPoll =
+      isRead &&
+      pollCount >= pollCountMin &&
+      pollCount % pollsPerInspection !== 0 &&
+      this.#held.size === 0;
+    const origin: RequestOrigin = isPoll
+      ? { sender: 'test' }
+      : await this.#detectFromStacks(verb, isRead);
+    if (origin.sender === 'test') this.#lastTestVerb = verb;
+    if (isRead && origin.sender !== undefined) {
+      this.#pollCounts.set(target, origin.sender === 'test' ? pollCount + 1 : -Infinity);
+    }
+    return origin;
+  }
+
+  /**
+   * Marks a request of the test as held until `released` resolves. The thread that waits for it
+   * cannot have sent the requests that arrive in the meantime.
+   */
+  async trackHeld(verb: Verb, released: Promise<void>): Promise<void> {
+    const request = { verb };
+    this.#held.add(request);
+    await released;
+    this.#held.delete(request);
+  }
+
+  async #detectFromStacks(verb: Verb, isRead: boolean): Promise<RequestOrigin> {
+    const held = [...this.#held];
+    for (let attempt = 1; ; attempt += 1) {
+      const countBefore = this.#requestCounts.get(verb);
+      const mayAwaitPrevious = attempt === 1 && this.#lastTestVerb === verb;
+      const activity = await this.#inspectTest();
+      if (activity === undefined) return {};
+      const { phase, stacks } = activity;
+      const awaitedVerbs = stacks.map(findAwaitedVerb);
+      for (const heldRequest of held) {
+        const index = awaitedVerbs.indexOf(
+          awaitedVerbs.includes(heldRequest.verb) ? heldRequest.verb : 'any',
+        );
+        if (index !== -1) awaitedVerbs.splice(index, 1);
+      }
+      const awaitsThisVerb = awaitedVerbs.includes(verb);
+      // Tests rarely watch, whereas managers start their watches while the test sends its first
+      // requests.
+      const mayAwaitThisVerb = awaitedVerbs.includes('any') && verb !== 'watch';
+      if (!awaitsThisVerb && !mayAwaitThisVerb) return { sender: 'operator', phase };
+      // If the stack shows no verb, release reads first, so that the test can make progress.
+      const isConclusive = awaitsThisVerb
+        ? !mayAwaitPrevious && countBefore === this.#requestCounts.get(verb)
+        : isRead;
+      if (isConclusive || attempt === inspectionsMax) return { sender: 'test', phase };
+      if (!awaitsThisVerb) await this.#clock.sleep(inspectionIntervalMs);
+    }
+  }
+}
+
+/**
+ * Returns the verb of the request that this thread is waiting for, `any` if the verb is unknown, or
+ * undefined if there is none.
+ */
+function findAwaitedVerb(stack: readonly string[]): Verb | 'any' | undefined {
+  const index = stack.findLastIndex((name) => clientGoFramePattern.test(name));
+  if (index === -1) return stack.some((name) => httpFramePattern.test(name)) ? 'any' : undefined;
+  const caller = stack[index + 1] ?? '';
+  if (caller.includes('client-go/discovery.')) return undefined;
+  const method = caller.slice(caller.lastIndexOf('.') + 1);
+  return verbsByMethodPrefix.find(([pattern]) => pattern.test(method))?.[1] ?? 'any';
+}

@@ -1,0 +1,56 @@
+// The Kubernetes-specific fields of a recorded request.
+import type { RecordedRequest } from '../../requests/types.js';
+import type { Verb } from './api-request.js';
+
+export type Caller = {
+  /** The program, user and user agent, such as `manager as admin (manager/v0.0.0)`. It is the same in every run. */
+  readonly name: string;
+  readonly program: string;
+  readonly agent: string;
+  /** Whether the caller's process is a test runner, or the test command itself. */
+  readonly isTest: boolean;
+};
+
+/** The program name used if the operating system does not reveal which process owns a connection. */
+export const unknownProgram = 'a program';
+
+export type Phase = 'set-up' | 'body' | 'clean-up';
+
+export type RequestInfo = {
+  readonly caller: Caller;
+  /** Who sent the request. Set only if the test's process could be inspected. */
+  readonly sender?: 'test' | 'operator';
+  /** The test's phase at the time of the request. Set only if the test's process could be inspected. */
+  readonly phase?: Phase;
+  readonly verb: Verb;
+  readonly resource: string;
+  /**
+   * The same for requests that differ only in the object, such as `update deployments.apps/status`
+   * or `ADDED pods`.
+   */
+  readonly class: string;
+  /** Whether the request names a single object. */
+  readonly isOfOne: boolean;
+  /** Whether this is a write that the server rejects if the object has changed since it was read. */
+  readonly isConditional: boolean;
+};
+
+export type KubernetesRequestRecord = RecordedRequest &
+  RequestInfo & {
+    /** When the response or the watch ended, on the same time axis as `at`. */
+    readonly endedAt?: number;
+  };
+
+export function mayBeTest({ isTest, program }: Caller): boolean {
+  return isTest || program === unknownProgram;
+}
+
+/** Whether the resource is a CRD or webhook configuration, which envtest installs and removes. */
+export function isEnvtestResource({ resource }: Pick<RequestInfo, 'resource'>): boolean {
+  return /^(customresourcedefinitions\.|\w+webhookconfigurations\.)/.test(resource);
+}
+
+/** Whether the resource is an Event or a Lease. Separate clients write these, independently of reconciliation. */
+export function isBackgroundResource({ resource }: Pick<RequestInfo, 'resource'>): boolean {
+  return ['events', 'events.events.k8s.io', 'leases.coordination.k8s.io'].includes(resource);
+}

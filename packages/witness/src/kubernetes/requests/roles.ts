@@ -1,0 +1,102 @@
+// Determines which clients in a run belong to the operator, and which to the test.
+import { isBackgroundResource, mayBeTest } from './request-record.js';
+import type { Caller, RequestInfo, KubernetesRequestRecord } from './request-record.js';
+
+/** The callers of a run by role. The arrays hold caller names. */
+export type Roles = {
+  readonly operators: readonly string[];
+  /** The operator's callers that the test uses too, as when both use envtest's single client configuration. */
+  readonly shared: readonly string[];
+  readonly others: readonly string[];
+  /** Also works for a caller that no run has recorded, such as one whose user name is generated anew each time. */
+  readonly isOperator: (caller: Caller) => boolean;
+  /**
+   * Whether the operator runs in the test's process. If so, every request from that process that
+   * the test did not send is the operator's, whichever client it uses.
+   */
+  readonly isInTest?: boolean;
+};
+
+export type RoleHints = {
+  /** Whether the test has used the direct, fault-free port. */
+  readonly usesDirect: boolean;
+  /** A substring of the names of the operator's callers. */
+  readonly word?: string | undefined;
+};
+
+/**
+ * The default user agents of client-go, fabric8, the Java client, kube-rs and Node's clients. Any
+ * test helper may create a client with one of them.
+ */
+const defaultAgentPattern =
+  /kubernetes\/[^/\s]+$|^fabric8-kubernetes-client|^Kubernetes Java Client|^OpenAPI-Generator|^node(-fetch.*)?$|^$/;
+
+/**
+ * Infers the roles from requests recorded without a fault. An operator is recognized by its watches
+ * of entire kinds.
+ */
+export function inferRoles(
+  requests: readonly KubernetesRequestRecord[],
+  { usesDirect, word: nameFragment }: RoleHints,
+): Roles {
+  const candidates = requests.filter(({ isSpared }) => isSpared !== true);
+  const distinctCallers = (subset: readonly RequestInfo[]): readonly Caller[] => [
+    ...new Map(subset.map(({ caller }) => [caller.name, caller])).values(),
+  ];
+  const watchers = distinctCallers(candidates.filter(isInformerWatch));
+  const isOperator = (caller: Caller): boolean => {
+    if (nameFragment !== undefined) return caller.name.includes(nameFragment);
+    if (watchers.length === 0) return usesDirect || !(caller.isTest || isKubectl(caller));
+    // An operator in its own process may write through a different client than the one that watches.
+    return watchers.some((watcher) =>
+      watcher.isTest
+        ? watcher.name === caller.name
+        : watcher.program === caller.program && !caller.isTest,
+    );
+  };
+  const operators = distinctCallers(candidates).filter(isOperator);
+  const testCallers = distinctCallers(
+    candidates.filter((request) => request.sort === 'write' && !isBackgroundResource(request)),
+  ).filter((caller) => !isOperator(caller));
+  // A different user alone proves nothing, because permission tests use a second user besides their
+  // usual client.
+  const hasDistinctAgent = ({ program, agent }: Caller): boolean =>
+    !defaultAgentPattern.test(agent) &&
+    testCallers.some(
+      (tester) => tester.program === program && tester.agent !== agent && !isKubectl(tester),
+    );
+  const isShared = (caller: Caller): boolean =>
+    mayBeTest(caller) && !usesDirect && !hasDistinctAgent(caller);
+  const namesOf = (callers: readonly Caller[]): readonly string[] =>
+    callers.map(({ name }) => name);
+  return {
+    operators: namesOf(operators),
+    shared: namesOf(operators.filter(isShared)),
+    others: namesOf(distinctCallers(candidates).filter((caller) => !isOperator(caller))),
+    isOperator,
+    isInTest: nameFragment === undefined && watchers.some(mayBeTest),
+  };
+}
+
+/**
+ * Whether the test sent the request. An operator reads from its cache, so a `get` through a shared
+ * client is attributed to the test.
+ */
+export function isTestRequest(roles: Roles, { caller, verb, sender }: RequestInfo): boolean {
+  const { isOperator, shared, isInTest = false } = roles;
+  if (sender !== undefined) return sender === 'test' || !(isInTest || isOperator(caller));
+  return !isOperator(caller) || (verb === 'get' && shared.includes(caller.name));
+}
+
+/** Excludes kubectl, because `kubectl wait` also opens watches. */
+function isInformerWatch({
+  sort,
+  isOfOne: isSingleObject,
+  caller,
+}: KubernetesRequestRecord): boolean {
+  return sort === 'watch' && !isSingleObject && !isKubectl(caller);
+}
+
+function isKubectl({ agent }: Caller): boolean {
+  return agent.startsWith('kubectl');
+}

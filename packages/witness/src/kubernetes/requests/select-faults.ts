@@ -1,0 +1,240 @@
+// Chooses the faults to try against a Kubernetes API server, most promising first.
+import { haveCommonKeys } from '../../requests/key-ranges.js';
+import type { RequestFault, RequestFaultKind } from '../../requests/types.js';
+import { RequestNamer } from '../../requests/vocabulary.js';
+import type { KeyVocabulary } from '../../requests/vocabulary.js';
+import { computeDelayMs } from '../../requests/race-delay.js';
+import { isTestRequest } from './roles.js';
+import type { Roles } from './roles.js';
+import { isBackgroundResource, isEnvtestResource, mayBeTest } from './request-record.js';
+import type { KubernetesRequestRecord } from './request-record.js';
+import { isInformerRequest } from './timeline.js';
+
+export type FaultSelection = {
+  readonly cases: readonly RequestFault[];
+  /** Faults for the remaining requests of the same classes. */
+  readonly similar: readonly RequestFault[];
+  readonly races: readonly RequestFault[];
+  /** The names of requests that may come from the test, because it shares a client with the operator. */
+  readonly shared: ReadonlySet<string>;
+};
+
+/** A request with the name and count that it has once the test's requests are excluded. */
+type NumberedRequest = KubernetesRequestRecord;
+
+type FaultRule = {
+  readonly kind: RequestFaultKind;
+  readonly appliesTo: (request: NumberedRequest) => boolean;
+  /** If true, one fault per request type (read, write and so on) is enough. */
+  readonly groupsByType?: boolean;
+};
+
+/** Selects faults based on the requests of the baseline runs. */
+export function selectFaults(
+  runs: readonly (readonly KubernetesRequestRecord[])[],
+  vocabulary: KeyVocabulary,
+  roles: Roles,
+): FaultSelection {
+  const namer = new RequestNamer(vocabulary);
+  const numberedRuns = runs.map((run) => numberOperatorRequests(run, namer, roles));
+  const idOf = ({ name, count }: NumberedRequest): string => `${name}#${count}`;
+  const ids = numberedRuns.map((run) => new Set(run.map(idOf)));
+  // How often an operator reconciles depends on timing, so only requests that occurred in every run
+  // are expected to recur.
+  const stableRequests = (numberedRuns.at(-1) ?? []).filter((request) =>
+    ids.every((run) => run.has(idOf(request))),
+  );
+  const candidates = stableRequests.filter(
+    (request) => !isBackgroundResource(request) && !isEnvtestSetup(request, stableRequests),
+  );
+  const ambiguous = candidates.filter((request) =>
+    isSenderAmbiguous(request, stableRequests, roles),
+  );
+  const cleanupAt = findCleanupStart(runs.at(-1) ?? [], candidates, ambiguous);
+  // Faults during cleanup come last, because few assertions follow them.
+  const isCleanup = ({ at }: NumberedRequest): boolean => at >= cleanupAt;
+  const requests = candidates.filter((request) => !isCleanup(request));
+  const rules = createFaultRules(candidates, ambiguous.length > 0);
+  const classes = rules.flatMap((rule) => groupFaults(rule, requests));
+  const cleanupRequests = candidates.filter(
+    (request) => isCleanup(request) && !ambiguous.includes(request),
+  );
+  const races = findRaces(requests, runs.at(-1) ?? [], ambiguous);
+  return {
+    cases: [
+      ...classes.flatMap(({ boundaries }) => boundaries),
+      ...races.flatMap((faults) => faults.slice(0, 1)),
+    ],
+    similar: [
+      ...classes.flatMap(({ others }) => others),
+      ...races.flatMap((faults) => faults.slice(1)),
+      ...rules
+        .flatMap((rule) => groupFaults(rule, cleanupRequests))
+        .flatMap(({ boundaries }) => boundaries),
+    ],
+    races: races.flat(),
+    shared: new Set(ambiguous.map(({ name }) => name)),
+  };
+}
+
+/**
+ * Returns when the test's cleanup started. If no phases were recorded, the cleanup is taken to be
+ * the final deletes through a shared client.
+ */
+function findCleanupStart(
+  run: readonly KubernetesRequestRecord[],
+  requests: readonly NumberedRequest[],
+  ambiguous: readonly NumberedRequest[],
+): number {
+  if (run.some(({ phase }) => phase !== undefined)) {
+    return run.find(({ phase }) => phase === 'clean-up')?.at ?? Infinity;
+  }
+  const lastWork = requests.findLast(({ verb, sort }) => verb !== 'delete' && sort !== 'event');
+  return ambiguous.find(({ at }) => at > (lastWork?.at ?? Infinity))?.at ?? Infinity;
+}
+
+/** Whether the request came through a client that the test uses too, and its sender could not be identified. */
+export function isSenderAmbiguous(
+  request: KubernetesRequestRecord,
+  requests: readonly KubernetesRequestRecord[],
+  { shared }: Roles,
+): boolean {
+  const { sender, caller } = request;
+  return (
+    sender === undefined && shared.includes(caller.name) && !isInformerRequest(request, requests)
+  );
+}
+
+function numberOperatorRequests(
+  run: readonly KubernetesRequestRecord[],
+  namer: RequestNamer,
+  roles: Roles,
+): readonly NumberedRequest[] {
+  const counts = new Map<string, number>();
+  return run
+    .filter((request) => request.isSpared !== true && !isTestRequest(roles, request))
+    .map((request) => {
+      const name = namer.nameOf(request.parts);
+      const count = (counts.get(name) ?? 0) + 1;
+      counts.set(name, count);
+      return { ...request, name, count };
+    });
+}
+
+/**
+ * Whether envtest sent the request during setup. In the test's process, envtest shares the
+ * operator's client, but an operator sends nothing before it fills its cache.
+ */
+function isEnvtestSetup(request: NumberedRequest, candidates: readonly NumberedRequest[]): boolean {
+  const fillsCache = ({ verb }: NumberedRequest): boolean => verb === 'list' || verb === 'watch';
+  if (!mayBeTest(request.caller) || request.sender !== undefined || fillsCache(request))
+    return false;
+  const firstFill = candidates.find(fillsCache);
+  return isEnvtestResource(request) || (firstFill !== undefined && request.at < firstFill.at);
+}
+
+function createFaultRules(
+  requests: readonly NumberedRequest[],
+  isShared: boolean,
+): readonly FaultRule[] {
+  const watched = new Set(
+    requests.flatMap((request) => (request.sort === 'watch' ? request.resource : [])),
+  );
+  const isWrite = ({ sort }: NumberedRequest): boolean => sort === 'write';
+  const isAppliedWrite = (request: NumberedRequest): boolean =>
+    isWrite(request) && (request.wrote ?? []).length > 0;
+  const isEvent = ({ sort }: NumberedRequest): boolean => sort === 'event';
+  const hasResponse = (request: NumberedRequest): boolean => !isEvent(request);
+  return [
+    {
+      kind: 'killed-before',
+      appliesTo: (request) => isWrite(request) && request.isKillable === true,
+    },
+    {
+      kind: 'killed-after',
+      appliesTo: (request) => isAppliedWrite(request) && request.isKillable === true,
+    },
+    { kind: 'answer-lost', appliesTo: isWrite },
+    { kind: 'conflict', appliesTo: (request) => isAppliedWrite(request) && request.isConditional },
+    {
+      kind: 'stale-cache',
+      appliesTo: (request) => isWrite(request) && watched.has(request.resource),
+    },
+    { kind: 'refused', appliesTo: hasResponse },
+    { kind: 'watch-expired', appliesTo: isEvent },
+    { kind: 'watch-ended', appliesTo: isEvent, groupsByType: true },
+    { kind: 'throttled', appliesTo: hasResponse, groupsByType: true },
+    // With a shared client, a restart would cut off the test too.
+    {
+      kind: 'restarted',
+      appliesTo: (request) => isWrite(request) && !isShared,
+      groupsByType: true,
+    },
+  ];
+}
+
+/**
+ * Groups faults by class, and picks each class's first and last request. The last one matters
+ * because no later reconciliation repairs the damage.
+ */
+function groupFaults(
+  { kind, appliesTo, groupsByType = false }: FaultRule,
+  requests: readonly NumberedRequest[],
+): readonly {
+  readonly boundaries: readonly RequestFault[];
+  readonly others: readonly RequestFault[];
+}[] {
+  const classes = groupBy(requests.filter(appliesTo), (request) =>
+    groupsByType ? request.sort : request.class,
+  );
+  return classes.map((members) => {
+    const faults = members.map(({ name, count }): RequestFault => ({ name, count, kind }));
+    if (groupsByType) return { boundaries: faults.slice(-1), others: [] };
+    return {
+      boundaries: [...faults.slice(0, 1), ...faults.slice(1).slice(-1)],
+      others: faults.slice(1, -1),
+    };
+  });
+}
+
+/**
+ * Finds writes to an object that another sender writes later, grouped by class. Within a class, the
+ * closest races come first.
+ */
+function findRaces(
+  requests: readonly NumberedRequest[],
+  run: readonly KubernetesRequestRecord[],
+  ambiguous: readonly NumberedRequest[],
+): readonly (readonly RequestFault[])[] {
+  const races = requests.flatMap((request) => {
+    const { name, count, at, keys = [] } = request;
+    const isFromOtherSender = (other: KubernetesRequestRecord): boolean =>
+      other.client !== request.client ||
+      (ambiguous.includes(request) && other.class !== request.class);
+    if (request.sort !== 'write' || !request.isOfOne) return [];
+    const competitor = run.find(
+      // Holding a write until the cleanup would only show that the test does not wait for that write.
+      (other) =>
+        other.at > at &&
+        other.phase !== 'clean-up' &&
+        isFromOtherSender(other) &&
+        haveCommonKeys(other.wrote ?? [], keys),
+    );
+    if (competitor === undefined) return [];
+    const withinMs = computeDelayMs(competitor.at - at);
+    return [{ request, fault: { name, count, kind: 'overtaken', withinMs } as const }];
+  });
+  return groupBy(races, ({ request }) => request.class).map((group) =>
+    group.map(({ fault }) => fault).toSorted((a, b) => a.withinMs - b.withinMs),
+  );
+}
+
+function groupBy<T>(items: readonly T[], getKey: (item: T) => string): readonly (readonly T[])[] {
+  const groups = new Map<string, T[]>();
+  for (const item of items) {
+    const group = groups.get(getKey(item)) ?? [];
+    groups.set(getKey(item), group);
+    group.push(item);
+  }
+  return [...groups.values()];
+}

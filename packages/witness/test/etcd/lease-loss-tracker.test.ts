@@ -1,0 +1,34 @@
+// Tests puts with a lease whose responses race with the injected expiry.
+import { expect, it } from 'vitest';
+import { LeaseLossTracker } from '../../src/etcd/injection/lease-loss-tracker.js';
+import type { EtcdRequestRecord } from '../../src/index.js';
+import { singleKeyRange } from '../../src/requests/key-ranges.js';
+import { RequestEntry } from '../../src/injection/request-entry.js';
+
+const createEntry = (): RequestEntry =>
+  new RequestEntry({ at: 0, text: '', name: '', count: 1, sort: 'write', parts: [] });
+
+it.each([
+  ['during', 1n, true],
+  ['after', 1n, true],
+  ['during', 2n, undefined],
+  ['after', 2n, undefined],
+])(
+  'after a put acknowledged %s the expiry of lease 1, with lease %s, flags the next write: %s',
+  async (when, lease, isFlagged) => {
+    const tracker = new LeaseLossTracker();
+    const [lock, write] = [createEntry(), createEntry()];
+    const acknowledge = (): void =>
+      tracker.onApplied(lock, [{ keys: singleKeyRange('lock'), lease }]);
+    tracker.onSent(lock, 'A');
+
+    const expiry = tracker.trackExpiry(() => Promise.resolve(new Set([1n])), createEntry());
+    if (when === 'during') acknowledge();
+    await expiry;
+    if (when === 'after') acknowledge();
+    tracker.onSent(write, 'A');
+    tracker.onApplied(write, [{ keys: singleKeyRange('seat'), lease: 0n }]);
+
+    expect((write as EtcdRequestRecord).isAfterLeaseLoss).toBe(isFlagged);
+  },
+);

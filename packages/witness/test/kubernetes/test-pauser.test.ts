@@ -1,0 +1,119 @@
+// Tests when a request from the test is held, and for how long.
+import { ManualClock } from '@corral/kit/testing';
+import { expect, it } from 'vitest';
+import type { RequestFault } from '../../src/index.js';
+import { parseRequest } from '../../src/kubernetes/requests/api-request.js';
+import type { Phase } from '../../src/kubernetes/requests/request-record.js';
+import type { Pause } from '../../src/kubernetes/injection/test-pauser.js';
+import { KubernetesRun } from '../../src/kubernetes/injection/kubernetes-run.js';
+import type { ApiCall } from '../../src/kubernetes/injection/kubernetes-run.js';
+
+const stepMs = 25;
+const stacks = ['Get', 'Update', 'Delete'].map((method) => [
+  'k8s.io/client-go/rest.(*Request).Do',
+  `client.${method}`,
+]);
+
+/** Starts a run whose operator has an open watch, and runs in the test's process. */
+async function startRun(options: { pause?: Pause; failure?: RequestFault } = {}) {
+  const clock = new ManualClock();
+  const test: { phase: Phase; isSending: boolean } = { phase: 'body', isSending: false };
+  const inspectTest = () =>
+    Promise.resolve({
+      phase: test.phase,
+      stacks: test.isSending ? stacks : [],
+    });
+  const run = new KubernetesRun(clock, { ...options, look: inspectTest });
+  const createCall = (method: string, path: string): ApiCall => ({
+    apiRequest: parseRequest(method, `/api/v1/namespaces/default/${path}`)!,
+    connection: { url: '', ports: { client: 0, proxy: 0 }, onClientClose: () => undefined },
+    token: undefined,
+    user: undefined,
+    agent: 'go',
+    isDirect: false,
+    isConditional: false,
+    changeObject: () => Promise.resolve(),
+  });
+  /** Sends a request, and returns how long it was held. */
+  const send = async (sender: 'test' | 'operator', method: string, path: string) => {
+    test.isSending = sender === 'test';
+    const call = createCall(method, path);
+    const [startedAt, state] = [clock.now(), { isAdmitted: false }];
+    void run.admit(call).then(() => (state.isAdmitted = true));
+    await clock.advance(0);
+    while (!state.isAdmitted) await clock.advance(stepMs);
+    const [entry] = run.interceptRequest(call);
+    if (entry?.sort === 'watch') entry.answer = 'watching';
+    else if (entry !== undefined) {
+      if (entry.sort === 'write' && entry.failure !== 'refused') run.onWritten(entry, entry.keys);
+      run.onAbandoned(entry);
+    }
+    return { heldMs: clock.now() - startedAt, entry, call };
+  };
+  const watch = await send('operator', 'GET', 'pods?watch=1');
+  return { run, test, send, watch };
+}
+
+it("holds the test's first cleanup write until the operator is quiet", async () => {
+  const { test, send } = await startRun({
+    failure: { name: 'update pod a', count: 1, kind: 'refused' },
+  });
+
+  const testWrite = await send('test', 'PUT', 'pods/a');
+  const operatorWrite = await send('operator', 'PUT', 'pods/a');
+  test.phase = 'clean-up';
+  const held = [await send('test', 'DELETE', 'pods/a'), await send('test', 'DELETE', 'pods/b')];
+
+  expect([testWrite.entry?.failure, operatorWrite.entry?.failure]).toEqual([undefined, 'refused']);
+  expect([testWrite, ...held].map(({ heldMs }) => heldMs)).toEqual([0, 300, 0]);
+});
+
+it("keeps a request's end time when its connection closes later", async () => {
+  const { run, test, send } = await startRun();
+  const { entry } = await send('operator', 'PUT', 'pods/a');
+  test.phase = 'clean-up';
+  await send('test', 'DELETE', 'pods/a');
+
+  run.onAbandoned(entry!);
+
+  expect(entry).toMatchObject({ endedAt: 0 });
+});
+
+it('does not wait for an operator that the test has stopped', async () => {
+  const { run, test, send, watch } = await startRun();
+
+  run.onAbandoned(watch.entry!);
+  test.phase = 'clean-up';
+
+  expect((await send('test', 'DELETE', 'pods/a')).heldMs).toBe(0);
+});
+
+it('waits longer, up to a limit, for a watch that the fault ended', async () => {
+  const fault = {
+    name: 'watch pods in default: added a',
+    count: 1,
+    kind: 'watch-ended',
+  } as const;
+  const { run, test, send, watch } = await startRun({ failure: fault });
+
+  run.interceptEvent(watch.call, { type: 'ADDED', name: 'a', bytes: Buffer.alloc(0) });
+  run.onAbandoned(watch.entry!);
+  test.phase = 'clean-up';
+
+  expect((await send('test', 'DELETE', 'pods/a')).heldMs).toBe(6_300);
+});
+
+it('pauses once, at the first read after the last write and the fault', async () => {
+  const fault = { name: 'update pod b', count: 1, kind: 'refused' } as const;
+  const { send } = await startRun({ failure: fault, pause: { afterWrites: 2, quietMs: 1_000 } });
+  const read = async (): Promise<number> => (await send('test', 'GET', 'pods/a')).heldMs;
+
+  await send('test', 'PUT', 'pods/a');
+  const held = [await read()];
+  await send('test', 'PUT', 'pods/a');
+  held.push(await read());
+  await send('operator', 'PUT', 'pods/b');
+  held.push(await read(), await read());
+
+  expect(held).toEqual([0, 0, 1_000, 0]);
+});

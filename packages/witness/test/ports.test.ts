@@ -1,6 +1,0 @@
-import { expect, it } from 'vitest';
-import { nextPort } from '../src/machine/ports.js';
-
-it('allocates ports below 20000, where clusters do not pick theirs', async () => {
-  expect(await nextPort()).toBeLessThan(20_000);
-});

@@ -1,0 +1,52 @@
+// Prints the `--help` output of several subcommands of one program as a JSON array. Starting Node
+// once for each subcommand would be slow.
+//
+//   node tools/released/print-help.js ROOT PROGRAM '[["status"],["node","add"]]'
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+
+const [root, program, commands] = process.argv.slice(2);
+const { signal } = new AbortController();
+const color = { stdout: false, stderr: false };
+
+/**
+ * Loaders for the built programs that have subcommands. Each returns a function that takes
+ * arguments and streams.
+ */
+const loaders = {
+  async corral() {
+    const { runCommand } = await load('cli/dist/index.js');
+    const terminal = { live: false, screen: false, colour: color, unicode: true, width: 200 };
+    return (args, streams) => runCommand(args, { streams, terminal, environment: {}, signal });
+  },
+  async etcdctl() {
+    const { runEtcdctl } = await load('etcd-client/dist/etcdctl/run.js');
+    return (args, streams) => runEtcdctl(args, { ...streams, environment: {}, signal });
+  },
+  async etcdutl() {
+    const { runEtcdutl } = await load('etcd-client/dist/etcdutl/run.js');
+    return runEtcdutl;
+  },
+  async fleetctl() {
+    const { runFleetctl } = await load('fleet/dist/fleetctl/run.js');
+    return (args, streams) => runFleetctl(args, { ...streams, environment: {}, signal });
+  },
+  async locksmithctl() {
+    const { runLocksmithctl } = await load('locksmith/dist/locksmithctl/run.js');
+    return (args, streams) => runLocksmithctl(args, { ...streams, environment: {}, signal });
+  },
+};
+
+function load(path) {
+  return import(pathToFileURL(join(root, 'packages', path)).href);
+}
+
+const run = await loaders[program]();
+const helpTexts = [];
+for (const args of JSON.parse(commands)) {
+  let text = '';
+  const append = (chunk) => (text += chunk);
+  await run([...args, '--help'], { stdout: append, stderr: append });
+  helpTexts.push(text);
+}
+process.stdout.write(JSON.stringify(helpTexts));
