@@ -26,11 +26,11 @@ it('waits for a pending leader kill before the next test starts', async () => {
   const putSettled = put.catch(() => undefined);
   await killRequested;
 
-  const started = proxy.reset().then(() => steps.push('begun'));
+  const started = proxy.reset().then(() => steps.push('started'));
   // Starting the next test closes the previous test's connections, which settles the request.
   await putSettled;
   finishKill();
   await started;
 
-  expect(steps).toEqual(['dead', 'begun']);
+  expect(steps).toEqual(['dead', 'started']);
 });

@@ -60,7 +60,7 @@ describe('garbage collection', () => {
     const stoppedDir = join(home, 'clusters/stopped');
     mkdirSync(join(stoppedDir, 'nodes'), { recursive: true });
     writeFileSync(join(stoppedDir, 'plan.json'), '{}');
-    const child = await spawnOrphan(join(home, 'clusters/gone-folder'));
+    const child = await spawnOrphan(join(home, 'clusters/deleted'));
 
     const environment = { TMPDIR: home };
     const dryRunResult = await collectGarbage(home, { dryRun: true, environment });

@@ -27,13 +27,13 @@ it('prefers client proxy URLs when the daemon reports them', () => {
   const nodes = ['n1', 'n2'].map((name) =>
     nodeStatus(name, {
       clientUrls: [`http://${name}:2379`],
-      doorUrls: [`http://door-of-${name}:2379`],
+      doorUrls: [`http://proxy-${name}:2379`],
     }),
   );
 
   expect(listEndpoints({ nodes, leader: 'n2' }, 'central')).toEqual([
-    'http://door-of-n2:2379',
-    'http://door-of-n1:2379',
+    'http://proxy-n2:2379',
+    'http://proxy-n1:2379',
   ]);
 });
 

@@ -280,8 +280,8 @@ describe('an impostor listening on the control socket', () => {
 const legacyDaemonSource = `
 const { createServer } = require('node:net');
 const { readFileSync } = require('node:fs');
-const [folder, path] = process.argv.slice(2);
-const secret = readFileSync(folder + '/secret', 'utf8').trim();
+const [dir, path] = process.argv.slice(2);
+const secret = readFileSync(dir + '/secret', 'utf8').trim();
 const server = createServer((socket) => {
   socket.on('error', () => undefined);
   socket.on('data', (line) => {
@@ -296,7 +296,7 @@ server.listen({ path: '\\0' + path }, () => console.log('here'));
 it('sends the secret to a legacy daemon only if its command line matches', async () => {
   const state = createState();
   writeFileSync(join(state.dir, 'secret'), `${'f00d'.repeat(8)}\n`);
-  const script = join(createTempDir(), 'keeper.cjs');
+  const script = join(createTempDir(), 'daemon.cjs');
   writeFileSync(script, legacyDaemonSource);
   const startDaemon = async (dir: string) => {
     const args = [script, dir, state.socketPath().slice(1)];

@@ -18,12 +18,12 @@ import { createTempDir } from '../support/temp-dir.js';
  * that it is idle.
  */
 const fakeServerSource = `
-let got = 0;
+let connectionCount = 0;
 process.on('disconnect', () => process.exit());
 process.on('message', (_message, socket) => {
-  got += 1;
+  connectionCount += 1;
   socket.end(process.pid + ' ' + process.env.CORRAL_PAGE_TOKEN);
-  socket.on('close', () => process.send({ idleAfter: got }));
+  socket.on('close', () => process.send({ idleAfter: connectionCount }));
   socket.resume();
 });`;
 

@@ -82,12 +82,12 @@ describe('code files', () => {
 describe('loading code in the daemon', () => {
   it('loads the latest written code, or else the installed module', async () => {
     const dir = createDevDir();
-    const installed = { answer: 0 };
-    const load = async (): Promise<number> => (await loadCode(dir, 'tool', installed)).answer;
+    const installed = { value: 0 };
+    const load = async (): Promise<number> => (await loadCode(dir, 'tool', installed)).value;
     const results = [await load()];
 
     for (const value of [1, 2]) {
-      writeCode(dir, 'tool', stampCode(`export const answer = ${value};\n`).text);
+      writeCode(dir, 'tool', stampCode(`export const value = ${value};\n`).text);
       results.push(await load());
     }
     removeCode(dir, 'tool');

@@ -154,13 +154,13 @@ describe('querying the Raft status of a member', () => {
  * is set, and then sets flag 1.
  */
 const serverWorkerSource = `
-  const { parentPort, workerData: shared } = require('node:worker_threads');
-  const server = require('node:http').createServer((question, answer) => {
-    parentPort.postMessage('asked');
-    Atomics.wait(shared, 0, 0);
-    answer.end('{"id":"c3","serves":true,"learners":[],"alarms":[]}', () => {
-      Atomics.store(shared, 1, 1);
-      Atomics.notify(shared, 1);
+  const { parentPort, workerData: flags } = require('node:worker_threads');
+  const server = require('node:http').createServer((request, response) => {
+    parentPort.postMessage('received');
+    Atomics.wait(flags, 0, 0);
+    response.end('{"id":"c3","serves":true,"learners":[],"alarms":[]}', () => {
+      Atomics.store(flags, 1, 1);
+      Atomics.notify(flags, 1);
     });
   });
   server.listen(0, '127.0.0.1', () => parentPort.postMessage(server.address().port));

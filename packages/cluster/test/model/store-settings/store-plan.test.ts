@@ -1,4 +1,4 @@
-// Tests the settings that a plan adds to real-world cloud-configs so that the members find each other.
+// Tests the settings that a plan adds to typical user cloud-configs so that the members find each other.
 import { describe, expect, it } from 'vitest';
 import { checkCentralNodes } from '../../../src/model/planner/check-central-nodes.js';
 import { nodeUrls } from '../../../src/model/store-settings/store-urls.js';
