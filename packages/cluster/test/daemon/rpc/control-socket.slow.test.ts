@@ -9,14 +9,14 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { CallHandler } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { ClusterError } from '../../src/model/errors.js';
+import { ClusterError } from '../../../src/model/errors.js';
 import {
   sendControlCall,
   isDaemonListening,
   serveControlSocket,
-} from '../../src/daemon/rpc/control-socket.js';
-import { ClusterState } from '../../src/model/state/cluster-state.js';
-import { createTempDir } from '../support/temp-dir.js';
+} from '../../../src/daemon/rpc/control-socket.js';
+import { ClusterState } from '../../../src/model/state/cluster-state.js';
+import { createTempDir } from '../../support/temp-dir.js';
 
 function createState(): ClusterState {
   const home = createTempDir();

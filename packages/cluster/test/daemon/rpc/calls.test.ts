@@ -1,7 +1,7 @@
 // Tests how the daemon validates and dispatches the parameters of RPC calls.
 import { describe, expect, it } from 'vitest';
-import { dispatchCall, parseCallName } from '../../src/daemon/rpc/calls.js';
-import type { CallHandlers } from '../../src/daemon/rpc/calls.js';
+import { dispatchCall, parseCallName } from '../../../src/daemon/rpc/calls.js';
+import type { CallHandlers } from '../../../src/daemon/rpc/calls.js';
 
 /** RPC handlers that each return their parameters. */
 const echoHandlers = new Proxy({} as CallHandlers, { get: () => (params: unknown) => params });
