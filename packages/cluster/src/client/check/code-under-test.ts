@@ -88,6 +88,6 @@ async function currentNodeImageHash(): Promise<string> {
  * build may check a cluster that the other one started.
  */
 function listInstallations(tree: string, current: Installation): readonly Installation[] {
-  const buildDirs = ['dist', 'packages/cluster/dist/model/programs'];
+  const buildDirs = ['dist', 'packages/cluster/dist/model/installation'];
   return [current, ...buildDirs.map((dir) => findInstallation(join(tree, dir)))];
 }
