@@ -2,9 +2,13 @@
 // application. The proxy's package is loaded on first use.
 import { ClusterError, toMilliseconds, systemClock } from '@corral/kit';
 import type { Duration } from '@corral/kit';
-import type { RequestFaultKind as KindOf, RecordedRequest, FaultProxy } from '@corral/witness';
+import type {
+  RequestFaultKind as ProxyFaultKind,
+  RecordedRequest,
+  FaultProxy,
+} from '@corral/witness';
 
-export type RequestFaultKind = KindOf<'etcd'>;
+export type RequestFaultKind = ProxyFaultKind<'etcd'>;
 
 /** A request fault that is waiting for a matching request. */
 export type PendingRequestFault = {

@@ -1,17 +1,17 @@
 // `ClusterError` as the public API types it. Users read and pass remedies as plain strings.
-import { ClusterError as OwnError } from '@corral/kit';
+import { ClusterError as KitClusterError } from '@corral/kit';
 import type { ClusterErrorCode, CodedErrorOptions } from '@corral/kit';
 
 export { exitCodes, hasErrorCode } from '@corral/kit';
 export type { ClusterErrorCode } from '@corral/kit';
 
 export interface ClusterError
-  extends Error, Omit<OwnError, 'remedies' | 'withRemedies' | keyof Error> {
+  extends Error, Omit<KitClusterError, 'remedies' | 'withRemedies' | keyof Error> {
   readonly remedies: readonly string[];
   withRemedies(remedies: readonly string[]): ClusterError;
 }
 
-export const ClusterError = OwnError as new (
+export const ClusterError = KitClusterError as new (
   code: ClusterErrorCode,
   message: string,
   options?: CodedErrorOptions & { readonly remedies?: readonly string[] },

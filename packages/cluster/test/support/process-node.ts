@@ -17,7 +17,7 @@ import { testPlan } from './plan.js';
 
 export type TestNode = {
   readonly node: NodeHandle;
-  readonly refusals: NamespaceSupport;
+  readonly namespaceSupport: NamespaceSupport;
   readonly root: string;
   readonly home: string;
   readonly unit: (name: string) => Promise<NodeUnitInfo | undefined>;
@@ -62,14 +62,14 @@ export async function startNode(
   state.writePlan(plan);
   writeFileSync(caCertPath(state.dir), 'certificate\n');
   const nodePlan: NodePlan = { ...plan.nodes[0]!, cloudConfig: { file: 'n.yaml', text } };
-  const refusals = new NamespaceSupport();
-  refusals.deniedReason = options.sandboxError;
+  const namespaceSupport = new NamespaceSupport();
+  namespaceSupport.deniedReason = options.sandboxError;
   options.prepareFiles?.(state.nodeRoot('n1'));
   const node = new ProcessNode({
     plan,
     node: nodePlan,
     nodes: () => [nodePlan, { ...nodePlan, hostname: 'other', address: `${network}2` }],
-    namespaceSupport: refusals,
+    namespaceSupport,
     overlays: options.overlays ?? true,
     root: state.nodeRoot('n1'),
     logDir: state.nodeLogs('n1'),
@@ -101,7 +101,7 @@ export async function startNode(
   };
   return {
     node,
-    refusals,
+    namespaceSupport,
     home,
     root: state.nodeRoot('n1'),
     log,

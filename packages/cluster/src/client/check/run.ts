@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   createNemesisPlan,
-  runCheck as runOn,
+  runCheck as runGenericCheck,
   validateCheckOptions,
   checkLinkFaultKinds,
 } from '@corral/trials/check';
@@ -36,7 +36,7 @@ export async function runCheck(
 ): Promise<CheckRun> {
   const faultyNodesMax = await preflight(cluster, options);
   onStart?.();
-  return runOn(cluster, options, createNemesisPlan(cluster, options, faultyNodesMax));
+  return runGenericCheck(cluster, options, createNemesisPlan(cluster, options, faultyNodesMax));
 }
 
 /** The probe fault heals automatically after this time, in case this process dies before healing it. */

@@ -78,7 +78,7 @@ export function listMachineParts(nodes: readonly NodePlan[]): readonly Omission[
 export function groupByNodes<Item>(
   nodes: readonly NodePlan[],
   getItems: (node: NodePlan) => Iterable<Item>,
-): readonly (readonly [thing: Item, what: string])[] {
+): readonly (readonly [item: Item, description: string])[] {
   const nodeNamesByItem = new Map<Item, string[]>();
   for (const node of nodes) {
     for (const item of new Set(getItems(node))) {

@@ -56,7 +56,7 @@ export async function httpProbeWithReason(
   // Only a GET may be retried. Other requests use a new connection from the start, so that they are
   // never sent twice.
   const isRead = (options.method ?? 'GET') === 'GET';
-  const firstAttempt = isRead ? await send(url, options, 'kept') : 'stale';
+  const firstAttempt = isRead ? await send(url, options, 'pooled') : 'stale';
   if (firstAttempt !== 'stale') return firstAttempt;
   // The server may have closed the idle connection, which says nothing about its current state. Use
   // a new one.
@@ -67,7 +67,7 @@ export async function httpProbeWithReason(
 function send(
   url: string,
   options: RequestOptions,
-  connection: 'kept' | 'new',
+  connection: 'pooled' | 'new',
 ): Promise<HttpResponse | NoResponse | 'stale'> {
   return new Promise((resolve) => {
     const { method = 'GET', body, timeoutMs = defaultTimeoutMs, clock = systemClock } = options;
@@ -82,8 +82,8 @@ function send(
     };
     const isSecure = url.startsWith('https:');
     const [request, agent] = isSecure
-      ? [httpsRequest, connection === 'kept' ? agents.https : new SecureAgent(skipVerification)]
-      : [httpRequest, connection === 'kept' ? agents.http : new Agent()];
+      ? [httpsRequest, connection === 'pooled' ? agents.https : new SecureAgent(skipVerification)]
+      : [httpRequest, connection === 'pooled' ? agents.http : new Agent()];
     const outgoing = request(
       url,
       {

@@ -164,7 +164,7 @@ function findInitPid(pid: number): number {
 describe('a node whose root file system cannot be created', () => {
   it('reports the cause without disabling namespaces for other nodes', async () => {
     const file = 'write_files:\n  - path: /srv\n    content: text';
-    const { refusals: namespaceSupport, unit } = await startNode({ a: oneshot('/bin/true') }, file);
+    const { namespaceSupport, unit } = await startNode({ a: oneshot('/bin/true') }, file);
 
     expect(await unit('a')).toMatchObject({
       state: 'skipped',
@@ -179,11 +179,7 @@ describe('a running unit after namespaces become unavailable', () => {
     const hostDir = createTempDir();
     const touch = `/bin/sh -c 'touch ${hostDir}/mark'`;
     const mainCommand = longSleep();
-    const {
-      node,
-      refusals: namespaceSupport,
-      unit,
-    } = await startNode({
+    const { node, namespaceSupport, unit } = await startNode({
       a: `Restart=always\nExecStart=/bin/sh -c 'touch ${hostDir}/mark; exec ${mainCommand}'
 ExecStop=${touch}\nExecStopPost=${touch}`,
     });
