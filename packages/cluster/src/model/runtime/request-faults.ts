@@ -1,5 +1,5 @@
 // The types for faults in single requests of applications on the host, which connect through the
-// client proxies. See nodes/doors/.
+// client proxies. See nodes/client-proxy/.
 import type { RequestFaultKind } from '@corral/witness';
 
 /**

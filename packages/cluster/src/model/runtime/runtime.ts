@@ -1,5 +1,5 @@
 // The interfaces of a node runtime, whose nodes are processes, containers or in-memory fakes. The
-// daemon's `Controller` and `Faults` use only these interfaces. Every implementation passes
+// daemon's `Controller` and `FaultManager` use only these interfaces. Every implementation passes
 // test/nodes/runtime.contract.ts.
 import type { DirectedLink } from '@corral/trials';
 import type { RequestFaultInjector } from './request-faults.js';
