@@ -94,7 +94,7 @@ async function boot(file, { role, central, workers }, home) {
     // These errors occur before anything starts. They are the expected result for a file that
     // cannot boot.
     const cell = ['E_CLOUD_CONFIG', 'E_CONFIG'].includes(code) ? 'refused' : 'FAILED';
-    return { cell, said: [...messages, `${code} ${message}${fixHint}`] };
+    return { cell, messages: [...messages, `${code} ${message}${fixHint}`] };
   }
 }
 
@@ -119,13 +119,13 @@ async function tryFile(path, allowThirdParty, home) {
       const findingLines = findings.map(
         ({ line, column, message }) => `${line}:${column} ${message}`,
       );
-      return [{ cell: 'not booted', said: [...skipReasons, ...findingLines] }];
+      return [{ cell: 'not booted', messages: [...skipReasons, ...findingLines] }];
     }
     const results = [];
     for (const setup of Object.values(setups)) results.push(await boot(file, setup, home));
     return results;
   } catch (error) {
-    return [{ cell: 'refused', said: [String(error)] }];
+    return [{ cell: 'refused', messages: [String(error)] }];
   }
 }
 
@@ -185,7 +185,7 @@ for (const name of selectedNames.sort()) {
   failures += results.filter(({ cell }) => cell === 'FAILED').length;
   const cells = results.map(({ cell }) => cell.padEnd(10)).join('');
   process.stdout.write(`${name.padEnd(width)}  ${cells.trimEnd()}\n`);
-  const messages = new Set(results.flatMap((result) => result.said));
+  const messages = new Set(results.flatMap((result) => result.messages));
   for (const line of messages) process.stdout.write(`    ${line.replaceAll(`${dir}/`, '')}\n`);
 }
 rmSync(home, { recursive: true, force: true });
