@@ -7,7 +7,7 @@ import type { Context } from '../context/context.js';
  * The first matching row wins. A `*` stands for the remaining arguments, the first of which must
  * not be an option. A row without `*` ignores the remaining arguments.
  */
-const commandEquivalents: readonly (readonly [other: string, here: string])[] = [
+const commandEquivalents: readonly (readonly [pattern: string, equivalent: string])[] = [
   ['create', 'up'],
   ['boot', 'up'],
   ['launch', 'up'],

@@ -10,11 +10,7 @@ import type { InterruptNotice } from './context.js';
 type SignalListener = (signal: NodeJS.Signals) => void;
 type MaybeTerminal = { readonly isTTY?: boolean };
 
-/**
- * `no reader` means that the stdout pipe was closed, and `no listener` that another pipe, normally
- * stderr, was closed.
- */
-type InterruptCause = 'SIGTERM' | 'SIGHUP' | 'no reader' | 'no listener';
+type InterruptCause = 'SIGTERM' | 'SIGHUP' | 'stdout closed' | 'stderr closed';
 
 export type InterruptHandlerOptions = {
   readonly process: NodeJS.Process;
@@ -79,9 +75,9 @@ export class InterruptHandler {
     if (cause === 'SIGTERM' || cause === 'SIGHUP') {
       this.#process.removeAllListeners(cause);
       this.#process.kill(this.#process.pid, cause);
-    } else if (exitCode === 130 && cause === 'no reader') this.#process.exitCode = 0;
+    } else if (exitCode === 130 && cause === 'stdout closed') this.#process.exitCode = 0;
     // 141 is the status that a shell reports for SIGPIPE.
-    else if (exitCode === 130 && cause === 'no listener') this.#process.exitCode = 141;
+    else if (exitCode === 130 && cause === 'stderr closed') this.#process.exitCode = 141;
   }
 
   readonly #forwardSignal: SignalListener = (signal) => {
@@ -105,7 +101,7 @@ export class InterruptHandler {
     if (stream.isTTY === true) this.#onSignal('SIGHUP');
     else if (this.#childListeners.size > 0) this.#forwardSignal('SIGPIPE');
     // As in `corral logs | head`, a reader that closes stdout has all the output it wanted.
-    else this.#abort(stream === this.#process.stdout ? 'no reader' : 'no listener');
+    else this.#abort(stream === this.#process.stdout ? 'stdout closed' : 'stderr closed');
   }
 
   #abort(cause: InterruptCause | undefined): void {

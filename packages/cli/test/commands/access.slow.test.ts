@@ -211,18 +211,18 @@ describe('etcdctl', () => {
   });
 
   it('suggests the v3 command when a v2 listing finds nothing', async () => {
-    await corral('etcdctl', 'put', 'colours/sky', 'blue');
+    await corral('etcdctl', 'put', 'colors/sky', 'blue');
 
-    const { code, stdout, stderr } = await corral('etcdctl', 'ls', 'colours');
+    const { code, stdout, stderr } = await corral('etcdctl', 'ls', 'colors');
 
-    const v3Command = 'get --prefix --keys-only colours';
+    const v3Command = 'get --prefix --keys-only colors';
     expect([code, stdout]).toEqual([4, '']);
     expect(stderr.split('\n')).toEqual([
       expect.stringMatching(/^Error: {2}100: Key not found /),
       `corral: that key exists in the v3 API: ETCDCTL_API=3 corral etcdctl -n acc ${v3Command}`,
       '',
     ]);
-    expect((await corralV3('etcdctl', ...v3Command.split(' '))).stdout).toMatch(/^colours\/sky\n/);
+    expect((await corralV3('etcdctl', ...v3Command.split(' '))).stdout).toMatch(/^colors\/sky\n/);
   });
 
   it('suggests the v3 key without its leading slash', async () => {
@@ -260,7 +260,7 @@ describe('etcdctl', () => {
   });
 
   it('adds no hint if the key exists in neither API', async () => {
-    const { code, stderr } = await corral('etcdctl', 'get', 'colours');
+    const { code, stderr } = await corral('etcdctl', 'get', 'colors');
 
     expect([code, stderr]).toEqual([4, expect.stringMatching(/^Error: .*\n$/)]);
   });

@@ -4,8 +4,8 @@ import { withNoProxy, noProxyWithoutNodes, noProxyChanges } from '../../src/cont
 const plan = { nodes: [{ address: '127.34.0.1' }, { address: '127.34.0.2' }] } as never;
 
 it('adds the nodes to no_proxy only if a proxy is set', () => {
-  const environment = { HTTP_PROXY: 'http://proxy:3128', no_proxy: 'intern' };
-  const extended = 'intern,localhost,127.0.0.1,127.34.0.1,127.34.0.2';
+  const environment = { HTTP_PROXY: 'http://proxy:3128', no_proxy: 'internal' };
+  const extended = 'internal,localhost,127.0.0.1,127.34.0.1,127.34.0.2';
 
   expect(withNoProxy(environment, plan, ['http://127.34.0.1:2379'])).toEqual({
     ...environment,
@@ -16,9 +16,9 @@ it('adds the nodes to no_proxy only if a proxy is set', () => {
 });
 
 it('extends no_grpc_proxy if it is set', () => {
-  const environment = { grpc_proxy: 'http://proxy:3128', no_grpc_proxy: 'intern' };
+  const environment = { grpc_proxy: 'http://proxy:3128', no_grpc_proxy: 'internal' };
 
-  expect(withNoProxy(environment, plan)['no_grpc_proxy']).toContain('intern,localhost,');
+  expect(withNoProxy(environment, plan)['no_grpc_proxy']).toContain('internal,localhost,');
   expect(withNoProxy({ ...environment, no_grpc_proxy: '' }, plan)['no_grpc_proxy']).toBe('');
 });
 
@@ -29,7 +29,7 @@ it('does not append to *, which works only as the sole entry', () => {
 });
 
 it('removes node addresses from no_proxy without knowing their cluster', () => {
-  const original = { http_proxy: 'http://p:1', no_proxy: 'intern,localhost,127.0.0.1' };
+  const original = { http_proxy: 'http://p:1', no_proxy: 'internal,localhost,127.0.0.1' };
   const withNodes = { ...original, ...Object.fromEntries(noProxyChanges(original, plan)) };
 
   expect(Object.fromEntries(noProxyWithoutNodes(withNodes))).toEqual({

@@ -61,11 +61,11 @@ it('disconnects a single-address client when the leader is killed, and lets it r
   const command = writeSuite(
     home,
     'one-address',
-    `assert.deepEqual(JSON.parse(env.OWN), { host: '127.0.0.1', port: ${port}, all: env.ETCD_ENDPOINTS });
-    const { members } = await post(env.OWN_URL, 'cluster/member/list', {});
-    assert.deepEqual(members.flatMap((one) => one.clientURLs).sort(), env.ETCD_ENDPOINTS.split(',').sort());
+    `assert.deepEqual(JSON.parse(env.APP_ETCD), { host: '127.0.0.1', port: ${port}, all: env.ETCD_ENDPOINTS });
+    const { members } = await post(env.APP_ETCD_URL, 'cluster/member/list', {});
+    assert.deepEqual(members.flatMap((member) => member.clientURLs).sort(), env.ETCD_ENDPOINTS.split(',').sort());
     const body = JSON.stringify({ create_request: { key: btoa('a') } });
-    const watch = await fetch(env.OWN_URL + '/v3/watch', { method: 'POST', body });
+    const watch = await fetch(env.APP_ETCD_URL + '/v3/watch', { method: 'POST', body });
     const fault = spawn('${process.execPath}', ['${join(import.meta.dirname, '../../bin/corral.js')}', 'fault', 'kill', 'leader']);
     await Promise.all([assert.rejects(watch.text()), once(fault, 'exit')]);
     await until(() => put('http://${otherHost}:${port}', 'a'));
@@ -73,9 +73,9 @@ it('disconnects a single-address client when the leader is killed, and lets it r
   );
   const envArgs = [
     '--env',
-    'OWN={"host":"{host}","port":{port},"all":"{urls}"}',
+    'APP_ETCD={"host":"{host}","port":{port},"all":"{urls}"}',
     '--env',
-    'OWN_URL={url}',
+    'APP_ETCD_URL={url}',
   ];
   const { code, stderr } = await corral(
     'run',
@@ -86,15 +86,18 @@ it('disconnects a single-address client when the leader is killed, and lets it r
     ...command,
   );
 
-  expect([code, stderr]).toEqual([3, expect.stringContaining(`--port ${port} --env 'OWN={"host"`)]);
+  expect([code, stderr]).toEqual([
+    3,
+    expect.stringContaining(`--port ${port} --env 'APP_ETCD={"host"`),
+  ]);
 });
 
 it('serves TLS on --port with run --tls, and keeps the stored GOFLAGS', async () => {
   const port = await findFreePort();
   mkdirSync(join(home, 'go'));
   writeFileSync(join(home, 'go', 'env'), 'GOFLAGS=-tags=integration\n');
-  const script = `curl -sf --cacert "$ETCD_CACERT" https://localhost:${port}/version; echo " $OWN $GOFLAGS"`;
-  const options = ['--central', '1', '--tls', '--port', String(port), '--env', 'OWN={url}'];
+  const script = `curl -sf --cacert "$ETCD_CACERT" https://localhost:${port}/version; echo " $APP_ETCD $GOFLAGS"`;
+  const options = ['--central', '1', '--tls', '--port', String(port), '--env', 'APP_ETCD={url}'];
   const environment = { GOENV: join(home, 'go', 'env'), GOFLAGS: '' };
   const { stdout } = await runAsSubprocess(['run', ...options, '--', 'sh', '-c', script], {
     home,
@@ -111,13 +114,13 @@ it('injects faults into requests to the single address with try', async () => {
     home,
     'retries',
     `const errors = [];
-    await until(() => put(env.OWN, 'a').catch((error) => {
+    await until(() => put(env.APP_ETCD, 'a').catch((error) => {
       errors.push(error.cause?.code);
       throw error;
     }));
     appendFileSync('${log}', errors.slice(0, 2).join(' ') + '\\n');
-    const { members } = await post(env.OWN, 'cluster/member/list', {});
-    assert.deepEqual(members.flatMap((one) => one.clientURLs).sort(), env.ETCD_ENDPOINTS.split(',').sort());`,
+    const { members } = await post(env.APP_ETCD, 'cluster/member/list', {});
+    assert.deepEqual(members.flatMap((member) => member.clientURLs).sort(), env.ETCD_ENDPOINTS.split(',').sort());`,
   );
   const ids = ['#1=late-start', 'Put a#1=leader-killed'];
   const options = [
@@ -126,7 +129,7 @@ it('injects faults into requests to the single address with try', async () => {
     '--jobs',
     '1',
     '--env',
-    'OWN={url}',
+    'APP_ETCD={url}',
     ...ids.flatMap((id) => ['--only', id]),
   ];
   const { stdout } = await corral('try', ...options, '--', ...command);

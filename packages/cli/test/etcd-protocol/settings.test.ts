@@ -24,7 +24,7 @@ it.each([
     { 'listen-client-urls': 'http://127.0.0.1:1' },
   ];
 
-  readEtcdSettings({ words: ['--config-file=etcd.yml'], variables: {}, cwd: home }).with(
+  readEtcdSettings({ args: ['--config-file=etcd.yml'], variables: {}, cwd: home }).with(
     overrides,
     copy,
   );

@@ -14,9 +14,9 @@ const hasEtcd = existsSync('/usr/bin/etcd');
 if (!hasEtcd)
   reportNotTested('the shim with --store etcd is not tested here: apt-get install etcd-server');
 
-const startHelperSource = `const start = (words, more = {}) => {
-  const options = { cwd: mkdtempSync('${home}/server-'), env: { ...env, ...more }, detached: true, stdio: 'ignore' };
-  const server = spawn('etcd', words, options);
+const startHelperSource = `const start = (args, extraEnv = {}) => {
+  const options = { cwd: mkdtempSync('${home}/server-'), env: { ...env, ...extraEnv }, detached: true, stdio: 'ignore' };
+  const server = spawn('etcd', args, options);
   appendFileSync('${home}/pids', server.pid + '\\n');
   server.unref();
   return server;
@@ -51,7 +51,7 @@ it('proxies servers that are configured by flags, variables and a config file', 
     const third = start(['--config-file', '${home}/etcd.yml']);
     for (const [key, url] of Object.entries({ c, b, a })) await until(() => put(url, key));
     const list = await post(a, 'cluster/member/list', {});
-    assert.deepEqual(list.members.flatMap((one) => one.clientURLs).sort(), [a, b, c].sort());
+    assert.deepEqual(list.members.flatMap((member) => member.clientURLs).sort(), [a, b, c].sort());
     third.ref();
     third.kill('SIGKILL');
     await once(third, 'exit');

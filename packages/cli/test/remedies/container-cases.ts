@@ -74,7 +74,7 @@ export function containerCases() {
       ],
       trigger: 'corral node start w1 -n box',
       expectedOutput: /node/,
-      cleanup: ['kill $(cat $CORRAL_HOME/holder)', 'corral node start w1 -n box'],
+      cleanup: ['kill $(cat $CORRAL_HOME/listener.pid)', 'corral node start w1 -n box'],
     },
     {
       remedy: 'corral node add*',
@@ -146,7 +146,7 @@ export function containerCases() {
 
 const holdPortScript = [
   'node -e \'require("net").createServer().listen(process.argv[1], "127.0.0.1", () => console.log(process.pid))\'',
-  '$port > $CORRAL_HOME/holder 2>&1 & until [ -s $CORRAL_HOME/holder ]; do sleep 0.05; done',
+  '$port > $CORRAL_HOME/listener.pid 2>&1 & until [ -s $CORRAL_HOME/listener.pid ]; do sleep 0.05; done',
 ].join(' ');
 
 const discoveryDevDir = '$CORRAL_HOME/clusters/box/discovery/dev';

@@ -19,11 +19,11 @@ it('lists a shared problem once, and omits active units and stopped nodes', () =
     { name: 'n3', state: 'killed', units: [failedUnit] },
   ] as readonly Partial<Node>[] as readonly Node[];
 
-  expect(formatUnitProblems({ nodes, notes: ['name spaces are refused: allow them'] })).toEqual([
+  expect(formatUnitProblems({ nodes, notes: ['namespaces are disabled: enable them'] })).toEqual([
     '  n1 n2  fleet.service  skipped: not there yet',
     '  n1  mine.service  failed: it exited with 1',
     '  n1  warning: a.yaml is gone',
-    '  note: name spaces are refused: allow them',
+    '  note: namespaces are disabled: enable them',
   ]);
 });
 

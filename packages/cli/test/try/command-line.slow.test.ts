@@ -8,11 +8,11 @@ const home = createTempHome(afterAll);
 const environment = { PATH: process.env['PATH'] ?? '' };
 
 it.each([
-  ['--html', 'folder', 'not a regular file'],
-  ['--page', 'folder', 'not a regular file'],
+  ['--html', 'dir', 'not a regular file'],
+  ['--page', 'dir', 'not a regular file'],
   ['--junit', 'file/junit.xml', 'ENOTDIR|EEXIST'],
 ])('rejects %s %s before booting a cluster', async (option, path, reason) => {
-  mkdirSync(join(home, 'folder'), { recursive: true });
+  mkdirSync(join(home, 'dir'), { recursive: true });
   writeFileSync(join(home, 'file'), '');
   const { code, stderr } = await runInProcess(['try', option, path, '--', 'true'], {
     home,

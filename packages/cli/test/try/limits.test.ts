@@ -13,7 +13,7 @@ it('rejects an etcd config file larger than 1 MiB', () => {
   truncateSync(join(home, 'etcd.yml'), 2 ** 20 + 1);
 
   expect(() =>
-    readEtcdSettings({ words: ['--config-file=etcd.yml'], variables: {}, cwd: home }),
+    readEtcdSettings({ args: ['--config-file=etcd.yml'], variables: {}, cwd: home }),
   ).toThrow('cannot read etcd.yml: larger than the limit of 1 MiB');
 });
 

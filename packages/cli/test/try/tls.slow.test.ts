@@ -12,11 +12,11 @@ writeFileSync(
   import { request } from 'node:https';
   const { CORRAL_URL, ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY } = process.env;
   const [ca, cert, key] = [ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY].map((file) => readFileSync(file));
-  const asked = request(CORRAL_URL + '/v3/kv/put', { method: 'POST', ca, cert, key }, (answer) => {
-    console.log(answer.statusCode);
-    answer.resume();
+  const put = request(CORRAL_URL + '/v3/kv/put', { method: 'POST', ca, cert, key }, (response) => {
+    console.log(response.statusCode);
+    response.resume();
   });
-  asked.end('{"key":"YQ=="}');`,
+  put.end('{"key":"YQ=="}');`,
 );
 const command = ['--', process.execPath, application];
 

@@ -133,9 +133,9 @@ async function runRepeatedly(
       if (faultFreeRuns < repeat + (hasRandomTimes ? extraRandomRuns : 0)) continue;
       throw faultTooLateError(session, faults, {
         repeat,
-        lengthMs: durationMs,
+        durationMs,
         passed,
-        unharmed: faultFreeRuns,
+        faultFreeRuns,
       });
     }
     passed += 1;
@@ -187,10 +187,10 @@ function faultTooLateError(
   faults: readonly PlannedFault[],
   {
     repeat,
-    lengthMs: durationMs,
+    durationMs,
     passed,
-    unharmed: faultFreeRuns,
-  }: Readonly<Record<'repeat' | 'lengthMs' | 'passed' | 'unharmed', number>>,
+    faultFreeRuns,
+  }: Readonly<Record<'repeat' | 'durationMs' | 'passed' | 'faultFreeRuns', number>>,
 ): ClusterError {
   const repeatNote =
     passed === 0

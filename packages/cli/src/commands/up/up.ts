@@ -248,8 +248,8 @@ async function confirmAndRemove(
   const description = await describeCluster(cluster);
   const prompt = flags.yes === true || !flags.input ? undefined : context.ask;
   if (prompt !== undefined) {
-    const answer = await prompt(`This removes ${description}. Continue? [y/N] `);
-    if (!/^y(es)?$/i.test(answer.trim())) {
+    const reply = await prompt(`This removes ${description}. Continue? [y/N] `);
+    if (!/^y(es)?$/i.test(reply.trim())) {
       throw new ClusterError('E_FAILED', `not confirmed: "${cluster.name}" was not changed`, {
         remedies: [formatUpCommand(spec, '--recreate --yes')],
       });

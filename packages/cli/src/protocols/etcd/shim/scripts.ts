@@ -4,11 +4,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findTool, shellQuote } from '@corral/kit';
 
-/** The JSON request that the shim's client script sends to Corral. `words` holds the arguments of `etcd`. */
+/** The JSON request that the shim's client script sends to Corral. */
 export type ShimRequest = {
   readonly secret: string;
   readonly pid: number;
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   readonly cwd: string;
   /** The environment variables that start with `ETCD_`. */
   readonly variables: Readonly<Record<string, string>>;
@@ -37,15 +37,15 @@ export function writeScripts(
   dir: string,
   { port, secret, server }: { port: number; secret: string; server: readonly string[] },
 ): void {
-  const clientPath = join(dir, 'ask.cjs');
+  const clientPath = join(dir, 'client.cjs');
   writeFileSync(clientPath, renderClientScript(port, secret), { mode: 0o600 });
   const mkfifo = shellQuote(findTool('mkfifo', undefined) ?? 'mkfifo');
   const fifo = `${shellQuote(dir)}/${fifoPath('', '$$')}`;
   const script = `#!/bin/sh
 # Options for the suite's Node, such as loaders and coverage, are not for Corral's programs.
 unset NODE_OPTIONS NODE_V8_COVERAGE CORRAL_ETCD_SHIM
-if ${mkfifo} ${fifo} && exec ${livenessFd}<>${fifo} && corral_answer=$(${toCommandLine([process.execPath, clientPath])} $$ "$@"); then
-  eval "$corral_answer"
+if ${mkfifo} ${fifo} && exec ${livenessFd}<>${fifo} && corral_response=$(${toCommandLine([process.execPath, clientPath])} $$ "$@"); then
+  eval "$corral_response"
 fi
 echo 'corral: this etcd cannot reach the corral process that runs the tests, so no faults are injected into its requests' >&2
 exec ${toCommandLine(server)} "$@"
@@ -63,12 +63,12 @@ export function renderResponse({ command, unset, notes }: ShimResponse): string 
 }
 
 function renderClientScript(port: number, secret: string): string {
-  return `const [pid, ...words] = process.argv.slice(2);
+  return `const [pid, ...args] = process.argv.slice(2);
 const variables = Object.fromEntries(Object.entries(process.env).filter(([name]) => name.startsWith('ETCD_')));
-const question = { secret: '${secret}', pid: Number(pid), words, cwd: process.cwd(), variables };
+const request = { secret: '${secret}', pid: Number(pid), args, cwd: process.cwd(), variables };
 const corral = require('node:net').connect(${port}, '127.0.0.1');
 corral.on('error', () => process.exit(1));
-corral.write(JSON.stringify(question) + '\\n');
+corral.write(JSON.stringify(request) + '\\n');
 corral.pipe(process.stdout.on('error', () => process.exit(1)));
 `;
 }

@@ -23,7 +23,7 @@ export interface Settings {
   ): { args: readonly string[]; unset: readonly string[] };
 }
 
-type EtcdInvocation = Pick<ShimRequest, 'words' | 'variables' | 'cwd'>;
+type EtcdInvocation = Pick<ShimRequest, 'args' | 'variables' | 'cwd'>;
 
 /** Throws if the config file cannot be read. */
 export function readEtcdSettings(invocation: EtcdInvocation): Settings {
@@ -68,7 +68,7 @@ function readConfig(file: string, cwd: string): string {
  * Parses flags as Go does: with one or two dashes, and with the value after `=` or in the next
  * argument. The last occurrence wins.
  */
-function readFlagSettings({ words: args, variables }: EtcdInvocation): Settings {
+function readFlagSettings({ args, variables }: EtcdInvocation): Settings {
   const isBareFlag = (arg: string | undefined, name: string): boolean =>
     arg === `-${name}` || arg === `--${name}`;
   const isFlag = (arg: string, name: string): boolean => isBareFlag(arg.split('=')[0], name);

@@ -123,7 +123,7 @@ export class EtcdShim {
   }
 
   async #handleRequest(request: ShimRequest): Promise<ShimResponse> {
-    const { pid, words: args } = request;
+    const { pid, args } = request;
     const server = new ServerProcess(this.#dir, pid);
     this.#processes.add(server);
     void server.exited.then(() => this.#processes.delete(server));
