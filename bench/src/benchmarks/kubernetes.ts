@@ -19,7 +19,7 @@ type Target = {
   readonly pids: Readonly<Record<ProcessKind, Pids>>;
   readonly results: RoundResult[];
 };
-type ProcessKind = 'apiServer' | 'members' | 'keeper';
+type ProcessKind = 'apiServer' | 'members' | 'daemon';
 
 const objectCount = 2_000;
 const writerCount = 16;
@@ -58,39 +58,39 @@ async function runKubernetesBenchmark({
   ): Target => {
     const apiServer = findPids(join(dir, `api-${name}`));
     const daemon = cluster === undefined ? [] : findPids(`${cluster.folder}\0`);
-    return { api, pids: { apiServer, members, keeper: daemon }, results: [] };
+    return { api, pids: { apiServer, members, daemon }, results: [] };
   };
-  await using directCluster = await boot(dir, 'own');
-  await using proxiedCluster = await boot(dir, 'doors');
+  await using directCluster = await boot(dir, 'direct');
+  await using proxiedCluster = await boot(dir, 'proxied');
   await using etcdCluster = await BenchCluster.start({ side: sides[1], dir, api: 'v3' });
   const [{ nodes }, { nodes: proxiedNodes }] = [
     await directCluster.status(),
     await proxiedCluster.status(),
   ];
   await using directPlane = await startControlPlane(
-    'own',
+    'direct',
     nodes.flatMap(({ clientUrls }) => clientUrls.slice(0, 1)),
   );
-  await using proxiedPlane = await startControlPlane('doors', await proxiedCluster.endpoints());
+  await using proxiedPlane = await startControlPlane('proxied', await proxiedCluster.endpoints());
   await using etcdPlane = await startControlPlane(
-    'theirs',
+    'reference',
     etcdCluster.members.map(({ clientUrl }) => clientUrl),
   );
   const targets = [
     createTarget(
-      'own',
+      'direct',
       directPlane,
       nodes.map(({ pid }) => pid ?? undefined),
       directCluster,
     ),
     createTarget(
-      'doors',
+      'proxied',
       proxiedPlane,
       proxiedNodes.map(({ pid }) => pid ?? undefined),
       proxiedCluster,
     ),
     createTarget(
-      'theirs',
+      'reference',
       etcdPlane,
       etcdCluster.members.map(({ child }) => child?.pid),
     ),
@@ -110,8 +110,8 @@ async function runKubernetesBenchmark({
   // The rates vary by more than the proxies cost. The daemon's share of the total CPU time is more
   // stable.
   const cpuShares = proxied.map(({ cpu }, i) => {
-    const proxyCpu = cpu.keeper - (direct[i]?.cpu.keeper ?? Number.NaN);
-    return (100 * proxyCpu) / (cpu.apiServer + cpu.members + cpu.keeper);
+    const proxyCpu = cpu.daemon - (direct[i]?.cpu.daemon ?? Number.NaN);
+    return (100 * proxyCpu) / (cpu.apiServer + cpu.members + cpu.daemon);
   });
   const rateOf = ({ rate }: RoundResult): number => rate;
   const unit = 'µs/object';
@@ -132,12 +132,12 @@ async function runKubernetesBenchmark({
     },
     toMetric([direct, etcd], 'CPU of the API server', unit, ({ cpu }) => cpu.apiServer),
     toMetric([direct, etcd], 'CPU of the members', unit, ({ cpu }) => cpu.members),
-    toMetric([direct, []], 'CPU of the cluster daemon', unit, ({ cpu }) => cpu.keeper),
+    toMetric([direct, []], 'CPU of the cluster daemon', unit, ({ cpu }) => cpu.daemon),
     toMetric(
       [proxied, []],
       'CPU of the cluster daemon, with proxies',
       unit,
-      ({ cpu }) => cpu.keeper,
+      ({ cpu }) => cpu.daemon,
     ),
   ];
 }
@@ -168,7 +168,7 @@ async function createObjects({ api, pids }: Target, count: number): Promise<Roun
   const cpuMs = (): RoundResult['cpu'] => ({
     apiServer: sum(pids.apiServer, readCpuMs),
     members: sum(pids.members, readCpuMs),
-    keeper: sum(pids.keeper, readCpuMs),
+    daemon: sum(pids.daemon, readCpuMs),
   });
   const cpuBefore = cpuMs();
   const startMs = performance.now();
@@ -182,7 +182,7 @@ async function createObjects({ api, pids }: Target, count: number): Promise<Roun
     cpu: {
       apiServer: cpuPerObject('apiServer'),
       members: cpuPerObject('members'),
-      keeper: cpuPerObject('keeper'),
+      daemon: cpuPerObject('daemon'),
     },
   };
 }

@@ -1,7 +1,7 @@
 // A v2 client that watches a workload's keys throughout a scenario, and records the events for the
 // checker.
 import { acknowledgedChanges } from '@corral/checker';
-import type { Change, Watcher as Heard } from '@corral/checker';
+import type { Change, Watcher as WatchRecord } from '@corral/checker';
 import type { Workload } from '@corral/cluster';
 import { isEtcdError } from '@corral/etcd-client';
 import type { EtcdClient } from '@corral/etcd-client';
@@ -46,7 +46,7 @@ export class Watcher {
    * Waits for the workload's last change, then returns the recorded events. Call it after the
    * workload has stopped. Rejects if that change never arrives.
    */
-  async stop(): Promise<Heard> {
+  async stop(): Promise<WatchRecord> {
     const changes = acknowledgedChanges(this.workload.history);
     const lastIndex = changes.reduce((highest, { index }) => Math.max(highest, index), 0);
     try {
