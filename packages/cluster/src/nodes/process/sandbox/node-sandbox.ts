@@ -20,7 +20,7 @@ const initScript = `set -e
 for tool in nsenter setpriv setsid; do
   command -v $tool >/dev/null || { echo "$tool: not found" >&2; exit 1; }
 done
-# What a kernel that refuses name spaces refuses here; all that fails later is the node's own matter.
+# A kernel that restricts namespaces fails here. Later failures are specific to this node.
 mount -t proc proc /proc
 umount /proc
 echo given >&3
@@ -44,7 +44,7 @@ cd /
 exec 4<&0
 echo ready >&3
 exec 3>&-
-# A unit can end these two, as with kill -1; only the end of fd 4 is the end of the node.
+# Restart these two helpers if a unit kills them (kill -1). Only EOF on fd 4 stops the node.
 until
   while :; do read -r name </run/corral/hostname && rename "$name"; done 2>/dev/null &
   renamer=$!

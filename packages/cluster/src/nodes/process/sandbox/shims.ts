@@ -37,7 +37,7 @@ const unsupportedPrograms: Readonly<Record<string, readonly string[]>> = {
 };
 
 const hostnameShim = `#!/bin/sh
-# The node's own host name; a change is told to the one who may make it.
+# Prints the node's host name. A new name is sent to PID 1, which is allowed to set it.
 case $1 in
   '') cat /proc/sys/kernel/hostname ;;
   -s | --short) sed 's/[.].*//' /proc/sys/kernel/hostname ;;
