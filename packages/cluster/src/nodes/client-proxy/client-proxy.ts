@@ -37,8 +37,8 @@ export type ClientProxyDependencies = {
   readonly intercept: (member: Socket, url: string) => Endpoint | undefined;
 };
 
-/** How a port treats connection attempts: `open` accepts them, `deaf` lets them hang, and `shut` refuses them. */
-type ListenerMode = 'open' | 'deaf' | 'shut';
+/** Whether a port accepts connection attempts, lets them hang, or refuses them. */
+type ListenerMode = 'open' | 'blackhole' | 'closed';
 
 export class ClientProxy {
   readonly plan: ClientProxyPlan;
@@ -112,7 +112,7 @@ export class ClientProxy {
 
   async close(): Promise<void> {
     for (const connection of this.#connections) connection.destroy();
-    await Promise.all(this.#listeners.map((listener) => listener.setMode('shut')));
+    await Promise.all(this.#listeners.map((listener) => listener.setMode('closed')));
   }
 
   #relay(accepted: Socket, address: Address): void {
@@ -147,12 +147,12 @@ function toUrl({ host, port }: Address): string {
 }
 
 /**
- * A cut in either direction makes connection attempts hang, because both a handshake and a refusal
+ * A cut in either direction makes connection attempts hang, because both a handshake and a reset
  * need a round trip.
  */
 function toListenerMode({ isUp, there: toNode, back: toClient }: ClientProxyState): ListenerMode {
-  if (toNode.cut || toClient.cut) return 'deaf';
-  return isUp && !toNode.refuse && !toClient.refuse ? 'open' : 'shut';
+  if (toNode.cut || toClient.cut) return 'blackhole';
+  return isUp && !toNode.refuse && !toClient.refuse ? 'open' : 'closed';
 }
 
 /** The listener on one port of a client proxy. */
@@ -160,8 +160,8 @@ class PortListener {
   readonly #address: Address;
   readonly #clock: Clock;
   readonly #onConnection: (accepted: Socket) => void;
-  #desiredMode: ListenerMode = 'shut';
-  #mode: ListenerMode = 'shut';
+  #desiredMode: ListenerMode = 'closed';
+  #mode: ListenerMode = 'closed';
   #closeListener: () => Promise<void> = () => Promise.resolve();
   #transition: Promise<void> = Promise.resolve();
 
@@ -184,9 +184,10 @@ class PortListener {
     if (mode === this.#mode) return;
     await this.#closeListener();
     this.#closeListener = () => Promise.resolve();
-    this.#mode = 'shut';
+    this.#mode = 'closed';
     if (mode === 'open') this.#closeListener = await this.#listen();
-    if (mode === 'deaf') this.#closeListener = await listenBlackhole(this.#address, this.#clock);
+    if (mode === 'blackhole')
+      this.#closeListener = await listenBlackhole(this.#address, this.#clock);
     this.#mode = mode;
   }
 

@@ -348,8 +348,8 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
       const source = access.log({ unit: 'long.service', follow: true, last: tail });
 
       const before = await source.next();
-      await writeLog('long.service', [logLine('news')]);
-      const after = await readUntil(source, 'news');
+      await writeLog('long.service', [logLine('appended')]);
+      const after = await readUntil(source, 'appended');
       source.close();
 
       expect(before).toHaveLength(10);

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { clientProxyUrls, planClientProxy } from '../../../src/nodes/client-proxy/proxy-plan.js';
 import { testPlan } from '../../support/plan.js';
 
-const { nodes } = testPlan({ central: 1, name: 'doors' });
+const { nodes } = testPlan({ central: 1, name: 'proxies' });
 const [node] = nodes;
 
 it('forwards to the same ports on a process node', () => {

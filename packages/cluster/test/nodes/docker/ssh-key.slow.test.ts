@@ -7,18 +7,13 @@ import { describe, expect, it } from 'vitest';
 import { ensureSshKey, generateSshKey } from '../../../src/nodes/docker/ssh-key.js';
 import { createTempDir } from '../../support/temp-dir.js';
 
-function createClusterDir(): string {
-  const dir = createTempDir();
-  return dir;
-}
-
 const hasKeygen = spawnSync('ssh-keygen', ['-?']).error === undefined;
 if (!hasKeygen)
   reportNotTested('ssh keys are not checked with OpenSSH: ssh-keygen is not installed');
 
 describe('the cluster ssh key', () => {
   it('is generated once and is readable only by its owner', () => {
-    const clusterDir = createClusterDir();
+    const clusterDir = createTempDir();
 
     const first = ensureSshKey(clusterDir);
     const second = ensureSshKey(clusterDir);
@@ -36,7 +31,7 @@ describe('the cluster ssh key', () => {
   });
 
   it.runIf(hasKeygen)('yields the same public key when ssh-keygen reads it', () => {
-    const clusterDir = createClusterDir();
+    const clusterDir = createTempDir();
     const { publicKey } = ensureSshKey(clusterDir);
 
     const args = ['-y', '-P', '', '-f', join(clusterDir, 'ssh/id_ed25519')];

@@ -104,7 +104,7 @@ export class ProcessLinks {
   }
 
   /** Lists each source, target and service that needs a relay. No node connects to a worker's store. */
-  #listRoutes(): (readonly [source: NodePlan, target: NodePlan, what: LinkedService])[] {
+  #listRoutes(): (readonly [source: NodePlan, target: NodePlan, service: LinkedService])[] {
     const { nodes } = this.#plan;
     return nodes.flatMap((target) =>
       linkedServices

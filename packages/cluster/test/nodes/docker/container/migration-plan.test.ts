@@ -45,10 +45,10 @@ it('groups the changed files into archives that contain no volume', () => {
 });
 
 it('copies the selected entries unchanged from an archive that arrives in chunks', async () => {
-  const longName = `${'folder/'.repeat(40)}ü`;
+  const longName = `${'subdir/'.repeat(40)}ü`;
   const largeContent = randomBytes(70_000);
   const archive = pack();
-  archive.entry({ name: 'folder/', type: 'directory', mode: 0o1777 });
+  archive.entry({ name: 'subdir/', type: 'directory', mode: 0o1777 });
   archive.entry({ name: 'other' }, randomBytes(513));
   archive.entry(
     { name: longName, uid: 7, mtime: new Date(5000), pax: { 'SCHILY.xattr.a': 'b' } },
@@ -68,7 +68,7 @@ it('copies the selected entries unchanged from an archive that arrives in chunks
   }
 
   const picked = Readable.from(
-    terminateArchive(pickEntries(readInChunks(), new Set(['folder', longName, 'link']))),
+    terminateArchive(pickEntries(readInChunks(), new Set(['subdir', longName, 'link']))),
   );
   const entries: unknown[] = [];
   for await (const entry of picked.pipe(extract())) {
@@ -86,7 +86,7 @@ it('copies the selected entries unchanged from an archive that arrives in chunks
   }
 
   expect(entries).toEqual([
-    ['folder/', 0, 0o1777, undefined, null, false],
+    ['subdir/', 0, 0o1777, undefined, null, false],
     [longName, 7, 0o644, 'b', null, true],
     ['link', 0, 0o644, undefined, longName, false],
   ]);

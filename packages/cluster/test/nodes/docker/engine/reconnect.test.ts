@@ -1,7 +1,7 @@
 // Tests recovery after a restart of the Docker daemon. As Docker's manual describes, the fake
 // daemon does not restart containers with the on-failure policy.
 import { PassThrough } from 'node:stream';
-import { setImmediate as turn } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
 import type { Engine } from '@corral/images/engine';
 import { silentLogger } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
@@ -47,7 +47,7 @@ async function isRestartedAfterReconnect(
   const node = runtime.create(plan.nodes[0]!);
   const start = vi.spyOn(node, 'start').mockResolvedValue();
   const flushEventLoop = async (): Promise<void> => {
-    for (let i = 0; i < 10; i += 1) await turn();
+    for (let i = 0; i < 10; i += 1) await setImmediate();
   };
   await runtime.setPlan({ ...plan, nodes: [] });
   await flushEventLoop();

@@ -261,7 +261,7 @@ describe('LinkRelay', () => {
     const probing = relay.probe();
     await bothRequests;
     await clock.advance(900);
-    for (const target of targets) target.write('an answer');
+    for (const target of targets) target.write('a response');
 
     expect(await probing).toBe('passes');
   });
@@ -274,9 +274,9 @@ describe('LinkRelay', () => {
     await bothRequests;
     // The direct connection arrives first, and the probe closes it after its first response.
     const [direct, relayed] = targets as [Socket, Socket];
-    direct.write('an answer');
+    direct.write('a response');
     await once(direct, 'end');
-    relayed.write('an answer');
+    relayed.write('a response');
     const busyUntil = performance.now() + 400;
     while (performance.now() < busyUntil);
 
