@@ -4,7 +4,7 @@ export { InlineFaultProxy } from './etcd/inline-fault-proxy.js';
 export type { InMemorySocket } from './etcd/in-memory-socket.js';
 export { WitnessError } from './injection/witness-error.js';
 export type { ProxyTlsOptions } from './etcd/connections/member-proxy.js';
-export { PassThroughProxy, PassThroughProxy as SideDoor } from './etcd/pass-through-proxy.js';
+export { PassThroughProxy } from './etcd/pass-through-proxy.js';
 export { findFreePort } from './host/ports.js';
 export { learnVocabulary, applyVocabulary } from './requests/vocabulary.js';
 export type { PendingFault } from './injection/pending-faults.js';
@@ -47,6 +47,8 @@ export type {
 export {
   /** @deprecated Use `PassThroughProxy`. */
   PassThroughProxy as FaithfulProxy,
+  /** @deprecated Use `PassThroughProxy`. */
+  PassThroughProxy as SideDoor,
 } from './etcd/pass-through-proxy.js';
 export {
   /** @deprecated Use `findFreePort`. */
