@@ -8,7 +8,7 @@ export type Roles = {
   /** The operator's callers that the test uses too, as when both use envtest's single client configuration. */
   readonly shared: readonly string[];
   readonly others: readonly string[];
-  /** Also works for a caller that no run has recorded, such as one whose user name is generated anew each time. */
+  /** Also works for a caller that no run has recorded, such as one whose user name is different in every run. */
   readonly isOperator: (caller: Caller) => boolean;
   /**
    * Whether the operator runs in the test's process. If so, every request from that process that
