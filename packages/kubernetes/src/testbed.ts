@@ -148,7 +148,7 @@ export class Testbed implements AsyncDisposable {
     this.#shims = await ShimServer.open({
       ...this.#options,
       handleRequest: (request, signal) => this.#launcher.handleRequest(request, signal),
-      folder: join(dir, 'bin'),
+      dir: join(dir, 'bin'),
     });
     if (this.#options.isForSearch === true) await this.#shims.cacheHelp();
     this.#variables = {

@@ -58,9 +58,9 @@ describe('v3 workloads', () => {
 
   it('detects an acknowledged write that was lost', async () => {
     const { store, workload } = await startWorkload('set');
-    store.mode = 'forgetful';
+    store.mode = 'lose-writes';
     await workload.progress(3, progressTimeoutMs);
-    store.mode = 'well';
+    store.mode = 'healthy';
     await workload.progress(3, progressTimeoutMs);
 
     const { verdict, lost } = evaluateHistory(await workload.stop());
@@ -106,7 +106,7 @@ describe('v3 workloads', () => {
     );
   });
 
-  it.each(['mute-before', 'mute-after', 'leaderless'] as const)(
+  it.each(['drop-request', 'drop-response', 'leaderless'] as const)(
     'records a write that may have been applied as unknown (%s)',
     async (mode) => {
       const { store, workload } = await startWorkload('register');
@@ -116,7 +116,7 @@ describe('v3 workloads', () => {
         what: 'writes without a response',
         timeoutMs: 10_000,
       });
-      store.mode = 'well';
+      store.mode = 'healthy';
       await workload.progress(20, progressTimeoutMs);
 
       expect(evaluateHistory(await workload.stop())).toMatchObject({ verdict: 'passed', lost: [] });

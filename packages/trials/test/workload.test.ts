@@ -110,14 +110,14 @@ describe('Workload', () => {
     expect(finalReadKeys).toEqual(new Set(store.keys.keys()));
   });
 
-  it.each(['mute-before', 'mute-after'] as const)(
+  it.each(['drop-request', 'drop-response'] as const)(
     'records a write without a response as unknown, and switches clients (%s)',
     async (mode) => {
       const { store, workload } = await startWorkload({ clients: 2, mix: { set: 1 } });
 
       store.mode = mode;
       await expect.poll(() => workload.counts.unknown).toBeGreaterThan(3);
-      store.mode = 'well';
+      store.mode = 'healthy';
       await workload.progress(20, progressTimeoutMs);
       const history = await workload.stop();
 
@@ -138,7 +138,7 @@ describe('Workload', () => {
 
     store.mode = 'leaderless';
     await expect.poll(() => workload.counts.notTaken).toBeGreaterThan(3);
-    store.mode = 'well';
+    store.mode = 'healthy';
     await workload.progress(5, progressTimeoutMs);
     const { operations } = await workload.stop();
 

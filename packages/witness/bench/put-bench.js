@@ -9,7 +9,7 @@ import { Client, credentials } from '@grpc/grpc-js';
 import { rpcs } from '@corral/etcd3';
 import { randomPrng, silentLogger, systemClock } from '@corral/kit';
 import { startEmbeddedStore } from '@corral/kv-raft';
-import { FaultProxy } from '../dist/index.js';
+import { FaultProxy } from '@corral/witness';
 
 const putCount = 5_000;
 const warmupCount = 1_000;
@@ -27,9 +27,10 @@ const store = await startEmbeddedStore({
 const proxy = await FaultProxy.open({ members: [store.clientUrl], clock: systemClock });
 // Use the same options as `corral try`.
 proxy.begin({ clients: {} });
+/** @type {{ name: string, put: () => Promise<void>, micros: number[] }[]} */
 const variants = [
   { name: 'without', put: createPut(store.clientUrl), micros: [] },
-  { name: 'with the proxy', put: createPut(proxy.urls[0]), micros: [] },
+  { name: 'with the proxy', put: createPut(proxy.urls[0] ?? ''), micros: [] },
 ];
 try {
   for (let i = 0; i < warmupCount + putCount; i += 1) {
@@ -42,7 +43,7 @@ try {
   for (const { name, micros } of variants) {
     micros.sort((a, b) => a - b);
     const [p10, median] = [micros[putCount / 10], micros[putCount / 2]].map((value) =>
-      value.toFixed(0),
+      value?.toFixed(0),
     );
     console.log(`${name}: median ${median} µs a put, quickest tenth ${p10} µs`);
   }
@@ -53,15 +54,22 @@ try {
   process.exit();
 }
 
+/**
+ * @param {string} url
+ * @returns {() => Promise<void>}
+ */
 function createPut(url) {
   const { path, request, response } = rpcs.put;
   const options = { 'grpc.use_local_subchannel_pool': 1 };
   const client = new Client(new URL(url).host, credentials.createInsecure(), options);
+  /** @param {typeof put} message */
   const encode = (message) => request.encode(message);
+  /** @param {Buffer} bytes */
   const decode = (bytes) => response.decode(bytes);
   const put = { key: 'queue/1', value: 'x' };
   return () =>
     new Promise((resolve, reject) => {
+      /** @param {Error | null} error */
       const onResponse = (error) => (error === null ? resolve() : reject(error));
       client.makeUnaryRequest(path, encode, decode, put, onResponse);
     });

@@ -20,7 +20,7 @@ export type ShimOptions = {
   /** Decides what a shim should do. `signal` aborts when the shim exits. */
   readonly handleRequest: (request: ShimRequest, signal: AbortSignal) => Promise<ShimResponse>;
   /** The directory for the shims. It is created, and becomes KUBEBUILDER_ASSETS. */
-  readonly folder: string;
+  readonly dir: string;
 };
 
 const shimNames = ['kube-apiserver', 'etcd'];
@@ -47,7 +47,7 @@ export class ShimServer {
    * overrides KUBEBUILDER_ASSETS.
    */
   get variables(): Readonly<Record<string, string>> {
-    const { folder: dir } = this.#options;
+    const { dir } = this.#options;
     return {
       KUBEBUILDER_ASSETS: dir,
       TEST_ASSET_KUBE_APISERVER: join(dir, 'kube-apiserver'),
@@ -62,7 +62,7 @@ export class ShimServer {
       writeFileSync(`${file}.help`, stdout + stderr);
     };
     // Ignore errors: the program will fail again for envtest, which reports it.
-    await Promise.allSettled(shimNames.map((name) => cache(join(this.#options.folder, name))));
+    await Promise.allSettled(shimNames.map((name) => cache(join(this.#options.dir, name))));
   }
 
   /** Stops the shims that tests have left running. */
@@ -76,7 +76,7 @@ export class ShimServer {
   }
 
   #writeShims(): void {
-    const { folder: dir, files, programs: binaries } = this.#options;
+    const { dir, files, programs: binaries } = this.#options;
     mkdirSync(dir, { recursive: true, mode: 0o700 });
     const { port } = this.#server.address() as AddressInfo;
     for (const name of shimNames) {

@@ -119,7 +119,7 @@ export function toFaultSpecs(
   }
 }
 
-type Partition = readonly [victims: readonly string[], others: readonly string[]];
+type Partition = readonly [targets: readonly string[], others: readonly string[]];
 
 function splitNodes(
   targetNames: readonly string[],

@@ -13,7 +13,7 @@ import {
   deleteLockKey,
   writeGuarded,
 } from '../store/v3-lock.js';
-import type { KeyLocation as KeyPlace } from './task-generator.js';
+import type { KeyLocation } from './task-generator.js';
 import type { Job, CompletedOperation, Worker } from './job.js';
 import { performOperation } from './job.js';
 import { Session } from './session.js';
@@ -50,7 +50,7 @@ export class LockJob implements Job {
     return operations;
   }
 
-  *listKeys(): Iterable<KeyPlace> {
+  *listKeys(): Iterable<KeyLocation> {
     const dir = this.#directory;
     for (let i = 0; i < lockCount; i += 1) yield { dir, key: guardedKey(dir, i) };
   }

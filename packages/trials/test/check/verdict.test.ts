@@ -18,7 +18,7 @@ function createTempDir(): string {
 
 describe('evaluateHistory', () => {
   it('passes a history from a correct store', async () => {
-    const result = evaluateHistory(await recordHistory('well'));
+    const result = evaluateHistory(await recordHistory('healthy'));
 
     expect(result).toMatchObject({ verdict: 'passed', lost: [], unknown: 0, notTaken: 0 });
     expect(result.acknowledged).toBeGreaterThan(20);
@@ -26,7 +26,7 @@ describe('evaluateHistory', () => {
   });
 
   it('names the key that lost an acknowledged write', async () => {
-    const result = evaluateHistory(await recordHistory('forgetful'));
+    const result = evaluateHistory(await recordHistory('lose-writes'));
 
     expect(result.verdict).toBe('violation');
     expect(result.lost.length).toBeGreaterThan(0);
@@ -62,7 +62,7 @@ describe('evaluateHistory', () => {
 describe('results directory', () => {
   it('saves a history that evaluates the same, the report and the repro script', async () => {
     const dir = join(createTempDir(), 'new');
-    const history = shiftToZero(await recordHistory('forgetful'));
+    const history = shiftToZero(await recordHistory('lose-writes'));
     const result = evaluateHistory(history);
 
     const reproduceCommand = 'corral check run --seed 7';
@@ -86,7 +86,7 @@ describe('results directory', () => {
 
   it('reports missed watch events and unguarded writes in the HTML report', async () => {
     const dir = join(createTempDir(), 'new');
-    const { operations, marks } = shiftToZero(await recordHistory('well'));
+    const { operations, marks } = shiftToZero(await recordHistory('healthy'));
     const times = { ttl: 1, renewedAt: 0, leftAt: 0, seenAt: 0 };
     const lockAttempt = {
       client: 1,

@@ -7,7 +7,7 @@ import { recordHistory } from '../support/record-history.js';
 
 describe('expect matchers', () => {
   test('passes a history from a correct store', async () => {
-    const history = await recordHistory('well');
+    const history = await recordHistory('healthy');
 
     expect(history).toBeLinearizable();
     expect(history).toHaveLostNoAcknowledgedWrite();
@@ -18,7 +18,7 @@ describe('expect matchers', () => {
   test('fails a history that proves nothing', async () => {
     onTestFinished(() => rmSync('test-results', { recursive: true, force: true }));
     const emptyHistory = { operations: [], marks: [] };
-    const { operations, marks } = await recordHistory('well');
+    const { operations, marks } = await recordHistory('healthy');
     const unread = { operations: operations.filter(({ action }) => action.kind !== 'get'), marks };
 
     for (const assertion of [
@@ -35,7 +35,7 @@ describe('expect matchers', () => {
 
   test("reports the problem, the report's path and how to reproduce it", async ({ seed }) => {
     onTestFinished(() => rmSync('test-results', { recursive: true, force: true }));
-    const history = await recordHistory('forgetful');
+    const history = await recordHistory('lose-writes');
     const message = getErrorMessage(() => expect(history).toBeLinearizable());
 
     const [, reportPath = ''] = /\n {2}report {5}(\S+)\n/.exec(message) ?? [];
@@ -56,7 +56,7 @@ describe('expect matchers', () => {
 
   test('suggests quick failover if the limit is shorter than an etcd election', async () => {
     onTestFinished(() => rmSync('test-results', { recursive: true, force: true }));
-    const history = { ...(await recordHistory('well')), couldBeQuicker: true };
+    const history = { ...(await recordHistory('healthy')), couldBeQuicker: true };
 
     expect(getErrorMessage(() => expect(history).toHaveWriteGapBelow(0))).toMatch(
       /no write was acknowledged for \d+ ms\. As with etcd, .* failover: 'quick' in the cluster spec/,

@@ -51,7 +51,7 @@ export class FakeGateway {
   readonly #events: { readonly revision: number; readonly event: object }[] = [];
   readonly #watchers = new Set<() => void>();
   revision = 1;
-  mode: StoreMode = 'well';
+  mode: StoreMode = 'healthy';
   url = '';
 
   static async start(): Promise<FakeGateway> {
@@ -82,7 +82,7 @@ export class FakeGateway {
       return;
     }
     const isWrite = operation !== 'range';
-    if (isWrite && this.mode === 'mute-before') return void request.socket.destroy();
+    if (isWrite && this.mode === 'drop-request') return void request.socket.destroy();
     if (isWrite && this.mode === 'leaderless') return void response.writeHead(503).end('{}');
     if (this.#usesExpiredLease(message)) {
       const error = 'etcdserver: requested lease not found';
@@ -90,8 +90,8 @@ export class FakeGateway {
     }
     const snapshot = new Map(this.keys);
     const result = this.#execute(operation, message);
-    if (isWrite && this.mode === 'mute-after') return void request.socket.destroy();
-    if (isWrite && this.mode === 'forgetful') {
+    if (isWrite && this.mode === 'drop-response') return void request.socket.destroy();
+    if (isWrite && this.mode === 'lose-writes') {
       this.keys.clear();
       for (const [key, stored] of snapshot) this.keys.set(key, stored);
     }

@@ -16,14 +16,14 @@ type StoredKey = {
  * How the store treats writes. It serves them normally, drops the connection after or before
  * applying them, rejects them for lack of a leader, or acknowledges and then loses them.
  */
-export type StoreMode = 'well' | 'mute-after' | 'mute-before' | 'leaderless' | 'forgetful';
+export type StoreMode = 'healthy' | 'drop-response' | 'drop-request' | 'leaderless' | 'lose-writes';
 
 type Reply = { readonly status: number; readonly body: unknown };
 
 export class FakeStore {
   readonly keys = new Map<string, StoredKey>();
   index = 0;
-  mode: StoreMode = 'well';
+  mode: StoreMode = 'healthy';
   url = '';
   /** The highest number of concurrent requests so far. */
   concurrencyMax = 0;
@@ -57,7 +57,7 @@ export class FakeStore {
     const value = new URLSearchParams(body).get('value') ?? '';
     const isWrite = request.method !== 'GET';
     const { mode } = this;
-    if (isWrite && mode === 'mute-before') return void request.socket.destroy();
+    if (isWrite && mode === 'drop-request') return void request.socket.destroy();
     if (isWrite && mode === 'leaderless') {
       const errorBody = {
         errorCode: 300,
@@ -71,9 +71,9 @@ export class FakeStore {
     const reply = isWrite
       ? this.#write(request.method ?? '', key, value, url.searchParams)
       : this.#read(key);
-    if (isWrite && mode === 'mute-after') return void request.socket.destroy();
+    if (isWrite && mode === 'drop-response') return void request.socket.destroy();
     // Undo the write, but still acknowledge it.
-    if (isWrite && mode === 'forgetful') {
+    if (isWrite && mode === 'lose-writes') {
       if (previousValue === undefined) this.keys.delete(key);
       else this.keys.set(key, previousValue);
     }

@@ -7,14 +7,14 @@ import { FakeStore } from './fake-store.js';
 /** Generous, so that writes complete even on a busy host. */
 export const progressTimeoutMs = 50_000;
 
-export async function recordHistory(mode: 'well' | 'forgetful'): Promise<History> {
+export async function recordHistory(mode: 'healthy' | 'lose-writes'): Promise<History> {
   const store = await FakeStore.start();
   const stores = () => Promise.resolve([{ name: 'n1', url: store.url }]);
   const workload = new Workload({ seed: 7, keys: 'fresh', mix: { create: 1 } }, { stores });
   await workload.start();
   store.mode = mode;
   await workload.progress(1, progressTimeoutMs);
-  store.mode = 'well';
+  store.mode = 'healthy';
   await workload.progress(20, progressTimeoutMs);
   return workload.stop();
 }

@@ -9,7 +9,7 @@ import type { ProxiedConnection } from './connections/proxied-connection.js';
 export class PassThroughProxy {
   #proxy: MemberProxy | undefined;
   /** The data that clients have sent since `hold`. Undefined while requests are not being held. */
-  #held: [pair: ProxiedConnection, bytes: Buffer][] | undefined;
+  #held: [connection: ProxiedConnection, bytes: Buffer][] | undefined;
   /** The number of connections accepted so far. */
   connections = 0;
 

@@ -108,7 +108,7 @@ export abstract class Run {
   }
 
   /** Records a request just before it is forwarded. Returns its entry, and the fault to apply, if any. */
-  intercept(request: InterceptedRequest): [entry: RequestEntry, verdict?: FaultAction] {
+  intercept(request: InterceptedRequest): [entry: RequestEntry, action?: FaultAction] {
     const now = this.clock.now();
     if (this.isIdle) return [createPlaceholderEntry(request)];
     const entry = this.#record(request, now);

@@ -6,13 +6,13 @@ import {
   selectRaceFaults,
   selectSimilarFaults,
 } from '../../src/index.js';
-import type { EtcdRequestRecord as Seen, RequestType } from '../../src/index.js';
+import type { EtcdRequestRecord, RequestType } from '../../src/index.js';
 import { singleKeyRange } from '../../src/requests/key-ranges.js';
 
 /** Builds the recorded requests of a run. Keys are written between backticks. */
 function recordRun(
   ...requests: readonly (string | readonly [RequestType, string, number?])[]
-): Seen[] {
+): EtcdRequestRecord[] {
   return requests.map((request) => {
     const [sort, text, leases = 0] =
       typeof request === 'string' ? (['write', request] as const) : request;
@@ -23,8 +23,8 @@ function recordRun(
 }
 
 const selectedNames = (
-  baseline: readonly Seen[],
-  runs: readonly (readonly Seen[])[],
+  baseline: readonly EtcdRequestRecord[],
+  runs: readonly (readonly EtcdRequestRecord[])[],
 ): readonly string[] => {
   const faults = selectFaults(baseline, learnVocabulary(runs));
   return faults.filter(({ kind }) => kind === 'answer-lost').map(({ name }) => name);
@@ -107,7 +107,10 @@ it('selects one fault per kind and request class, most promising first', () => {
 });
 
 it('targets the first killable request, skipping an earlier one from the test', () => {
-  const [testPut, workerPut] = recordRun('Put `stock`', 'Put `stock`') as [Seen, Seen];
+  const [testPut, workerPut] = recordRun('Put `stock`', 'Put `stock`') as [
+    EtcdRequestRecord,
+    EtcdRequestRecord,
+  ];
   const baseline = [testPut, { ...workerPut, isKillable: true }];
 
   expect(selectFaults(baseline, learnVocabulary([baseline])).slice(0, 2)).toEqual([
@@ -118,7 +121,7 @@ it('targets the first killable request, skipping an earlier one from the test', 
 
 it('targets the second lease renewal if there is one', () => {
   const renewal = ['renewal', 'LeaseKeepAlive `{lease}`', 1] as const;
-  const selectedCounts = (baseline: readonly Seen[]): readonly number[] =>
+  const selectedCounts = (baseline: readonly EtcdRequestRecord[]): readonly number[] =>
     selectFaults(baseline, learnVocabulary([baseline])).flatMap(({ name, count }) =>
       name === '' ? [] : count,
     );
@@ -184,7 +187,7 @@ it('selects a race for each write or watch that another write could overtake', (
     { text: 'Put `log`', sort: 'write', keys: [singleKeyRange('log')] },
     { text: 'Put `log`', sort: 'write', keys: [singleKeyRange('log')] },
   ] as const;
-  const baseline = rows.map(({ text, sort, keys }, i): Seen => {
+  const baseline = rows.map(({ text, sort, keys }, i): EtcdRequestRecord => {
     const [record] = recordRun([sort, text]);
     return { ...record!, at: i * 100, keys, wrote: sort === 'write' ? keys : [] };
   });
@@ -202,7 +205,7 @@ it('finds races with a client that wrote elsewhere, and with an unacknowledged w
     sort: RequestType,
     keys: typeof room10,
     answer = 'taken',
-  ): Seen => {
+  ): EtcdRequestRecord => {
     const key = keys[0]!.from;
     const [record] = recordRun([sort, `${sort === 'read' ? 'Get' : 'Put'} \`${key}\``]);
     const wrote = sort === 'write' && answer !== '' ? keys : [];
@@ -210,7 +213,7 @@ it('finds races with a client that wrote elsewhere, and with an unacknowledged w
   };
   const ann = [booking('A', 'read', room10), booking('A', 'write', room10)];
   const bob = [booking('B', 'read', room10), booking('B', 'write', room11)];
-  const raceNames = (...baseline: readonly Seen[]): readonly string[] =>
+  const raceNames = (...baseline: readonly EtcdRequestRecord[]): readonly string[] =>
     selectRaceFaults(baseline, learnVocabulary([baseline])).map(({ name }) => name);
 
   expect(raceNames(...ann, ...bob)).toEqual(['Put rooms/10']);
@@ -222,13 +225,13 @@ it('finds races with a client that wrote elsewhere, and with an unacknowledged w
 
 it("selects a race with another client's later read of the written key", () => {
   const keys = [singleKeyRange('owner')];
-  const request = (text: string, client: string, connection: number, at = 0): Seen => {
+  const request = (text: string, client: string, connection: number, at = 0): EtcdRequestRecord => {
     const sort = text.startsWith('Get') ? 'read' : 'write';
     const [record] = recordRun([sort, text]);
     return { ...record!, at, client, connection, keys, wrote: sort === 'write' ? keys : [] };
   };
   const checkThenAct = [request('Get `owner`', 'A', 1), request('Put `owner`', 'A', 1)];
-  const findRaces = (...baseline: readonly Seen[]): unknown =>
+  const findRaces = (...baseline: readonly EtcdRequestRecord[]): unknown =>
     selectRaceFaults(baseline, learnVocabulary([baseline]));
   const race = { name: 'Put owner', count: 1, kind: 'overtaken', withinMs: 600, until: 'read' };
 

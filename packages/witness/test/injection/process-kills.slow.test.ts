@@ -107,7 +107,7 @@ it.each([
   const env = { PATH: process.env['PATH'], URL: proxy.urls[0] };
   // The application starts only after its parent has exited. `cat` exits when the application does.
   const orphan = `${shell} -c 'read go <&3; exec sh program.sh' &`;
-  const script = `{ (${orphan}); echo begun >&2; } | cat`;
+  const script = `{ (${orphan}); echo started >&2; } | cat`;
   const stdio = ['ignore', 'ignore', 'pipe', 'pipe'] as const;
   const command = spawn('sh', ['-c', script], {
     cwd: dir,

@@ -100,7 +100,7 @@ beforeEach(async () => {
     server: {
       port,
       ca: serverCertificates.authority,
-      front: serverCertificates.issueClient('witness'),
+      front: serverCertificates.issueClient('proxy'),
     },
     host: '127.0.0.1',
     certificate: userCertificates.server,
@@ -293,7 +293,7 @@ describe.each([
     await expect.poll(() => watches.length).toBe(1);
     const order: string[] = [];
 
-    const started = proxy.begin().then(() => order.push('begun'));
+    const started = proxy.begin().then(() => order.push('started'));
     await send('GET', directUrl);
     order.push('responded');
     watches[0]!.end('{}');

@@ -61,7 +61,7 @@ beforeEach(async () => {
   proxy = new KubernetesFaultProxy(clock);
   const { port } = server.address() as AddressInfo;
   const proxyPort = await proxy.standBefore({
-    server: { port, ca, front: certificates.issueClient('witness') },
+    server: { port, ca, front: certificates.issueClient('proxy') },
     host: '127.0.0.1',
     port: await findFreePort(),
     certificate: certificates.server,

@@ -18,8 +18,7 @@ export const stores: readonly (readonly [name: string, start: () => Promise<Test
 
 function isEtcdInstalled(): boolean {
   const exists = existsSync(etcdPath);
-  if (!exists)
-    console.log(`witness: skipping the comparison with etcd, because ${etcdPath} is missing`);
+  if (!exists) console.log(`skipping the comparison with etcd, because ${etcdPath} is missing`);
   return exists;
 }
 

@@ -60,7 +60,7 @@ export class EtcdRun extends Run {
     return super.isIdle && !this.#leaderOutage.isActive && !this.restartOutage.isActive;
   }
 
-  override intercept(request: EtcdRequest): [entry: RequestEntry, verdict?: FaultAction] {
+  override intercept(request: EtcdRequest): [entry: RequestEntry, action?: FaultAction] {
     if (this.isIdle) return super.intercept(request);
     const parts = mapKeys(request.label.parts, (key) => this.leases.maskLeaseIds(key));
     const connection = this.#getConnectionNumber(request.source.connection);

@@ -1,7 +1,7 @@
 // Chooses the faults to try against etcd: one for each fault kind and class of similar requests,
 // most promising first.
 import type { RequestFault, RequestFaultKind, RequestType } from '../../requests/types.js';
-import type { EtcdRequestRecord as Seen } from './request-record.js';
+import type { EtcdRequestRecord } from './request-record.js';
 import type { LabelParts } from '../../requests/request-label.js';
 import { haveCommonKeys } from '../../requests/key-ranges.js';
 import type { KeyRange } from '../../requests/key-ranges.js';
@@ -21,12 +21,12 @@ type Candidate = {
   readonly group: string;
   readonly sort: RequestType;
   /** All requests that have this name. */
-  readonly occurrences: Seen[];
+  readonly occurrences: EtcdRequestRecord[];
 };
 
 /** Returns the faults to try, most promising first, based on the requests of a baseline run. */
 export function selectFaults(
-  baseline: readonly Seen[],
+  baseline: readonly EtcdRequestRecord[],
   vocabulary: KeyVocabulary,
 ): readonly RequestFault[] {
   return findAllClasses(baseline, vocabulary)
@@ -39,7 +39,7 @@ export function selectFaults(
  * classes come first.
  */
 export function selectSimilarFaults(
-  baseline: readonly Seen[],
+  baseline: readonly EtcdRequestRecord[],
   vocabulary: KeyVocabulary,
 ): readonly RequestFault[] {
   return findAllClasses(baseline, vocabulary)
@@ -50,14 +50,14 @@ export function selectSimilarFaults(
 
 /** Returns an `overtaken` fault for every request that could race with another one. */
 export function selectRaceFaults(
-  baseline: readonly Seen[],
+  baseline: readonly EtcdRequestRecord[],
   vocabulary: KeyVocabulary,
 ): readonly RequestFault[] {
   return findRaceClasses(nameRequests(baseline, vocabulary)).flatMap(({ faults }) => faults);
 }
 
 function findAllClasses(
-  baseline: readonly Seen[],
+  baseline: readonly EtcdRequestRecord[],
   vocabulary: KeyVocabulary,
 ): readonly FaultClass[] {
   const namedRequests = nameRequests(baseline, vocabulary);
@@ -111,9 +111,9 @@ function findRaceClasses({ requests: namedRequests, root }: NamedRequests): read
  * have written the same key, as when two people book the same room.
  */
 function findCompetingWrite(
-  { sort, keys = [], client }: Seen,
-  laterRequests: readonly Seen[],
-): Seen | undefined {
+  { sort, keys = [], client }: EtcdRequestRecord,
+  laterRequests: readonly EtcdRequestRecord[],
+): EtcdRequestRecord | undefined {
   const overlaps = (ranges: readonly KeyRange[] = []): boolean => haveCommonKeys(ranges, keys);
   // A run may end before its last responses arrive, so a write without a response counts as writing
   // its keys.
@@ -139,11 +139,11 @@ function findCompetingWrite(
  * also counts.
  */
 function findCompetingRead(
-  write: Seen,
-  precedingRead: Seen,
-  laterRequests: readonly Seen[],
-): Seen | undefined {
-  const isFromOtherClient = ({ client, connection, text }: Seen): boolean =>
+  write: EtcdRequestRecord,
+  precedingRead: EtcdRequestRecord,
+  laterRequests: readonly EtcdRequestRecord[],
+): EtcdRequestRecord | undefined {
+  const isFromOtherClient = ({ client, connection, text }: EtcdRequestRecord): boolean =>
     client !== write.client || (connection !== write.connection && text === precedingRead.text);
   const reader = laterRequests.find(
     (other) => isReadOf(write.wrote ?? [], other) && isFromOtherClient(other),
@@ -151,17 +151,23 @@ function findCompetingRead(
   return reader !== undefined && canDelayFor(reader.at - write.at) ? reader : undefined;
 }
 
-function isReadOf(keys: readonly KeyRange[], { sort, keys: readKeys = [] }: Seen): boolean {
+function isReadOf(
+  keys: readonly KeyRange[],
+  { sort, keys: readKeys = [] }: EtcdRequestRecord,
+): boolean {
   return sort === 'read' && haveCommonKeys(readKeys, keys);
 }
 
 type NamedRequests = {
-  readonly requests: readonly { readonly request: Seen; readonly parts: LabelParts }[];
+  readonly requests: readonly { readonly request: EtcdRequestRecord; readonly parts: LabelParts }[];
   /** The application's own key prefix; see `findRootDir`. */
   readonly root: string;
 };
 
-function nameRequests(baseline: readonly Seen[], vocabulary: KeyVocabulary): NamedRequests {
+function nameRequests(
+  baseline: readonly EtcdRequestRecord[],
+  vocabulary: KeyVocabulary,
+): NamedRequests {
   const namer = new RequestNamer(vocabulary);
   const namedRequests = baseline.map((request) => ({ request, parts: namer.mask(request.parts) }));
   return {
@@ -223,16 +229,17 @@ const unaryTypes: readonly RequestType[] = ['read', 'write'];
 
 type FaultRule = {
   readonly kind: RequestFaultKind;
-  readonly appliesTo: (request: Seen) => boolean;
+  readonly appliesTo: (request: EtcdRequestRecord) => boolean;
   /** If true, one fault per request type (read, write and so on) is enough. */
   readonly groupsByType?: boolean;
 };
 
-const isKillableWrite = ({ sort, isKillable }: Seen): boolean =>
+const isKillableWrite = ({ sort, isKillable }: EtcdRequestRecord): boolean =>
   sort === 'write' && isKillable === true;
 
 /** Watches count too, because an application must not miss changes made before its watch starts. */
-const canStartOutage = ({ sort }: Seen): boolean => unaryTypes.includes(sort) || sort === 'watch';
+const canStartOutage = ({ sort }: EtcdRequestRecord): boolean =>
+  unaryTypes.includes(sort) || sort === 'watch';
 
 const faultRules: readonly FaultRule[] = [
   // Requests are killable only if the user asked for process kills.

@@ -131,7 +131,7 @@ export class KubernetesRun extends Run {
    * Records a request and decides on its fault. The test's reads get no entry, because they are
    * only polling and explain nothing.
    */
-  interceptRequest(call: ApiCall): [entry?: RequestEntry, verdict?: FaultAction] {
+  interceptRequest(call: ApiCall): [entry?: RequestEntry, action?: FaultAction] {
     const { apiRequest, isDirect } = call;
     const { verb, resource, subresource = '' } = apiRequest;
     const info = this.#buildRequestInfo(call, `${verb} ${resource}/${subresource}`);
@@ -159,7 +159,7 @@ export class KubernetesRun extends Run {
   interceptEvent(
     call: ApiCall,
     { type, name, namespace }: WatchEvent,
-  ): [entry?: RequestEntry, verdict?: FaultAction] {
+  ): [entry?: RequestEntry, action?: FaultAction] {
     const { apiRequest } = call;
     if (name === undefined || !['ADDED', 'MODIFIED', 'DELETED'].includes(type)) return [];
     const label = labelRequest(apiRequest).append(`: ${type.toLowerCase()} `);
