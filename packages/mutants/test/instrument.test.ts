@@ -13,7 +13,7 @@ import { repository } from '../src/trial/plant.js';
 function runWithMutations(source: string, ...args: readonly unknown[]): Record<string, unknown> {
   const { code, mutations } = instrument(source, 1);
   const mutationSwitch = new MutationSwitch();
-  const factory = runInThisContext(`($change) => ${addStepCounters(code)}`) as (
+  const factory = runInThisContext(`($mutation) => ${addStepCounters(code)}`) as (
     mutationSwitch: MutationSwitch,
   ) => (...args: readonly unknown[]) => unknown;
   const run = factory(mutationSwitch);

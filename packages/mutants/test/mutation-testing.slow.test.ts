@@ -8,7 +8,7 @@ it.each(['--killed', '--noticed'])(
   (flag) => {
     const dir = 'packages/mutants/test/fixtures';
     const command = join(import.meta.dirname, '../dist/survivors/main.js');
-    const args = [`${dir}/cautious.ts`, '--tests', `${dir}/cautious.judge.ts`, flag];
+    const args = [`${dir}/increment.ts`, '--tests', `${dir}/increment.cases.ts`, flag];
 
     const { status, stdout } = spawnSync(process.execPath, [command, ...args], {
       encoding: 'utf8',
@@ -18,7 +18,7 @@ it.each(['--killed', '--noticed'])(
       /count === 2 -> true\n.*increments a small count: the test process exited\n/,
     );
     expect(stdout).toMatch(/count \+ 1 -> count - 1\n.*increments a small count: expected/);
-    expect(stdout).toMatch(/cautious\.ts:4\n.*\n {4}count > 3 -> count >= 3\n/);
+    expect(stdout).toMatch(/increment\.ts:4\n.*\n {4}count > 3 -> count >= 3\n/);
     expect(status).toBe(1);
   },
 );

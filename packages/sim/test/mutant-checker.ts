@@ -4,7 +4,7 @@ import { profile } from '../src/options/profiles.js';
 import type { ProfileName } from '../src/options/profiles.js';
 
 /** Runs one seed and returns its failure, if any. `aim` is a profile name, or empty for the default profile. */
-export async function failureOf(
+export async function findFailure(
   seed: number,
   aim: string,
 ): Promise<{ readonly invariant: string; readonly message: string } | undefined> {

@@ -234,7 +234,9 @@ export class FakeSource implements ClusterSource {
 
   /** Fails all watches, as if the daemon had exited. */
   stopDaemon(): void {
-    this.#broadcast(new ClusterError('E_KEEPER_GONE', 'no keeper runs for the cluster "fake"'));
+    this.#broadcast(
+      new ClusterError('E_KEEPER_GONE', 'no daemon is running for the cluster "fake"'),
+    );
   }
 
   #broadcast(update: ClusterUpdate | Error): void {

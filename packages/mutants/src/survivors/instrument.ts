@@ -28,7 +28,7 @@ type AstNode = { readonly type: string; readonly start: number; readonly end: nu
  * with false. A `value` is passed on to other code. A `link` is part of an optional chain such as
  * `a?.b.c`, and cannot be wrapped on its own.
  */
-type NodeContext = 'condition' | 'with' | 'without' | 'value' | 'link' | 'other';
+type NodeContext = 'condition' | 'and-operand' | 'or-operand' | 'value' | 'chain-link' | 'other';
 
 const boundaryMutations = new Map([
   ['<', '<='],
@@ -93,7 +93,7 @@ export function addStepCounters(text: string): string {
       const isBlock = body.type === 'BlockStatement';
       insertions.push({
         offset: isBlock ? body.start + 1 : body.start,
-        text: `${isBlock ? '' : '{'}$change.step();`,
+        text: `${isBlock ? '' : '{'}$mutation.step();`,
       });
       if (!isBlock) insertions.push({ offset: body.end, text: '}' });
     }
@@ -191,7 +191,7 @@ class Instrumenter {
       return;
     // Skip `satisfies never`, which marks code that the types make unreachable.
     if ((node['typeAnnotation'] as AstNode | undefined)?.type === 'TSNeverKeyword') return;
-    if (context !== 'link') this.#mutate(node, context);
+    if (context !== 'chain-link') this.#mutate(node, context);
     const leave = this.#enter(node);
     const contexts = new Map(getChildContexts(node, context));
     for (const child of getChildren(node)) {
@@ -256,8 +256,9 @@ class Instrumenter {
     const { type } = node;
     const operator = String(node['operator']);
     const isLiteral = type === 'Literal';
-    if (!isLiteral && (context === 'condition' || context === 'with')) replacements.push('true');
-    if (!isLiteral && (context === 'condition' || context === 'without'))
+    if (!isLiteral && (context === 'condition' || context === 'and-operand'))
+      replacements.push('true');
+    if (!isLiteral && (context === 'condition' || context === 'or-operand'))
       replacements.push('false');
     if (type === 'LogicalExpression' && (context === 'value' || context === 'other')) {
       replacements.push(this.#getText(node['left']), this.#getText(node['right']));
@@ -310,7 +311,7 @@ class Instrumenter {
     const ids = paths.map((path) => this.#register(node, to, path));
     const siblingArgs =
       ids.length === 0 ? '' : `,${ids[0] ?? 0},${ids.length},()=>[${paths.join()}]`;
-    this.#wrap(node, `$change.value(${incrementId},${decrementId},`, `${siblingArgs})`);
+    this.#wrap(node, `$mutation.value(${incrementId},${decrementId},`, `${siblingArgs})`);
   }
 
   #expandShorthand(node: AstNode): void {
@@ -340,7 +341,7 @@ class Instrumenter {
   }
 
   #addCondition(node: AstNode, to: string): string {
-    return `$change.isActive(${this.#register(node, to)})`;
+    return `$mutation.isActive(${this.#register(node, to)})`;
   }
 
   #register(node: AstNode, to: string, example?: string): number {
@@ -400,9 +401,9 @@ function getChildContexts(
     case 'TSSatisfiesExpression':
       return [child('expression', context)];
     case 'ChainExpression':
-      return [child('expression', 'link')];
+      return [child('expression', 'chain-link')];
     case 'MemberExpression':
-      return context === 'link' ? [child('object', 'link')] : [];
+      return context === 'chain-link' ? [child('object', 'chain-link')] : [];
     case 'ReturnStatement':
       return [child('argument', 'value')];
     case 'ArrowFunctionExpression':
@@ -415,7 +416,7 @@ function getChildContexts(
       return [child('right', 'value')];
     case 'CallExpression':
       return [
-        ...(context === 'link' ? [child('callee', 'link')] : []),
+        ...(context === 'chain-link' ? [child('callee', 'chain-link')] : []),
         ...asNodes(node['arguments']).map((argument) => [argument, 'value'] as const),
       ];
     default:
@@ -428,9 +429,10 @@ function getOperandContexts(
   context: NodeContext,
 ): readonly [NodeContext, NodeContext] {
   const operator = node['operator'];
-  const isCondition = context === 'condition' || context === 'with' || context === 'without';
+  const isCondition =
+    context === 'condition' || context === 'and-operand' || context === 'or-operand';
   if (operator === '??' || !isCondition) return ['other', context === 'value' ? 'value' : 'other'];
-  return operator === '&&' ? ['with', 'with'] : ['without', 'without'];
+  return operator === '&&' ? ['and-operand', 'and-operand'] : ['or-operand', 'or-operand'];
 }
 
 /** Returns a node's direct children, in order. */

@@ -4,7 +4,7 @@
 /** Thrown from instrumented code when a test exceeds its step limit. */
 export class StepLimitError extends Error {}
 
-/** Instrumented code accesses the instance through the global `$change`. */
+/** Instrumented code accesses the instance through the global `$mutation`. */
 export class MutationSwitch {
   /** The ID of the active mutation. 0 records coverage without a mutation, and -1 does neither. */
   #activeId = -1;

@@ -13,7 +13,7 @@ import { MutationSwitch } from './mutation-switch.js';
 const { appendFileSync, readFileSync, writeFileSync } = fs;
 const plan = JSON.parse(readFileSync(process.env['CORRAL_SURVIVORS'] ?? '', 'utf8')) as RunPlan;
 const mutationSwitch = new MutationSwitch();
-Object.assign(globalThis, { $change: mutationSwitch });
+Object.assign(globalThis, { $mutation: mutationSwitch });
 // Make property tests deterministic, and skip shrinking.
 fc.configureGlobal({ seed: 1, endOnFailure: true });
 // A test can add event listeners on every repetition.

@@ -5,7 +5,7 @@ import { rolldown } from 'rolldown';
 import type { Edit } from '../catalog/mutant.js';
 import { applyEdits, repository } from './plant.js';
 
-/** The entry module of each checker. Each exports `failureOf` (see run-seeds.ts). */
+/** The entry module of each checker. Each exports `findFailure` (see run-seeds.ts). */
 const checkerModules = {
   cluster: 'packages/sim/test/mutant-checker.ts',
   core: 'packages/raft/test/simulation/mutant-checker.ts',
@@ -21,8 +21,8 @@ export async function bundleChecker(
   const importPath = (path: string): string => JSON.stringify(join(repository, path));
   const program =
     `import { runUntilFailure } from ${importPath('packages/mutants/src/trial/run-seeds.ts')};\n` +
-    `import { failureOf } from ${importPath(checkerModules[checker])};\n` +
-    'await runUntilFailure(process.argv.slice(2), failureOf);\n';
+    `import { findFailure } from ${importPath(checkerModules[checker])};\n` +
+    'await runUntilFailure(process.argv.slice(2), findFailure);\n';
   const bundle = await rolldown({
     input: entry,
     platform: 'node',

@@ -17,7 +17,7 @@ const presets: Readonly<Record<string, Preset>> = {
   learners: learnersPreset,
 };
 
-export function failureOf(
+export function findFailure(
   seed: number,
   preset: string,
 ): { readonly invariant: string; readonly message: string } | undefined {

@@ -182,7 +182,7 @@ export type DiskNode = FileNode | DirectoryNode;
 type DirectoryUndoRecord = readonly (readonly [string, DiskNode | undefined])[];
 
 export class DirectoryNode {
-  readonly kind = 'folder';
+  readonly kind = 'directory';
   readonly entries = new Map<string, DiskNode>();
   #unsynced: DirectoryUndoRecord[] = [];
 

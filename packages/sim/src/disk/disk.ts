@@ -102,7 +102,7 @@ export class SimDisk {
   node(path: string): DiskNode | undefined {
     let current: DiskNode | undefined = this.#root;
     for (const name of splitPath(path))
-      current = current?.kind === 'folder' ? current.entries.get(name) : undefined;
+      current = current?.kind === 'directory' ? current.entries.get(name) : undefined;
     return current;
   }
 
@@ -278,7 +278,7 @@ export class SimDisk {
 
   #getDirectory(path: string): DirectoryNode {
     const node = this.node(path);
-    if (node?.kind === 'folder') return node;
+    if (node?.kind === 'directory') return node;
     throw systemError('ENOENT', 'open', path);
   }
 }

@@ -39,8 +39,8 @@ export class SimExchange implements Transport {
       const pending = new PendingRequest(this.#process, request, resolve);
       if (request.signal?.aborted === true) return;
       const dialResult = this.#dial(member);
-      if (dialResult === 'silence') pending.waitForDial();
-      else if (dialResult === 'refusal')
+      if (dialResult === 'timeout') pending.waitForDial();
+      else if (dialResult === 'refused')
         this.#deliver(member, () => pending.fail(connectionRefusedError(endpoint)));
       else this.#send(member, dialResult, request, pending);
     });
@@ -50,12 +50,12 @@ export class SimExchange implements Transport {
     // There are no pooled connections to close.
   }
 
-  #dial(member: Machine): SimProcess | 'refusal' | 'silence' {
+  #dial(member: Machine): SimProcess | 'refused' | 'timeout' {
     const { network } = this.#sim;
     const { process, app, host } = member;
     const isReachable = network.isLinkUp(this.#host, host) && network.isLinkUp(host, this.#host);
-    if (!isReachable || (process === undefined && member.isOff)) return 'silence';
-    return process === undefined || app === undefined ? 'refusal' : process;
+    if (!isReachable || (process === undefined && member.isOff)) return 'timeout';
+    return process === undefined || app === undefined ? 'refused' : process;
   }
 
   #send(member: Machine, process: SimProcess, request: HttpRequest, pending: PendingRequest): void {

@@ -1,13 +1,13 @@
 // The discovery panel, which lists the slots of the cluster's discovery token in registration order.
 import type { ClusterStatus } from '@corral/cluster';
-import type { Discovery as DiscoveryResponse } from '../../server/api-types.js';
+import type { Discovery } from '../../server/api-types.js';
 import { EmptyState, ErrorLine, Loading } from '../common/components.js';
 import { clusterState } from '../common/state.js';
 import { Property } from './property.js';
 import { usePolling } from './use-polling.js';
 
 export function DiscoveryPanel() {
-  const { value: discovery, error } = usePolling<DiscoveryResponse | null>('api/v1/discovery');
+  const { value: discovery, error } = usePolling<Discovery | null>('api/v1/discovery');
   if (discovery === undefined) return <Loading error={error} />;
   if (discovery === null) {
     return (
@@ -78,7 +78,7 @@ export type Slot = {
 export function listSlots({
   size,
   seats: registrations,
-}: Pick<DiscoveryResponse, 'size' | 'seats'>): readonly Slot[] {
+}: Pick<Discovery, 'size' | 'seats'>): readonly Slot[] {
   return Array.from({ length: Math.max(size, registrations.length) }, (_, index) => {
     const { name, url } = registrations[index] ?? {};
     return { number: index + 1, name, url, isSurplus: index >= size };
@@ -87,7 +87,7 @@ export function listSlots({
 
 /** Returns the names of the central nodes that have not registered and are expected to take the free slots. */
 export function findUnregisteredNodes(
-  { size, seats: registrations }: Pick<DiscoveryResponse, 'size' | 'seats'>,
+  { size, seats: registrations }: Pick<Discovery, 'size' | 'seats'>,
   nodes: readonly Pick<ClusterStatus['nodes'][number], 'name' | 'role'>[],
 ): readonly string[] {
   if (registrations.length >= size) return [];

@@ -1,7 +1,7 @@
 // The reboot locks panel. It shows who holds each lock, and the command that releases a lock on
 // behalf of a machine that will not.
 import { shellQuote } from '@corral/kit/page';
-import type { Locks as LockList } from '../../server/api-types.js';
+import type { Locks } from '../../server/api-types.js';
 import { CopyableCommand, ErrorLine, Loading } from '../common/components.js';
 import { now, clusterState } from '../common/state.js';
 import { formatRemaining } from '../format/time.js';
@@ -9,7 +9,7 @@ import { formatCorralCommand } from './corral-command.js';
 import { usePolling } from './use-polling.js';
 
 export function LocksPanel() {
-  const { value: locks, error } = usePolling<LockList>('api/v1/locks');
+  const { value: locks, error } = usePolling<Locks>('api/v1/locks');
   if (locks === undefined) return <Loading error={error} />;
   return (
     <div class="panel">
@@ -27,7 +27,7 @@ export function LocksPanel() {
   );
 }
 
-function Lock({ group, max, holders, problem }: LockList[number]) {
+function Lock({ group, max, holders, problem }: Locks[number]) {
   return (
     <section class="card stack">
       <h2>{group === '' ? 'Machines without a group' : `Group ${group}`}</h2>

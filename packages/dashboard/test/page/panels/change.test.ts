@@ -28,13 +28,13 @@ describe('key changes', () => {
   it.each<[Change, readonly string[]]>([
     [{ kind: 'create', path: '/a b', value: "it's\n$HOME `x`" }, ['mk', '/a b', "it's\n$HOME `x`"]],
     [{ kind: 'create', path: '/a', value: '', ttl: 5 }, ['mk', '--ttl', '5', '/a', '']],
-    [{ kind: 'create-folder', path: '/a' }, ['mkdir', '/a']],
+    [{ kind: 'create-directory', path: '/a' }, ['mkdir', '/a']],
     [
       { kind: 'edit', path: '/a', value: '-1', index: 7 },
       ['set', '--swap-with-index', '7', '--', '/a', '-1'],
     ],
     [{ kind: 'delete', path: '/a', index: 7 }, ['rm', '--with-index', '7', '/a']],
-    [{ kind: 'delete-folder', path: '/*' }, ['rm', '--recursive', '/*']],
+    [{ kind: 'delete-directory', path: '/*' }, ['rm', '--recursive', '/*']],
   ])('formats the etcdctl arguments for %j', (change, expectedArgs) => {
     expect(splitWithShell(formatEtcdctlArgs(change))).toEqual(expectedArgs);
   });

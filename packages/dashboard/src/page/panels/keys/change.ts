@@ -13,7 +13,7 @@ export type Change =
       readonly value: string;
       readonly ttl?: number;
     }
-  | { readonly kind: 'create-folder'; readonly path: string; readonly ttl?: number }
+  | { readonly kind: 'create-directory'; readonly path: string; readonly ttl?: number }
   | {
       readonly kind: 'edit';
       readonly path: string;
@@ -22,7 +22,7 @@ export type Change =
       readonly index: number;
     }
   | { readonly kind: 'delete'; readonly path: string; readonly index: number }
-  | { readonly kind: 'delete-folder'; readonly path: string };
+  | { readonly kind: 'delete-directory'; readonly path: string };
 
 export type ChangeRequest = {
   readonly method: 'PUT' | 'DELETE';
@@ -42,13 +42,13 @@ export function toChangeRequest(change: Change): ChangeRequest {
   switch (kind) {
     case 'create':
       return put({ value: change.value, prevExist: 'false' });
-    case 'create-folder':
+    case 'create-directory':
       return put({ dir: 'true', prevExist: 'false' });
     case 'edit':
       return put({ value: change.value, prevIndex: String(change.index) });
     case 'delete':
       return { method: 'DELETE', path, fields: { prevIndex: String(change.index) } };
-    case 'delete-folder':
+    case 'delete-directory':
       return { method: 'DELETE', path, fields: { dir: 'true', recursive: 'true' } };
   }
 }
@@ -61,13 +61,13 @@ export function formatEtcdctlArgs(change: Change): string {
   switch (kind) {
     case 'create':
       return `mk${ttl} ${formatKeyAndValue(key, change.value)}`;
-    case 'create-folder':
+    case 'create-directory':
       return `mkdir${ttl} ${key}`;
     case 'edit':
       return `set${ttl} --swap-with-index ${change.index} ${formatKeyAndValue(key, change.value)}`;
     case 'delete':
       return `rm --with-index ${change.index} ${key}`;
-    case 'delete-folder':
+    case 'delete-directory':
       return `rm --recursive ${key}`;
   }
 }

@@ -128,7 +128,9 @@ function DeleteConfirmation({ item, onChange, onDone }: DeleteConfirmationProps)
   const error = useSignal<unknown>(undefined);
   const { path, isDirectory, modifiedIndex: index } = item;
   const remove = async (): Promise<void> => {
-    await onChange(isDirectory ? { kind: 'delete-folder', path } : { kind: 'delete', path, index });
+    await onChange(
+      isDirectory ? { kind: 'delete-directory', path } : { kind: 'delete', path, index },
+    );
     onDone();
   };
   return (

@@ -28,7 +28,7 @@ export function NewKey({ directory, onChange, onDone }: NewKeyProps) {
     try {
       await onChange(
         isDirectory.value
-          ? { kind: 'create-folder', ...common }
+          ? { kind: 'create-directory', ...common }
           : { kind: 'create', ...common, value: value.value },
       );
       onDone();

@@ -58,7 +58,8 @@ export function V2Keys() {
       path: change.path,
       command: formatCorralCommand('etcdctl', formatEtcdctlArgs(change)),
     };
-    if (change.kind === 'create' || change.kind === 'create-folder') await model.goTo(change.path);
+    if (change.kind === 'create' || change.kind === 'create-directory')
+      await model.goTo(change.path);
   };
   return (
     <div class="panel">
