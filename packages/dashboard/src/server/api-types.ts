@@ -1,30 +1,31 @@
-// The HTTP API as JSON: what `curl` reads and sends, and the page too. docs/dashboard.md describes it, and
-// /api/v1/openapi.json for machines. All paths are below the address with the token.
+// The JSON types of the HTTP API, which the dashboard and other clients use. docs/dashboard.md is
+// the reference, and api/v1/openapi.json the machine-readable description. All paths are relative
+// to the dashboard's URL, which includes the token.
 //
-//   GET    api/v1/status               Standing
-//   GET    api/v1/events?after=ID      ClusterNews as server-sent events; an event has its number as id
-//   POST   api/v1/faults               FaultOrder    -> FaultRecord, or null for one that is over at once
-//   POST   api/v1/heal                 HealTarget    -> Standing
-//   POST   api/v1/fail-next            FailureOrder  -> NextFailure
-//   GET    api/v1/fail-next/ID?waitMs=N   NextFailure: at once when it is over, else as soon as it is, or after N ms
-//   DELETE api/v1/fail-next            null; those that wait are undone, as by heal
-//   POST   api/v1/nodes/NAME/ACTION    start, stop, restart, reboot -> Standing
+//   GET    api/v1/status                  StatusResponse
+//   GET    api/v1/events?after=ID         ClusterUpdate as server-sent events, with the event's ID
+//   POST   api/v1/faults                  FaultRequest -> FaultRecord, or null if it is instantaneous
+//   POST   api/v1/heal                    HealTarget -> StatusResponse
+//   POST   api/v1/fail-next               RequestFaultSpec -> the state of the request fault
+//   GET    api/v1/fail-next/ID?waitMs=N   the same state, after waiting up to N ms for it to finish
+//   DELETE api/v1/fail-next               null; cancels the pending request faults, as heal does
+//   POST   api/v1/nodes/NAME/ACTION       start, stop, restart or reboot -> StatusResponse
 //   GET    api/v1/logs?node=N&unit=U&since=ISO&tail=N&follow=1   LogLine as server-sent events
-//   GET    api/v1/keys/PATH?...        what /v2/keys/PATH of a member answers, also with wait=true; PUT, POST, DELETE too
-//   GET    api/v1/fleet                FleetStatus, or null without fleet
-//   GET    api/v1/locks                Locks
-//   GET    api/v1/discovery            Discovery, or null without a token
+//   GET    api/v1/keys/PATH?...           a member's /v2/keys/PATH; also watches, PUT, POST, DELETE
+//   GET    api/v1/fleet                   FleetStatus, or null if fleet is not running
+//   GET    api/v1/locks                   Locks
+//   GET    api/v1/discovery               Discovery, or null if there is no discovery token
 //   GET    api/v1/openapi.json
-//   GET    metrics                     of all members, each line with the label node
-//   GET    cloud-config/               the validator
+//   GET    metrics                        the metrics of all members, with a `node` label
+//   GET    cloud-config/                  the cloud-config validator
 //
-// An error has the status that fits it, and Refusal as its body. A stream that cannot go on ends with a message of
-// the type `refusal`, which has the same as its data.
+// A failed request gets a matching HTTP status and an `ErrorResponse` body. A stream that fails
+// ends with a message of type `refusal`, whose data is an `ErrorResponse`.
 import type { Remedy } from '@corral/kit';
 import type { ClusterStatus } from '@corral/cluster';
 import type { FaultRecord, FaultSpec } from '@corral/trials';
 
-/** The cluster's status and its active faults. The OpenAPI schema is named `StatusResponse`. */
+/** The cluster's status and its active faults. The OpenAPI schema is named `Standing`. */
 export type StatusResponse = {
   readonly status: ClusterStatus;
   readonly faults: readonly FaultRecord[];

@@ -31,7 +31,7 @@ const queuedLengthMax = 4 * 1024 * 1024;
 
 /**
  * Streams the messages from `subscribe` until the client disconnects. An error is sent as a final
- * message of type `body`, because browsers do not reconnect after a status other than 200.
+ * message of type `refusal`, because browsers do not reconnect after a status other than 200.
  */
 export function sendEvents(
   reply: FastifyReply,

@@ -24,9 +24,9 @@ type AstNode = { readonly type: string; readonly start: number; readonly end: nu
 
 /**
  * How a node is used, which determines its mutations. A `condition` is replaced with true and with
- * false. An operand of `&&` (`with`) is replaced only with true, and one of `||` (`without`) only
- * with false. A `value` is passed on to other code. A `link` is part of an optional chain such as
- * `a?.b.c`, and cannot be wrapped on its own.
+ * false. Within a condition, an `and-operand` is replaced only with true, and an `or-operand` only
+ * with false. A `value` is passed on to other code. A `chain-link` is part of an optional chain
+ * such as `a?.b.c`, and cannot be wrapped on its own.
  */
 type NodeContext = 'condition' | 'and-operand' | 'or-operand' | 'value' | 'chain-link' | 'other';
 

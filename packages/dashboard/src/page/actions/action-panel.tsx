@@ -138,7 +138,7 @@ function NodeActions({ node }: { readonly node: NodeStatus }) {
 }
 
 /**
- * The actions for `clientEndpoint`, which stands for the applications on the host. Only link faults
+ * The actions for `client`, which stands for the applications on the host. Only link faults
  * apply to it.
  */
 function ClientActions() {

@@ -20,7 +20,7 @@ export const selection = computed(() => {
 });
 
 /**
- * Returns the names that a link can connect: all nodes, plus `clientEndpoint` if the cluster has
+ * Returns the names that a link can connect: all nodes, plus `client` if the cluster has
  * client proxies, through which faults reach applications on the host.
  */
 export function listLinkEndpoints(

@@ -1,4 +1,4 @@
-// Formats the `formatCorralCommand` commands that the panels suggest, addressed to this cluster.
+// Formats the `corral` commands that the panels suggest, addressed to this cluster.
 import { nameFlag } from '@corral/cluster/status';
 import { clusterState } from '../common/state.js';
 
