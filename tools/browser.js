@@ -7,12 +7,20 @@ import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { createServer, request as httpRequest } from 'node:http';
 import { createServer as createSocketServer } from 'node:net';
 
+/** @import { ChildProcess } from 'node:child_process' */
+/** @import { IncomingMessage, ServerResponse } from 'node:http' */
+/** @import { AddressInfo, Server } from 'node:net' */
+
 const programFlag = '--program=';
 const args = process.argv.slice(2);
 /** The path of the real browser. It arrives as a flag, because the launcher can pass nothing else to a browser. */
-const program = args.find((arg) => arg.startsWith(programFlag)).slice(programFlag.length);
-const unshareFlags = [...(process.getuid() === 0 ? [] : ['--map-root-user']), '--net'];
-/** File descriptors 3 and 4 are the pipes to the process that launched the browser. */
+const program = args.find((arg) => arg.startsWith(programFlag))?.slice(programFlag.length) ?? '';
+const unshareFlags = [...(process.getuid?.() === 0 ? [] : ['--map-root-user']), '--net'];
+/**
+ * File descriptors 3 and 4 are the pipes to the process that launched the browser.
+ *
+ * @type {('inherit' | number)[]}
+ */
 const stdio = ['inherit', 'inherit', 'inherit', 3, 4];
 
 if (process.send !== undefined) startBrowserInNamespace();
@@ -24,7 +32,7 @@ function startNamespace() {
   const proxy = createServer(forward);
   const selfCommand = [process.execPath, import.meta.filename, ...args];
   const child = spawn('unshare', [...unshareFlags, ...selfCommand], { stdio: [...stdio, 'ipc'] });
-  child.on('message', (_message, listener) => {
+  child.on('message', (_message, /** @type {Server} */ listener) => {
     listener.on('connection', (socket) => proxy.emit('connection', socket));
     child.send('ready');
   });
@@ -34,8 +42,8 @@ function startNamespace() {
 function startBrowserInNamespace() {
   execFileSync('ip', ['link', 'set', 'lo', 'up']);
   const listener = createSocketServer().listen(0, '127.0.0.1', () => {
-    const { port } = listener.address();
-    process.send('listener', listener);
+    const { port } = /** @type {AddressInfo} */ (listener.address());
+    process.send?.('listener', listener);
     process.once('message', () => {
       process.disconnect();
       listener.close();
@@ -45,8 +53,9 @@ function startBrowserInNamespace() {
   });
 }
 
+/** @param {IncomingMessage} request @param {ServerResponse} response */
 function forward(request, response) {
-  const { method, headers, url } = request;
+  const { method, headers, url = '' } = request;
   if (new URL(url).hostname !== '127.0.0.1') {
     response.writeHead(403).end();
     return;
@@ -55,7 +64,7 @@ function forward(request, response) {
     url,
     { method, headers, agent: false },
     (upstreamResponse) => {
-      response.writeHead(upstreamResponse.statusCode, upstreamResponse.rawHeaders);
+      response.writeHead(upstreamResponse.statusCode ?? 502, upstreamResponse.rawHeaders);
       upstreamResponse.pipe(response);
       upstreamResponse.on('error', () => response.destroy());
     },
@@ -65,6 +74,7 @@ function forward(request, response) {
   request.pipe(upstreamRequest);
 }
 
+/** @param {ChildProcess} child */
 function exitWithChild(child) {
   child.on('exit', (code) => process.exit(code ?? 1));
 }

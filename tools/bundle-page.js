@@ -11,15 +11,21 @@ import { rolldown } from 'rolldown';
 
 const packagesDir = join(import.meta.dirname, '../packages');
 
-/** The packages that have a web page, each with the stylesheets of the libraries that its page uses. */
+/**
+ * The packages that have a web page, each with the stylesheets of the libraries that its page uses.
+ *
+ * @type {Record<string, readonly string[]>}
+ */
 const libraryStylesByPackage = { validator: [], dashboard: ['uplot/dist/uPlot.min.css'] };
 
 const requestedNames = process.argv.slice(2);
 for (const name of requestedNames.length > 0 ? requestedNames : Object.keys(libraryStylesByPackage))
-  await bundlePage(name, libraryStylesByPackage[name]);
+  await bundlePage(name, libraryStylesByPackage[name] ?? []);
 
+/** @param {string} name @param {readonly string[]} styles */
 async function bundlePage(name, styles) {
   const packageDir = join(packagesDir, name);
+  /** @param {string} file */
   const readSource = (file) => readFileSync(join(packageDir, 'src/page', file), 'utf8');
   const { resolve } = createRequire(join(packageDir, 'package.json'));
 
@@ -33,9 +39,10 @@ async function bundlePage(name, styles) {
   // Escape "</", so that the HTML parser cannot find a closing tag inside the script.
   const script = output[0].code.replaceAll('</', '<\\/');
   const libraryStyles = styles.map((file) => readFileSync(resolve(file), 'utf8'));
-  const cssFiles = readdirSync(join(packageDir, 'src/page'), { recursive: true }).filter(
-    (file) => file.endsWith('.css') && file !== 'page.css',
-  );
+  const cssFiles = readdirSync(join(packageDir, 'src/page'), {
+    recursive: true,
+    encoding: 'utf8',
+  }).filter((file) => file.endsWith('.css') && file !== 'page.css');
   const style = [...libraryStyles, ...['page.css', ...cssFiles.sort()].map(readSource)].join('\n');
   const html = readSource('page.html')
     .replace('<!-- style -->', () => `<style>${style}</style>`)
@@ -48,6 +55,7 @@ async function bundlePage(name, styles) {
   if (!existsSync(file) || readFileSync(file, 'utf8') !== text) writeFileSync(file, text);
 }
 
+/** @param {string} text */
 function toCspHashSource(text) {
   return `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 }

@@ -3,7 +3,14 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { relative } from 'node:path';
 
-/** Inlines the source of bcryptjs, because a single-file program cannot read it from node_modules. */
+/** @import { Plugin } from 'rolldown' */
+/** @import { ESTree } from 'rolldown/utils' */
+
+/**
+ * Inlines the source of bcryptjs, because a single-file program cannot read it from node_modules.
+ *
+ * @type {Plugin}
+ */
 export const inlineBcrypt = {
   name: 'inline-bcrypt',
   load: {
@@ -18,6 +25,8 @@ export const inlineBcrypt = {
 /**
  * Stubs the modules that dockerode loads and Corral never uses: BuildKit sessions (gRPC) and SSH.
  * Both need extra files at run time, which a bundle does not have.
+ *
+ * @type {Plugin}
  */
 export const stubUnusedDockerModules = {
   name: 'stub-unused-docker-modules',
@@ -27,7 +36,11 @@ export const stubUnusedDockerModules = {
   },
 };
 
-/** Stubs Fastify's schema compilers, which Corral's servers disable (see kit/src/net/hosts.ts). */
+/**
+ * Stubs Fastify's schema compilers, which Corral's servers disable (see kit/src/net/hosts.ts).
+ *
+ * @type {Plugin}
+ */
 export const stubSchemaCompilers = {
   name: 'stub-schema-compilers',
   load: {
@@ -36,7 +49,12 @@ export const stubSchemaCompilers = {
   },
 };
 
-/** Replaces the module that locates dockerode at run time with a static import, so that dockerode is bundled. */
+/**
+ * Replaces the module that locates dockerode at run time with a static import, so that dockerode is
+ * bundled.
+ *
+ * @type {Plugin}
+ */
 export const inlineDockerClient = {
   name: 'inline-docker-client',
   load: {
@@ -50,6 +68,9 @@ export const inlineDockerClient = {
  * provides, because code from a V8 code cache can use neither. Some modules need them to find files
  * relative to their own path, or to import a module that is only known at run time. `bundleDir` is
  * the directory that will hold the bundle.
+ *
+ * @param {string} bundleDir
+ * @returns {Plugin}
  */
 export const preserveModulePaths = (bundleDir) => ({
   name: 'preserve-module-paths',
@@ -76,16 +97,23 @@ export const preserveModulePaths = (bundleDir) => ({
   },
 });
 
-/** Yields a syntax tree node and all its descendants. */
+/**
+ * Yields a syntax tree node and all its descendants.
+ *
+ * @param {unknown} node
+ * @returns {Generator<ESTree.Node>}
+ */
 function* walkAst(node) {
   if (typeof node !== 'object' || node === null) return;
-  if (typeof node.type === 'string') yield node;
+  if ('type' in node && typeof node.type === 'string') yield /** @type {ESTree.Node} */ (node);
   for (const child of Object.values(node)) yield* walkAst(child);
 }
 
 /**
  * Rewrites bundled code so that each required module loads on first use instead of at startup. A
  * module still loads at startup if the code does anything with it other than access its properties.
+ *
+ * @param {string} code
  */
 export function makeRequiresLazy(code) {
   const requirePattern = /^(?:let|var) (\w+) = (require\("[^"]+"\)|require_\w+\(\));\n/gm;

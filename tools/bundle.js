@@ -27,12 +27,15 @@ import {
 import { isCurrent, listStampFiles } from './current-bundle.js';
 import { writeEntryPoints } from './entry-points.js';
 
+/** @import { Plugin } from 'rolldown' */
+
 const packagesDir = join(import.meta.dirname, '../packages');
 const entryByProgram = Object.fromEntries(
   builtinPrograms.map((program) => [program.name, `${program.package}/dist/${program.main}.js`]),
 );
-const programsWithCodeCache = builtinPrograms.flatMap(({ name, isCompiled }) =>
-  isCompiled ? [name] : [],
+/** @type {readonly string[]} */
+const programsWithCodeCache = builtinPrograms.flatMap((program) =>
+  'isCompiled' in program ? [program.name] : [],
 );
 const bundlerFiles = [
   'bundle.js',
@@ -59,6 +62,7 @@ if (values.out === undefined) {
   writeEntryPoints(packagesDir);
 } else for (const name of positionals) await bundleProgram(name, values.out);
 
+/** @param {string} name @param {string} outDir */
 async function bundleProgram(name, outDir) {
   const entry = entryByProgram[name];
   if (entry === undefined) {
@@ -77,7 +81,13 @@ async function bundleProgram(name, outDir) {
   });
 }
 
-/** Returns a plugin that provides a virtual entry module, which runs the bundle in the relative `bundleDir`. */
+/**
+ * Returns a plugin that provides a virtual entry module, which runs the bundle in the relative
+ * `bundleDir`.
+ *
+ * @param {string} bundleDir
+ * @returns {Plugin}
+ */
 function launcherPlugin(bundleDir) {
   const [loaderPath, versionCheckPath] = ['bundle/bundled.js', 'machine/needed-node.js'].map(
     (file) => JSON.stringify(join(packagesDir, 'kit/dist', file)),
@@ -93,15 +103,20 @@ function launcherPlugin(bundleDir) {
   };
 }
 
-/** Bundles `input` into one `file`: as CommonJS if the name ends in .cjs, otherwise as an ES module. */
-async function bundleModule(input, file, { external, plugins = [] } = {}) {
-  const options = {
+/**
+ * Bundles `input` into one `file`: as CommonJS if the name ends in .cjs, otherwise as an ES module.
+ *
+ * @param {string} input
+ * @param {string} file
+ * @param {{ external?: string | string[], plugins?: readonly Plugin[] }} [options]
+ */
+async function bundleModule(input, file, { external = [], plugins = [] } = {}) {
+  const bundle = await rolldown({
     input,
     external,
     platform: 'node',
     plugins: [inlineBcrypt, stubSchemaCompilers, ...plugins],
-  };
-  const bundle = await rolldown(options);
+  });
   // Write to a temporary file and rename it, so that a process that starts meanwhile never reads a
   // partial file.
   const tempPath = `${file}.${process.pid}`;
@@ -111,7 +126,12 @@ async function bundleModule(input, file, { external, plugins = [] } = {}) {
   renameSync(tempPath, file);
 }
 
-/** Bundles a program into a subdirectory of its package's dist/, where the program's launcher looks for it. */
+/**
+ * Bundles a program into a subdirectory of its package's dist/, where the program's launcher looks
+ * for it.
+ *
+ * @param {string} name @param {string} packageName @param {string} main
+ */
 async function bundleInPlace(name, packageName, main, subdir = 'bundle') {
   const dist = join(packagesDir, packageName, 'dist');
   const bundleDir = join(dist, subdir);
@@ -136,6 +156,11 @@ async function bundleInPlace(name, packageName, main, subdir = 'bundle') {
 /**
  * Writes a bundle and its code cache to `bundleDir`, in the layout that kit/src/bundle/bundled.ts
  * reads. `listInputs` returns the files that make the bundle stale when they are newer than it.
+ *
+ * @param {string} name
+ * @param {string} bundleDir
+ * @param {string} input
+ * @param {(modules: string[]) => string[]} listInputs
  */
 async function bundleWithCodeCache(name, bundleDir, input, listInputs) {
   const file = join(bundleDir, 'main.cjs');
@@ -159,6 +184,7 @@ async function bundleWithCodeCache(name, bundleDir, input, listInputs) {
   });
   await bundle.close();
   // Escape non-ASCII characters, because an ASCII file is faster to decode.
+  /** @param {string} unit */
   const escapeCodeUnit = (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
   const code = readFileSync(file, 'utf8').replace(/[^\0-\x7f]/g, escapeCodeUnit);
   writeFileSync(file, wrapBundleCode(shortLivedPrograms.has(name) ? makeRequiresLazy(code) : code));
@@ -173,6 +199,8 @@ async function bundleWithCodeCache(name, bundleDir, input, listInputs) {
 /**
  * Creates the bundle's V8 code cache. A failure is only logged, because the bundle still works but
  * starts slower.
+ *
+ * @param {string} name @param {string} bundleDir
  */
 function createCodeCache(name, bundleDir) {
   const tool = join(import.meta.dirname, 'compile-program.js');
@@ -180,12 +208,15 @@ function createCodeCache(name, bundleDir) {
   try {
     dataDir = mkdtempSync(join(tmpdir(), 'corral-compile-'));
     // Use an empty environment, so that the developer's settings do not affect the program.
-    const options = { env: {}, stdio: 'pipe', timeout: 20_000, killSignal: 'SIGKILL' };
-    execFileSync(process.execPath, [tool, name, bundleDir, dataDir], options);
+    execFileSync(process.execPath, [tool, name, bundleDir, dataDir], {
+      env: {},
+      stdio: 'pipe',
+      timeout: 20_000,
+      killSignal: 'SIGKILL',
+    });
   } catch (error) {
-    console.error(
-      `${name} failed in the warm-up run that creates its V8 code cache: ${error.message}`,
-    );
+    const { message } = /** @type {Error} */ (error);
+    console.error(`${name} failed in the warm-up run that creates its V8 code cache: ${message}`);
   } finally {
     if (dataDir !== undefined) rmSync(dataDir, { recursive: true, force: true });
   }

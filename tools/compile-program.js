@@ -5,6 +5,7 @@
 //   node tools/compile-program.js NAME BUNDLE_DIR DATA_DIR
 //
 // DATA_DIR is an empty directory for the program's files. tools/bundle.js runs this script.
+import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
@@ -18,6 +19,8 @@ import { encodeCodeCache, readBundle } from '../packages/kit/dist/bundle/bundled
 /**
  * The warm-up workload of each program. The process exits when the program or the workload
  * finishes. A program that is not listed runs with `--help`, which caches only its startup code.
+ *
+ * @type {Record<string, () => unknown>}
  */
 const workloads = {
   etcd2: () => runMember(sendV2Requests),
@@ -54,8 +57,9 @@ users:
       - sudo
 `;
 
-const [name, bundleDir, dataDir] = process.argv.slice(2);
-const bundle = readBundle(pathToFileURL(`${bundleDir}/`));
+const [name = '', bundleDir = '', dataDir = ''] = process.argv.slice(2);
+const bundle =
+  readBundle(pathToFileURL(`${bundleDir}/`)) ?? assert.fail(`no bundle in ${bundleDir}`);
 // Keep the program from changing V8 flags here, because V8 rejects a cache that was created with
 // other flags. In a real start, the program sets its flags only after its code is loaded.
 v8.setFlagsFromString = () => undefined;
@@ -65,8 +69,11 @@ process.on('exit', () => {
 });
 await (workloads[name] ?? (() => run(['--help'])))();
 
+/** @param {(clientUrl: string) => Promise<void>} sendRequests */
 async function runMember(sendRequests) {
-  const [clientUrl, peerUrl] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
+  const [clientUrl = '', peerUrl = ''] = (await freePorts(2)).map(
+    (port) => `http://127.0.0.1:${port}`,
+  );
   run([
     '--name',
     'compile',
@@ -87,11 +94,13 @@ async function runMember(sendRequests) {
   process.exit();
 }
 
+/** @param {string} clientUrl */
 async function sendV2Requests(clientUrl) {
   await retryUntilOk('PUT', `${clientUrl}/v2/keys/a`);
   await retryUntilOk('GET', `${clientUrl}/v2/keys/a`);
 }
 
+/** @param {string} clientUrl */
 async function sendV3Requests(clientUrl) {
   await retryUntilOk('POST', `${clientUrl}/v3/kv/put`, '{"key":"YQ=="}');
   await retryUntilOk('POST', `${clientUrl}/v3/kv/range`, '{"key":"YQ=="}');
@@ -114,7 +123,7 @@ async function applyConfig() {
   const exit = process.exit.bind(process);
   for (const report of ['reference', 'pretty']) {
     await new Promise((resolve) => {
-      process.exit = resolve;
+      Object.assign(process, { exit: resolve });
       run([`-from-file=${file}`, `-root=${dataDir}`, `-report=${report}`]);
     });
   }
@@ -136,25 +145,35 @@ function runDaemon() {
   run([state.dir, 'up', '1']);
 }
 
+/** @param {readonly string[]} args */
 function run(args) {
   process.argv = [process.execPath, name, ...args];
   bundle.run();
 }
 
+/** @param {string} method @param {string} url */
 async function retryUntilOk(method, url, value = '1') {
   while ((await sendRequest(method, url, value)) >= 300)
     await new Promise((resolve) => setTimeout(resolve, 5));
 }
 
-/** Resolves to the HTTP status code, or to Infinity if the request fails. */
+/**
+ * Resolves to the HTTP status code, or to Infinity if the request fails.
+ *
+ * @param {string} method
+ * @param {string} url
+ * @param {string} value
+ * @returns {Promise<number>}
+ */
 function sendRequest(method, url, value) {
   return new Promise((resolve) => {
     const clientRequest = request(url, { method });
     clientRequest.on('response', (response) =>
-      response.resume().on('end', () => resolve(response.statusCode)),
+      response.resume().on('end', () => resolve(response.statusCode ?? Infinity)),
     );
     clientRequest.on('error', () => resolve(Infinity));
     clientRequest.setHeader('Content-Type', 'application/x-www-form-urlencoded');
+    /** @type {Record<string, string>} */
     const bodies = { PUT: `value=${value}`, POST: value };
     clientRequest.end(bodies[method] ?? '');
   });

@@ -7,7 +7,12 @@ import { dirname, join, relative } from 'node:path';
 /** Imports that resolve in the user's project and stay unchanged. Node's types come from @types/node. */
 const externalPattern = /^(node:|vitest$)/;
 
-/** Copies the declaration files that `entries` reach from `packages` to `out`, as `PACKAGE/FILE.d.ts`. */
+/**
+ * Copies the declaration files that `entries` reach from `packages` to `out`, as
+ * `PACKAGE/FILE.d.ts`.
+ *
+ * @param {readonly string[]} entries @param {{ packages: string, out: string }} dirs
+ */
 export function collectTypes(entries, { packages, out }) {
   const pending = entries.map((path) => join(packages, path.replace(/\.js$/, '.d.ts')));
   const visited = new Set();
@@ -31,11 +36,13 @@ export function collectTypes(entries, { packages, out }) {
     writeFileSync(toOutputPath(file), text.replace(/^\/\/# sourceMappingURL=.*$/m, ''));
   }
 
+  /** @param {string} file */
   function toOutputPath(file) {
     return join(out, relative(packages, file).replace('/dist/', '/'));
   }
 }
 
+/** @param {string} specifier @param {string} importer @param {string} packages */
 function resolveDeclaration(specifier, importer, packages) {
   if (specifier.startsWith('.'))
     return join(dirname(importer), specifier.replace(/\.js$/, '.d.ts'));

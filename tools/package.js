@@ -3,6 +3,7 @@
 // this script before it packs, including for an install from a git URL.
 //
 //   node tools/package.js
+import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import {
   chmodSync,
@@ -23,6 +24,7 @@ import { collectTypes } from './package-types.js';
 
 const root = join(import.meta.dirname, '..');
 const outDir = join(root, 'dist');
+/** @param {string} path */
 const packagePath = (path) => join(root, 'packages', path);
 const programs = programNamesIn('everywhere', 'installation');
 /** These programs are commands only on nodes, because the host has its own commands with the same names. */
@@ -88,9 +90,10 @@ async function bundleLibrary() {
 }
 
 function writeCommands() {
-  const [nodeCheckLine] = /^command -v node .*\n/m.exec(
-    readFileSync(packagePath('cli/bin/corral'), 'utf8'),
-  );
+  const script = readFileSync(packagePath('cli/bin/corral'), 'utf8');
+  const [nodeCheckLine] =
+    /^command -v node .*\n/m.exec(script) ??
+    assert.fail('the corral script does not check for Node');
   const bin = join(outDir, 'bin');
   mkdirSync(bin);
   copyFileSync(packagePath('cli/bin/corral'), join(bin, 'corral'));
@@ -114,7 +117,12 @@ function writeCommands() {
   for (const name of ['corral', ...programs]) chmodSync(join(bin, name), 0o755);
 }
 
-/** Returns a launcher that checks the Node version before it imports `module`, which an old Node may not parse. */
+/**
+ * Returns a launcher that checks the Node version before it imports `module`, which an old Node may
+ * not parse.
+ *
+ * @param {string} module @param {number | ''} exitCode
+ */
 function renderLauncher(module, exitCode = '') {
   return `import { requireNode } from '../needed-node.js';
 requireNode(${exitCode});
@@ -122,7 +130,11 @@ await import('${module}');
 `;
 }
 
-/** Writes the licenses of the bundled third-party libraries to one file. */
+/**
+ * Writes the licenses of the bundled third-party libraries to one file.
+ *
+ * @param {readonly string[]} modules
+ */
 function writeLicenses(modules) {
   const libraryDirs = new Set(
     modules.flatMap((id) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(id) ?? []),

@@ -42,6 +42,7 @@ const corralTarball = pack('corral', root);
 for (const arch of architectures.length === 0 ? ['x64', 'arm64'] : architectures)
   buildArchive(arch);
 
+/** @param {string} arch */
 function buildArchive(arch) {
   const name = `corral-${version}-linux-${arch}`;
   const dir = unpack(corralTarball, name);
@@ -71,7 +72,11 @@ function buildArchive(arch) {
   console.log(`${join(outDir, file)}  ${(size / 1e6).toFixed(1)} MB`);
 }
 
-/** Adds a Node binary to the archive, and makes the commands use it instead of the Node on PATH. */
+/**
+ * Adds a Node binary to the archive, and makes the commands use it instead of the Node on PATH.
+ *
+ * @param {string} dir @param {string} arch
+ */
 function addNode(dir, arch) {
   const name = `node-linux-${arch}`;
   console.log(`Fetching Node ${nodeVersion} for ${arch} from npm`);
@@ -94,9 +99,13 @@ function addNode(dir, arch) {
  * Recreates the V8 code caches with the archive's Node, because a cache is valid only for the
  * binary that wrote it. For another architecture, whose Node the host cannot run, removes the
  * caches instead.
+ *
+ * @param {string} dir @param {string} arch
  */
 function rebuildCodeCaches(dir, arch) {
-  const names = builtinPrograms.flatMap(({ name, isCompiled }) => (isCompiled ? [name] : []));
+  const names = builtinPrograms.flatMap((program) =>
+    'isCompiled' in program ? [program.name] : [],
+  );
   const programsDir = join(dir, 'dist/programs');
   if (arch === process.arch) {
     const args = [join(root, 'tools/bundle.js'), '--out', programsDir, ...names];
@@ -104,7 +113,11 @@ function rebuildCodeCaches(dir, arch) {
   } else for (const name of names) rmSync(join(programsDir, name, 'main.compiled'));
 }
 
-/** Runs `npm pack` on `source`, and returns the path of the tarball. */
+/**
+ * Runs `npm pack` on `source`, and returns the path of the tarball.
+ *
+ * @param {string} name @param {string} source
+ */
 function pack(name, source) {
   const dir = join(workDir, `packed-${name}`);
   mkdirSync(dir);
@@ -112,12 +125,14 @@ function pack(name, source) {
   try {
     execFileSync('npm', args, { stdio: ['ignore', 'ignore', 'pipe'] });
   } catch (error) {
-    console.error(`npm pack ${source} failed: ${error.stderr}`);
+    const { stderr } = /** @type {{ stderr: Buffer }} */ (error);
+    console.error(`npm pack ${source} failed: ${stderr}`);
     process.exit(source === root ? 1 : 5);
   }
-  return join(dir, readdirSync(dir)[0]);
+  return join(dir, ...readdirSync(dir));
 }
 
+/** @param {string} file @param {string} name */
 function unpack(file, name) {
   const dir = join(workDir, name);
   mkdirSync(dir);

@@ -21,6 +21,8 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { rolldown } from 'rolldown';
 
+/** @import { Plugin, RolldownOutput } from 'rolldown' */
+
 const root = join(import.meta.dirname, '..');
 const cacheDir = join(root, '.cache/programs');
 /**
@@ -32,6 +34,8 @@ const cacheTtlMs = 24 * 3_600_000;
 /**
  * Resolves `@corral/*` imports to the sources in this working tree, even if npm's symlinks point
  * elsewhere. Third-party libraries are not bundled, and load from where npm installed them.
+ *
+ * @type {Plugin}
  */
 const resolveToSources = {
   name: 'resolve-to-sources',
@@ -40,7 +44,7 @@ const resolveToSources = {
     const [, packageName, subpath = ''] = /^@corral\/([^/]+)(\/.+)?$/.exec(id) ?? [];
     if (packageName !== undefined) {
       const { exports } = JSON.parse(
-        readFileSync(join(root, 'packages', packageName, 'package.json')),
+        readFileSync(join(root, 'packages', packageName, 'package.json'), 'utf8'),
       );
       return join(root, 'packages', packageName, exports[`.${subpath}`]['@corral/source']);
     }
@@ -49,12 +53,16 @@ const resolveToSources = {
   },
 };
 
-if (realpathSync(process.argv[1]) === import.meta.filename) process.argv.splice(1, 1);
-const [, scriptPath] = process.argv;
+if (realpathSync(process.argv[1] ?? '') === import.meta.filename) process.argv.splice(1, 1);
+const [, scriptPath = ''] = process.argv;
 const main = scriptPath.endsWith('.ts')
   ? resolve(scriptPath)
   : join(dirname(realpathSync(scriptPath)), '../src/main.ts');
-const packageDir = join(root, 'packages', relative(join(root, 'packages'), main).split('/')[0]);
+const packageDir = join(
+  root,
+  'packages',
+  relative(join(root, 'packages'), main).split('/')[0] ?? '',
+);
 const bundleDir = await build();
 // The program and its child processes print this in their verdicts, to identify the code under test.
 process.env['CORRAL_JUDGED_CODE'] = describeCode();
@@ -63,7 +71,7 @@ await import(pathToFileURL(join(bundleDir, `${basename(main, '.ts')}.js`)).href)
 
 async function build() {
   const sourceDir = join(packageDir, 'src');
-  const programs = readdirSync(sourceDir, { recursive: true }).filter((file) =>
+  const programs = readdirSync(sourceDir, { recursive: true, encoding: 'utf8' }).filter((file) =>
     /(^|-)main\.ts$/.test(basename(file)),
   );
   const input = Object.fromEntries(
@@ -100,6 +108,8 @@ async function build() {
 /**
  * Writes the bundle to the cache, evicts expired bundles, and returns the bundle's directory. Other
  * processes may be running or writing the same bundle at the same time.
+ *
+ * @param {string} id @param {RolldownOutput['output']} output
  */
 function writeToCache(id, output) {
   const bundleDir = join(cacheDir, `${basename(packageDir)}-${id}`);
@@ -128,6 +138,7 @@ function writeToCache(id, output) {
 
 /** Describes the working tree, for example "commit 0123abcd, with changes in packages/raft/src/election.ts". */
 function describeCode() {
+  /** @param {string[]} args */
   const git = (...args) =>
     execFileSync('git', args, { cwd: root, encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });
   try {

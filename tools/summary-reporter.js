@@ -6,12 +6,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { formatSummary, writeResult } from './test-results.js';
 
+/** @import { TestModule } from 'vitest/node' */
+
 export default class SummaryReporter {
   // Tests write their "not tested" notes here. Their worker processes inherit the environment variable.
   #notesDir = (process.env['CORRAL_NOT_TESTED'] = mkdtempSync(join(tmpdir(), 'corral-notes-')));
-  /** The reasons that tests passed to `skip`. */
+  /**
+   * The reasons that tests passed to `skip`.
+   *
+   * @type {Set<string>}
+   */
   #skipReasons = new Set();
-  #result = { passed: 0, failed: 0, skipped: 0, proven: [] };
+  #result = { passed: 0, failed: 0, skipped: 0, proven: /** @type {string[]} */ ([]) };
 
   constructor() {
     const file = process.env['CORRAL_TEST_RESULTS'];
@@ -27,6 +33,7 @@ export default class SummaryReporter {
     });
   }
 
+  /** @param {readonly TestModule[]} testModules @param {readonly unknown[]} unhandledErrors */
   onTestRunEnd(testModules, unhandledErrors) {
     const result = this.#result;
     result.failed += unhandledErrors.length;
@@ -34,16 +41,18 @@ export default class SummaryReporter {
       result.failed += testModule.errors().length;
       for (const suite of testModule.children.allSuites()) result.failed += suite.errors().length;
       for (const test of testModule.children.allTests()) {
-        const { state, note } = test.result();
-        if (note !== undefined) this.#skipReasons.add(note);
+        const outcome = test.result();
+        const { state } = outcome;
+        if (state === 'skipped' && outcome.note !== undefined) this.#skipReasons.add(outcome.note);
         result[state === 'passed' || state === 'failed' ? state : 'skipped'] += 1;
-        if (state === 'passed' && testModule.project.name === 'main-job')
+        if (state === 'passed' && testModule.project.name === 'smoke')
           result.proven.push(test.fullName.replace(' > ', ' '));
       }
     }
   }
 }
 
+/** @param {string} dir */
 function readNotes(dir) {
   return readdirSync(dir).map((name) => readFileSync(join(dir, name), 'utf8').trimEnd());
 }

@@ -9,7 +9,7 @@ import { dirname } from 'node:path';
  *   readonly skipped: number,
  *   readonly proven: readonly string[],
  *   readonly notTested: readonly string[],
- * }} Result `proven` lists the names of the passed tests in the `main-job` vitest project
+ * }} Result `proven` lists the names of the passed tests in the `smoke` vitest project
  */
 
 /**

@@ -18,7 +18,12 @@ if (!tmpdir().includes('/corral-work.')) {
   });
 }
 
-/** A directory that still holds clusters must be kept, or nothing could find their running processes. */
+/**
+ * A directory that still holds clusters must be kept, or nothing could find their running
+ * processes.
+ *
+ * @param {string} dir
+ */
 function hasClusters(dir) {
   return readdirSync(dir).some((home) => {
     const clustersDir = join(dir, home, 'clusters');

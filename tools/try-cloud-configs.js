@@ -89,7 +89,11 @@ async function boot(file, { role, central, workers }, home) {
       await cluster.down();
     }
   } catch (error) {
-    const { code = '', message = '', remedies = [] } = /** @type {any} */ (error);
+    const {
+      code = '',
+      message = '',
+      remedies = [],
+    } = /** @type {{ code?: string, message?: string, remedies?: string[] }} */ (error);
     const fixHint = remedies.length > 0 ? `. Fix: ${remedies[0]}` : '';
     // These errors occur before anything starts. They are the expected result for a file that
     // cannot boot.

@@ -23,14 +23,20 @@ const args = [compiler, '-b', '--checkers', '1', ...rootConfigs.map(toShadowPath
 const { status } = spawnSync(process.execPath, args, { cwd: root, stdio: 'inherit' });
 process.exitCode = status ?? 1;
 
+/** @param {string} path */
 function toShadowPath(path) {
   return join(shadowRoot, relative(root, path));
 }
 
-/** Writes the shadow tsconfig for the tsconfig at `path`, and for every project that it references. */
+/**
+ * Writes the shadow tsconfig for the tsconfig at `path`, and for every project that it references.
+ *
+ * @param {string} path
+ */
 function writeShadowConfig(path) {
   if (visited.has(path)) return;
   visited.add(path);
+  /** @type {{ references?: { path: string }[], files?: string[] }} */
   const { references = [], files } = JSON.parse(readFileSync(path, 'utf8'));
   const referencedConfigs = references.map((reference) => join(dirname(path), reference.path));
   const shadowDir = dirname(toShadowPath(path));
@@ -56,6 +62,7 @@ function writeShadowConfig(path) {
   for (const config of referencedConfigs) writeShadowConfig(config);
 }
 
+/** @param {string} path */
 function readIfExists(path) {
   try {
     return readFileSync(path, 'utf8');

@@ -5,13 +5,18 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
-const [root, program, commands] = process.argv.slice(2);
+/** @typedef {Record<'stdout' | 'stderr', (text: string) => void>} Streams */
+/** @typedef {(args: string[], streams: Streams) => Promise<unknown>} Run */
+
+const [root = '', program = '', commands = '[]'] = process.argv.slice(2);
 const { signal } = new AbortController();
 const color = { stdout: false, stderr: false };
 
 /**
  * Loaders for the built programs that have subcommands. Each returns a function that takes
  * arguments and streams.
+ *
+ * @type {Record<string, () => Promise<Run>>}
  */
 const loaders = {
   async corral() {
@@ -37,14 +42,17 @@ const loaders = {
   },
 };
 
+/** @param {string} path */
 function load(path) {
   return import(pathToFileURL(join(root, 'packages', path)).href);
 }
 
-const run = await loaders[program]();
+const run = await loaders[program]?.();
+if (run === undefined) throw new Error(`no loader for the program ${program}`);
 const helpTexts = [];
 for (const args of JSON.parse(commands)) {
   let text = '';
+  /** @param {string} chunk */
   const append = (chunk) => (text += chunk);
   await run([...args, '--help'], { stdout: append, stderr: append });
   helpTexts.push(text);
