@@ -39,9 +39,10 @@ try {
   if (status !== 0) throw new Error(`corral try exited with ${status}:\n${stdout}${stderr}`);
   const times = readFileSync(timesFile, 'utf8').trim().split('\n').map(BigInt);
   const gaps = times
-    .flatMap((time, i) => (i > 0 && i % 2 === 0 ? Number(time - times[i - 1]) / 1e6 : []))
+    .flatMap((time, i) => (i > 0 && i % 2 === 0 ? Number(time - (times[i - 1] ?? 0n)) / 1e6 : []))
     .sort((a, b) => a - b);
-  const quantile = (share) => gaps[Math.floor((gaps.length - 1) * share)].toFixed(0);
+  /** @param {number} share */
+  const quantile = (share) => gaps[Math.floor((gaps.length - 1) * share)]?.toFixed(0);
   console.log(
     `between two runs: median ${quantile(0.5)} ms, 90th percentile ${quantile(0.9)} ms, longest ${quantile(1)} ms (${gaps.length} gaps)`,
   );

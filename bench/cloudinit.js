@@ -17,24 +17,33 @@ const program = join(import.meta.dirname, '../packages/cloudinit/bin/coreos-clou
 // NODE_EXTRA_CA_CERTS would add 40 ms to the start of every Node process.
 const { NODE_EXTRA_CA_CERTS: _, ...environment } = process.env;
 const sizeKib = 64;
-const median = (list) => [...list].sort((a, b) => a - b)[Math.floor(list.length / 2)];
+/** @param {readonly number[]} list */
+const median = (list) => [...list].sort((a, b) => a - b)[Math.floor(list.length / 2)] ?? NaN;
 
 const key = `ssh-ed25519 ${Buffer.concat([Buffer.from('\0\0\0\x0bssh-ed25519\0\0\0 '), Buffer.alloc(32, 7)]).toString('base64')}`;
+/** @param {number} i */
 const unit = (i) =>
   `    - name: web-${i}.service\n      command: start\n      content: |\n` +
   `        [Unit]\n        Description=Web ${i}\n        After=docker.service\n\n` +
   `        [Service]\n        ExecStart=/usr/bin/docker run --rm --name web-${i} nginx\n`;
+/** @param {number} i */
 const file = (i) =>
   `  - path: /etc/app/${i}.conf\n    permissions: '0644'\n    content: |\n      port = ${i}\n      name = app\n`;
+/** @param {number} i */
 const user = (i) =>
   `  - name: user${i}\n    groups:\n      - sudo\n    ssh-authorized-keys:\n      - ${key}\n`;
+/** @type {(head: string, item: (i: number) => string) => (bytes: number) => string} */
 const repeatItems = (head, item) => (bytes) => {
   let text = head;
   for (let i = 0; text.length < bytes; i += 1) text += item(i);
   return text;
 };
 
-/** Generators that each produce a cloud-config of about the given number of bytes. */
+/**
+ * Generators that each produce a cloud-config of about the given number of bytes.
+ *
+ * @type {Record<string, (bytes: number) => string>}
+ */
 const generators = {
   units: repeatItems('coreos:\n  units:\n', unit),
   'files and users': (bytes) =>
@@ -56,11 +65,12 @@ try {
   console.log(`node alone: median ${median(emptyNodeMs).toFixed(0)} ms of ${runs}`);
   for (const [name, generate] of Object.entries(generators)) {
     for (const report of ['reference', 'pretty']) {
-      const [small, large] = [1, 10].map((factor) => {
+      const [small = [], large = []] = [1, 10].map((factor) => {
         const path = join(dir, `${factor}.yaml`);
         writeFileSync(path, `#cloud-config\n${generate(factor * sizeKib * 1024)}`);
         return [program, '-validate', `-report=${report}`, `-from-file=${path}`];
       });
+      /** @type {Record<'small' | 'large', number[]>} */
       const durationsMs = { small: [], large: [] };
       for (let run = 0; run < runs; run += 1) {
         durationsMs.small.push(timeNode(small));
@@ -77,6 +87,7 @@ try {
   rmSync(dir, { recursive: true, force: true });
 }
 
+/** @param {readonly string[]} args */
 function timeNode(args) {
   const output = openSync(join(dir, 'output'), 'w');
   const startMs = performance.now();

@@ -15,11 +15,14 @@ const { values } = parseArgs({ options: { runs: { type: 'string', default: '3' }
 const corral = join(import.meta.dirname, '../node_modules/.bin/corral');
 const dir = mkdtempSync(join(tmpdir(), 'corral-containers-'));
 const env = { ...process.env, CORRAL_HOME: join(dir, 'home') };
-const median = (list) => [...list].sort((a, b) => a - b)[Math.floor(list.length / 2)];
+/** @param {readonly number[]} list */
+const median = (list) => [...list].sort((a, b) => a - b)[Math.floor(list.length / 2)] ?? NaN;
+/** @param {string[]} args */
 const docker = (...args) => execFileSync('docker', args, { stdio: ['ignore', 'pipe', 'inherit'] });
 const waitForSystemd =
   'until [ -S /run/systemd/private ]; do sleep 0.01; done; systemctl is-system-running --wait';
 const nodes = [1, 2, 3, 4, 5];
+/** @param {number} i */
 const name = (i) => `corral-bench-${process.pid}-${i}`;
 
 const bareMs = [];
@@ -79,12 +82,14 @@ function timeBareContainers() {
   }
 }
 
+/** @param {() => unknown} run */
 function measureMs(run) {
   const startMs = performance.now();
   run();
   return performance.now() - startMs;
 }
 
+/** @param {string} label @param {readonly number[]} list */
 function printTimes(label, list) {
   const samples = list.map((ms) => (ms / 1000).toFixed(1)).join(' ');
   console.log(`${label}: median ${(median(list) / 1000).toFixed(1)} s of ${samples}`);

@@ -26,12 +26,13 @@ const dir = mkdtempSync(join(tmpdir(), 'corral-dev-'));
 const env = { ...process.env, CORRAL_HOME: join(dir, 'home') };
 const tree = join(dir, 'tree');
 const versionFile = join(tree, 'packages/kv-raft/src/config/version.ts');
-const writes = { acknowledged: 0, failed: [] };
+const writes = { acknowledged: 0, failed: /** @type {string[]} */ ([]) };
 let patch = 100;
 let isStopped = false;
 
 copyTree();
 run('up', 'dev', '--central', '3', '--workers', '0', '--runtime', values.runtime);
+/** @type {{ nodes: { name: string, clientUrls: [string] }[] }} */
 const { nodes } = JSON.parse(run('status', '-o', 'json'));
 const urls = Object.fromEntries(nodes.map(({ name, clientUrls: [url] }) => [name, url]));
 const client = new EtcdClient({ endpoints: Object.values(urls) });
@@ -55,6 +56,7 @@ console.log(`${writes.acknowledged} writes meanwhile, ${failed} failed`);
 for (const message of writes.failed.slice(0, 5)) console.log(`  ${message}`);
 if (failed > 0) process.exitCode = 9;
 
+/** @param {string[]} args */
 function run(...args) {
   return execFileSync(corral, args, {
     env,
@@ -87,13 +89,18 @@ function bumpVersion() {
   return version;
 }
 
+/** @param {() => Promise<number>} measure */
 async function repeat(measure) {
   const samples = [];
   for (let i = 0; i < Number(values.runs); i += 1) samples.push(await measure());
   return samples;
 }
 
-/** Times one `corral dev` run for the given nodes. */
+/**
+ * Times one `corral dev` run for the given nodes.
+ *
+ * @param {readonly string[]} names
+ */
 async function timeDevCommand(names) {
   const version = bumpVersion();
   const startMs = performance.now();
@@ -108,6 +115,7 @@ async function timeDevCommand(names) {
   return ms;
 }
 
+/** @param {readonly string[]} names */
 async function timeWatchMode(names) {
   const args = ['dev', 'kv-raft', '--watch', '--from', tree];
   const firstVersion = bumpVersion();
@@ -127,11 +135,13 @@ async function timeWatchMode(names) {
   return samples;
 }
 
+/** @param {readonly string[]} names @param {string} version */
 async function waitForVersion(names, version) {
   for (const name of names) {
     for (;;) {
       const response = await fetch(`${urls[name]}/version`).catch(() => undefined);
-      if (response?.ok === true && (await response.json()).etcdserver === version) break;
+      const body = response?.ok === true ? await response.json() : {};
+      if (/** @type {{ etcdserver?: string }} */ (body).etcdserver === version) break;
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
   }
@@ -143,15 +153,16 @@ async function writeContinuously() {
       await client.keys.set(`/bench/${i % 1000}`, String(i));
       writes.acknowledged += 1;
     } catch (error) {
-      writes.failed.push(error.message);
+      writes.failed.push(/** @type {Error} */ (error).message);
     }
   }
 }
 
+/** @param {string} label @param {readonly number[]} list */
 function printTimes(label, list) {
   const sorted = [...list].sort((a, b) => a - b);
-  const median = sorted[Math.floor(sorted.length / 2)];
+  const median = sorted[Math.floor(sorted.length / 2)] ?? NaN;
   console.log(
-    `${label}: median ${(median / 1000).toFixed(2)} s, max ${(sorted.at(-1) / 1000).toFixed(2)} s of ${list.length}`,
+    `${label}: median ${(median / 1000).toFixed(2)} s, max ${(Math.max(...list) / 1000).toFixed(2)} s of ${list.length}`,
   );
 }

@@ -15,16 +15,17 @@ import { randomPrng, silentLogger, systemClock } from '@corral/kit';
 import { startEmbeddedStore } from '@corral/kv-raft';
 import { FakeUnits } from '@corral/units/testing';
 
-const stringOption = { type: 'string' };
+const stringOption = /** @type {const} */ ({ type: 'string' });
 const { values } = parseArgs({
   options: { units: stringOption, machines: stringOption, runs: stringOption },
 });
-const [units, machines, runs] = [values.units ?? 1000, values.machines ?? 5, values.runs ?? 3].map(
-  Number,
-);
+const units = Number(values.units ?? 1000);
+const machines = Number(values.machines ?? 5);
+const runs = Number(values.runs ?? 3);
 const idleSeconds = 20;
 const batchSize = 10;
-const median = (list) => [...list].sort((a, b) => a - b)[Math.floor(list.length / 2)];
+/** @param {readonly number[]} list */
+const median = (list) => [...list].sort((a, b) => a - b)[Math.floor(list.length / 2)] ?? NaN;
 
 const dir = mkdtempSync(join(tmpdir(), 'corral-fleet-'));
 const clock = systemClock;
@@ -43,7 +44,9 @@ try {
   rmSync(dir, { recursive: true, force: true });
 }
 
+/** @param {string} dataDir */
 async function measure(dataDir) {
+  /** @param {unknown} error */
   const onFatal = (error) => {
     throw error;
   };
@@ -94,6 +97,7 @@ async function measure(dataDir) {
   return { placedMs, requests: idleRequests };
 }
 
+/** @param {string} machineId @param {ConstructorParameters<typeof Fleetd>[0]['etcd']} etcd */
 function startFleetd(machineId, etcd) {
   const list = new FakeUnits();
   const daemon = new Fleetd({

@@ -13,11 +13,14 @@ import { parseArgs } from 'node:util';
 const { values } = parseArgs({
   options: { runs: { type: 'string', default: '11' }, boots: { type: 'string', default: '5' } },
 });
+/** @param {string} name */
 const bin = (name) => join(import.meta.dirname, '../node_modules/.bin', name);
 // NODE_EXTRA_CA_CERTS would add 40 ms to the start of every Node process.
 const { NODE_EXTRA_CA_CERTS: _, ...environment } = process.env;
 const dir = mkdtempSync(join(tmpdir(), 'corral-startup-'));
-const median = (list) => [...list].sort((a, b) => a - b)[Math.floor(list.length / 2)];
+/** @param {readonly number[]} list */
+const median = (list) => [...list].sort((a, b) => a - b)[Math.floor(list.length / 2)] ?? NaN;
+/** @param {string} label @param {readonly number[]} list */
 const printTimes = (label, list) =>
   console.log(
     `${label}: median ${median(list).toFixed(0)} ms, max ${Math.max(...list).toFixed(0)} ms of ${list.length}`,
@@ -56,13 +59,18 @@ try {
   rmSync(dir, { recursive: true, force: true });
 }
 
+/** @param {() => unknown} run */
 function measureMs(run) {
   const startMs = performance.now();
   run();
   return performance.now() - startMs;
 }
 
-/** Starts a new member, and returns the milliseconds until it responds to GET /v2/keys. */
+/**
+ * Starts a new member, and returns the milliseconds until it responds to GET /v2/keys.
+ *
+ * @param {[string, ...string[]]} command @param {string} name @param {string} address
+ */
 async function timeUntilServing([program, ...args], name, address) {
   const clientUrl = `http://${address}:2379`;
   const peerUrl = `http://${address}:2380`;
@@ -98,6 +106,7 @@ async function timeUntilServing([program, ...args], name, address) {
   return durationMs;
 }
 
+/** @param {string} url */
 function isResponding(url) {
   return new Promise((resolve) => {
     const httpRequest = request(url, { agent: false }, (response) => {

@@ -2,9 +2,16 @@
 // Run after the build:
 //   node packages/checker/bench/checker-bench.js
 import { seededPrng } from '@corral/kit';
-import { checkHistory } from '../dist/index.js';
+import { checkHistory } from '@corral/checker';
 
-/** Request number `time` takes effect at that time. Clients overlap, but each has only one request in flight. */
+/** @import { Action, Outcome } from '@corral/checker' */
+
+/**
+ * Request number `time` takes effect at that time. Clients overlap, but each has only one request
+ * in flight.
+ *
+ * @param {number} count @param {number} clients @param {number} keys
+ */
 function makeHistory(count, clients, keys) {
   const random = seededPrng(1);
   const nodes = new Map();
@@ -14,6 +21,7 @@ function makeHistory(count, clients, keys) {
     const isRead = random.below(2) === 0;
     const isLost = random.below(50) === 0;
     const previous = nodes.get(key);
+    /** @type {Action} */
     let action = { kind: 'get', quorum: true };
     if (!isRead) {
       action = { kind: 'set', value: `v${time}` };
@@ -22,6 +30,7 @@ function makeHistory(count, clients, keys) {
         nodes.set(key, { value: `v${time}`, modifiedIndex: time, createdIndex: time });
     }
     const node = nodes.get(key);
+    /** @type {Outcome} */
     let outcome = { kind: 'ok', node, previous: isRead ? undefined : previous };
     if (node === undefined) outcome = { kind: 'refused', reason: 'not-found', index: undefined };
     if (isLost) outcome = { kind: 'unknown' };
@@ -37,11 +46,11 @@ function makeHistory(count, clients, keys) {
   return { operations: operations.sort((a, b) => a.invokedAt - b.invokedAt), marks: [] };
 }
 
-for (const [count, clients, keys] of [
+for (const [count, clients, keys] of /** @type {const} */ ([
   [100_000, 64, 1],
   [1_000_000, 64, 1_000],
   [1_000_000, 64, 1],
-]) {
+])) {
   const history = makeHistory(count, clients, keys);
   const seconds = [1, 2, 3].map(() => {
     const startUsage = process.cpuUsage();
@@ -50,7 +59,7 @@ for (const [count, clients, keys] of [
     const { user, system } = process.cpuUsage(startUsage);
     return (user + system) / 1e6;
   });
-  const median = seconds.sort((a, b) => a - b)[1];
+  const median = seconds.sort((a, b) => a - b)[1] ?? NaN;
   console.log(
     `${count} operations, ${clients} clients, ${keys} keys: ${median.toFixed(1)} s of CPU, ` +
       `${Math.round(count / median)} operations per second`,

@@ -1,7 +1,8 @@
 // Measures the CPU time, including garbage collection, to encode 50,000 key-value pairs of 2 KiB as
 // protobuf and as JSON, in parts and in one go. Run after the build:
 //   node packages/etcd3/bench/parts-bench.js
-import { rangeResponse, writeJsonInParts } from '../dist/index.js';
+import assert from 'node:assert/strict';
+import { rangeResponse, writeJsonInParts } from '@corral/etcd3';
 
 const runs = 5;
 const kvs = Array.from({ length: 50_000 }, (_, i) => ({
@@ -20,17 +21,19 @@ report('protobuf in parts', () => {
 });
 report('protobuf in one go', () => rangeResponse.encode(message));
 report('JSON in parts', () => {
-  for (const text of writeJsonInParts(rangeResponse, message)) Buffer.from(text, 'latin1');
+  for (const text of writeJsonInParts(rangeResponse, message) ?? []) Buffer.from(text, 'latin1');
 });
 
 function measure() {
-  const measuring = rangeResponse.encodeInParts(message);
+  const measuring =
+    rangeResponse.encodeInParts(message) ?? assert.fail('the message cannot be encoded in parts');
   for (;;) {
     const { done, value } = measuring.next();
     if (done) return value;
   }
 }
 
+/** @param {string} label @param {() => unknown} run */
 function report(label, run) {
   const millis = Array.from({ length: runs }, () => {
     const start = process.cpuUsage();
@@ -38,5 +41,5 @@ function report(label, run) {
     const { user, system } = process.cpuUsage(start);
     return (user + system) / 1_000;
   }).sort((a, b) => a - b);
-  console.log(`${label}: ${millis[(runs - 1) / 2].toFixed(0)} ms, best ${millis[0].toFixed(0)}`);
+  console.log(`${label}: ${millis[(runs - 1) / 2]?.toFixed(0)} ms, best ${millis[0]?.toFixed(0)}`);
 }

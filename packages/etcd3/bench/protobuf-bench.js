@@ -4,7 +4,14 @@
 // messages must be converted. protobufjs is installed with the dev dependencies. Run after the build:
 //   node packages/etcd3/bench/protobuf-bench.js
 import protobuf from 'protobufjs';
-import { putRequest, rangeResponse } from '../dist/index.js';
+import { putRequest, rangeResponse } from '@corral/etcd3';
+
+/** @typedef {ReturnType<typeof keyValue>} KeyValue */
+/** @typedef {Pick<KeyValue, 'key' | 'value' | 'lease'>} Put */
+/** @typedef {{ low: number, high: number, toNumber(): number }} Int64 */
+/** @typedef {Buffer & { latin1Slice(): string }} Bytes */
+/** @typedef {{ key: Bytes, value: Bytes, lease: Int64 }} DecodedPut */
+/** @typedef {DecodedPut & Record<'createRevision' | 'modRevision' | 'version', Int64>} DecodedKeyValue */
 
 const runs = 15;
 const runMs = 100;
@@ -18,26 +25,34 @@ const proto = `
   }
   message RangeResponse { repeated KeyValue kvs = 2; int64 count = 4; }
 `;
-const { Long } = protobuf.util;
+const Long =
+  /** @type {typeof protobuf.util.Long & { fromBits(low: number, high: number): Int64 }} */ (
+    protobuf.util.Long
+  );
 
+/** @param {number} i */
 function keyValue(i) {
   const [key, value] = [`registry/pods/default/web-${i}`, 'v'.repeat(256)];
   return { key, createRevision: i + 2, modRevision: i + 3_000, version: 2, value, lease: 7n };
 }
 
+/** @param {Put} put */
 function toPut({ key, value, lease }) {
   return { key: fromText(key), value: fromText(value), lease: fromId(lease) };
 }
 
+/** @param {DecodedPut} put */
 function fromPut({ key, value, lease }) {
   return { key: key.latin1Slice(), value: value.latin1Slice(), lease: toId(lease) };
 }
 
+/** @param {KeyValue} kv */
 function toKeyValue({ key, createRevision, modRevision, version, value, lease }) {
   const revisions = { createRevision, modRevision, version };
   return { key: fromText(key), ...revisions, value: fromText(value), lease: fromId(lease) };
 }
 
+/** @param {DecodedKeyValue} kv */
 function fromKeyValue({ key, createRevision, modRevision, version, value, lease }) {
   return {
     key: key.latin1Slice(),
@@ -49,14 +64,17 @@ function fromKeyValue({ key, createRevision, modRevision, version, value, lease 
   };
 }
 
+/** @param {string} text */
 function fromText(text) {
   return Buffer.from(text, 'latin1');
 }
 
+/** @param {bigint} id */
 function fromId(id) {
   return Long.fromBits(Number(id & 0xffff_ffffn), Number(id >> 32n));
 }
 
+/** @param {Int64} id */
 function toId({ low, high }) {
   return (BigInt(high) << 32n) | BigInt(low >>> 0);
 }
@@ -69,9 +87,21 @@ compare(
   'RangeResponse',
   { kvs: Array.from({ length: keys }, (_, i) => keyValue(i)), count: keys },
   ({ kvs, count }) => ({ kvs: kvs.map(toKeyValue), count }),
-  ({ kvs, count }) => ({ kvs: kvs.map(fromKeyValue), count: count.toNumber() }),
+  (/** @type {{ kvs: DecodedKeyValue[], count: Int64 }} */ { kvs, count }) => ({
+    kvs: kvs.map(fromKeyValue),
+    count: count.toNumber(),
+  }),
 );
 
+/**
+ * @template Message, Decoded
+ * @param {string} label
+ * @param {{ encode(message: NoInfer<Message>): Buffer, decode(bytes: Buffer): unknown }} corralType
+ * @param {string} name
+ * @param {Message} message
+ * @param {(message: Message) => object} convert
+ * @param {(decoded: Decoded) => unknown} convertBack
+ */
 function compare(label, corralType, name, message, convert, convertBack) {
   // Use a fresh type for each measurement, because protobufjs's generated code is faster when it
   // sees only one object shape.
@@ -88,24 +118,30 @@ function compare(label, corralType, name, message, convert, convertBack) {
   ]);
   report(`${label}, from bytes`, [
     () => corralType.decode(bytes),
-    () => convertBack(reader.decode(bytes)),
+    () => convertBack(/** @type {Decoded} */ (reader.decode(bytes))),
     () => rawReader.decode(bytes),
   ]);
 }
 
+/** @param {string} label @param {readonly (() => unknown)[]} calls */
 function report(label, calls) {
+  /** @type {number[][]} */
   const micros = calls.map(() => []);
   // Interleave the calls, so that a busy machine slows them all down equally.
   for (let run = 0; run < runs; run += 1) {
-    for (const [i, call] of calls.entries()) micros[i].push(measureMicros(call));
+    for (const [i, call] of calls.entries()) micros[i]?.push(measureMicros(call));
   }
   const [corral, converted, raw] = micros.map((samples) => {
-    return `${samples.sort((a, b) => a - b)[(runs - 1) / 2].toFixed(2)} µs`;
+    return `${samples.sort((a, b) => a - b)[(runs - 1) / 2]?.toFixed(2)} µs`;
   });
   console.log(`${label}: ${corral}; protobufjs ${converted}, without conversion ${raw}`);
 }
 
-/** Returns the mean CPU time of a call in microseconds. */
+/**
+ * Returns the mean CPU time of a call in microseconds.
+ *
+ * @param {() => unknown} call
+ */
 function measureMicros(call) {
   const start = process.cpuUsage();
   let calls = 0;

@@ -10,7 +10,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { systemClock } from '@corral/kit';
-import { serveGrpc } from '../dist/index.js';
+import { serveGrpc } from '@corral/grpc';
+
+/** @import { AddressInfo, Server } from 'node:net' */
 
 const calls = 100_000;
 const runs = 7;
@@ -46,9 +48,11 @@ try {
   process.exit();
 }
 
+/** @param {string} name @param {Server} server @param {string} path */
 async function measure(name, server, path) {
   if (!server.listening) await once(server.listen(0, '127.0.0.1'), 'listening');
-  const url = `http://127.0.0.1:${server.address().port}${path}`;
+  const { port } = /** @type {AddressInfo} */ (server.address());
+  const url = `http://127.0.0.1:${port}${path}`;
   const headers = ['content-type: application/grpc', 'te: trailers'].flatMap((header) => [
     '-H',
     header,
@@ -63,6 +67,6 @@ async function measure(name, server, path) {
     micros.push((user + system) / calls);
   }
   micros.sort((a, b) => a - b);
-  const [best, median] = [micros[0], micros[(runs - 1) / 2]].map((value) => value.toFixed(1));
+  const [best, median] = [micros[0], micros[(runs - 1) / 2]].map((value) => value?.toFixed(1));
   console.log(`${name}: ${median} µs of CPU per call, best ${best}`);
 }
