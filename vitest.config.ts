@@ -62,18 +62,18 @@ const resolve = { alias: { 'corral/vitest': '@corral/cluster/vitest' } };
  * recorded durations, it starts the largest files first.
  */
 const longestFiles = [
-  '/shipped/package.test.ts',
-  '/shipped/archive.test.ts',
-  '/shipped/one-container.test.ts',
+  '/packaging/npm-package.test.ts',
+  '/packaging/archive.test.ts',
+  '/packaging/single-container.test.ts',
   '/scenarios/fleet.test.ts',
   '/scenarios/production.test.ts',
-  '/members/answers.test.ts',
-  '/members/programs.test.ts',
+  '/etcd/conformance.test.ts',
+  '/try/sample-programs.test.ts',
   '/patroni/patroni.test.ts',
-  '/bench/test/large.slow.test.ts',
+  '/bench/test/large-requests.slow.test.ts',
   '/try/languages.slow.test.ts',
   '/both-apis.slow.test.ts',
-  '/docker/component-images.slow.test.ts',
+  '/images/component-images.slow.test.ts',
   '/remedies/containers.slow.test.ts',
   '/remedies/processes.slow.test.ts',
 ];
@@ -112,7 +112,7 @@ const quickTestOptions = { setupFiles: ['./tools/quick-tests.ts'] };
 const clusterTestOptions = { setupFiles: ['./e2e/support/destroy-shared-cluster.ts'] };
 const hasDocker = (): boolean => spawnSync('docker', ['version']).status === 0;
 
-/** The projects of `npm test`: the tests that need only the sources, and the `main-job` end-to-end tests. */
+/** The projects of `npm test`: the tests that need only the sources, and the end-to-end smoke tests. */
 const quickProjects = (): TestProjectInlineConfiguration[] => [
   // Use one project for all packages, so that each worker loads a shared module only once.
   project('quick', '{packages/*/test,bench/test,tools}', '**/*.test.ts', {
@@ -120,7 +120,7 @@ const quickProjects = (): TestProjectInlineConfiguration[] => [
     exclude: [...defaults.exclude, slowGlob],
   }),
   project('quick-isolated', 'packages', isolatedGlob, { ...quickTestOptions, ...isolatedOptions }),
-  project('main-job', 'e2e/tests', 'main-job/*.test.ts'),
+  project('smoke', 'e2e/tests', 'smoke/*.test.ts'),
 ];
 
 const slowProjects = (): TestProjectInlineConfiguration[] => [
@@ -138,12 +138,12 @@ const slowProjects = (): TestProjectInlineConfiguration[] => [
   }),
   // These tests use small process clusters that are mostly idle, and assert no timing, so they run
   // alongside the others.
-  project('members', 'e2e/tests', 'members/**/*.test.ts', clusterTestOptions),
-  project('shipped', 'e2e/tests', 'shipped/**/*.test.ts', {
+  project('e2e-process', 'e2e/tests', '{etcd,kubernetes,try}/**/*.test.ts', clusterTestOptions),
+  project('packaging', 'e2e/tests', 'packaging/**/*.test.ts', {
     globalSetup: ['./e2e/tests/packaging/support/build-package.ts'],
   }),
   // These tests must not run concurrently with any other test.
-  project('alone', 'e2e/tests', 'alone/**/*.test.ts', {
+  project('serial', 'e2e/tests', 'serial/**/*.test.ts', {
     ...clusterTestOptions,
     fileParallelism: false,
     sequence: { groupOrder: 2 },

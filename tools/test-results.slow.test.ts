@@ -34,13 +34,13 @@ it('tells how to run the remaining tests after a partial run', () => {
   );
 });
 
-it('writes the counts, skip reasons and passed main-job tests to the result file', () => {
+it('writes the counts, skip reasons and passed smoke tests to the result file', () => {
   const root = mkdtempSync(join(tmpdir(), 'corral-results-'));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   const test = {
     globals: true,
     reporters: [join(import.meta.dirname, 'summary-reporter.js')],
-    projects: ['quick', 'main-job'].map((name) => ({
+    projects: ['quick', 'smoke'].map((name) => ({
       extends: true,
       test: { name, include: [`${name}/*.js`] },
     })),
@@ -51,7 +51,7 @@ it('writes the counts, skip reasons and passed main-job tests to the result file
     'quick/two.js': `test('two', ({ skip }) => skip('${noEngineReason}'));`,
     'quick/three.js':
       "describe('a', () => { beforeAll(() => { throw 1; }); test('b', () => {}); });",
-    'main-job/boot.js':
+    'smoke/boot.js':
       "describe('it', () => { test('boots', () => {}); test('ends', () => { throw 1; }); });",
   };
   for (const [name, text] of Object.entries(files)) {

@@ -12,7 +12,7 @@ type RunResult = { readonly code: number; readonly stdout: string; readonly stde
 
 /** Creates a temporary directory that serves as both CORRAL_HOME and the working directory. */
 function createHome(onTestFinished: (cleanup: () => void) => void): string {
-  const home = mkdtempSync(join(tmpdir(), 'corral-main-job-'));
+  const home = mkdtempSync(join(tmpdir(), 'corral-smoke-'));
   onTestFinished(() => rmSync(home, { recursive: true, force: true }));
   return home;
 }
