@@ -125,8 +125,6 @@ export function runAsSubprocess(
   args: readonly string[],
   options: {
     readonly home: string;
-    /** The working directory. Defaults to `home`. */
-    readonly cwd?: string;
     readonly environment?: Record<string, string>;
     readonly command?: readonly string[];
     readonly onOutput?: (text: string, kill: (signal: NodeJS.Signals) => void) => void;
