@@ -69,6 +69,7 @@ export function findDaemonPid(home: string): number | undefined {
   const daemonPid = pids.find((pid) => {
     try {
       const commandLine = readFileSync(`/proc/${pid}/cmdline`, 'latin1');
+      // The daemon's built entry point keeps its released file name.
       return commandLine.includes('keeper-main') && commandLine.includes(home);
     } catch {
       return false;

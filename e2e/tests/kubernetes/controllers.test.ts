@@ -34,7 +34,7 @@ await api.ask('POST', deployments, { metadata: { name: 'web' }, spec: { replicas
 await new Promise((resolve) => api.follow(deployments, ({ object }) => object.status.availableReplicas === 2 && resolve(), new AbortController()));
 const pod = '/api/v1/namespaces/default/pods/' + (await api.ask('GET', '/api/v1/pods')).items[0].metadata.name;
 await api.follow('/api/v1/pods', ({ type, object }) => {
-  // Its node has the last word on a pod that is deleted.
+  // The pod is removed only once its node confirms the deletion.
   if (type === 'ADDED' && pod.endsWith(object.metadata.name)) void api.ask('DELETE', pod);
   if (type !== 'DELETED') return;
   console.log(items.length, 'pods before, 2 now');

@@ -37,11 +37,7 @@ it('the installed package supports vitest tests, strict type checking and its co
   const libraryDocs = await readPackageFile('docs/test-library.md');
   const service = await readPackageFile('examples/service/notes.js');
   const serviceTest = await readPackageFile('examples/service/notes.test.ts');
-  const { services, load: workloadTest } = generateServiceVariants(
-    libraryDocs,
-    service,
-    serviceTest,
-  );
+  const { services, workloadTest } = generateServiceVariants(libraryDocs, service, serviceTest);
   const files = {
     ...services,
     'load.test.ts': workloadTest,
@@ -101,12 +97,12 @@ it('the installed package supports vitest tests, strict type checking and its co
     expect(stderr).toBe(expectedStderr);
   expect(testOutcomes).toEqual({
     'load.test.ts': 'passed',
-    'good.test.ts': 'passed',
-    'good-in-an-outage.test.ts': 'passed',
-    'ends-at-an-error.test.ts': expect.stringContaining('to be true') as string,
-    'ends-at-an-error-of-a-follower.test.ts': expect.stringContaining('to be true') as string,
-    'knows-one-address.test.ts': expect.stringContaining('to be true') as string,
-    'calls-lost-notes-saved.test.ts': expect.stringContaining(
+    'correct.test.ts': 'passed',
+    'correct-during-outage.test.ts': 'passed',
+    'exits-on-error.test.ts': expect.stringContaining('to be true') as string,
+    'exits-on-follower-error.test.ts': expect.stringContaining('to be true') as string,
+    'uses-one-endpoint.test.ts': expect.stringContaining('to be true') as string,
+    'reports-lost-notes-as-saved.test.ts': expect.stringContaining(
       'to deeply equal ArrayContaining',
     ) as string,
   });

@@ -221,7 +221,7 @@ class Service {
     this.#port = port;
   }
 
-  /** Starts the container and looks up its host port, which Docker picks anew at each start. */
+  /** Starts the container and looks up its host port, which changes at each start. */
   async start(): Promise<void> {
     await this.container.start();
     const { Ports: ports } = (await this.container.inspect()).NetworkSettings;

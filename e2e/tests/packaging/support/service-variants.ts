@@ -10,17 +10,22 @@ const rotateEndpoints = 'endpoints.push(endpoints.shift());';
  * contacts a follower first.
  */
 const variants = [
-  { name: 'good' },
-  { name: 'good-in-an-outage', isOutage: true },
-  { name: 'ends-at-an-error', from: rotateEndpoints, to: 'process.exit(1);' },
+  { name: 'correct' },
+  { name: 'correct-during-outage', isOutage: true },
+  { name: 'exits-on-error', from: rotateEndpoints, to: 'process.exit(1);' },
   {
-    name: 'ends-at-an-error-of-a-follower',
+    name: 'exits-on-follower-error',
     from: rotateEndpoints,
     to: 'process.exit(1);',
     follower: true,
   },
-  { name: 'knows-one-address', from: rotateEndpoints, to: '' },
-  { name: 'calls-lost-notes-saved', from: 'writeHead(503)', to: 'writeHead(200)', follower: true },
+  { name: 'uses-one-endpoint', from: rotateEndpoints, to: '' },
+  {
+    name: 'reports-lost-notes-as-saved',
+    from: 'writeHead(503)',
+    to: 'writeHead(200)',
+    follower: true,
+  },
 ] as const;
 
 /**
@@ -50,7 +55,7 @@ export function generateServiceVariants(
     ] as const;
   });
   const workloadTest = blocks.find((text) => text.includes('cluster.workload(')) ?? '';
-  return { services: Object.fromEntries(files), load: workloadTest };
+  return { services: Object.fromEntries(files), workloadTest };
 }
 
 function extractCodeBlocks(markdown: string): readonly string[] {
