@@ -32,13 +32,7 @@ it.each([
     false,
   ],
   ['the file itself has changed', fleetTest, affectedByCli, [fleetTest], true],
-  [
-    'its support code has changed',
-    fleetTest,
-    affectedByCli,
-    ['e2e/support/cluster-fixture.ts'],
-    true,
-  ],
+  ['its support code has changed', fleetTest, affectedByCli, ['e2e/support/fixtures.ts'], true],
   ['another test has changed', fleetTest, affectedByCli, ['e2e/tests/etcd/quorum.test.ts'], false],
 ])('decides whether a test file runs when %s', (_, test, affected, changed, expected) => {
   expect(isSelected(test, { affected, changed })).toBe(expected);

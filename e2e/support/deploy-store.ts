@@ -1,17 +1,14 @@
 // Helpers that deploy a modified build of the store to a running cluster, and query the version
 // that each node reports.
-import type { CodeRolloutReport } from '@corral/cluster';
+import type { Cluster, CodeRolloutReport } from '@corral/cluster';
 import { buildComponent, findComponent } from '@corral/cluster/dev';
 import type { TreeCopy } from './tree-copy.js';
-import type { ClusterFixture } from './cluster-fixture.js';
 
 const storeComponent = findComponent('kv-raft');
 
-export async function fetchVersions(
-  fixture: ClusterFixture,
-): Promise<Readonly<Record<string, string>>> {
+export async function fetchVersions(cluster: Cluster): Promise<Readonly<Record<string, string>>> {
   const versionByNode: Record<string, string> = {};
-  for (const { name, clientUrls } of (await fixture.cluster.status()).nodes) {
+  for (const { name, clientUrls } of (await cluster.status()).nodes) {
     const response = await fetch(`${clientUrls[0] ?? ''}/version`);
     versionByNode[name] = ((await response.json()) as { readonly etcdserver: string }).etcdserver;
   }
@@ -19,11 +16,11 @@ export async function fetchVersions(
 }
 
 export async function deployStore(
-  fixture: ClusterFixture,
+  cluster: Cluster,
   tree: TreeCopy,
   nodes?: readonly string[],
 ): Promise<CodeRolloutReport & { readonly hash: string }> {
   const { text, hash } = await buildComponent(storeComponent, tree.dir);
-  const report = await fixture.cluster.dev({ component: 'kv-raft', text, nodes });
+  const report = await cluster.dev({ component: 'kv-raft', text, nodes });
   return { ...report, hash };
 }

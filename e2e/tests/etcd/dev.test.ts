@@ -4,43 +4,47 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { buildComponent, findComponent } from '@corral/cluster/dev';
-import { describe, expect, it } from 'vitest';
+import { describe, expect } from 'vitest';
 import { deployStore, fetchVersions } from '../../support/deploy-store.js';
 import { TreeCopy } from '../../support/tree-copy.js';
-import { ClusterFixture } from '../../support/cluster-fixture.js';
+import { it } from '../../support/fixtures.js';
+import { expectNoDataLoss, startWorkload } from '../../support/helpers.js';
 
 const component = 'kv-raft';
 const repoRoot = join(import.meta.dirname, '../../..');
 const releasedBundle = join(repoRoot, 'e2e/corpus/released/697853d-etcd2.mjs.gz');
 
 describe('Cluster.dev', () => {
-  it('keeps a modified build on one node across a restart, until it is reverted', async () => {
-    await using fixture = await ClusterFixture.acquire({ workers: 1 });
+  it('keeps a modified build on one node across a restart, until it is reverted', async ({
+    sharedCluster,
+  }) => {
+    const cluster = await sharedCluster({ workers: 1 });
     using tree = new TreeCopy();
     tree.edit('packages/kv-raft/src/config/version.ts', `'3.6.14'`, `'3.6.77'`);
-    const follower = (await fixture.cluster.resolve('follower')).name;
+    const follower = (await cluster.resolve('follower')).name;
 
-    await deployStore(fixture, tree, [follower]);
-    const versionsBeforeRestart = await fetchVersions(fixture);
-    await fixture.cluster.act(follower, 'restart');
-    await fixture.waitForHealthy();
-    const versionsAfterRestart = await fetchVersions(fixture);
-    await fixture.cluster.dev({ component, text: undefined });
+    await deployStore(cluster, tree, [follower]);
+    const versionsBeforeRestart = await fetchVersions(cluster);
+    await cluster.act(follower, 'restart');
+    await cluster.waitFor.healthy({ within: '20s' });
+    const versionsAfterRestart = await fetchVersions(cluster);
+    await cluster.dev({ component, text: undefined });
 
     const otherMembers = ['n1', 'n2', 'n3'].filter((name) => name !== follower);
     for (const versionByNode of [versionsBeforeRestart, versionsAfterRestart]) {
       expect(versionByNode[follower]).toBe('3.6.77');
       expect(otherMembers.map((name) => versionByNode[name])).toEqual(['3.6.14', '3.6.14']);
     }
-    expect(new Set(Object.values(await fetchVersions(fixture)))).toEqual(new Set(['3.6.14']));
+    expect(new Set(Object.values(await fetchVersions(cluster)))).toEqual(new Set(['3.6.14']));
   });
 
-  it('upgrades from release 697853d to this version without losing a write', async () => {
+  it('upgrades from release 697853d to this version without losing a write', async ({
+    bootCluster,
+  }) => {
     // Do not share a cluster, because the old release cannot read v3 data that other tests wrote.
-    await using fixture = await ClusterFixture.boot({ workers: 1 });
-    const { cluster } = fixture;
+    const cluster = await bootCluster({ workers: 1 });
     await cluster.dev({ component, text: gunzipSync(readFileSync(releasedBundle)).toString() });
-    const workload = await fixture.startWorkload();
+    const workload = await startWorkload(cluster);
     await workload.progress(50);
     const follower = (await cluster.resolve('follower')).name;
     const { text } = await buildComponent(findComponent(component), repoRoot);
@@ -56,7 +60,7 @@ describe('Cluster.dev', () => {
     expect(new Set(deployedBuilds).size).toBe(2);
     const { state, nodes } = await cluster.status();
     expect([state, ...nodes.map(({ dev }) => dev)]).toEqual(['healthy', {}, {}, {}, {}]);
-    const counts = await fixture.expectNoDataLoss(workload);
+    const counts = await expectNoDataLoss(workload);
     // The old release closes its connections 100 ms after it is told to stop. On a busy host, a
     // write may still be in flight then. Its outcome is unknown, which does not count as a loss.
     expect(counts.notTaken, workload.failures.join('\n')).toBe(0);

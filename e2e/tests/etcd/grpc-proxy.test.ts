@@ -1,7 +1,7 @@
 // Tests gRPC through a worker's proxy, using @grpc/grpc-js as the client.
 import { Metadata } from '@grpc/grpc-js';
 import { rpcs } from '@corral/etcd3';
-import { expect, it } from 'vitest';
+import { expect } from 'vitest';
 import {
   grantLease,
   hasKey,
@@ -9,11 +9,14 @@ import {
   createV3Client,
   renewLease,
 } from '../../tools/outages/client.js';
-import { ClusterFixture } from '../../support/cluster-fixture.js';
+import { it } from '../../support/fixtures.js';
+import { killMember } from '../../support/helpers.js';
 
-it("a client of a worker's proxy loses only its watch when the watch's member dies", async () => {
-  await using fixture = await ClusterFixture.acquire({ workers: 1 });
-  const [url = ''] = (await fixture.cluster.resolve('w1')).clientUrls;
+it("a client of a worker's proxy loses only its watch when the watch's member dies", async ({
+  sharedCluster,
+}) => {
+  const cluster = await sharedCluster({ workers: 1 });
+  const [url = ''] = (await cluster.resolve('w1')).clientUrls;
   const { signal } = new AbortController();
   const lease = await grantLease(url, 60, 'leased');
   const watchMemberIds: bigint[] = [];
@@ -32,20 +35,20 @@ it("a client of a worker's proxy loses only its watch when the watch's member di
     });
   };
   const findWatchMember = (watchIndex: number): Promise<string> =>
-    fixture.waitUntil(
+    cluster.waitFor.until(
+      'the member that serves the watch',
       ({ nodes }) =>
         nodes.find(({ memberId }) => BigInt(`0x${memberId ?? 0}`) === watchMemberIds[watchIndex])
           ?.name,
-      'the member that serves the watch',
     );
 
   const firstWatch = watch();
   const killedMember = await findWatchMember(0);
-  await fixture.killMember(killedMember);
+  await killMember(cluster, killedMember);
   expect(await firstWatch).toBe('connection lost');
   const secondWatch = watch();
   expect(await findWatchMember(1)).not.toBe(killedMember);
-  await fixture.waitForLeader({ not: killedMember });
+  await cluster.waitFor.leader({ not: killedMember });
 
   const writer = createV3Client(url, 'put', 'watched');
   expect((await writer.send()).result).toBe('ok');

@@ -3,8 +3,15 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { describe, expect, it } from 'vitest';
-import { ClusterFixture, centralNodeNames } from '../../support/cluster-fixture.js';
+import { describe, expect } from 'vitest';
+import { it } from '../../support/fixtures.js';
+import {
+  centralNodeNames,
+  createClient,
+  expectNoDataLoss,
+  expectReplicated,
+  startWorkload,
+} from '../../support/helpers.js';
 
 /** All five nodes get the same cloud-config, so the ones that register after the cluster is full become proxies. */
 const file = join(import.meta.dirname, '../../../examples/article/central.yaml');
@@ -12,96 +19,106 @@ const config = { file, text: readFileSync(file, 'utf8') };
 const threeMemberDiscovery = { cloudConfigs: { central: config, worker: config } };
 
 describe('membership', () => {
-  it('turns two of five nodes into proxies when the discovery size is 3', async () => {
-    await using fixture = await ClusterFixture.acquire(threeMemberDiscovery);
-    const workload = await fixture.startWorkload(['w1', 'w2', 'n1']);
+  it('turns two of five nodes into proxies when the discovery size is 3', async ({
+    sharedCluster,
+  }) => {
+    const cluster = await sharedCluster(threeMemberDiscovery);
+    const workload = await startWorkload(cluster, ['w1', 'w2', 'n1']);
     await workload.progress(60, 10_000);
     await workload.halt();
 
     for (const name of ['w1', 'w2']) {
-      const status = await fixture.cluster.status();
+      const status = await cluster.status();
       const [url = ''] = status.nodes.find((node) => node.name === name)?.clientUrls ?? [];
       const response = await fetch(`${url}/v2/config/local/proxy`);
       const { endpoints } = (await response.json()) as { readonly endpoints: readonly string[] };
       const hosts = new Set(endpoints.map((endpoint) => new URL(endpoint).hostname));
       expect(hosts.size).toBe(3);
     }
-    const client = await fixture.createClient(['n1']);
+    const client = await createClient(cluster, ['n1']);
     expect((await client.members.list()).length).toBe(3);
-    await fixture.expectNoDataLoss(workload);
+    await expectNoDataLoss(workload);
   });
 
-  it('keeps acknowledged writes and member IDs when all nodes are killed and restarted', async () => {
-    await using fixture = await ClusterFixture.acquire(threeMemberDiscovery);
-    const before = await fixture.cluster.status();
-    const workload = await fixture.startWorkload(['n1', 'n2', 'n3', 'w1']);
+  it('keeps acknowledged writes and member IDs when all nodes are killed and restarted', async ({
+    sharedCluster,
+  }) => {
+    const cluster = await sharedCluster(threeMemberDiscovery);
+    const before = await cluster.status();
+    const workload = await startWorkload(cluster, ['n1', 'n2', 'n3', 'w1']);
     await workload.progress(60, 15_000);
 
-    await Promise.all(before.nodes.map((node) => fixture.cluster.kill(node.name)));
+    await Promise.all(before.nodes.map((node) => cluster.kill(node.name)));
     await workload.halt();
-    await fixture.cluster.heal();
-    await fixture.waitForHealthy();
+    await cluster.heal();
+    await cluster.waitFor.healthy({ within: '20s' });
 
-    const after = await fixture.cluster.status();
+    const after = await cluster.status();
     const identities = (status: typeof after): unknown =>
       status.nodes.map((node) => [node.name, node.memberId]);
     expect(identities(after)).toEqual(identities(before));
-    await fixture.expectNoDataLoss(workload);
+    await expectNoDataLoss(workload);
   });
 
-  it('keeps members and data when the cluster is stopped and started', async () => {
-    await using fixture = await ClusterFixture.acquire(threeMemberDiscovery);
-    const workload = await fixture.startWorkload(['n1', 'w1']);
+  it('keeps members and data when the cluster is stopped and started', async ({
+    sharedCluster,
+  }) => {
+    const cluster = await sharedCluster(threeMemberDiscovery);
+    const workload = await startWorkload(cluster, ['n1', 'w1']);
     await workload.progress(30, 10_000);
     await workload.halt();
-    const before = await fixture.cluster.status();
+    const before = await cluster.status();
 
-    await fixture.cluster.stop();
-    await fixture.cluster.start();
-    await fixture.waitForHealthy();
+    await cluster.stop();
+    await cluster.start();
+    await cluster.waitFor.healthy({ within: '20s' });
 
-    const after = await fixture.cluster.status();
+    const after = await cluster.status();
     const identities = (status: typeof after): unknown => status.nodes.map((node) => node.memberId);
     expect(identities(after)).toEqual(identities(before));
-    await fixture.expectNoDataLoss(workload);
+    await expectNoDataLoss(workload);
   });
 
-  it('grows, replaces members and shrinks without failing a client write', async () => {
-    await using fixture = await ClusterFixture.boot({ central: 1, workers: 0 });
+  it('grows, replaces members and shrinks without failing a client write', async ({
+    bootCluster,
+  }) => {
+    const cluster = await bootCluster({ central: 1, workers: 0 });
     // Use only writes, because a write waits for a leader. A read gives each endpoint only a share
     // of its timeout, including endpoints that were removed.
-    const workload = await fixture.startWorkload(undefined, { mix: { set: 1 } });
+    const workload = await startWorkload(cluster, undefined, { mix: { set: 1 } });
     await workload.progress(30, 10_000);
     // The clients learn a new member's endpoint once it has joined. They keep the endpoints of
     // removed members.
     const grow = async (): Promise<void> => {
-      await fixture.cluster.addNode('central');
+      await cluster.addNode('central');
       await workload.learn();
       await workload.progress(20, 10_000);
     };
     const shrink = async (name: string): Promise<void> => {
-      await fixture.cluster.removeNode(name);
+      await cluster.removeNode(name);
       await workload.progress(20, 10_000);
     };
 
     for (let size = 1; size < 3; size += 1) await grow();
-    const namesAfterGrowth = (await fixture.cluster.status()).nodes.map(({ name }) => name);
+    const namesAfterGrowth = (await cluster.status()).nodes.map(({ name }) => name);
     // Replace a follower and the leader. Then remove the current leader until one member is left.
-    await shrink((await fixture.cluster.resolve('follower')).name);
+    await shrink((await cluster.resolve('follower')).name);
     await grow();
-    await shrink((await fixture.waitForLeader()).name);
+    await shrink((await cluster.waitFor.leader()).name);
     await grow();
-    for (let size = 3; size > 1; size -= 1) await shrink((await fixture.waitForLeader()).name);
+    for (let size = 3; size > 1; size -= 1) await shrink((await cluster.waitFor.leader()).name);
     await workload.halt();
 
-    const { nodes, state } = await fixture.cluster.status();
+    const { nodes, state } = await cluster.status();
     expect(namesAfterGrowth).toHaveLength(3);
     expect([nodes.length, state]).toEqual([1, 'healthy']);
-    const counts = await fixture.expectNoDataLoss(workload);
+    const counts = await expectNoDataLoss(workload);
     expect(counts.unknown + counts.notTaken, workload.failures.join('; ')).toBe(0);
   });
 
-  it('sends a snapshot to a follower that fell behind the compacted log', async () => {
+  it('sends a snapshot to a follower that fell behind the compacted log', async ({
+    bootCluster,
+  }) => {
     const central = {
       file: 'small-snapshots.yaml',
       text: `#cloud-config
@@ -116,14 +133,14 @@ coreos:
     snapshot-count: 200
 `,
     };
-    await using fixture = await ClusterFixture.boot({ workers: 0, cloudConfigs: { central } });
+    const cluster = await bootCluster({ workers: 0, cloudConfigs: { central } });
     const [leader = '', liveFollower = '', laggingFollower = ''] = centralNodeNames(
-      await fixture.cluster.status(),
+      await cluster.status(),
     );
-    await fixture.cluster.kill(laggingFollower);
-    const workload = await fixture.startWorkload([leader, liveFollower]);
+    await cluster.kill(laggingFollower);
+    const workload = await startWorkload(cluster, [leader, liveFollower]);
     await workload.progress(20, 10_000);
-    const { clientUrls } = await fixture.cluster.resolve(leader);
+    const { clientUrls } = await cluster.resolve(leader);
 
     // Write more entries than `snapshot-count` plus the 5,000 that are kept after a snapshot. This
     // is fast because concurrent writes share one disk sync.
@@ -131,21 +148,19 @@ coreos:
       Array.from({ length: 40 }, () => pipelineWrites(clientUrls[0] ?? '', 150)),
     );
     await workload.halt();
-    await fixture.cluster.heal();
-    await fixture.waitForHealthy(30_000);
+    await cluster.heal();
+    await cluster.waitFor.healthy({ within: '30s' });
 
-    const client = await fixture.createClient([leader]);
+    const client = await createClient(cluster, [leader]);
     await client.keys.set('/last', 'entry');
-    await fixture.waitForReplication('/last', 'entry');
-    const node = await fixture.cluster.resolve(laggingFollower);
-    const log = fixture.cluster
-      .access(node, process.env)
-      .log({ unit: 'etcd2.service', follow: false });
+    await expectReplicated(cluster, '/last', 'entry');
+    const node = await cluster.resolve(laggingFollower);
+    const log = cluster.access(node, process.env).log({ unit: 'etcd2.service', follow: false });
     const lines = (await log.more()).map(({ text }) => text);
     log.close();
     expect(acceptedCounts.reduce((sum, count) => sum + count)).toBe(6_000);
     expect(lines.join('\n')).toContain('restored snapshot of the leader');
-    await fixture.expectNoDataLoss(workload);
+    await expectNoDataLoss(workload);
   });
 });
 

@@ -2,57 +2,64 @@
 // two of five members.
 import { findWriteGaps } from '@corral/checker';
 import type { ClusterStatus } from '@corral/cluster';
-import { describe, expect, it } from 'vitest';
-import { ClusterFixture, centralNodeNames } from '../../support/cluster-fixture.js';
+import { describe, expect } from 'vitest';
+import { it } from '../../support/fixtures.js';
+import {
+  centralNodeNames,
+  createClient,
+  expectNoDataLoss,
+  expectReplicated,
+  startWorkload,
+} from '../../support/helpers.js';
 
 function commitIndexOf(status: ClusterStatus, name: string): number {
   return status.nodes.find((node) => node.name === name)?.raft?.commit ?? Infinity;
 }
 
 describe('quorum', () => {
-  it('lets a partitioned follower catch up after the partition heals', async () => {
-    await using fixture = await ClusterFixture.acquire({ workers: 0 });
-    const [leader = '', follower1 = '', follower2 = ''] = centralNodeNames(
-      await fixture.cluster.status(),
-    );
-    const workload = await fixture.startWorkload([leader, follower1]);
+  it('lets a partitioned follower catch up after the partition heals', async ({
+    sharedCluster,
+  }) => {
+    const cluster = await sharedCluster({ workers: 0 });
+    const [leader = '', follower1 = '', follower2 = ''] = centralNodeNames(await cluster.status());
+    const workload = await startWorkload(cluster, [leader, follower1]);
 
-    await fixture.cluster.partition([follower2], [leader, follower1]);
+    await cluster.partition([follower2], [leader, follower1]);
     await workload.progress(40, 10_000);
-    const isolatedCommit = commitIndexOf(await fixture.cluster.status(), follower2);
-    const leaderCommit = commitIndexOf(await fixture.cluster.status(), leader);
-    await fixture.cluster.heal();
+    const isolatedCommit = commitIndexOf(await cluster.status(), follower2);
+    const leaderCommit = commitIndexOf(await cluster.status(), leader);
+    await cluster.heal();
     await workload.halt();
-    const client = await fixture.createClient([leader]);
+    const client = await createClient(cluster, [leader]);
     await client.keys.set('/healed', 'yes');
 
-    await fixture.waitForReplication('/healed', 'yes');
+    await expectReplicated(cluster, '/healed', 'yes');
     expect(leaderCommit - isolatedCommit).toBeGreaterThan(20);
-    await fixture.expectNoDataLoss(workload);
+    await expectNoDataLoss(workload);
   });
 
-  it('rejects writes with a clear error but serves local reads without a quorum', async () => {
-    await using fixture = await ClusterFixture.acquire({ workers: 0 });
-    const [leader = '', follower1 = '', follower2 = ''] = centralNodeNames(
-      await fixture.cluster.status(),
-    );
-    const clientBeforeFault = await fixture.createClient();
+  it('rejects writes with a clear error but serves local reads without a quorum', async ({
+    sharedCluster,
+  }) => {
+    const cluster = await sharedCluster({ workers: 0 });
+    const [leader = '', follower1 = '', follower2 = ''] = centralNodeNames(await cluster.status());
+    const clientBeforeFault = await createClient(cluster);
     await clientBeforeFault.keys.set('/kept', 'value');
-    await fixture.waitForReplication('/kept', 'value');
-    const workload = await fixture.startWorkload([leader, follower1, follower2]);
+    await expectReplicated(cluster, '/kept', 'value');
+    const workload = await startWorkload(cluster, [leader, follower1, follower2]);
     await workload.progress(20, 10_000);
 
-    await fixture.cluster.kill(leader);
-    await fixture.cluster.kill(follower1);
-    const survivorClient = await fixture.createClient([follower2], 9_000);
+    await cluster.kill(leader);
+    await cluster.kill(follower1);
+    const survivorClient = await createClient(cluster, [follower2], 9_000);
     const writeError = await survivorClient.keys
       .set('/refused', 'x')
       .catch((error: unknown) => error as Error);
     const localRead = await survivorClient.keys.get('/kept');
-    const { state } = await fixture.cluster.status();
-    await fixture.cluster.heal();
-    await fixture.waitForHealthy();
-    const clientAfterHeal = await fixture.createClient();
+    const { state } = await cluster.status();
+    await cluster.heal();
+    await cluster.waitFor.healthy({ within: '20s' });
+    const clientAfterHeal = await createClient(cluster);
     await clientAfterHeal.keys.set('/back', 'yes');
     await workload.progress(20, 15_000);
     await workload.halt();
@@ -61,26 +68,26 @@ describe('quorum', () => {
     expect((writeError as Error).message).toMatch(/no leader|timed out/);
     expect(localRead.node.value).toBe('value');
     expect(state).toBe('no-quorum');
-    await fixture.expectNoDataLoss(workload);
+    await expectNoDataLoss(workload);
   });
 
-  it('acknowledges no write during a no-leader fault, although all members run', async () => {
-    await using fixture = await ClusterFixture.acquire({ workers: 0 });
-    const { cluster } = fixture;
-    const workload = await fixture.startWorkload();
+  it('acknowledges no write during a no-leader fault, although all members run', async ({
+    sharedCluster,
+  }) => {
+    const cluster = await sharedCluster({ workers: 0 });
+    const workload = await startWorkload(cluster);
     await workload.progress(20, 10_000);
 
     await cluster.loseLeader();
-    const { nodes } = await fixture.waitUntil(
-      (status) => (status.leader === null ? status : undefined),
-      'the cluster to have no leader',
+    const { nodes } = await cluster.waitFor.until('the cluster to have no leader', (status) =>
+      status.leader === null ? status : undefined,
     );
     const acknowledgedBefore = workload.counts.acknowledged;
-    const client = await fixture.createClient(undefined, 1_000);
+    const client = await createClient(cluster, undefined, 1_000);
     const writeError = await client.keys.set('/refused', 'x').catch((error: unknown) => error);
     const acknowledgedWithoutLeader = workload.counts.acknowledged - acknowledgedBefore;
     await cluster.heal();
-    await fixture.waitForHealthy();
+    await cluster.waitFor.healthy({ within: '20s' });
     await workload.progress(20, 15_000);
 
     // Check all gaps, not only the longest. A busy host or a second election after the heal may
@@ -90,38 +97,38 @@ describe('quorum', () => {
     expect(writeError).toBeInstanceOf(Error);
     expect(acknowledgedWithoutLeader, 'acknowledged without a leader').toBe(0);
     expect(gaps.map(({ fault }) => fault?.text)).toContain('no leader');
-    await fixture.expectNoDataLoss(workload);
+    await expectNoDataLoss(workload);
   });
 
-  it('keeps serving clients of the followers while the leader is paused', async () => {
-    await using fixture = await ClusterFixture.acquire({ workers: 0 });
-    const [leader = '', ...followers] = centralNodeNames(await fixture.cluster.status());
-    const workload = await fixture.startWorkload(followers);
+  it('keeps serving clients of the followers while the leader is paused', async ({
+    sharedCluster,
+  }) => {
+    const cluster = await sharedCluster({ workers: 0 });
+    const [leader = '', ...followers] = centralNodeNames(await cluster.status());
+    const workload = await startWorkload(cluster, followers);
     await workload.progress(30, 10_000);
 
-    await fixture.cluster.pause('leader');
+    await cluster.pause('leader');
     await workload.progress(30, 8_000);
-    await fixture.cluster.heal({ node: leader });
-    await fixture.waitForHealthy();
+    await cluster.heal({ node: leader });
+    await cluster.waitFor.healthy({ within: '20s' });
     await workload.halt();
 
-    const counts = await fixture.expectNoDataLoss(workload);
+    const counts = await expectNoDataLoss(workload);
     expect(counts.unknown).toBe(0);
   });
 
-  it('keeps serving requests after two of five members are killed', async () => {
-    await using fixture = await ClusterFixture.acquire({ central: 5, workers: 0 });
-    const [leader = '', follower = '', ...survivors] = centralNodeNames(
-      await fixture.cluster.status(),
-    );
-    const workload = await fixture.startWorkload(survivors);
+  it('keeps serving requests after two of five members are killed', async ({ sharedCluster }) => {
+    const cluster = await sharedCluster({ central: 5, workers: 0 });
+    const [leader = '', follower = '', ...survivors] = centralNodeNames(await cluster.status());
+    const workload = await startWorkload(cluster, survivors);
     await workload.progress(30, 10_000);
 
-    await fixture.cluster.kill(leader);
-    await fixture.cluster.kill(follower);
+    await cluster.kill(leader);
+    await cluster.kill(follower);
     await workload.progress(30, 10_000);
     await workload.halt();
 
-    await fixture.expectNoDataLoss(workload);
+    await expectNoDataLoss(workload);
   });
 });

@@ -2,18 +2,18 @@
 // boots the article's other two configs.
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect } from 'vitest';
 import { readArticleConfig } from '../../support/article.js';
-import { ClusterFixture } from '../../support/cluster-fixture.js';
+import { it } from '../../support/fixtures.js';
 
 // containers.test.ts covers the same config on the Docker runtime.
 describe("the article's core-01.yaml on the process runtime", () => {
-  it('boots a node named core-01 and skips only the Docker units', async () => {
+  it('boots a node named core-01 and skips only the Docker units', async ({ bootCluster }) => {
     const cloudConfigs = { central: readArticleConfig('core-01.yaml') };
 
-    await using fixture = await ClusterFixture.boot({ central: 1, workers: 0, cloudConfigs });
+    const cluster = await bootCluster({ central: 1, workers: 0, cloudConfigs });
 
-    const [node] = (await fixture.cluster.status()).nodes;
+    const [node] = (await cluster.status()).nodes;
     expect(node?.name).toBe('core-01');
     const nfsConfigPath = join(node?.root ?? '', 'etc/conf.d/nfs');
     expect(readFileSync(nfsConfigPath, 'utf8')).toBe('OPTS_RPC_MOUNTD=""\n');

@@ -6,13 +6,15 @@ import { Agent, request } from 'node:http';
 import { connect } from 'node:net';
 import { Client, credentials, status } from '@grpc/grpc-js';
 import type { ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
+import type { Cluster } from '@corral/cluster';
 import { rpcs } from '@corral/etcd3';
 import { systemClock } from '@corral/kit';
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { ClusterFixture, runtimes, fastRestartOptions } from '../../support/cluster-fixture.js';
+import { describe, expect, onTestFinished } from 'vitest';
+import { it, runtimes } from '../../support/fixtures.js';
+import { execOnNode } from '../../support/helpers.js';
+import { fastRestartOptions } from '../../support/test-cluster.js';
 
 type ConnectedClients = {
-  readonly fixture: ClusterFixture;
   /** The name of the leader. */
   readonly node: string;
   readonly url: URL;
@@ -22,11 +24,9 @@ type ConnectedClients = {
 };
 
 /** Creates a gRPC client and an HTTP client, and sends one request with each to open its connection. */
-async function connectClients(runtime: (typeof runtimes)[number]): Promise<ConnectedClients> {
-  const fixture = await ClusterFixture.acquire({ ...fastRestartOptions(runtime), enableV3: true });
-  onTestFinished(() => fixture[Symbol.asyncDispose]());
-  const node = (await fixture.waitForLeader()).name;
-  const [address = ''] = await fixture.cluster.endpoints();
+async function connectClients(cluster: Cluster): Promise<ConnectedClients> {
+  const node = (await cluster.waitFor.leader()).name;
+  const [address = ''] = await cluster.endpoints();
   const url = new URL(address);
   const grpcClient = new Client(url.host, credentials.createInsecure(), {
     'grpc.enable_retries': 0,
@@ -60,25 +60,30 @@ async function connectClients(runtime: (typeof runtimes)[number]): Promise<Conne
       httpRequest.end();
     });
   expect([await put(), await get()]).toEqual(['ok', 'ok']);
-  return { fixture, node, url, put, get };
+  return { node, url, put, get };
 }
 
 const passThrough = (bytes: Buffer): Buffer => bytes;
 
 describe.each(runtimes)('host clients of a cluster on the %s runtime', (runtime) => {
-  it('block during a partition and resume without errors once it heals', async () => {
-    const { fixture, node, url, put, get } = await connectClients(runtime);
+  const options = { ...fastRestartOptions(runtime), enableV3: true };
 
-    await fixture.cluster.partition('client', node);
+  it('block during a partition and resume without errors once it heals', async ({
+    sharedCluster,
+  }) => {
+    const cluster = await sharedCluster(options);
+    const { node, url, put, get } = await connectClients(cluster);
+
+    await cluster.partition('client', node);
     const pendingRequests = Promise.all([put(), get()]);
     const newSocket = connect(Number(url.port), url.hostname);
     const connected = once(newSocket, 'connect');
     const firstToSettle = await Promise.race([
-      pendingRequests.then(() => 'answered'),
+      pendingRequests.then(() => 'responded'),
       connected.then(() => 'connected'),
-      fixture.cluster.status().then(({ leader }) => leader),
+      cluster.status().then(({ leader }) => leader),
     ]);
-    await fixture.cluster.heal();
+    await cluster.heal();
     await connected;
     newSocket.destroy();
 
@@ -87,39 +92,42 @@ describe.each(runtimes)('host clients of a cluster on the %s runtime', (runtime)
     expect(await pendingRequests).toEqual(['ok', 'ok']);
   });
 
-  it('lose open connections on a reset and can reconnect', async () => {
-    const { fixture, node, url, put, get } = await connectClients(runtime);
+  it('lose open connections on a reset and can reconnect', async ({ sharedCluster }) => {
+    const cluster = await sharedCluster(options);
+    const { node, url, put, get } = await connectClients(cluster);
     const watch = openWatch(url);
     await watch.opened;
     const longPoll = get('/v2/keys/nothing?wait=true');
 
-    await fixture.cluster.resetConnections('client', node);
+    await cluster.resetConnections('client', node);
 
     expect([await watch.closeStatus, await longPoll]).toEqual(['UNAVAILABLE', 'ECONNRESET']);
     expect(await get()).toBe('ok');
     await expect.poll(put, { timeout: 10_000 }).toBe('ok');
   });
 
-  it('get connection refused until the refuse fault is healed', async () => {
-    const { fixture, node, get, put } = await connectClients(runtime);
+  it('get connection refused until the refuse fault is healed', async ({ sharedCluster }) => {
+    const cluster = await sharedCluster(options);
+    const { node, get, put } = await connectClients(cluster);
 
-    await fixture.cluster.refuse('client', 'leader');
+    await cluster.refuse('client', 'leader');
     const results = [await get(), await put()];
-    await fixture.cluster.heal({ node });
+    await cluster.heal({ node });
 
     expect(results).toEqual(['ECONNREFUSED', 'UNAVAILABLE']);
     expect(await get()).toBe('ok');
   });
 
-  it('see the sum of the delays in both directions', async () => {
-    const { fixture, get, put } = await connectClients(runtime);
+  it('see the sum of the delays in both directions', async ({ sharedCluster }) => {
+    const cluster = await sharedCluster(options);
+    const { get, put } = await connectClients(cluster);
 
-    await fixture.cluster.slow('client', 'leader', { delayMs: 300 });
-    await fixture.cluster.slow('leader', 'client', { delayMs: 200 });
+    await cluster.slow('client', 'leader', { delayMs: 300 });
+    await cluster.slow('leader', 'client', { delayMs: 200 });
     const startMs = systemClock.now();
     expect(await put()).toBe('ok');
     const elapsedMs = systemClock.now() - startMs;
-    await fixture.cluster.heal();
+    await cluster.heal();
 
     expect(elapsedMs).toBeGreaterThanOrEqual(499);
     expect(await get()).toBe('ok');
@@ -127,16 +135,17 @@ describe.each(runtimes)('host clients of a cluster on the %s runtime', (runtime)
 
   it.runIf(runtime === 'docker')(
     'complete a request by retransmission after packet loss is healed',
-    async () => {
-      const { fixture, node, get } = await connectClients(runtime);
+    async ({ sharedCluster }) => {
+      const cluster = await sharedCluster(options);
+      const { node, get } = await connectClients(cluster);
 
-      await fixture.cluster.drop('client', node, { lossRatio: 1 });
+      await cluster.drop('client', node, { lossRatio: 1 });
       const pendingRequest = get();
       const firstToSettle = await Promise.race([
         pendingRequest,
-        fixture.exec(node, ['echo', 'silent']),
+        execOnNode(cluster, node, ['echo', 'silent']),
       ]);
-      await fixture.cluster.heal();
+      await cluster.heal();
 
       expect(firstToSettle).toMatchObject({ stdout: 'silent\n' });
       expect(await pendingRequest).toBe('ok');
@@ -145,12 +154,13 @@ describe.each(runtimes)('host clients of a cluster on the %s runtime', (runtime)
 
   it.runIf(runtime === 'process')(
     'get the same endpoints from /v2/machines as from Corral',
-    async () => {
-      const { fixture, url } = await connectClients(runtime);
+    async ({ sharedCluster }) => {
+      const cluster = await sharedCluster(options);
+      const { url } = await connectClients(cluster);
 
       const text = await (await fetch(new URL('/v2/machines', url))).text();
 
-      expect(text.split(', ').sort()).toEqual([...(await fixture.cluster.endpoints())].sort());
+      expect(text.split(', ').sort()).toEqual([...(await cluster.endpoints())].sort());
     },
   );
 });

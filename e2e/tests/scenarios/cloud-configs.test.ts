@@ -1,12 +1,13 @@
-// Tests that real-world cloud-configs boot without being rewritten. They may be incomplete, written
+// Tests that typical users' cloud-configs boot without being rewritten. They may be incomplete, written
 // for etcd 0.4, copied from another cluster, or edited after the first boot.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Cluster, readCloudConfig } from '@corral/cluster';
 import type { CloudConfigFile } from '@corral/cluster';
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { ClusterFixture, runtimes } from '../../support/cluster-fixture.js';
+import { describe, expect, onTestFinished } from 'vitest';
+import { it, runtimes } from '../../support/fixtures.js';
+import { createClient, execOnNode, expectReplicated } from '../../support/helpers.js';
 
 const urlSettings = [
   '    advertise-client-urls: http://$private_ipv4:2379',
@@ -24,40 +25,42 @@ function writeCloudConfig(...lines: readonly string[]): CloudConfigFile {
   return readCloudConfig(path);
 }
 
-async function expectWritable(fixture: ClusterFixture): Promise<void> {
-  const client = await fixture.createClient();
+async function expectWritable(cluster: Cluster): Promise<void> {
+  const client = await createClient(cluster);
   await client.keys.set('/a', 'b');
-  await fixture.waitForReplication('/a', 'b');
+  await expectReplicated(cluster, '/a', 'b');
 }
 
 describe('a three-node cluster', () => {
-  it.each([
+  it.for([
     ['is commented out', '    #discovery: https://discovery.etcd.io/<token>'],
     ['was never filled in', '    discovery: https://discovery.etcd.io/<token>'],
-  ])('boots when the discovery URL %s', async (_, line) => {
+  ] as const)('boots when the discovery URL %s', async ([, line], { bootCluster }) => {
     const central = writeCloudConfig('  etcd2:', line, ...urlSettings);
 
-    await using fixture = await ClusterFixture.boot({ workers: 0, cloudConfigs: { central } });
+    const cluster = await bootCluster({ workers: 0, cloudConfigs: { central } });
 
-    await expectWritable(fixture);
+    await expectWritable(cluster);
     expect(readFileSync(central.path ?? '', 'utf8')).toBe(central.text);
   });
 
-  it('boots when the cloud-config has no etcd2 section', async () => {
+  it('boots when the cloud-config has no etcd2 section', async ({ bootCluster }) => {
     const central = writeCloudConfig(
       '  units:',
       '    - name: etcd2.service',
       '      command: start',
     );
 
-    await using fixture = await ClusterFixture.boot({ workers: 0, cloudConfigs: { central } });
+    const cluster = await bootCluster({ workers: 0, cloudConfigs: { central } });
 
-    await expectWritable(fixture);
+    await expectWritable(cluster);
   });
 });
 
 describe.each(runtimes)('cloud-configs on the %s runtime', (runtime) => {
-  it("boots an etcd 0.4 config, and a worker config that lists another cluster's members", async () => {
+  it("boots an etcd 0.4 config, and a worker config that lists another cluster's members", async ({
+    bootCluster,
+  }) => {
     const central = writeCloudConfig(
       '  etcd:',
       '    discovery: https://discovery.etcd.io/0123456789abcdef0123456789abcdef',
@@ -85,32 +88,34 @@ describe.each(runtimes)('cloud-configs on the %s runtime', (runtime) => {
     );
     const options = { runtime, central: 1, workers: 1, cloudConfigs: { central, worker } };
 
-    await using fixture = await ClusterFixture.boot(options);
+    const cluster = await bootCluster(options);
 
-    const [node] = (await fixture.cluster.status()).nodes;
+    const [node] = (await cluster.status()).nodes;
     expect(node?.peerUrls[0]).toMatch(/:7001$/);
     const unitStates = new Map(node?.units.map(({ name, state }) => [name, state]));
     expect([unitStates.get('etcd2.service'), unitStates.get('announce.service')]).toEqual([
       'active',
       'active',
     ]);
-    await fixture.waitForReplication('/announced', 'yes');
-    await (await fixture.createClient(['w1'])).keys.set('/through', 'w1');
-    await fixture.waitForReplication('/through', 'w1');
+    await expectReplicated(cluster, '/announced', 'yes');
+    await (await createClient(cluster, ['w1'])).keys.set('/through', 'w1');
+    await expectReplicated(cluster, '/through', 'w1');
   });
 
-  it('applies an edited config on restart, ignores an invalid one and keeps the data', async () => {
+  it('applies an edited config on restart, ignores an invalid one and keeps the data', async ({
+    bootCluster,
+  }) => {
     const central = writeCloudConfig('  etcd2:', ...urlSettings);
     const path = central.path ?? '';
     const options = { runtime, central: 1, workers: 0, cloudConfigs: { central } };
-    await using fixture = await ClusterFixture.boot(options);
-    await expectWritable(fixture);
-    const { home, cluster, spec } = fixture;
+    const cluster = await bootCluster(options);
+    await expectWritable(cluster);
+    const { home, spec } = cluster;
     const addedConfig = 'write_files: [{path: /etc/added, content: now}]\n';
 
     writeFileSync(path, `${central.text}${addedConfig}`);
     await cluster.act('n1', 'restart');
-    const addedFile = await fixture.exec('n1', ['cat', 'etc/added']);
+    const addedFile = await execOnNode(cluster, 'n1', ['cat', 'etc/added']);
     writeFileSync(path, `${central.text}write_files: [\n`);
     const { nodes } = await cluster.act('n1', 'restart');
 
@@ -118,7 +123,7 @@ describe.each(runtimes)('cloud-configs on the %s runtime', (runtime) => {
     expect(nodes[0]?.warnings?.join()).toMatch(
       /a\.yaml:\d+:\d+ .*n1 keeps its previous cloud-config/,
     );
-    await fixture.waitForReplication('/a', 'b');
+    await expectReplicated(cluster, '/a', 'b');
 
     const otherConfig = writeCloudConfig('  etcd2:', '    heartbeat-interval: 50', ...urlSettings);
     const ensureOptions = { home, spec: { ...spec, cloudConfigs: { central: otherConfig } } };
@@ -136,6 +141,6 @@ describe.each(runtimes)('cloud-configs on the %s runtime', (runtime) => {
     });
     expect(previousState).toBe('stopped');
     expect(cluster.plan.nodes[0]?.cloudConfig.text).toBe(otherConfig.text);
-    await fixture.waitForReplication('/a', 'b');
+    await expectReplicated(cluster, '/a', 'b');
   });
 });

@@ -1,34 +1,39 @@
 // Docker-only tests of a node's lifecycle, covering a reboot from inside the node and a container
 // that was removed externally.
 import { poll, systemClock } from '@corral/kit';
-import { expect, it } from 'vitest';
+import { expect } from 'vitest';
 import { docker, killDaemon } from '../../support/docker.js';
-import { ClusterFixture, fastRestartOptions } from '../../support/cluster-fixture.js';
+import { it } from '../../support/fixtures.js';
+import { createClient, execOnNode, expectReplicated } from '../../support/helpers.js';
+import { fastRestartOptions } from '../../support/test-cluster.js';
 
 export function defineContainerLifecycleTests(): void {
-  it("keeps a node's data, member ID and addresses across a reboot", async () => {
-    await using fixture = await ClusterFixture.acquire(fastRestartOptions('docker'));
-    const nodeBefore = await fixture.waitForLeader();
-    const client = await fixture.createClient();
+  it("keeps a node's data, member ID and addresses across a reboot", async ({ sharedCluster }) => {
+    const cluster = await sharedCluster(fastRestartOptions('docker'));
+    const nodeBefore = await cluster.waitFor.leader();
+    const client = await createClient(cluster);
     await client.keys.set('/kept', 'over a reboot');
-    const bootTime = await fixture.exec(nodeBefore.name, ['stat', '-c', '%Y', '/proc/1']);
+    const bootTime = await execOnNode(cluster, nodeBefore.name, ['stat', '-c', '%Y', '/proc/1']);
 
-    await fixture.exec(nodeBefore.name, ['systemctl', 'reboot']).catch(() => undefined);
+    await execOnNode(cluster, nodeBefore.name, ['systemctl', 'reboot']).catch(() => undefined);
     await poll(
       async () => {
-        const currentBootTime = await fixture
-          .exec(nodeBefore.name, ['stat', '-c', '%Y', '/proc/1'])
-          .catch(() => undefined);
+        const currentBootTime = await execOnNode(cluster, nodeBefore.name, [
+          'stat',
+          '-c',
+          '%Y',
+          '/proc/1',
+        ]).catch(() => undefined);
         return currentBootTime?.code === 0 && currentBootTime.stdout !== bootTime.stdout
           ? true
           : undefined;
       },
       { clock: systemClock, what: 'the node to come back', timeoutMs: 60_000 },
     );
-    await fixture.waitForHealthy(60_000);
-    const { nodes } = await fixture.cluster.status();
+    await cluster.waitFor.healthy({ within: '60s' });
+    const { nodes } = await cluster.status();
     const nodeAfter = nodes.find((node) => node.name === nodeBefore.name);
-    await fixture.waitForReplication('/kept', 'over a reboot');
+    await expectReplicated(cluster, '/kept', 'over a reboot');
 
     expect(nodeAfter).toMatchObject({
       memberId: nodeBefore.memberId,
@@ -38,21 +43,23 @@ export function defineContainerLifecycleTests(): void {
     });
   });
 
-  it('refuses to restart a node whose container is gone, but lets it be replaced', async () => {
-    await using fixture = await ClusterFixture.acquire(fastRestartOptions('docker'));
-    const { nodes } = await fixture.cluster.status();
-    const client = await fixture.createClient(['n1', 'n2']);
+  it('refuses to restart a node whose container is gone, but lets it be replaced', async ({
+    sharedCluster,
+  }) => {
+    const cluster = await sharedCluster(fastRestartOptions('docker'));
+    const { nodes } = await cluster.status();
+    const client = await createClient(cluster, ['n1', 'n2']);
     docker('rm', '-f', nodes.find(({ name }) => name === 'n3')?.container ?? '');
 
-    const startError = await fixture.cluster.act('n3', 'start').catch((error: unknown) => error);
+    const startError = await cluster.act('n3', 'start').catch((error: unknown) => error);
     // The next daemon adopts the running containers, and its boot fails with the same error.
-    await killDaemon(fixture.home);
-    const adoptionError = await fixture.cluster.start().catch((error: unknown) => error);
-    const status = await fixture.cluster.status();
+    await killDaemon(cluster.home);
+    const adoptionError = await cluster.start().catch((error: unknown) => error);
+    const status = await cluster.status();
     await client.keys.set('/kept', 'by two');
-    await fixture.waitForReplication('/kept', 'by two');
-    await fixture.cluster.removeNode('n3');
-    const addedNode = await fixture.cluster.addNode('central');
+    await expectReplicated(cluster, '/kept', 'by two');
+    await cluster.removeNode('n3');
+    const addedNode = await cluster.addNode('central');
 
     const missingContainerError = {
       code: 'E_FAILED',
@@ -69,6 +76,6 @@ export function defineContainerLifecycleTests(): void {
       ['w1', 'running'],
     ]);
     expect(addedNode).toBe('n3');
-    await fixture.waitForReplication('/kept', 'by two');
+    await expectReplicated(cluster, '/kept', 'by two');
   });
 }

@@ -9,10 +9,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Cluster, collectGarbage, recoverClusters } from '@corral/cluster';
 import { errorMessage, poll, systemClock } from '@corral/kit';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, onTestFinished } from 'vitest';
 import { docker, findDaemonPid, killDaemon, listDockerResources } from '../../support/docker.js';
 import { readArticleConfig } from '../../support/article.js';
-import { ClusterFixture, runtimes } from '../../support/cluster-fixture.js';
+import { it, runtimes } from '../../support/fixtures.js';
+import { createClient, execOnNode, expectReplicated } from '../../support/helpers.js';
 
 const runtime = 'docker';
 const corralBin = join(import.meta.dirname, '../../../packages/cli/bin/corral.js');
@@ -32,23 +33,25 @@ function httpGet(url: string): Promise<string> {
 }
 
 describe.runIf(runtimes.includes('docker'))('nodes on the Docker runtime', () => {
-  it("boots the article's core-01.yaml with Docker running inside the node", async () => {
+  it("boots the article's core-01.yaml with Docker running inside the node", async ({
+    bootCluster,
+  }) => {
     const cloudConfigs = { central: readArticleConfig('core-01.yaml') };
-    await using fixture = await ClusterFixture.boot({
+    const cluster = await bootCluster({
       runtime,
       central: 1,
       workers: 0,
       cloudConfigs,
     });
-    const sh = (script: string) => fixture.exec('core-01', ['sh', '-c', script]);
+    const sh = (script: string) => execOnNode(cluster, 'core-01', ['sh', '-c', script]);
 
-    const [node] = (await fixture.cluster.status()).nodes;
+    const [node] = (await cluster.status()).nodes;
     const hostname = await sh('hostname');
     const file = await sh("stat -c '%a %U' /etc/conf.d/nfs; cat /etc/conf.d/nfs");
     const listeners = await sh("ss -Hltn | awk '{print $4}'");
     const dockerInfo = await sh('curl -s http://127.0.0.1:2375/info');
     const journal = await sh('journalctl -o cat -u "user-cloudinit*" --no-pager');
-    const access = fixture.cluster.access(await fixture.cluster.resolve('core-01'), process.env);
+    const access = cluster.access(await cluster.resolve('core-01'), process.env);
     const dockerUrl = (await access.dockerHost()).replace('tcp:', 'http:');
     const ping = await httpGet(`${dockerUrl}/_ping`);
 
@@ -73,7 +76,7 @@ describe.runIf(runtimes.includes('docker'))('nodes on the Docker runtime', () =>
     expect(units.get('fleet.service')?.state).toBe('active');
   });
 
-  it("runs a cloud-config's timer, socket and oneshot units", async () => {
+  it("runs a cloud-config's timer, socket and oneshot units", async ({ bootCluster }) => {
     const central = {
       file: 'units.yaml',
       // This custom etcd2.service uses Type=notify, as CoreOS's did. The oneshot also checks that
@@ -142,17 +145,17 @@ coreos:
     };
     const cloudConfigs = { central };
 
-    await using fixture = await ClusterFixture.boot({
+    const cluster = await bootCluster({
       runtime,
       central: 1,
       workers: 0,
       cloudConfigs,
     });
 
-    const { plan } = fixture.cluster;
+    const { plan } = cluster;
     const port = plan.nodes[0]?.published?.['7777'] ?? 0;
     expect(await httpGet(`http://127.0.0.1:${port}/`)).toBe('heard');
-    const client = await fixture.createClient();
+    const client = await createClient(cluster);
     const waitFor = <T>(description: string, check: () => Promise<T | undefined>): Promise<T> =>
       poll(check, { clock: systemClock, what: description, timeoutMs: 20_000 });
     const oneshotValue = await waitFor('the oneshot', () =>
@@ -162,24 +165,26 @@ coreos:
       ),
     );
     const timerOutput = await waitFor('the timer', async () => {
-      const { code, stdout } = await fixture.exec('n1', ['cat', '/var/lib/ticked']);
+      const { code, stdout } = await execOnNode(cluster, 'n1', ['cat', '/var/lib/ticked']);
       return code === 0 ? stdout : undefined;
     });
     expect(oneshotValue).toBe('n1');
     expect(timerOutput).toBe('ticked\n');
   });
 
-  it('keeps clusters with the same name separate in two CORRAL_HOME directories', async () => {
-    await using firstFixture = await ClusterFixture.acquire({ runtime, central: 1, workers: 0 });
+  it('keeps clusters with the same name separate in two CORRAL_HOME directories', async ({
+    sharedCluster,
+  }) => {
+    const cluster = await sharedCluster({ runtime, central: 1, workers: 0 });
     const home = mkdtempSync(join(tmpdir(), 'corral-e2e-'));
     onTestFinished(() => rmSync(home, { recursive: true, force: true }));
     const secondCluster = await Cluster.up({
       home,
-      spec: firstFixture.spec,
+      spec: cluster.spec,
       environment: process.env,
     });
     onTestFinished(() => secondCluster.down());
-    const client = await firstFixture.createClient();
+    const client = await createClient(cluster);
     await client.keys.set('/mine', 'alone');
     const secondClient = await secondCluster.client();
     const readError = await secondClient.keys.get('/mine').catch((error: unknown) => error);
@@ -189,56 +194,60 @@ coreos:
 
     expect(readError).toMatchObject({ errorCode: 100 });
     expect(listDockerResources(home)).toEqual([]);
-    await firstFixture.waitForReplication('/mine', 'alone');
+    await expectReplicated(cluster, '/mine', 'alone');
   });
 
-  it('reports a port that was taken while the cluster was stopped, and keeps the data', async () => {
-    await using fixture = await ClusterFixture.acquire({ runtime, central: 1, workers: 0 });
-    const client = await fixture.createClient();
+  it('reports a port that was taken while the cluster was stopped, and keeps the data', async ({
+    sharedCluster,
+  }) => {
+    const cluster = await sharedCluster({ runtime, central: 1, workers: 0 });
+    const client = await createClient(cluster);
     await client.keys.set('/kept', 'over a taken port');
-    const [node] = (await fixture.cluster.status()).nodes;
+    const [node] = (await cluster.status()).nodes;
     const port = Number(new URL(node?.clientUrls[0] ?? '').port);
-    await fixture.cluster.stop();
+    await cluster.stop();
     const portBlocker = createServer();
     await new Promise<void>((resolve) => portBlocker.listen({ host: '127.0.0.1', port }, resolve));
 
-    const startError = await fixture.cluster.start().catch((error: unknown) => error);
+    const startError = await cluster.start().catch((error: unknown) => error);
     await new Promise((resolve) => portBlocker.close(resolve));
-    await fixture.cluster.start();
+    await cluster.start();
 
     expect(startError).toMatchObject({
       code: 'E_PORT_TAKEN',
       message: expect.stringContaining(String(port)) as unknown,
     });
-    await fixture.waitForReplication('/kept', 'over a taken port');
+    await expectReplicated(cluster, '/kept', 'over a taken port');
   });
 
-  it('recovers a cluster whose state directory was deleted, and removes it completely', async () => {
-    await using fixture = await ClusterFixture.acquire({ runtime, central: 1, workers: 0 });
-    const { address } = await fixture.waitForLeader();
-    const client = await fixture.createClient();
-    await client.keys.set('/kept', 'without a folder');
+  it('recovers a cluster whose state directory was deleted, and removes it completely', async ({
+    sharedCluster,
+  }) => {
+    const cluster = await sharedCluster({ runtime, central: 1, workers: 0 });
+    const { address } = await cluster.waitFor.leader();
+    const client = await createClient(cluster);
+    await client.keys.set('/kept', 'without a state directory');
 
-    rmSync(fixture.cluster.folder, { recursive: true });
-    const { home, spec } = fixture;
+    rmSync(cluster.folder, { recursive: true });
+    const { home, spec } = cluster;
     const upError = await Cluster.up({ home, spec, environment: process.env }).catch(
       (error: unknown) => error,
     );
     const recovered = await recoverClusters(home, process.env);
-    const leaderAfter = await fixture.waitForLeader();
+    const leaderAfter = await cluster.waitFor.leader();
 
     expect(upError).toMatchObject({
       code: 'E_CLUSTER_EXISTS',
       message: `"${spec.name}" has no state directory, but still has Docker resources`,
       remedies: ['corral ls  # recovers the cluster'],
     });
-    expect(recovered).toEqual([fixture.cluster.name]);
+    expect(recovered).toEqual([cluster.name]);
     expect(leaderAfter.address).toBe(address);
-    await fixture.waitForReplication('/kept', 'without a folder');
+    await expectReplicated(cluster, '/kept', 'without a state directory');
     const mergedDirTemplate = '{{.GraphDriver.Data.MergedDir}}';
     const mergedDir = docker('inspect', '-f', mergedDirTemplate, leaderAfter.container ?? '');
-    await fixture.cluster.down();
-    expect(listDockerResources(fixture.home)).toEqual([]);
+    await cluster.down();
+    expect(listDockerResources(cluster.home)).toEqual([]);
     expect(readFileSync('/proc/self/mounts', 'utf8')).not.toContain(mergedDir);
   });
 

@@ -3,8 +3,9 @@
 import { browserOptions, hasBrowserFor } from '@corral/kit/testing';
 import { chromium } from 'playwright-core';
 import type { Browser, Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ClusterFixture, runtimes } from '../../support/cluster-fixture.js';
+import { afterAll, beforeAll, describe, expect } from 'vitest';
+import { it, runtimes } from '../../support/fixtures.js';
+import { createClient, expectNoDataLoss, startWorkload } from '../../support/helpers.js';
 
 describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboard', () => {
   let browser: Browser;
@@ -17,18 +18,17 @@ describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboar
     page.getByRole('status').filter({ hasText: text });
   const eventLogEntry = (page: Page, text: string) => page.locator('.events').getByText(text);
 
-  it.each(runtimes)(
+  it.for(runtimes)(
     'kills the leader of %s nodes on a click and keeps the events across a reload',
-    async (runtime) => {
-      await using fixture = await ClusterFixture.acquire({ runtime });
-      const { cluster } = fixture;
+    async (runtime, { sharedCluster }) => {
+      const cluster = await sharedCluster({ runtime });
       const page = await browser.newPage();
       const requestOrigins: string[] = [];
       page.on('request', (request) => requestOrigins.push(new URL(request.url()).origin));
       await page.goto(cluster.pageUrl!);
       await statusBanner(page, 'Healthy').waitFor();
       const { leader } = await cluster.status();
-      const workload = await fixture.startWorkload();
+      const workload = await startWorkload(cluster);
 
       await page.getByRole('button', { name: 'Kill the leader' }).click();
       // Reload while the failover is in progress.
@@ -47,21 +47,20 @@ describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboar
 
       await page.getByRole('button', { name: 'Heal all' }).click();
       await statusBanner(page, 'Healthy').waitFor();
-      await fixture.expectNoDataLoss(workload);
+      await expectNoDataLoss(workload);
       expect([...new Set(requestOrigins)]).toEqual([new URL(cluster.pageUrl!).origin]);
       await page.close();
     },
   );
 
-  it("reports a write rate that matches the members' own counters", async () => {
-    await using fixture = await ClusterFixture.acquire();
-    const { cluster } = fixture;
+  it("reports a write rate that matches the members' own counters", async ({ sharedCluster }) => {
+    const cluster = await sharedCluster();
     const { nodes } = await cluster.status();
     const fetchSetCount = async (): Promise<number> => {
       const response = await fetch(`${nodes[0]!.clientUrls[0]!}/v2/stats/store`);
       return ((await response.json()) as { readonly setsSuccess: number }).setsSuccess;
     };
-    const client = await fixture.createClient();
+    const client = await createClient(cluster);
 
     let setsBefore = 0;
     let previousSampleAt: number | undefined;

@@ -9,7 +9,7 @@ import { findNodeImage } from '@corral/images';
 import { connectEngine } from '@corral/images/engine';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { runtimes } from '../../support/cluster-fixture.js';
+import { runtimes } from '../../support/fixtures.js';
 
 const repoRoot = join(import.meta.dirname, '../../..');
 /** The exit code of tools/other-engine.sh when the host lacks a prerequisite. */

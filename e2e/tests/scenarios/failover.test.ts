@@ -1,9 +1,15 @@
 // Tests replication and failover in the cluster of CoreOS's overview article. Its three central
 // nodes and two workers find each other through the public discovery URL. The README runs this
 // file.
-import { describe, expect, it } from 'vitest';
+import { describe, expect } from 'vitest';
 import { readArticleConfig } from '../../support/article.js';
-import { ClusterFixture, runtimes } from '../../support/cluster-fixture.js';
+import { it, runtimes } from '../../support/fixtures.js';
+import {
+  createClient,
+  expectNoDataLoss,
+  expectReplicated,
+  startWorkload,
+} from '../../support/helpers.js';
 
 const cloudConfigs = {
   central: readArticleConfig('central.yaml'),
@@ -11,29 +17,34 @@ const cloudConfigs = {
 };
 
 describe("the article's cluster", () => {
-  it.each(runtimes)(
+  it.for(runtimes)(
     'replicates writes on %s nodes and loses none when the leader is killed',
-    async (runtime) => {
-      await using fixture = await ClusterFixture.boot({ runtime, cloudConfigs, failover: 'etcd' });
-      expect((await fixture.cluster.status()).state).toBe('healthy');
-      const workerClient = await fixture.createClient(['w2']);
-      await workerClient.keys.set('/before', 'first leader');
-      await fixture.waitForReplication('/before', 'first leader');
-      const workload = await fixture.startWorkload(['w1', 'w2']);
+    async (runtime, { bootCluster }) => {
+      // `failover: 'etcd'` makes the followers wait for an election timeout, as in a real etcd.
+      const cluster = await bootCluster({ runtime, cloudConfigs, failover: 'etcd' });
+      expect((await cluster.status()).state).toBe('healthy');
+
+      // A write through a worker's proxy reaches every member.
+      const client = await createClient(cluster, ['w2']);
+      await client.keys.set('/before', 'first leader');
+      await expectReplicated(cluster, '/before', 'first leader');
+
+      // Kill the leader while clients are writing. `progress` waits for more acknowledged writes.
+      const workload = await startWorkload(cluster, ['w1', 'w2']);
       await workload.progress(20, 10_000);
-
-      const { name: oldLeader } = await fixture.waitForLeader();
-      await fixture.cluster.kill(oldLeader);
-      await fixture.waitForLeader({ not: oldLeader });
+      const oldLeader = await cluster.waitFor.leader();
+      await cluster.kill(oldLeader.name);
+      await cluster.waitFor.leader({ not: oldLeader });
       await workload.progress(20, 30_000);
-      await workerClient.keys.set('/after', 'next leader');
-      await fixture.cluster.heal();
-      await fixture.waitForHealthy(60_000);
-      await workload.halt();
+      await client.keys.set('/after', 'next leader');
 
-      await fixture.waitForReplication('/before', 'first leader');
-      await fixture.waitForReplication('/after', 'next leader');
-      await fixture.expectNoDataLoss(workload);
+      // Healing restarts the old leader, which must catch up.
+      await cluster.heal();
+      await cluster.waitFor.healthy({ within: '60s' });
+      await workload.halt();
+      await expectReplicated(cluster, '/before', 'first leader');
+      await expectReplicated(cluster, '/after', 'next leader');
+      await expectNoDataLoss(workload);
     },
   );
 });

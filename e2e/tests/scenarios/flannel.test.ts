@@ -2,9 +2,13 @@
 // each other, including after a reboot, and be affected by faults on the link between their nodes.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Cluster } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ClusterFixture, runtimes } from '../../support/cluster-fixture.js';
+import { afterAll, beforeAll, describe, expect } from 'vitest';
+import { it, runtimes } from '../../support/fixtures.js';
+import { createClient, execOnNode } from '../../support/helpers.js';
+import { bootTestCluster, destroyTestCluster } from '../../support/test-cluster.js';
+import type { TestCluster } from '../../support/test-cluster.js';
 
 const file = 'examples/flannel/node.yaml';
 const text = readFileSync(join(import.meta.dirname, '../../..', file), 'utf8');
@@ -17,13 +21,9 @@ tar -chf - -C / usr/bin/socat $(ldd /usr/bin/socat | grep -o '/[^ ]*' | cut -c 2
 docker run -d --name echo --restart always --stop-signal KILL socat /usr/bin/socat -d -d TCP-LISTEN:7,fork,reuseaddr PIPE`;
 
 /** Waits until flanneld.service on a node matches `expected`, which is tested against "state: reason". */
-async function waitForFlanneld(
-  fixture: ClusterFixture,
-  node: string,
-  expected: RegExp,
-): Promise<void> {
+async function waitForFlanneld(cluster: Cluster, node: string, expected: RegExp): Promise<void> {
   const check = async (): Promise<true | undefined> => {
-    const { units } = await fixture.cluster.resolve(node);
+    const { units } = await cluster.resolve(node);
     const unit = units.find(({ name }) => name === 'flanneld.service');
     return expected.test(`${unit?.state}: ${unit?.reason ?? ''}`) ? true : undefined;
   };
@@ -32,10 +32,10 @@ async function waitForFlanneld(
 }
 
 describe.runIf(runtimes.includes('docker'))('containers on two nodes with flannel', () => {
-  let fixture: ClusterFixture;
+  let cluster: TestCluster;
 
   async function sh(node: string, script: string): Promise<string> {
-    const { code, stdout, stderr } = await fixture.exec(node, ['sh', '-c', script]);
+    const { code, stdout, stderr } = await execOnNode(cluster, node, ['sh', '-c', script]);
     if (code !== 0) throw new Error(`${node}: ${script} exited with ${code}: ${stdout}${stderr}`);
     return stdout.trim();
   }
@@ -47,7 +47,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
   async function canReachEcho(): Promise<boolean> {
     const target = `TCP:${await fetchEchoAddress('w1')}:7,connect-timeout=1`;
     const script = `echo across | docker run --rm -i socat /usr/bin/socat -t 5 - ${target}`;
-    return (await fixture.exec('n1', ['sh', '-c', script])).stdout === 'across\n';
+    return (await execOnNode(cluster, 'n1', ['sh', '-c', script])).stdout === 'across\n';
   }
 
   /** Polls, because flanneld adds a route shortly after the subnet's lease appears. */
@@ -59,15 +59,15 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     });
 
   async function expectPartitionBlocksTraffic(): Promise<void> {
-    const partition = await fixture.cluster.partition(['n1'], ['w1']);
+    const partition = await cluster.partition(['n1'], ['w1']);
     expect(await canReachEcho()).toBe(false);
-    await fixture.cluster.heal({ id: partition?.id ?? NaN });
+    await cluster.heal({ id: partition?.id ?? NaN });
     expect(await canReachEcho()).toBe(true);
   }
 
   beforeAll(async () => {
     const cloudConfigs = { central: { file, text }, worker: { file, text } };
-    fixture = await ClusterFixture.boot({
+    cluster = await bootTestCluster({
       runtime: 'docker',
       central: 1,
       workers: 1,
@@ -76,7 +76,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     await Promise.all(['n1', 'w1'].map((node) => sh(node, startEchoServer)));
   }, 180_000);
 
-  afterAll(() => fixture.destroy());
+  afterAll(() => destroyTestCluster(cluster));
 
   it("see each other's container addresses, without NAT", async () => {
     await waitUntilReachable();
@@ -96,11 +96,11 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     await expectPartitionBlocksTraffic();
     const links = [{ from: 'n1', to: 'w1' }];
     const rate = { delayMs: 0, jitterMs: 0, bytesPerSecond: 100_000 };
-    await fixture.cluster.inject({ kind: 'slow', links, ...rate });
+    await cluster.inject({ kind: 'slow', links, ...rate });
     const sendScript = `head -c 100000 /dev/zero | socat -t 30 - TCP:${await fetchEchoAddress('w1')}:7 | wc -c`;
     const echoedBytes = await sh('n1', sendScript);
     const shapingStats = await sh('n1', 'tc -s class show dev eth0 classid 1:10');
-    await fixture.cluster.heal();
+    await cluster.heal();
 
     expect(echoedBytes).toBe('100000');
     expect(Number(/Sent (\d+) bytes/.exec(shapingStats)?.[1])).toBeGreaterThan(100_000);
@@ -112,7 +112,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     // Once enabled, docker.service starts before the cloud-config is applied.
     await sh('w1', 'systemctl enable docker.service');
 
-    await fixture.exec('w1', ['systemctl', 'reboot']).catch(() => undefined);
+    await execOnNode(cluster, 'w1', ['systemctl', 'reboot']).catch(() => undefined);
     await poll(
       async () => {
         // The boot ID changes before the Docker socket accepts connections, so check both.
@@ -129,7 +129,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
   });
 
   it('move to a new subnet and to vxlan when a missing network config appears', async () => {
-    const client = await fixture.createClient(['n1']);
+    const client = await createClient(cluster, ['n1']);
     const oldSubnet = (await fetchEchoAddress('w1')).split('.', 3).join('.');
     await client.keys.delete(networkConfigKey);
     await Promise.all(
@@ -137,7 +137,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     );
     // The restart returns even though there is no network config, just as a boot does.
     await sh('w1', 'docker stop echo && rm /run/flannel/subnet.env && systemctl restart flanneld');
-    await waitForFlanneld(fixture, 'w1', /^active: waiting for the network configuration/);
+    await waitForFlanneld(cluster, 'w1', /^active: waiting for the network configuration/);
     const foreignLease = '{"PublicIP":"10.255.0.1","BackendType":"vxlan"}';
     await client.keys.set(`/coreos.com/network/subnets/${oldSubnet}.0-24`, foreignLease);
     await client.keys.set(networkConfigKey, '{"Network":"10.1.0.0/16","Backend":{"Type":"vxlan"}}');
@@ -171,23 +171,25 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
       timeoutMs: 30_000,
     });
 
-    await fixture.cluster.inject({ kind: 'reset', links: [{ from: 'n1', to: 'w1' }] });
+    await cluster.inject({ kind: 'reset', links: [{ from: 'n1', to: 'w1' }] });
 
     expect(await sh('n1', 'docker wait held && docker logs held 2>&1')).toMatch(/reset|abort/i);
   });
 });
 
-it("flanneld on a process node leases a subnet but refuses to change the host's routes", async () => {
+it("flanneld on a process node leases a subnet but refuses to change the host's routes", async ({
+  bootCluster,
+}) => {
   const central = { file, text: text.replace('host-gw', 'alloc') };
   const options = { runtime: 'process', central: 1, workers: 0 } as const;
-  await using fixture = await ClusterFixture.boot({ ...options, cloudConfigs: { central } });
-  await waitForFlanneld(fixture, 'n1', /^active/);
-  const { stdout: subnet } = await fixture.exec('n1', ['cat', '/run/flannel/subnet.env']);
-  const client = await fixture.createClient();
+  const cluster = await bootCluster({ ...options, cloudConfigs: { central } });
+  await waitForFlanneld(cluster, 'n1', /^active/);
+  const { stdout: subnet } = await execOnNode(cluster, 'n1', ['cat', '/run/flannel/subnet.env']);
+  const client = await createClient(cluster);
   await client.keys.set(networkConfigKey, '{"Network":"10.1.0.0/16","Backend":{"Type":"host-gw"}}');
   const restartScript = `rm ${dropInPath} && systemctl --no-block restart flanneld.service`;
-  await fixture.exec('n1', ['sh', '-c', restartScript]);
+  await execOnNode(cluster, 'n1', ['sh', '-c', restartScript]);
 
   expect(subnet).toMatch(/^FLANNEL_SUBNET=10\.1\.\d+\.1\/24$/m);
-  await waitForFlanneld(fixture, 'n1', /^active: .*this node shares the network of the host/);
+  await waitForFlanneld(cluster, 'n1', /^active: .*this node shares the network of the host/);
 });

@@ -2,8 +2,9 @@
 // matching metadata, survives an etcd leader change, and moves when its node is lost.
 import { readFileSync, readdirSync } from 'node:fs';
 import { poll, systemClock } from '@corral/kit';
-import { describe, expect, it } from 'vitest';
-import { ClusterFixture, runtimes } from '../../support/cluster-fixture.js';
+import { describe, expect } from 'vitest';
+import { it, runtimes } from '../../support/fixtures.js';
+import { execOnNode } from '../../support/helpers.js';
 
 const makeCloudConfig = (metadata: string): string => `#cloud-config
 coreos:
@@ -37,7 +38,9 @@ MachineMetadata=disk=ssd
 `;
 
 describe.each(runtimes)('fleet on %s nodes', (runtime) => {
-  it('schedules a unit by metadata and moves it when its node is killed', async () => {
+  it('schedules a unit by metadata and moves it when its node is killed', async ({
+    bootCluster,
+  }) => {
     const cloudConfigs = {
       central: { file: 'central.yaml', text: makeCloudConfig('disk=hdd') },
       worker: { file: 'worker.yaml', text: workerConfig },
@@ -45,11 +48,11 @@ describe.each(runtimes)('fleet on %s nodes', (runtime) => {
     // fleet handles a leader change in the same way on both runtimes, and containers boot slowly,
     // so Docker gets only one member.
     const central = runtime === 'docker' ? 1 : 3;
-    await using fixture = await ClusterFixture.boot({ runtime, central, workers: 2, cloudConfigs });
-    const { nodes, leader } = await fixture.cluster.status();
+    const cluster = await bootCluster({ runtime, central, workers: 2, cloudConfigs });
+    const { nodes, leader } = await cluster.status();
     const clientNode = central === 1 ? 'n1' : (['n1', 'n2'].find((name) => name !== leader) ?? '');
     const fleetctl = async (args: string): Promise<string> => {
-      const { code, stdout, stderr } = await fixture.exec(clientNode, [
+      const { code, stdout, stderr } = await execOnNode(cluster, clientNode, [
         'sh',
         '-c',
         `fleetctl ${args}`,
@@ -73,7 +76,11 @@ describe.each(runtimes)('fleet on %s nodes', (runtime) => {
       new Set(['disk=hdd,role=central', 'disk=ssd,role=worker']),
     );
 
-    await fixture.exec(clientNode, ['sh', '-c', `cat >/tmp/a.service <<'EOF'\n${unitFile}EOF`]);
+    await execOnNode(cluster, clientNode, [
+      'sh',
+      '-c',
+      `cat >/tmp/a.service <<'EOF'\n${unitFile}EOF`,
+    ]);
     const startOutput = await fleetctl('start /tmp/a.service');
     expect(startOutput).toMatch(/^Unit a.service launched on /m);
     const firstWorker = ['w1', 'w2'].find((name) => startOutput.includes(addressOf(name))) ?? '';
@@ -84,23 +91,23 @@ describe.each(runtimes)('fleet on %s nodes', (runtime) => {
     expect((await fleetctl('journal a')).match(/here is \w+/g)).toEqual([`here is ${firstWorker}`]);
 
     if (central > 1) {
-      await fixture.cluster.kill(leader ?? '');
-      await fixture.waitForLeader({ not: leader ?? '' });
+      await cluster.kill(leader ?? '');
+      await cluster.waitFor.leader({ not: leader ?? '' });
       await waitFor('fleet to respond under the new leader', async () => {
         return (await fleetctl('status a')).includes('Active: active');
       });
       expect(parseMainPid(await fleetctl('status a'))).toBe(parseMainPid(status));
     }
 
-    await fixture.cluster.kill(firstWorker);
+    await cluster.kill(firstWorker);
     await waitFor(`a.service on ${secondWorker}`, async () => {
       const units = await fleetctl('list-units --no-legend --fields unit,machine,active');
       return units.includes(`${addressOf(secondWorker)}\tactive`);
     });
     if (runtime === 'process') expect(countProcesses(sleepCommand)).toBe(1);
 
-    await fixture.cluster.heal();
-    const statusOnFirstWorker = await fixture.exec(firstWorker, [
+    await cluster.heal();
+    const statusOnFirstWorker = await execOnNode(cluster, firstWorker, [
       'systemctl',
       'status',
       'a.service',

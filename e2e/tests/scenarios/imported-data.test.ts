@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { reportNotTested } from '@corral/kit/testing';
-import { expect, it, onTestFinished } from 'vitest';
-import { ClusterFixture, runtimes } from '../../support/cluster-fixture.js';
+import { expect, onTestFinished } from 'vitest';
+import { it, runtimes } from '../../support/fixtures.js';
 
 const repoRoot = join(import.meta.dirname, '../../..');
 const hasEtcd = spawnSync('/usr/bin/etcd', ['--version']).status === 0;
@@ -19,7 +19,7 @@ const configurations = [
 
 /** Recreates the etcd 3.6 data directory that packages/kv-raft/test/etcd-data/newer-etcd.slow.test.ts recorded. */
 function createEtcdDataDir(): string {
-  const dir = mkdtempSync(join(tmpdir(), 'corral-brought-'));
+  const dir = mkdtempSync(join(tmpdir(), 'corral-imported-'));
   onTestFinished(() => rmSync(dir, { recursive: true }));
   const path = join(repoRoot, 'packages/kv-raft/test/fixtures/etcd-3.6-v3.json');
   const { files } = JSON.parse(readFileSync(path, 'utf8')) as {
@@ -51,9 +51,9 @@ async function readLocalValue(url: string, key: string): Promise<string | undefi
   return keyValue === undefined ? undefined : atob(keyValue.value);
 }
 
-it.each(configurations)(
+it.for(configurations)(
   '%s nodes running %s start with imported data and restore it on reset',
-  async (runtime, store) => {
+  async ([runtime, store], { bootCluster }) => {
     const sourceDir = createEtcdDataDir();
     const computeChecksums = (): string =>
       execFileSync('sh', ['-c', 'find . -type f | sort | xargs sha1sum'], {
@@ -61,17 +61,17 @@ it.each(configurations)(
       }).toString();
     const checksumsBefore = computeChecksums();
 
-    await using fixture = await ClusterFixture.boot({
+    const cluster = await bootCluster({
       runtime,
       store,
       workers: 1,
       from: sourceDir,
     });
-    const urls = await fixture.cluster.endpoints();
+    const urls = await cluster.endpoints();
     const values = await Promise.all(urls.map((url) => readLocalValue(url, 'a')));
-    const { data } = await fixture.cluster.status();
-    await fixture.cluster.kill('leader');
-    await fixture.cluster.reset();
+    const { data } = await cluster.status();
+    await cluster.kill('leader');
+    await cluster.reset();
     const valuesAfterReset = await Promise.all(urls.map((url) => readLocalValue(url, 'a')));
 
     expect(values).toEqual(['3', '3', '3']);

@@ -41,7 +41,7 @@ describe('the fault matrix', () => {
       run: async (context) => {
         // Use a new key for every write, so that no later write hides the loss of an earlier one.
         const workload = await context.startWorkload({ keys: 'fresh' });
-        const client = await context.fixture.createClient();
+        const client = await context.createClient();
         await client.keys.delete(workload.directory, { recursive: true });
         await workload.progress(20);
         context.recordMetric('requests failed', 7, '', { max: 5 });
@@ -175,14 +175,14 @@ describe('the fault matrix command', () => {
       durationMs: 1,
     });
 
-    const table = renderMarkdown([summarize([makeRun(1, []), makeRun(2, ['it lied'])])], {
+    const table = renderMarkdown([summarize([makeRun(1, []), makeRun(2, ['lost a write'])])], {
       runtime: 'process',
       seed: 1,
       host: 'here',
     });
 
     expect(table).toContain(
-      '| E99 | none \\| at all | all is well | it lied (seed 2); injected: kill (2); ' +
+      '| E99 | none \\| at all | all is well | lost a write (seed 2); injected: kill (2); ' +
         'no write for 10..20 ms | broken (2 runs) |',
     );
   });

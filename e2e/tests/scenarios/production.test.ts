@@ -4,9 +4,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, onTestFinished } from 'vitest';
 import { docker } from '../../support/docker.js';
-import { ClusterFixture, runtimes } from '../../support/cluster-fixture.js';
+import { it, runtimes } from '../../support/fixtures.js';
+import { execOnNode } from '../../support/helpers.js';
 
 const exampleDir = join(import.meta.dirname, '../../../examples/production');
 const readExample = (file: string): string => readFileSync(join(exampleDir, file), 'utf8');
@@ -27,14 +28,16 @@ function createRelabeledImage(container: string): string {
 describe.runIf(runtimes.includes('docker'))(
   'the production architecture on the Docker runtime',
   () => {
-    it('serves containers on other workers before and after an upgrade', async () => {
+    it('serves containers on other workers before and after an upgrade', async ({
+      bootCluster,
+    }) => {
       const worker = { file: 'worker.yaml', text: readExample('worker.yaml') };
       // One central node is enough, because other tests cover the loss of one of three members.
       const options = { runtime: 'docker', preset: 'production', central: 1 } as const;
-      await using fixture = await ClusterFixture.boot({ ...options, cloudConfigs: { worker } });
-      const fleet = fixture.cluster.fleet();
+      const cluster = await bootCluster({ ...options, cloudConfigs: { worker } });
+      const fleet = cluster.fleet();
       const readGreeting = async (visitorNode: string): Promise<string | undefined> => {
-        const { stdout } = await fixture.exec(visitorNode, [
+        const { stdout } = await execOnNode(cluster, visitorNode, [
           'docker',
           'logs',
           '--tail',
@@ -57,8 +60,8 @@ describe.runIf(runtimes.includes('docker'))(
       for (const unit of ['hello', 'visitor'])
         await fleet.start(unit, readExample(`${unit}.service`));
       expect(await waitForGreeting('before')).toMatch(greetingPattern);
-      const [node] = (await fixture.cluster.status()).nodes;
-      await fixture.cluster.upgrade({ to: createRelabeledImage(node?.container ?? '') });
+      const [node] = (await cluster.status()).nodes;
+      await cluster.upgrade({ to: createRelabeledImage(node?.container ?? '') });
 
       expect(await waitForGreeting('after')).toMatch(greetingPattern);
     }, 400_000);

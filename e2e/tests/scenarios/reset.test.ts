@@ -1,16 +1,16 @@
 // Tests `Cluster.reset()`, which removes a test's faults and data so that the next test can reuse
 // the cluster without a boot.
-import { describe, expect, it } from 'vitest';
-import { ClusterFixture, centralNodeNames, runtimes } from '../../support/cluster-fixture.js';
+import { describe, expect } from 'vitest';
+import { it, runtimes } from '../../support/fixtures.js';
+import { centralNodeNames, createClient } from '../../support/helpers.js';
 
 describe.each(runtimes)('reset on %s nodes', (runtime) => {
-  it('heals all faults, deletes all data and keeps the addresses', async () => {
-    await using fixture = await ClusterFixture.boot({ runtime, workers: 1, enableV3: true });
-    const { cluster } = fixture;
+  it('heals all faults, deletes all data and keeps the addresses', async ({ bootCluster }) => {
+    const cluster = await bootCluster({ runtime, workers: 1, enableV3: true });
     const statusBefore = await cluster.status({ units: false });
     const [leader = '', ...followers] = centralNodeNames(statusBefore);
-    const v2 = await fixture.createClient();
-    await v2.keys.set('/folder/key', 'x');
+    const v2 = await createClient(cluster);
+    await v2.keys.set('/dir/key', 'x');
     await v2.keys.set('/with space', 'x');
     await using v3 = await cluster.etcd3();
     const { id } = await v3.call('leaseGrant', { ttl: 60 });
@@ -23,7 +23,7 @@ describe.each(runtimes)('reset on %s nodes', (runtime) => {
 
     const statusAfter = await cluster.reset();
 
-    expect(contentsBeforeReset).toEqual({ v3Keys: 2, v2Keys: ['/folder', '/with space'] });
+    expect(contentsBeforeReset).toEqual({ v3Keys: 2, v2Keys: ['/dir', '/with space'] });
     expect(await cluster.contents()).toEqual({ v3Keys: 0, v2Keys: [] });
     expect((await v3.call('leaseLeases', {})).leases).toEqual([]);
     expect(statusAfter.state).toBe('healthy');
@@ -33,10 +33,11 @@ describe.each(runtimes)('reset on %s nodes', (runtime) => {
     expect(clientUrlsOf(statusAfter)).toEqual(clientUrlsOf(statusBefore));
   });
 
-  it('clears the quota alarm of a full store, even if it was already compacted', async () => {
+  it('clears the quota alarm of a full store, even if it was already compacted', async ({
+    bootCluster,
+  }) => {
     const settings = { 'quota-backend-bytes': 2_000_000 };
-    await using fixture = await ClusterFixture.boot({ runtime, workers: 0, set: settings });
-    const { cluster } = fixture;
+    const cluster = await bootCluster({ runtime, workers: 0, set: settings });
     await using v3 = await cluster.etcd3();
     const fillStore = async (): Promise<void> => {
       for (;;) await v3.put('big', 'x'.repeat(200_000));
@@ -51,9 +52,8 @@ describe.each(runtimes)('reset on %s nodes', (runtime) => {
     expect((await v3.call('alarm', {})).alarms).toEqual([]);
   });
 
-  it('fails and reports the error if authentication is enabled', async () => {
-    await using fixture = await ClusterFixture.boot({ runtime, workers: 0, central: 1 });
-    const { cluster } = fixture;
+  it('fails and reports the error if authentication is enabled', async ({ bootCluster }) => {
+    const cluster = await bootCluster({ runtime, workers: 0, central: 1 });
     await using v3 = await cluster.etcd3();
     await v3.put('key', 'x');
     await v3.call('userAdd', { name: 'root', password: 'secret' });
@@ -65,10 +65,10 @@ describe.each(runtimes)('reset on %s nodes', (runtime) => {
     expect((await cluster.contents()).refusal).toContain('user name is empty');
   });
 
-  it('starts a cluster that is stopped', async () => {
-    await using fixture = await ClusterFixture.boot({ runtime, workers: 0, central: 1 });
-    await fixture.cluster.stop();
+  it('starts a cluster that is stopped', async ({ bootCluster }) => {
+    const cluster = await bootCluster({ runtime, workers: 0, central: 1 });
+    await cluster.stop();
 
-    expect((await fixture.cluster.reset()).state).toBe('healthy');
+    expect((await cluster.reset()).state).toBe('healthy');
   });
 });

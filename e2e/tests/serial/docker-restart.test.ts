@@ -5,9 +5,15 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { poll, systemClock } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
-import { describe, expect, it } from 'vitest';
+import { describe, expect } from 'vitest';
 import { findDaemonPid } from '../../support/docker.js';
-import { ClusterFixture, centralNodeNames, runtimes } from '../../support/cluster-fixture.js';
+import { it, runtimes } from '../../support/fixtures.js';
+import {
+  centralNodeNames,
+  execOnNode,
+  expectNoDataLoss,
+  startWorkload,
+} from '../../support/helpers.js';
 
 const engineScript = process.env['CORRAL_TEST_ENGINE'];
 const canRestart = engineScript !== undefined && runtimes.includes('docker');
@@ -24,47 +30,50 @@ function controlDockerDaemon(verb: 'start' | 'restart'): void {
 }
 
 describe.runIf(canRestart)('a Docker cluster', () => {
-  it.each(['restart', 'crash'] as const)(
+  it.for(['restart', 'crash'] as const)(
     'keeps its addresses, data, partitions and stopped nodes across a dockerd %s',
-    async (cause) => {
-      await using fixture = await ClusterFixture.acquire({ runtime: 'docker', workers: 1 });
+    async (cause, { sharedCluster }) => {
+      const cluster = await sharedCluster({ runtime: 'docker', workers: 1 });
       const [leader = '', follower = '', stoppedNode = ''] = centralNodeNames(
-        await fixture.cluster.status(),
+        await cluster.status(),
       );
-      const before = await fixture.cluster.status();
-      const workload = await fixture.startWorkload([leader, follower]);
+      const before = await cluster.status();
+      const workload = await startWorkload(cluster, [leader, follower]);
       await workload.progress(50, 10_000);
       await workload.halt();
-      await fixture.cluster.partition(['w1'], [leader], { oneWay: true });
-      await fixture.cluster.act(stoppedNode, 'stop');
-      const daemonPid = findDaemonPid(fixture.home);
+      await cluster.partition(['w1'], [leader], { oneWay: true });
+      await cluster.act(stoppedNode, 'stop');
+      const daemonPid = findDaemonPid(cluster.home);
 
       if (cause === 'crash') killDockerDaemon();
       controlDockerDaemon(cause === 'crash' ? 'start' : 'restart');
-      await fixture.waitUntil(
+      await cluster.waitFor.until(
+        'the nodes to come back',
         ({ nodes }) =>
           nodes.filter(({ state }) => state === 'running').length === 3 ? true : undefined,
-        'the nodes to come back',
-        90_000,
+        { within: '90s' },
       );
-      await fixture.waitForLeader({ withinMs: 60_000 });
-      const stoppedNodeState = (await fixture.cluster.resolve(stoppedNode)).state;
+      await cluster.waitFor.leader({ within: '60s' });
+      const stoppedNodeState = (await cluster.resolve(stoppedNode)).state;
       // The firewall rules were lost with the container. Corral's daemon restores them when it sees
       // the container start.
       const curl = ['curl', '-s', '-o', '/dev/null', '--max-time', '1'];
       await poll(
         async () => {
-          const { code } = await fixture.exec('w1', [...curl, `http://${leader}:2379/version`]);
+          const { code } = await execOnNode(cluster, 'w1', [
+            ...curl,
+            `http://${leader}:2379/version`,
+          ]);
           return code === 28 ? true : undefined;
         },
         { clock: systemClock, what: 'the link to be cut again', timeoutMs: 20_000 },
       );
-      await fixture.cluster.heal();
-      await fixture.cluster.act(stoppedNode, 'start');
-      await fixture.waitForHealthy(60_000);
+      await cluster.heal();
+      await cluster.act(stoppedNode, 'start');
+      await cluster.waitFor.healthy({ within: '60s' });
 
       expect(stoppedNodeState).toBe('stopped');
-      expect(findDaemonPid(fixture.home)).toBe(daemonPid);
+      expect(findDaemonPid(cluster.home)).toBe(daemonPid);
       const nodeIdentities = ({ nodes }: typeof before): unknown =>
         nodes.map(({ name, address, clientUrls, memberId, container }) => [
           name,
@@ -73,8 +82,8 @@ describe.runIf(canRestart)('a Docker cluster', () => {
           memberId,
           container,
         ]);
-      expect(nodeIdentities(await fixture.cluster.status())).toEqual(nodeIdentities(before));
-      await fixture.expectNoDataLoss(workload);
+      expect(nodeIdentities(await cluster.status())).toEqual(nodeIdentities(before));
+      await expectNoDataLoss(workload);
     },
   );
 });

@@ -7,7 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
-import { ClusterFixture } from '../../support/cluster-fixture.js';
+import { bootTestCluster } from '../../support/test-cluster.js';
+import type { ClusterOptions } from '../../support/test-cluster.js';
 import type { KubernetesApi, KubernetesObject } from '@corral/kubernetes';
 import { ControlPlane } from '@corral/kubernetes';
 import { configMapsPath, writeDuringOutage } from './outage.js';
@@ -66,7 +67,7 @@ export async function runTrial(options: TrialOptions): Promise<void> {
 }
 
 type TrialEnvironment = {
-  readonly fixture: ClusterFixture;
+  readonly cluster: Cluster;
   readonly controlPlane: ControlPlane;
   readonly signal: AbortSignal;
 };
@@ -77,16 +78,13 @@ type TrialEnvironment = {
  */
 async function withKubernetes<T>(
   { programs, log, signal: interruptSignal }: TrialOptions,
-  clusterOptions: Parameters<typeof ClusterFixture.boot>[0],
+  clusterOptions: ClusterOptions,
   dir: string,
   work: (environment: TrialEnvironment) => Promise<T>,
 ): Promise<T> {
-  await using fixture = await ClusterFixture.boot(
-    { workers: 0, ...clusterOptions },
-    interruptSignal,
-  );
+  await using cluster = await bootTestCluster({ workers: 0, ...clusterOptions }, interruptSignal);
   const startMs = systemClock.now();
-  const etcdServers = await fixture.cluster.endpoints();
+  const etcdServers = await cluster.endpoints();
   await using controlPlane = await ControlPlane.start({ programs, etcdServers, folder: dir });
   log(`the API server is ready after ${formatSeconds(systemClock.now() - startMs)}`);
   const finished = new AbortController();
@@ -97,7 +95,7 @@ async function withKubernetes<T>(
   });
   try {
     return await Promise.race([
-      work({ fixture, controlPlane, signal: finished.signal }),
+      work({ cluster, controlPlane, signal: finished.signal }),
       interruption,
     ]);
   } finally {
@@ -111,7 +109,7 @@ async function withKubernetes<T>(
  */
 async function runOutages(
   { outages, objects, log }: TrialOptions,
-  { fixture: { cluster }, controlPlane, signal }: TrialEnvironment,
+  { cluster, controlPlane, signal }: TrialEnvironment,
   snapshot: string,
 ): Promise<readonly string[]> {
   const { api } = controlPlane;

@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage } from '@corral/kit';
 import { findNewestEtcd } from '@corral/kit/testing';
 import { parseChoice, parsePositive } from '../../support/parse-options.js';
-import { ClusterFixture } from '../../support/cluster-fixture.js';
+import { bootTestCluster } from '../../support/test-cluster.js';
 import { compareObservations, formatTable } from './compare.js';
 import { outageKinds, runOutage } from './outage.js';
 import type { Outcome, OutageKind, Observations } from './outage.js';
@@ -61,7 +61,7 @@ async function collectObservations(
   { outages, rounds }: Options,
   hasV2: boolean,
 ): Promise<Observations> {
-  await using fixture = await ClusterFixture.boot({
+  await using cluster = await bootTestCluster({
     workers: 0,
     store,
     enableV3: true,
@@ -71,7 +71,7 @@ async function collectObservations(
   for (const kind of outages) {
     for (let round = 1; round <= rounds; round += 1) {
       process.stderr.write(`${store}: ${kind} ${round}\n`);
-      for (const [clientKind, outcomes] of await runOutage(fixture.cluster, kind, { hasV2 })) {
+      for (const [clientKind, outcomes] of await runOutage(cluster, kind, { hasV2 })) {
         const label = `${kind}: ${clientKind}`;
         observations.set(label, [...(observations.get(label) ?? []), ...outcomes]);
       }

@@ -17,7 +17,7 @@ export class RebootMonitor {
 
   static async start(context: ScenarioContext): Promise<RebootMonitor> {
     const monitor = new RebootMonitor();
-    const client = await context.fixture.createClient();
+    const client = await context.createClient();
     monitor.#loops = Promise.all([monitor.#pollStatus(context), monitor.#watchLock(client)]);
     return monitor;
   }

@@ -29,7 +29,7 @@ export async function injectSyscallFault(
 ): Promise<{ release(): Promise<void> }> {
   const pid = await findMemberPid(context, node);
   const [syscall = ''] = injection.split(':');
-  const dir = mkdtempSync(join(context.fixture.home, 'strace-'));
+  const dir = mkdtempSync(join(context.cluster.home, 'strace-'));
   const tracePath = join(dir, 'calls');
   const args = ['-f', '-o', tracePath, '-e', `trace=${syscall}`, '-e', `inject=${injection}`];
   const tracer = spawn('strace', [...args, '-p', String(pid)], {

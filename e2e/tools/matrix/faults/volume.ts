@@ -58,7 +58,7 @@ export class Volume {
 
   /** Mounts an ext4 file system on a loop device. This kind of volume supports `cutPower`. */
   static mountExt4(context: ScenarioContext, node: string, mebibytes: number): Promise<Volume> {
-    const imageFile = join(context.fixture.home, `${node}.disk`);
+    const imageFile = join(context.cluster.home, `${node}.disk`);
     run('truncate', '-s', `${mebibytes}M`, imageFile);
     run('mkfs.ext4', '-q', '-F', '-m', '0', imageFile);
     return Volume.#attach(context, node, imageFile, (dir) =>

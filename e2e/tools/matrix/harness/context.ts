@@ -3,16 +3,23 @@
 // cluster's fault API must register a cleanup with `defer`.
 import type {
   ApiName,
-  Cluster,
+  ClusterStatus,
   FaultSpec,
+  NodeStatus,
   RuntimeKind,
   Workload,
   WorkloadOptions,
 } from '@corral/cluster';
+import type { EtcdClient } from '@corral/etcd-client';
 import type { Prng } from '@corral/kit';
 import { errorMessage, systemClock } from '@corral/kit';
-import type { ClusterFixture } from '../../../support/cluster-fixture.js';
-import { centralNodeNames } from '../../../support/cluster-fixture.js';
+import {
+  centralNodeNames,
+  createClient,
+  expectReplicated,
+  readMemberLog,
+} from '../../../support/helpers.js';
+import type { TestCluster } from '../../../support/test-cluster.js';
 import { SlowdownMeter, isWithinLimits, scaleTimeLimit, slowdownMax } from './metric.js';
 import type { Metric } from './metric.js';
 import { LeaderTracker } from './leader-tracker.js';
@@ -27,7 +34,7 @@ const slowWriteMs = 30;
 const notableSlowdown = 1.5;
 
 export type ScenarioContextOptions = {
-  readonly fixture: ClusterFixture;
+  readonly cluster: TestCluster;
   readonly runtime: RuntimeKind;
   /** The API that the clients use. */
   readonly api: ApiName;
@@ -40,8 +47,7 @@ export type ScenarioContextOptions = {
 };
 
 export class ScenarioContext {
-  readonly fixture: ClusterFixture;
-  readonly cluster: Cluster;
+  readonly cluster: TestCluster;
   readonly runtime: RuntimeKind;
   readonly api: ApiName;
   readonly seed: number;
@@ -62,8 +68,7 @@ export class ScenarioContext {
   readonly #cleanups: (() => Promise<unknown>)[] = [];
 
   constructor(options: ScenarioContextOptions) {
-    this.fixture = options.fixture;
-    this.cluster = options.fixture.cluster;
+    this.cluster = options.cluster;
     this.runtime = options.runtime;
     this.api = options.api;
     this.seed = options.seed;
@@ -73,9 +78,36 @@ export class ScenarioContext {
     this.leaders = new LeaderTracker(this.cluster);
   }
 
+  createClient(nodes?: readonly string[], timeoutMs?: number): Promise<EtcdClient> {
+    return createClient(this.cluster, nodes, timeoutMs);
+  }
+
+  readLog(node: string, lines?: number): Promise<string> {
+    return readMemberLog(this.cluster, node, lines);
+  }
+
+  // The following waits allow four times as long as the e2e tests do, so that they also succeed on
+  // a busy host. Scenarios check their time limits separately.
+
+  waitForLeader(): Promise<NodeStatus> {
+    return this.cluster.waitFor.leader({ within: waitTimeoutMs });
+  }
+
+  waitForHealthy(within = 80_000): Promise<ClusterStatus> {
+    return this.cluster.waitFor.healthy({ within });
+  }
+
+  waitUntil<T>(check: (status: ClusterStatus) => T | undefined, description: string): Promise<T> {
+    return this.cluster.waitFor.until(description, check, { within: waitTimeoutMs });
+  }
+
+  expectReplicated(key: string, value: string): Promise<void> {
+    return expectReplicated(this.cluster, key, value, 40_000);
+  }
+
   /** Returns the names of the central nodes, with the leader first. */
   async memberNames(): Promise<string[]> {
-    await this.fixture.waitForLeader();
+    await this.waitForLeader();
     return centralNodeNames(await this.cluster.status({ units: false }));
   }
 
@@ -108,9 +140,7 @@ export class ScenarioContext {
       await lockWorkload.start();
     }
     if (watched && !isV3)
-      this.watchers.push(
-        await Watcher.start(await this.fixture.createClient(), workload, 'watcher'),
-      );
+      this.watchers.push(await Watcher.start(await this.createClient(), workload, 'watcher'));
     await this.waitForWrites(workload, 20);
     return workload;
   }

@@ -11,9 +11,9 @@ import type { ScenarioContext } from './context.js';
  * that they recorded.
  */
 export async function checkInvariants(context: ScenarioContext): Promise<void> {
-  const { cluster, fixture, workloads, leaders } = context;
+  const { cluster, workloads, leaders } = context;
   await cluster.heal();
-  await fixture.waitForHealthy(waitTimeoutMs);
+  await context.waitForHealthy(waitTimeoutMs);
   for (const workload of workloads) await context.waitForWrites(workload, 20);
   for (const workload of workloads) {
     checkLinearizability(context, await workload.stop(waitTimeoutMs));
@@ -25,8 +25,8 @@ export async function checkInvariants(context: ScenarioContext): Promise<void> {
   const convergenceMs = await context.measureMs(async () => {
     leaders.record(await cluster.waitFor.converged({ within: waitTimeoutMs, api: context.api }));
   });
-  context.recordMetric('stores equal after', convergenceMs, 'ms', { max: 10_000 });
-  context.recordMetric('slowed down by others', context.slowdown, 'times');
+  context.recordMetric('stores converged after', convergenceMs, 'ms', { max: 10_000 });
+  context.recordMetric('host slowdown', context.slowdown, 'times');
   const { doubleLeaderTerms } = leaders;
   if (doubleLeaderTerms.length > 0)
     context.violations.push(`two leaders in one term: ${doubleLeaderTerms.join('; ')}`);
@@ -45,7 +45,7 @@ function checkLinearizability(context: ScenarioContext, history: History): void 
   checkWatchesAndLocks(context, history);
   const verdict = checkHistory(history);
   if (verdict.kind === 'linearizable') {
-    context.recordMetric('writes without an answer', verdict.open);
+    context.recordMetric('writes with an unknown outcome', verdict.open);
     return;
   }
   if (verdict.kind === 'unknown') {

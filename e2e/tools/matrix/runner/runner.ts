@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { ClusterError } from '@corral/cluster';
 import type { ApiName, RuntimeKind } from '@corral/cluster';
 import { errorMessage, seededPrng, systemClock } from '@corral/kit';
-import { ClusterFixture } from '../../../support/cluster-fixture.js';
+import { bootTestCluster } from '../../../support/test-cluster.js';
 import type { Scenario } from '../scenarios/scenario.js';
 import type { Metric } from '../harness/metric.js';
 import { checkInvariants } from '../harness/invariants.js';
@@ -30,12 +30,6 @@ export type RunResult = {
   readonly violations: readonly string[];
   readonly durationMs: number;
 };
-
-/**
- * Lengthens the fixture's timeouts, so that waits succeed on a busy host too. Scenarios check their
- * time limits separately.
- */
-const timeoutScale = 4;
 
 export type RunOptions = {
   readonly runtime: RuntimeKind;
@@ -77,16 +71,15 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
   let context: ScenarioContext | undefined;
   try {
     const storeOptions = store === 'etcd' ? { store } : {};
-    const booting = ClusterFixture.boot(
+    const booting = bootTestCluster(
       { workers: 0, ...scenario.cluster, ...storeOptions, runtime },
       signal,
     );
-    await using fixture = await booting.catch((error: unknown) => {
+    await using cluster = await booting.catch((error: unknown) => {
       throw new Error(`the cluster failed to boot: ${errorMessage(error)}`, { cause: error });
     });
-    fixture.timeoutScale = timeoutScale;
     context = new ScenarioContext({
-      fixture,
+      cluster,
       runtime,
       api,
       seed,

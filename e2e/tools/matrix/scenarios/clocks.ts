@@ -11,15 +11,15 @@ export const clockScenarios: readonly Scenario[] = [
   {
     id: 'E14',
     needsCorral: true,
-    fault: 'wall clocks jump: by an hour, by ten years, one and all',
-    guarantee: 'nobody else leads, writes go on, members never differ in what has expired',
+    fault: 'wall clocks jump by an hour or by ten years, on one node or all',
+    guarantee: 'the leader does not change, writes continue, and members agree on what has expired',
     skipReason: faketimeSkipReason,
     cluster: { cloudConfigs: { central: centralConfig({ service: faketimeServiceLines }) } },
     async run(context) {
       const names = await context.memberNames();
       const [leader = '', follower = ''] = names;
       const workload = await context.startWorkload({ clients: 6, through: names });
-      const client = await context.fixture.createClient();
+      const client = await context.createClient();
       await client.keys.set('/lease', 'an hour', { ttl: 3_600 });
       const { highestTerm } = context.leaders;
       const from = systemClock.now();
@@ -44,7 +44,7 @@ export const clockScenarios: readonly Scenario[] = [
       context.notes.push(
         `a lease of an hour ${lease === undefined ? 'ended early' : 'is still there'}`,
       );
-      context.recordMetric('no write for', longestGapMs(workload.history, { from }), 'ms', {
+      context.recordMetric('longest write gap', longestGapMs(workload.history, { from }), 'ms', {
         max: 1_000,
       });
       context.recordElections('new terms', context.leaders.highestTerm - highestTerm);

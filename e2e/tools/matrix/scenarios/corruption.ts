@@ -24,8 +24,8 @@ export const corruptionScenarios: readonly Scenario[] = [
   {
     id: 'E18',
     needsCorral: true,
-    fault: 'a member was killed in the middle of a write: half a record at the end of its log',
-    guarantee: 'it starts, keeps a copy of what it clears, and catches up',
+    fault: 'a member is killed during a write, leaving a torn record at the end of its log',
+    guarantee: 'the member starts, backs up the bytes that it discards, and catches up',
     async run(context) {
       const [, follower = ''] = await context.memberNames();
       const workload = await context.startWorkload();
@@ -36,19 +36,20 @@ export const corruptionScenarios: readonly Scenario[] = [
         const path = listWalSegments(await findDataDir(context, follower)).at(-1) ?? '';
         const end = findEndOfData(path);
         overwriteWithGarbage(path, end, end + bytes);
-        context.recordFault('half a record');
+        context.recordFault('torn record');
         await context.cluster.heal();
-        await context.fixture.waitForHealthy();
+        await context.waitForHealthy();
         if (hasBackupOfTornTail(path, end)) backupCount += 1;
       }
-      context.recordMetric('copies kept', backupCount, '', { min: 3 });
+      context.recordMetric('backup files', backupCount, '', { min: 3 });
     },
   },
   {
     id: 'E18b',
     needsCorral: true,
-    fault: 'the last 600 bytes of a log are gone, though they had been acknowledged',
-    guarantee: 'the member is told by the leader, and stops in clear words; replacing it heals',
+    fault: 'the last 600 bytes of a log are lost after they were acknowledged',
+    guarantee:
+      'the member learns of the loss from the leader and stops with a clear error; replacing it restores the cluster',
     run: (context) =>
       damageFollower(context, lostEntriesPattern, (dataDir) => {
         const path = listWalSegments(dataDir).at(-1) ?? '';
@@ -60,7 +61,8 @@ export const corruptionScenarios: readonly Scenario[] = [
     id: 'E19',
     needsCorral: true,
     fault: 'a bit flips in the middle of a member’s log',
-    guarantee: 'it does not start and says why; the others go on; replacing it heals',
+    guarantee:
+      'the member refuses to start and logs why; the others continue; replacing it restores the cluster',
     run: (context) =>
       damageFollower(context, /is damaged at offset/, (dataDir) => {
         const path = listWalSegments(dataDir)[0] ?? '';
@@ -70,8 +72,9 @@ export const corruptionScenarios: readonly Scenario[] = [
   {
     id: 'E19b',
     needsCorral: true,
-    fault: 'a segment of a member’s log is gone',
-    guarantee: 'it does not start and says why; the others go on; replacing it heals',
+    fault: 'a segment of a member’s log is deleted',
+    guarantee:
+      'the member refuses to start and logs why; the others continue; replacing it restores the cluster',
     run: (context) =>
       damageFollower(
         context,
@@ -83,8 +86,8 @@ export const corruptionScenarios: readonly Scenario[] = [
   {
     id: 'E19c',
     needsCorral: true,
-    fault: 'the newest snapshot of a member is flipped, then gone',
-    guarantee: 'it falls back to the one before and catches up',
+    fault: 'the newest snapshot of a member is corrupted, then deleted',
+    guarantee: 'the member falls back to the previous snapshot and catches up',
     cluster: { cloudConfigs: { central: frequentSnapshotsConfig } },
     async run(context) {
       const [, follower = ''] = await context.memberNames();
@@ -95,20 +98,21 @@ export const corruptionScenarios: readonly Scenario[] = [
         await context.kill(follower);
         const snapshots = listSnapshots(await findDataDir(context, follower));
         const path = snapshots.at(-1) ?? '';
-        context.recordMetric(`${damageKind}: snapshots there`, snapshots.length, '', { min: 2 });
+        context.recordMetric(`${damageKind}: snapshots on disk`, snapshots.length, '', { min: 2 });
         if (damageKind === 'gone') rmSync(path);
         else flipBit(path, Math.floor(findEndOfData(path) / 2));
         context.recordFault(`snapshot ${damageKind}`);
         await context.cluster.heal();
-        await context.fixture.waitForHealthy();
+        await context.waitForHealthy();
       }
     },
   },
   {
     id: 'E20',
     needsCorral: true,
-    fault: 'the data of a member are gone, its flags are the same',
-    guarantee: 'it does not vote under its old id: refused, with the way out; replacing it heals',
+    fault: 'a member restarts with the same flags but without its data',
+    guarantee:
+      'the member does not vote under its old ID, and stops with a remedy; replacing it restores the cluster',
     run: (context) =>
       damageFollower(
         context,
@@ -119,8 +123,9 @@ export const corruptionScenarios: readonly Scenario[] = [
   {
     id: 'E21',
     needsCorral: true,
-    fault: 'a member comes back with an older copy of its data',
-    guarantee: 'the member is told by the leader, and stops in clear words; replacing it heals',
+    fault: 'a member restarts with an older copy of its data',
+    guarantee:
+      'the member learns of the loss from the leader and stops with a clear error; replacing it restores the cluster',
     run: rollBackFollower,
   },
 ];
@@ -139,7 +144,7 @@ async function damageFollower(
   const [leader = '', follower = '', otherFollower = ''] = await context.memberNames();
   const workload = await context.startWorkload({ through: [leader, otherFollower] });
   await context.waitForWrites(workload, 200);
-  const client = await context.fixture.createClient([leader]);
+  const client = await context.createClient([leader]);
   for (let i = 0; i < (options.mebibytes ?? 0) * 4; i += 1) {
     await client.keys.set('/large', 'x'.repeat(256 * 1024));
   }
@@ -159,19 +164,19 @@ async function expectExitAndReplace(
   // Starting may fail. Some damage is detected at startup, and some only when the leader contacts
   // the member.
   await context.cluster.act(node, 'start').catch(() => undefined);
-  const outcome = await context.fixture
-    .waitUntil((status) => (isDown(status, node) ? true : undefined), `${node} to refuse`)
-    .then(() => 'it ended', errorMessage);
-  const lastError = findLastError(await context.fixture.readLog(node, 60));
+  const outcome = await context
+    .waitUntil((status) => (isDown(status, node) ? true : undefined), `${node} to refuse to start`)
+    .then(() => 'it exited', errorMessage);
+  const lastError = findLastError(await context.readLog(node, 60));
   context.check(
-    'it refuses and says why',
+    'the member refuses to start and logs why',
     expectedError.test(lastError),
     `${outcome}; its log: ${lastError}`,
   );
   if (workload !== undefined) await context.waitForWrites(workload, 50);
   await context.cluster.removeNode(node);
   await context.cluster.addNode('central');
-  await context.fixture.waitForHealthy();
+  await context.waitForHealthy();
 }
 
 function isDown({ nodes }: ClusterStatus, name: string): boolean {
@@ -197,7 +202,7 @@ async function rollBackFollower(context: ScenarioContext): Promise<void> {
   const backupPath = `${dataDir}.copy`;
   cpSync(dataDir, backupPath, { recursive: true });
   await context.cluster.act(follower, 'start');
-  await context.fixture.waitForHealthy();
+  await context.waitForHealthy();
   await context.waitForWrites(workload, 100);
   await context.kill(follower);
   rmSync(dataDir, { recursive: true });

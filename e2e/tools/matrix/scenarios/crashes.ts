@@ -10,26 +10,26 @@ export const crashScenarios: readonly Scenario[] = [
   {
     id: 'E1',
     fault: 'kill -9 of the leader',
-    guarantee: 'another leads within 3 s (etcd: 2 election time-outs); nothing is lost',
+    guarantee: 'a new leader is elected within 3 s (etcd: 2 election timeouts); no data is lost',
     async run(context) {
       const workload = await context.startWorkload();
       const gaps: number[] = [];
       for (let i = 0; i < 3; i += 1) {
-        const { name } = await context.fixture.waitForLeader();
+        const { name } = await context.waitForLeader();
         const from = systemClock.now();
         await context.kill(name);
         await context.waitForWrites(workload, 50);
         gaps.push(longestGapMs(workload.history, { from }));
         await context.cluster.heal();
-        await context.fixture.waitForHealthy();
+        await context.waitForHealthy();
       }
-      context.recordMetric('no write for', Math.max(...gaps), 'ms', { max: 3_000 });
+      context.recordMetric('longest write gap', Math.max(...gaps), 'ms', { max: 3_000 });
     },
   },
   {
     id: 'E2',
     fault: 'kill -9 of two followers of five',
-    guarantee: 'no write through the others fails; p99 at most doubles',
+    guarantee: 'no write through the other members fails; p99 latency at most doubles',
     cluster: { central: 5 },
     async run(context) {
       const [leader = '', follower1 = '', follower2 = '', ...survivingFollowers] =
@@ -54,8 +54,8 @@ export const crashScenarios: readonly Scenario[] = [
   },
   {
     id: 'E3',
-    fault: 'kill -9 of all at once; a majority starts, then the last',
-    guarantee: 'every acknowledged write is back; service within 3 s of the majority',
+    fault: 'kill -9 of all members at once; a majority restarts, then the last member',
+    guarantee: 'every acknowledged write survives; writes resume within 3 s of a majority being up',
     isShort: true,
     async run(context) {
       const names = await context.memberNames();
@@ -66,9 +66,9 @@ export const crashScenarios: readonly Scenario[] = [
       const startMs = await context.measureMs(() =>
         Promise.all(startActions.map((startNode) => startNode())),
       );
-      context.recordMetric('the majority was up after', startMs, 'ms');
+      context.recordMetric('majority up after', startMs, 'ms');
       context.recordMetric(
-        'service after',
+        'writes resumed after',
         await context.measureMs(() => context.waitForWrites(workload, 1)),
         'ms',
         {
@@ -79,8 +79,8 @@ export const crashScenarios: readonly Scenario[] = [
   },
   {
     id: 'E4',
-    fault: 'kill -9 of any member, again and again',
-    guarantee: 'nothing is lost; recovery does not get slower',
+    fault: 'repeated kill -9 of any member',
+    guarantee: 'no data is lost; recovery does not get slower',
     run: killRepeatedly,
   },
 ];
@@ -100,7 +100,7 @@ async function killRepeatedly(context: ScenarioContext): Promise<void> {
     await context.kill(name);
     await context.sleep(500 + prng.below(1_500));
     restartTimesMs.push(await context.measureMs(() => cluster.act(name, 'start')));
-    await context.fixture.waitForHealthy();
+    await context.waitForHealthy();
     await context.sleep(prng.below(1_000));
   }
   await context.waitForWrites(workload, 50);
@@ -108,8 +108,8 @@ async function killRepeatedly(context: ScenarioContext): Promise<void> {
   const firstThirdMs = median(restartTimesMs.slice(0, third));
   const lastThirdMs = median(restartTimesMs.slice(-third));
   context.recordMetric('kills', restartTimesMs.length);
-  context.recordMetric('start of a killed node, first third', firstThirdMs, 'ms');
-  context.recordMetric('last third', lastThirdMs, 'ms', {
+  context.recordMetric('restart time, first third', firstThirdMs, 'ms');
+  context.recordMetric('restart time, last third', lastThirdMs, 'ms', {
     max: Math.max(2 * firstThirdMs, firstThirdMs + 500),
   });
 }

@@ -8,7 +8,9 @@ import type { RuntimeKind } from '@corral/cluster';
 import { startDiscoveryService } from '@corral/discovery-service';
 import { errorMessage, silentLogger, systemClock } from '@corral/kit';
 import { freePort } from '@corral/kit/testing';
-import { ClusterFixture } from '../../../support/cluster-fixture.js';
+import { readMemberLog } from '../../../support/helpers.js';
+import { bootTestCluster } from '../../../support/test-cluster.js';
+import type { TestCluster } from '../../../support/test-cluster.js';
 import { centralConfig } from '../faults/cloud-config.js';
 import type { ScenarioContext } from '../harness/context.js';
 import type { Scenario } from './scenario.js';
@@ -39,7 +41,7 @@ export const discoveryScenarios: readonly Scenario[] = [
       for (const name of names) {
         await context.kill(name);
         await context.cluster.act(name, 'start');
-        await context.fixture.waitUntil(
+        await context.waitUntil(
           ({ nodes }) =>
             nodes.every(({ raft, role }) => role === 'worker' || raft !== null) ? true : undefined,
           'all members to respond',
@@ -57,9 +59,9 @@ export const discoveryScenarios: readonly Scenario[] = [
     run: (context) =>
       withDiscoveryService(context, { isLate: true, size: 3 }, async (boot) => {
         const elapsedMs = await context.measureMs(async () => {
-          await using fixture = await boot();
+          await using cluster = await boot();
           const logs = await Promise.all(
-            ['n1', 'n2', 'n3'].map((name) => fixture.readLog(name, 200)),
+            ['n1', 'n2', 'n3'].map((name) => readMemberLog(cluster, name, 200)),
           );
           context.check(
             'its log says that it tries again',
@@ -107,11 +109,11 @@ export const discoveryScenarios: readonly Scenario[] = [
 async function withDiscoveryService(
   context: ScenarioContext,
   service: { readonly isLate: boolean; readonly size: number | undefined },
-  body: (boot: () => Promise<ClusterFixture>) => Promise<void>,
+  body: (boot: () => Promise<TestCluster>) => Promise<void>,
 ): Promise<void> {
   await context.startWorkload();
   const port = await freePort();
-  const dataDir = mkdtempSync(join(context.fixture.home, 'discovery-'));
+  const dataDir = mkdtempSync(join(context.cluster.home, 'discovery-'));
   const { isLate, size } = service;
   const servicePromise = (isLate ? dropFirstConnection(port) : Promise.resolve()).then(() =>
     startDiscoveryService({
@@ -129,7 +131,7 @@ async function withDiscoveryService(
   const central = centralConfig({ etcd2: { discovery: `http://127.0.0.1:${port}/${token}` } });
   try {
     if (!isLate) await servicePromise;
-    await body(() => ClusterFixture.boot({ workers: 0, cloudConfigs: { central } }));
+    await body(() => bootTestCluster({ workers: 0, cloudConfigs: { central } }));
   } finally {
     await (await servicePromise).close();
     rmSync(dataDir, { recursive: true, force: true });

@@ -18,7 +18,7 @@ export const diskScenarios: readonly Scenario[] = [
     id: 'E15',
     needsCorral: true,
     fault: "a follower's disk is full",
-    guarantee: 'the others go on; with room again the member is back by itself',
+    guarantee: 'the others continue; the member recovers by itself once space is freed',
     skipReason: volumeSkipReason,
     cluster: { cloudConfigs: { central: fastRestartConfig } },
     run: (context) => fillDisks(context, ([, follower = '']) => [follower]),
@@ -27,7 +27,7 @@ export const diskScenarios: readonly Scenario[] = [
     id: 'E15b',
     needsCorral: true,
     fault: "the leader's disk is full",
-    guarantee: 'writes go on; with room again the member is back by itself',
+    guarantee: 'writes continue; the member recovers by itself once space is freed',
     skipReason: volumeSkipReason,
     cluster: { cloudConfigs: { central: fastRestartConfig } },
     run: (context) => fillDisks(context, ([leader = '']) => [leader]),
@@ -36,7 +36,8 @@ export const diskScenarios: readonly Scenario[] = [
     id: 'E15c',
     needsCorral: true,
     fault: 'every disk is full',
-    guarantee: 'writes are refused in clear words, reads go on; with room again writes do too',
+    guarantee:
+      'writes are rejected with a clear error and reads continue; writes resume once space is freed',
     skipReason: volumeSkipReason,
     cluster: { cloudConfigs: { central: fastRestartConfig } },
     run: (context) => fillDisks(context, (names) => names),
@@ -44,8 +45,9 @@ export const diskScenarios: readonly Scenario[] = [
   {
     id: 'E16',
     needsCorral: true,
-    fault: 'one write of the leader to its log fails with EIO',
-    guarantee: 'its store ends within 1 s; another leads; started again it is whole',
+    fault: 'one log write on the leader fails with EIO',
+    guarantee:
+      'the member exits within 1 s; a new leader is elected; the member is intact after a restart',
     isShort: true,
     skipReason: straceSkipReason,
     cluster: { cloudConfigs: { central: fastRestartConfig } },
@@ -54,8 +56,8 @@ export const diskScenarios: readonly Scenario[] = [
   {
     id: 'E17',
     needsCorral: true,
-    fault: "a follower's write to its log takes 100 ms, 2 s, for ever",
-    guarantee: "nobody else notices: the leader's writes stay as quick",
+    fault: "a follower's log writes take 100 ms, 2 s, or forever",
+    guarantee: "the other members are unaffected: the leader's write latency stays the same",
     skipReason: straceSkipReason,
     async run(context) {
       const [leader = '', follower = '', otherFollower = ''] = await context.memberNames();
@@ -68,7 +70,7 @@ export const diskScenarios: readonly Scenario[] = [
       for (const [label, delayUs] of [
         ['100 ms', 100_000],
         ['2 s', 2_000_000],
-        ['for ever', 600_000_000],
+        ['forever', 600_000_000],
       ] as const) {
         const diskFault = await injectSyscallFault(
           context,
@@ -85,8 +87,8 @@ export const diskScenarios: readonly Scenario[] = [
   {
     id: 'E17b',
     needsCorral: true,
-    fault: "the leader's write to its log takes 100 ms, 2 s",
-    guarantee: 'writes go on: the others are a majority without its disk',
+    fault: "the leader's log writes take 100 ms or 2 s",
+    guarantee: 'writes continue, because the followers form a majority without that disk',
     skipReason: straceSkipReason,
     async run(context) {
       const [leader = ''] = await context.memberNames();
@@ -103,7 +105,7 @@ export const diskScenarios: readonly Scenario[] = [
         const from = systemClock.now();
         context.recordMetric(`${label}: p50`, await measureWriteP50(context, 4_000), 'ms');
         context.recordMetric(
-          `${label}: no write for`,
+          `${label}: longest write gap`,
           longestGapMs(workload.history, { from }),
           'ms',
           {
@@ -123,21 +125,21 @@ async function failWalWrite(context: ScenarioContext): Promise<void> {
   const from = systemClock.now();
   await injectSyscallFault(context, leader, 'pwrite64:error=EIO:when=1');
   const exitMs = await context.measureMs(() =>
-    context.fixture.waitUntil(
+    context.waitUntil(
       (status) =>
         status.nodes.find((node) => node.name === leader)?.raft === null ? true : undefined,
       'etcd to exit',
     ),
   );
   await context.waitForWrites(workload, 50);
-  context.recordMetric('its store ended after', exitMs, 'ms', { max: 1_000 });
-  context.recordMetric('no write for', longestGapMs(workload.history, { from }), 'ms', {
+  context.recordMetric('member exited after', exitMs, 'ms', { max: 1_000 });
+  context.recordMetric('longest write gap', longestGapMs(workload.history, { from }), 'ms', {
     max: 3_000,
   });
-  await context.fixture.waitForHealthy();
-  const log = await context.fixture.readLog(leader);
-  context.check('its log names EIO', log.includes('EIO'), 'its log says nothing of it');
-  context.check('it was started again', (await findMemberPid(context, leader)) !== pid);
+  await context.waitForHealthy();
+  const log = await context.readLog(leader);
+  context.check('the member logs EIO', log.includes('EIO'), 'its log does not mention it');
+  context.check('it was restarted', (await findMemberPid(context, leader)) !== pid);
 }
 
 /** Returns the median write latency over the next `durationMs`. */
@@ -156,7 +158,7 @@ async function fillDisks(
   const fullNodes = selectNodes(await context.memberNames());
   const volumes = new Map<string, Volume>();
   for (const name of fullNodes) volumes.set(name, await Volume.mountTmpfs(context, name, diskMiB));
-  await context.fixture.waitForHealthy();
+  await context.waitForHealthy();
   const isMinority = fullNodes.length === 1;
   const workload = await context.startWorkload({ clients: 4 });
   for (const volume of volumes.values()) volume.fill();
@@ -166,16 +168,16 @@ async function fillDisks(
   const clientNodes = (await context.memberNames()).filter(
     (name) => !isMinority || !fullNodes.includes(name),
   );
-  const client = await context.fixture.createClient(clientNodes, 3_000);
+  const client = await context.createClient(clientNodes, 3_000);
   const writeErrors = await writeLargeValues(client, 40);
   if (isMinority) {
     await context.waitForWrites(workload, 50);
-    context.recordMetric('no write for', longestGapMs(workload.history, { from }), 'ms', {
+    context.recordMetric('longest write gap', longestGapMs(workload.history, { from }), 'ms', {
       max: 4_000,
     });
-    const log = await context.fixture.readLog(fullNodes[0] ?? '', 400);
+    const log = await context.readLog(fullNodes[0] ?? '', 400);
     context.check(
-      'its log says that the disk is full',
+      'the member logs that the disk is full',
       // If the member has restarted in the meantime, it logs the system's error text instead of its
       // own.
       /disk is full|no space left/.test(log),
@@ -183,19 +185,19 @@ async function fillDisks(
     );
   } else {
     context.check(
-      'writes are refused in clear words',
+      'writes are rejected with a clear error',
       writeErrors.some((text) => /disk|space/i.test(text)),
-      writeErrors.at(-1) ?? 'none was refused',
+      writeErrors.at(-1) ?? 'none was rejected',
     );
     const readError = await client.keys.get('/large').then(() => '', errorMessage);
-    context.check('reads go on', readError === '', readError);
+    context.check('reads continue', readError === '', readError);
   }
   for (const volume of volumes.values()) volume.free();
   const recoveryMs = await context.measureMs(async () => {
-    await context.fixture.waitForHealthy(30_000);
+    await context.waitForHealthy(30_000);
     await context.waitForWrites(workload, 10);
   });
-  context.recordMetric('whole again after', recoveryMs, 'ms', { max: 30_000 });
+  context.recordMetric('recovered after', recoveryMs, 'ms', { max: 30_000 });
 }
 
 /** Grows the log by overwriting one key with large values, and returns the errors of the writes that failed. */

@@ -3,7 +3,7 @@ import type { Workload } from '@corral/cluster';
 import { generateRandomFaults, checkFaultKinds, runFaultCycle } from '@corral/cluster/check';
 import type { PlannedFault, FaultOutcome } from '@corral/cluster/check';
 import { systemClock } from '@corral/kit';
-import { ClusterFixture } from '../../../support/cluster-fixture.js';
+import { bootTestCluster, destroyTestCluster } from '../../../support/test-cluster.js';
 import { countCompleted } from '../harness/invariants.js';
 import type { ScenarioContext } from '../harness/context.js';
 import { writeLatencyMs } from './latency.js';
@@ -74,9 +74,9 @@ async function compareWithFreshCluster(
   context: ScenarioContext,
   workload: Workload,
 ): Promise<void> {
-  const freshFixture = await ClusterFixture.boot(context.fixture.spec);
-  context.defer(() => freshFixture.destroy());
-  const freshWorkload = freshFixture.cluster.workload({
+  const freshCluster = await bootTestCluster(context.cluster.spec);
+  context.defer(() => destroyTestCluster(freshCluster));
+  const freshWorkload = freshCluster.workload({
     api: context.api,
     seed: context.seed,
     ...soakWorkloadOptions,

@@ -9,8 +9,9 @@ import type { Scenario } from './scenario.js';
 export const linkScenarios: readonly Scenario[] = [
   {
     id: 'E13',
-    fault: 'every link 50, 200, 900 ms late, with jitter',
-    guarantee: 'commits take a round trip; no election below 500 ms of round trip',
+    fault: 'every link is delayed by 50, 200 and 900 ms, with jitter',
+    guarantee:
+      'a commit takes one round trip; no election occurs at a round-trip time below 500 ms',
     async run(context) {
       const workload = await context.startWorkload({
         clients: 8,
@@ -28,7 +29,7 @@ export const linkScenarios: readonly Scenario[] = [
       await context.sleep(10_000);
       await context.cluster.heal({ id: fault?.id ?? NaN });
       context.recordMetric(
-        'service after 900 ms',
+        'writes resumed after the 900 ms delay',
         await context.measureMs(() => context.waitForWrites(workload, 1)),
         'ms',
         {
@@ -40,8 +41,8 @@ export const linkScenarios: readonly Scenario[] = [
   {
     id: 'E13b',
     needsCorral: true,
-    fault: 'every link at 1 Mbit/s',
-    guarantee: 'writes go on, and the leader stays',
+    fault: 'every link is limited to 1 Mbit/s',
+    guarantee: 'writes continue, and the leader does not change',
     async run(context) {
       const workload = await context.startWorkload({ clients: 8 });
       const from = systemClock.now();
@@ -54,19 +55,19 @@ export const linkScenarios: readonly Scenario[] = [
       });
       // Verify that the limit works. Only replication over a throttled link can make this write
       // take a second.
-      const client = await context.fixture.createClient();
+      const client = await context.createClient();
       const value = 'x'.repeat(128 * 1024);
       const largeWriteMs = await context.measureMs(() => client.keys.set('/large', value));
-      context.recordMetric('128 KiB take', largeWriteMs, 'ms', { min: 1_000 });
+      context.recordMetric('128 KiB write', largeWriteMs, 'ms', { min: 1_000 });
       await context.waitForWrites(workload, 500);
       context.recordMetric('p50', writeLatencyMs(workload.history, { from }).p50, 'ms');
-      context.recordElections('changes of leader', context.leaders.changesSince(from));
+      context.recordElections('leader changes', context.leaders.changesSince(from));
     },
   },
   {
     id: 'E13c',
-    fault: 'connections reset again and again, then a link that stands still for 10 s',
-    guarantee: 'no frame is lost or doubled; no write fails for good',
+    fault: 'connections are reset repeatedly, then a link stalls for 10 s',
+    guarantee: 'no frame is lost or duplicated; no write fails permanently',
     async run(context) {
       const workload = await context.startWorkload({ clients: 8 });
       const links = await listMemberLinks(context);
@@ -79,9 +80,9 @@ export const linkScenarios: readonly Scenario[] = [
       const from = systemClock.now();
       await context.cluster.partition([leader], [follower], { forMs: 10_000 });
       await context.sleep(10_000);
-      await context.fixture.waitForHealthy();
+      await context.waitForHealthy();
       await context.waitForWrites(workload, 100);
-      context.recordMetric('no write for', longestGapMs(workload.history, { from }), 'ms', {
+      context.recordMetric('longest write gap', longestGapMs(workload.history, { from }), 'ms', {
         max: 4_500,
       });
     },

@@ -11,19 +11,19 @@ export const membershipScenarios: readonly Scenario[] = [
     id: 'E22',
     fault:
       'members are replaced while others are killed, paused and cut off; the leader is removed',
-    guarantee: 'each change is done; writes go on',
+    guarantee: 'every change completes; writes continue',
     async run(context) {
       const workload = await context.startWorkload();
       const from = systemClock.now();
-      const { cluster, fixture } = context;
+      const { cluster } = context;
       const [, killed = ''] = await context.memberNames();
       await context.kill(killed);
       // Remove the killed member first, because etcd refuses to add a fourth member while only two
       // are running.
       await cluster.removeNode(killed);
       await cluster.addNode('central');
-      await fixture.waitForHealthy();
-      const { name: leader } = await fixture.waitForLeader();
+      await context.waitForHealthy();
+      const { name: leader } = await context.waitForLeader();
       await cluster.removeNode(leader);
       await cluster.addNode('central');
       await cluster.addNode('central');
@@ -36,9 +36,9 @@ export const membershipScenarios: readonly Scenario[] = [
       await cluster.isolate(isolated);
       await cluster.removeNode(secondRemoved);
       await cluster.heal();
-      await fixture.waitForHealthy();
+      await context.waitForHealthy();
       context.recordMetric('changes', 8);
-      context.recordMetric('no write for', longestGapMs(workload.history, { from }), 'ms', {
+      context.recordMetric('longest write gap', longestGapMs(workload.history, { from }), 'ms', {
         max: 4_000,
       });
     },
@@ -46,13 +46,14 @@ export const membershipScenarios: readonly Scenario[] = [
   {
     id: 'E22b',
     needsCorral: true,
-    fault: 'members are added that never come, one after another',
-    guarantee: 'refused before it costs the quorum; once they are removed all is as before',
+    fault: 'members that never start are added one after another',
+    guarantee:
+      'an addition that would break the quorum is rejected; removing the members restores the cluster',
     async run(context) {
       const workload = await context.startWorkload();
-      const client = await context.fixture.createClient();
+      const client = await context.createClient();
       const addedIds: string[] = [];
-      let rejection = 'none was refused';
+      let rejection = 'none was rejected';
       // Retry on "unhealthy cluster". The cluster rejects changes until its members have been
       // connected for five seconds.
       while (addedIds.length < 5 && /^none|unhealthy cluster/.test(rejection)) {
@@ -63,9 +64,9 @@ export const membershipScenarios: readonly Scenario[] = [
         );
         await systemClock.sleep(200);
       }
-      context.recordFault(`${addedIds.length} members that never come`);
+      context.recordFault(`${addedIds.length} members that never start`);
       context.check(
-        'refused in clear words',
+        'rejected with a clear error',
         /not enough started members/.test(rejection),
         rejection,
       );
@@ -76,12 +77,12 @@ export const membershipScenarios: readonly Scenario[] = [
   {
     id: 'E22c',
     needsCorral: true,
-    fault: 'a member is moved to an address where it is not, and back',
-    guarantee: 'the others go on; it catches up without a restart',
+    fault: 'the peer URL of a member is changed to a wrong address, and back',
+    guarantee: 'the others continue; the member catches up without a restart',
     async run(context) {
       const [leader = '', follower = '', otherFollower = ''] = await context.memberNames();
       const workload = await context.startWorkload({ through: [leader, otherFollower] });
-      const client = await context.fixture.createClient([leader]);
+      const client = await context.createClient([leader]);
       const { memberId } = await context.cluster.resolve(follower);
       const id = memberId ?? '';
       const peerUrls =
@@ -92,15 +93,16 @@ export const membershipScenarios: readonly Scenario[] = [
       await client.members.update(id, peerUrls);
       context.recordMetric(
         'healthy after',
-        await context.measureMs(() => context.fixture.waitForHealthy()),
+        await context.measureMs(() => context.waitForHealthy()),
         'ms',
       );
     },
   },
   {
     id: 'E23',
-    fault: 'every node restarted, one after another',
-    guarantee: 'no request of a client that knows them all fails; one election each at most',
+    fault: 'a rolling restart of all nodes',
+    guarantee:
+      'no request fails for a client that knows all members; at most one election per restart',
     async run(context) {
       const names = await context.memberNames();
       // Use a long timeout. On a busy host a response may be slow, which must not count as a failure.
@@ -108,24 +110,20 @@ export const membershipScenarios: readonly Scenario[] = [
       const from = systemClock.now();
       for (const name of names) {
         await context.cluster.act(name, 'restart');
-        await context.fixture.waitForHealthy();
+        await context.waitForHealthy();
         await context.waitForWrites(workload, 30);
       }
       const failed = failedOperations(workload.history, { from });
       context.recordMetric('failed', failed.length, '', { max: 0 });
-      context.recordElections(
-        'changes of leader',
-        context.leaders.changesSince(from),
-        names.length,
-      );
-      context.recordMetric('no write for', longestGapMs(workload.history, { from }), 'ms');
+      context.recordElections('leader changes', context.leaders.changesSince(from), names.length);
+      context.recordMetric('longest write gap', longestGapMs(workload.history, { from }), 'ms');
     },
   },
   {
     id: 'E23c',
     needsCorral: true,
-    fault: 'every node boots from another system, and then from one whose store does not start',
-    guarantee: 'one node is away at a time; the bad system is on no node',
+    fault: 'a rolling upgrade, then another to a system whose store does not start',
+    guarantee: 'only one node is down at a time; no node keeps the broken system',
     cluster: { central: 5 },
     async run(context) {
       const { cluster } = context;
@@ -136,12 +134,12 @@ export const membershipScenarios: readonly Scenario[] = [
       const { version, nodes } = await cluster.upgrade({ from: tree.dir });
       await context.waitForWrites(workload, 30);
       context.recordFault(`reboot of ${nodes.length} nodes`);
-      context.recordMetric('nodes away at once', rebootMonitor.downNodesMax, '', { max: 1 });
-      context.recordMetric('turns with the reboot lock', rebootMonitor.holders.length, '', {
+      context.recordMetric('nodes down at once', rebootMonitor.downNodesMax, '', { max: 1 });
+      context.recordMetric('reboot lock holders', rebootMonitor.holders.length, '', {
         min: 5,
         max: 5,
       });
-      context.recordMetric('no write for', longestGapMs(workload.history, { from }), 'ms', {
+      context.recordMetric('longest write gap', longestGapMs(workload.history, { from }), 'ms', {
         max: 2_000,
       });
 
@@ -154,7 +152,7 @@ export const membershipScenarios: readonly Scenario[] = [
         .upgrade({ from: tree.dir })
         .catch((error: unknown) => error);
       context.check(
-        'a bad system is refused',
+        'the broken system is rejected',
         hasErrorCode(upgradeError, 'E_UPGRADE_WORSE'),
         errorMessage(upgradeError),
       );
@@ -163,7 +161,7 @@ export const membershipScenarios: readonly Scenario[] = [
         .filter(({ was: currentVersion }) => currentVersion !== version)
         .map(({ node }) => node);
       context.check(
-        'all nodes have the system before',
+        'all nodes run the previous system',
         nodesOnOtherVersion.length === 0,
         nodesOnOtherVersion.join(' '),
       );
@@ -171,8 +169,8 @@ export const membershipScenarios: readonly Scenario[] = [
   },
   {
     id: 'E23b',
-    fault: 'the same with two versions of the store side by side',
-    guarantee: 'as E23',
+    fault: 'a rolling upgrade with two versions of the store side by side',
+    guarantee: 'same as E23',
     skipReason: () => 'there is one version of the store so far',
     run: () => Promise.resolve(),
   },

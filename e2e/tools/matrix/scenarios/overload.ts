@@ -38,14 +38,16 @@ export const overloadScenarios: readonly Scenario[] = [
     id: 'E26',
     needsCorral: true,
     fault: `${watcherCount} watchers, and the leader is killed`,
-    guarantee: 'all go on at the others, none misses an event; memory does not go on growing',
+    guarantee:
+      'all watchers resume on other members and miss no event; memory does not keep growing',
     run: killLeaderWithWatchers,
   },
   {
     id: 'E27',
     needsCorral: true,
-    fault: `${slowSocketCount} slow connections, bodies of 10 MB, ${idleSocketCount} idle sockets`,
-    guarantee: 'with a limit for bodies they are refused, others are served, nobody else leads',
+    fault: `${slowSocketCount} slow connections, 10 MB request bodies, ${idleSocketCount} idle sockets`,
+    guarantee:
+      'with a size limit, large bodies are rejected; other clients are served; the leader does not change',
     cluster: { cloudConfigs: { central: bodyLimitConfig } },
     run: floodLeader,
   },
@@ -86,9 +88,7 @@ async function killLeaderWithWatchers(context: ScenarioContext): Promise<void> {
   };
   const watchers = watchControllers.map(({ signal }, i) => runWatcher(i, signal));
   const publishEvent = async (eventNumber: number): Promise<number> => {
-    await context.fixture
-      .createClient()
-      .then((client) => client.keys.set(watchedKey, String(eventNumber)));
+    await context.createClient().then((client) => client.keys.set(watchedKey, String(eventNumber)));
     return context.measureMs(() =>
       waitUntil(
         `${count} watchers to receive event ${eventNumber}`,
@@ -98,12 +98,12 @@ async function killLeaderWithWatchers(context: ScenarioContext): Promise<void> {
     );
   };
   context.recordMetric('watchers', count);
-  context.recordMetric('all heard the first event after', await publishEvent(1), 'ms');
+  context.recordMetric('first event delivered to all after', await publishEvent(1), 'ms');
   await context.kill(leader);
   let slowestMs = 0;
   for (let eventNumber = 2; eventNumber <= eventCount; eventNumber += 1)
     slowestMs = Math.max(slowestMs, await publishEvent(eventNumber));
-  context.recordMetric('after the kill', slowestMs, 'ms', { max: 30_000 });
+  context.recordMetric('slowest delivery after the kill', slowestMs, 'ms', { max: 30_000 });
   const memoryDuring = await readMemberMemoryMiB(context, follower);
   await abortWatches();
   await Promise.all(watchers);
@@ -156,18 +156,18 @@ async function floodLeader(context: ScenarioContext): Promise<void> {
   trickleTimer.cancel();
   const history = workload.history;
   context.recordMetric('idle sockets', idleCount);
-  context.recordMetric('bodies refused', rejected.length, '', { min: largeWrites.length });
+  context.recordMetric('bodies rejected', rejected.length, '', { min: largeWrites.length });
   context.recordMetric(
     'p50 before',
     writeLatencyMs(history, { from: baselineFrom, to: from }).p50,
     'ms',
   );
   context.recordMetric('p50 meanwhile', writeLatencyMs(history, { from }).p50, 'ms');
-  context.recordMetric('no write for', longestGapMs(history, { from }), 'ms', { max: 2_000 });
+  context.recordMetric('longest write gap', longestGapMs(history, { from }), 'ms', { max: 2_000 });
   context.recordMetric('requests failed', failedOperations(history, { from }).length, '', {
     max: 0,
   });
-  context.recordElections('changes of leader', context.leaders.changesSince(from));
+  context.recordElections('leader changes', context.leaders.changesSince(from));
 }
 
 /** All requests share this body. Otherwise building the strings would make the clients slower than the member. */

@@ -11,15 +11,15 @@ export const partitionScenarios: readonly Scenario[] = [
   {
     id: 'E7',
     needsCorral: true,
-    fault: 'the leader cut off from all',
+    fault: 'the leader is isolated',
     guarantee:
-      'the others go on; it refuses writes and quorum reads in time, and reads its own store',
+      'the others continue; the old leader rejects writes and quorum reads in time, and serves local reads',
     run: isolateLeader,
   },
   {
     id: 'E8',
-    fault: 'a follower cut off for long, and healed',
-    guarantee: 'nobody notices: same leader, same term',
+    fault: 'a follower is isolated for a long time, then reconnected',
+    guarantee: 'the leader and the term do not change',
     async run(context) {
       const [leader = '', follower = '', otherFollower = ''] = await context.memberNames();
       const workload = await context.startWorkload({ through: [leader, otherFollower] });
@@ -28,31 +28,31 @@ export const partitionScenarios: readonly Scenario[] = [
       await context.sleep((context.minutes ?? 0.25) * 60_000);
       const from = systemClock.now();
       await context.cluster.heal();
-      await context.fixture.waitForHealthy();
+      await context.waitForHealthy();
       await context.waitForWrites(workload, 200);
-      const currentLeader = await context.fixture.waitForLeader();
+      const currentLeader = await context.waitForLeader();
       context.recordElections('new terms', (currentLeader.raft?.term ?? NaN) - highestTerm);
-      context.recordMetric('no write for', longestGapMs(workload.history, { from }), 'ms', {
+      context.recordMetric('longest write gap', longestGapMs(workload.history, { from }), 'ms', {
         max: 500,
       });
     },
   },
   {
     id: 'E9',
-    fault: 'the leader hears nobody, but is heard',
-    guarantee: 'it steps down or goes on: writes within 3 election time-outs',
+    fault: 'the leader can send but not receive',
+    guarantee: 'the leader steps down or continues; writes resume within 3 election timeouts',
     run: (context) => cutOneWay(context, (leader, followers) => [followers, [leader]]),
   },
   {
     id: 'E9b',
-    fault: 'the leader is not heard, but hears',
-    guarantee: 'it is replaced: writes within 3 election time-outs',
+    fault: 'the leader can receive but not send',
+    guarantee: 'the leader is replaced; writes resume within 3 election timeouts',
     run: (context) => cutOneWay(context, (leader, followers) => [[leader], followers]),
   },
   {
     id: 'E10',
-    fault: 'five nodes, two halves joined by one that sees all',
-    guarantee: 'writes go on; at most 3 changes of leader a minute',
+    fault: 'five nodes in two halves, bridged by one node that reaches all',
+    guarantee: 'writes continue; at most 3 leader changes per minute',
     cluster: { central: 5 },
     async run(context) {
       const [left1 = '', left2 = '', , right1 = '', right2 = ''] = await context.memberNames();
@@ -61,8 +61,8 @@ export const partitionScenarios: readonly Scenario[] = [
   },
   {
     id: 'E10b',
-    fault: 'five nodes in a ring: each sees two others, another majority each',
-    guarantee: 'writes go on; at most 3 changes of leader a minute',
+    fault: 'five nodes in a ring: each reaches two others, so each sees a different majority',
+    guarantee: 'writes continue; at most 3 leader changes per minute',
     cluster: { central: 5 },
     async run(context) {
       const names = await context.memberNames();
@@ -75,8 +75,8 @@ export const partitionScenarios: readonly Scenario[] = [
   },
   {
     id: 'E11',
-    fault: 'three nodes in a chain, the leader at its end',
-    guarantee: 'writes go on; at most 3 changes of leader a minute',
+    fault: 'three nodes in a chain, with the leader at one end',
+    guarantee: 'writes continue; at most 3 leader changes per minute',
     async run(context) {
       const [leader = '', , farEnd = ''] = await context.memberNames();
       await runPartialPartition(context, linksBetween([leader], [farEnd]));
@@ -84,8 +84,8 @@ export const partitionScenarios: readonly Scenario[] = [
   },
   {
     id: 'E12',
-    fault: 'four nodes split in halves',
-    guarantee: 'no write on either side; service within 3 s after healing',
+    fault: 'four nodes split into two halves',
+    guarantee: 'no write succeeds on either side; writes resume within 3 s of healing',
     isShort: true,
     cluster: { central: 4 },
     async run(context) {
@@ -95,8 +95,8 @@ export const partitionScenarios: readonly Scenario[] = [
   },
   {
     id: 'E12b',
-    fault: 'every link cut',
-    guarantee: 'no write anywhere; service within 3 s after healing',
+    fault: 'every link is cut',
+    guarantee: 'no write succeeds; writes resume within 3 s of healing',
     async run(context) {
       const names = await context.memberNames();
       const links = names.flatMap((name) =>
@@ -115,7 +115,7 @@ async function isolateLeader(context: ScenarioContext): Promise<void> {
   const names = await context.memberNames();
   const [leader = ''] = names;
   const workload = await context.startWorkload({ clients: 6, through: names });
-  const isolatedClient = await context.fixture.createClient([leader], 9_000);
+  const isolatedClient = await context.createClient([leader], 9_000);
   await isolatedClient.keys.set('/known', 'before');
   const from = systemClock.now();
   await context.cluster.isolate(leader);
@@ -133,12 +133,12 @@ async function isolateLeader(context: ScenarioContext): Promise<void> {
     timeRequest(() => isolatedClient.keys.get('/known', { quorum: true })),
     timeRequest(() => isolatedClient.keys.get('/known')),
   ]);
-  context.recordMetric('no write for', gapMs, 'ms', { max: 4_000 });
+  context.recordMetric('longest write gap', gapMs, 'ms', { max: 4_000 });
   context.check('its write fails', !write.ok, 'it was acknowledged');
-  context.check('its quorum read fails', !quorumRead.ok, 'it was answered');
-  context.check('its plain read is answered', localRead.ok, 'it failed');
+  context.check('its quorum read fails', !quorumRead.ok, 'it succeeded');
+  context.check('its local read succeeds', localRead.ok, 'it failed');
   // etcd's request timeout is 5 s plus two election timeouts.
-  context.recordMetric('it said so after', Math.max(write.ms, quorumRead.ms), 'ms', { max: 8_000 });
+  context.recordMetric('rejected after', Math.max(write.ms, quorumRead.ms), 'ms', { max: 8_000 });
 }
 
 /** Drops the traffic from the first group of nodes to the second, while clients send requests to every node. */
@@ -157,15 +157,15 @@ async function cutOneWay(
   await context.waitForWrites(workload, 50);
   // An election timeout is between 1 and 2 s.
   context.recordMetric(
-    'no write for',
+    'longest write gap',
     longestGapMs(workload.history, { from: startMs, to: endMs }),
     'ms',
     {
       max: 4_500,
     },
   );
-  const { name } = await context.fixture.waitForLeader();
-  context.notes.push(name === leader ? 'the same leads' : 'another leads');
+  const { name } = await context.waitForLeader();
+  context.notes.push(name === leader ? 'the leader is unchanged' : 'the leader changed');
 }
 
 /**
@@ -183,10 +183,10 @@ async function runPartialPartition(
   await context.sleep((context.minutes ?? 0.25) * 60_000);
   const minutes = (systemClock.now() - from) / 60_000;
   const changes = context.leaders.changesSince(from);
-  context.recordMetric('no write for', longestGapMs(workload.history, { from }), 'ms', {
+  context.recordMetric('longest write gap', longestGapMs(workload.history, { from }), 'ms', {
     max: 4_500,
   });
-  context.recordElections('changes of leader', changes, Math.max(1, Math.round(3 * minutes)));
+  context.recordElections('leader changes', changes, Math.max(1, Math.round(3 * minutes)));
 }
 
 async function runWithoutQuorum(
@@ -196,7 +196,7 @@ async function runWithoutQuorum(
   const names = await context.memberNames();
   const workload = await context.startWorkload({ clients: names.length, through: names });
   await context.cluster.inject({ kind: 'cut', links });
-  await context.fixture.waitUntil(
+  await context.waitUntil(
     (status) => (status.leader === null ? true : undefined),
     'the leader to step down',
   );
@@ -207,10 +207,10 @@ async function runWithoutQuorum(
     ({ action, outcome, returnedAt = 0 }) =>
       action.kind !== 'get' && outcome.kind === 'ok' && returnedAt > from && returnedAt < to,
   );
-  context.recordMetric('writes meanwhile', acknowledgedWrites.length, '', { max: 0 });
+  context.recordMetric('writes during the fault', acknowledgedWrites.length, '', { max: 0 });
   await context.cluster.heal();
   context.recordMetric(
-    'service after',
+    'writes resumed after',
     await context.measureMs(() => context.waitForWrites(workload, 1)),
     'ms',
     {

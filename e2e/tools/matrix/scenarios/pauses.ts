@@ -9,23 +9,24 @@ import type { Scenario } from './scenario.js';
 export const pauseScenarios: readonly Scenario[] = [
   {
     id: 'E5',
-    fault: 'the leader stands still for 0.5, 2 and 20 s',
-    guarantee: 'another leads; back, it answers nothing old; at most 2 new terms each',
+    fault: 'the leader is paused for 0.5, 2 and 20 s',
+    guarantee:
+      'a new leader is elected; the old one serves nothing stale when it resumes; at most 2 new terms per pause',
     async run(context) {
       for (const seconds of [0.5, 2, 20]) await pauseLeader(context, seconds);
     },
   },
   {
     id: 'E5b',
-    fault: 'the leader stands still for 3 s',
-    guarantee: 'as E5, in short',
+    fault: 'the leader is paused for 3 s',
+    guarantee: 'same as E5, with a single pause',
     run: (context) => pauseLeader(context, 3),
   },
   {
     id: 'E6',
     needsCorral: true,
-    fault: 'a follower stands still until the log behind it is gone',
-    guarantee: "it catches up by snapshot; the leader's memory stays bounded",
+    fault: 'a follower is paused until the log entries that it needs are compacted',
+    guarantee: "the follower catches up from a snapshot; the leader's memory stays bounded",
     cluster: { cloudConfigs: { central: centralConfig({ etcd2: { 'snapshot-count': 200 } }) } },
     async run(context) {
       const [leader = '', follower = ''] = await context.memberNames();
@@ -36,13 +37,13 @@ export const pauseScenarios: readonly Scenario[] = [
       await context.waitForWrites(workload, 7_000);
       const memoryAfter = await readMemberMemoryMiB(context, leader);
       await context.cluster.heal();
-      await context.fixture.waitForHealthy();
-      await context.fixture.waitForReplication('/corral/ready', await writeMarker(context));
-      const log = await context.fixture.readLog(follower, 400);
+      await context.waitForHealthy();
+      await context.expectReplicated('/corral/ready', await writeMarker(context));
+      const log = await context.readLog(follower, 400);
       context.check(
         'caught up by snapshot',
         log.includes('restored snapshot of the leader'),
-        'the log of the follower tells of no snapshot',
+        'the log of the follower mentions no snapshot',
       );
       context.recordMetric('memory of the leader before', memoryBefore, 'MiB');
       context.recordMetric('with 7,000 writes behind', memoryAfter, 'MiB', {
@@ -67,15 +68,20 @@ async function pauseLeader(context: ScenarioContext, seconds: number): Promise<v
   await context.sleep(seconds * 1_000);
   await context.cluster.heal({ node: leader });
   await context.waitForWrites(workload, 20);
-  await context.fixture.waitForHealthy();
+  await context.waitForHealthy();
   const label = `${seconds} s:`;
-  context.recordMetric(`${label} no write for`, longestGapMs(workload.history, { from }), 'ms', {
-    max: 3_000,
-  });
+  context.recordMetric(
+    `${label} longest write gap`,
+    longestGapMs(workload.history, { from }),
+    'ms',
+    {
+      max: 3_000,
+    },
+  );
   context.recordElections(`${label} new terms`, context.leaders.highestTerm - term, 2);
 }
 
 async function writeMarker(context: ScenarioContext): Promise<string> {
-  const client = await context.fixture.createClient();
+  const client = await context.createClient();
   return (await client.keys.set('/corral/ready', String(context.seed))).node.value ?? '';
 }

@@ -7,8 +7,9 @@ export const proxyScenarios: readonly Scenario[] = [
   {
     id: 'E25',
     needsCorral: true,
-    fault: 'behind a proxy one member flaps, then all are dead',
-    guarantee: 'reads go to the others; 503 only when there is none; no write comes twice',
+    fault: 'behind a proxy, one member flaps and then all members are killed',
+    guarantee:
+      'reads go to the other members; 503 only when none is left; no write is applied twice',
     cluster: { workers: 1 },
     async run(context) {
       const [, flapping = ''] = await context.memberNames();
@@ -31,11 +32,11 @@ export const proxyScenarios: readonly Scenario[] = [
         const response = await fetch(`${url}/v2/keys/any`, { signal: AbortSignal.timeout(10_000) });
         status = response.status;
       });
-      context.recordMetric('answer without any member', status, '', { min: 502, max: 503 });
+      context.recordMetric('status with no member up', status, '', { min: 502, max: 503 });
       context.recordMetric('after', elapsedMs, 'ms', { max: 6_000 });
       await context.cluster.heal();
       context.recordMetric(
-        'service again after',
+        'service resumed after',
         await context.measureMs(() => context.waitForWrites(workload, 1)),
         'ms',
       );
@@ -44,7 +45,7 @@ export const proxyScenarios: readonly Scenario[] = [
   {
     id: 'E25b',
     fault: 'two of three members are replaced while a worker is down',
-    guarantee: 'its proxy finds the new ones by the one that it still knows',
+    guarantee: 'its proxy finds the new members through the one that it still knows',
     cluster: { workers: 1 },
     async run(context) {
       const workload = await context.startWorkload({ clients: 2, through: ['w1'] });
@@ -56,7 +57,7 @@ export const proxyScenarios: readonly Scenario[] = [
       }
       await context.cluster.act('w1', 'start');
       context.recordMetric(
-        'writes through it after',
+        'writes through the proxy resumed after',
         await context.measureMs(() => context.waitForWrites(workload, 1)),
         'ms',
         {

@@ -40,9 +40,9 @@ export function trackResourceGrowth(context: ScenarioContext): () => Promise<voi
     for (const [i, { name, unit, allowedGrowth }] of resources.entries()) {
       const values = samples.map((sample) => sample[i] ?? Number.NaN);
       const initialMedian = median(values.slice(0, third));
-      context.recordMetric(`${name} at first`, initialMedian, unit);
+      context.recordMetric(`${name} at the start`, initialMedian, unit);
       const max = 1.5 * initialMedian + allowedGrowth;
-      context.recordMetric(`${name} at last`, median(values.slice(-third)), unit, { max });
+      context.recordMetric(`${name} at the end`, median(values.slice(-third)), unit, { max });
     }
   };
 }

@@ -19,22 +19,22 @@ export const resourceScenarios: readonly Scenario[] = [
   {
     id: 'E28',
     needsCorral: true,
-    fault: `a member may take ${memoryLimitMiB} MiB more, and clients make it need ${bodyCount * bodyMiB}`,
-    guarantee: 'the kernel ends it, its unit starts it again, nothing is lost',
+    fault: `a member is limited to ${memoryLimitMiB} MiB more memory, and clients make it need ${bodyCount * bodyMiB} MiB`,
+    guarantee: 'the kernel kills the member, its unit restarts it, and no data is lost',
     skipReason: memoryLimitSkipReason,
     cluster: { cloudConfigs: { central: centralConfig({ service: ['RestartSec=1s'] }) } },
     run: exhaustMemory,
   },
   {
     id: 'E29',
-    fault: 'the power of all nodes fails: what no disk had synced is gone',
-    guarantee: 'as E3: every acknowledged write is back',
+    fault: 'all nodes lose power, and with it their unsynced data',
+    guarantee: 'same as E3: every acknowledged write survives',
     skipReason: powerCutSkipReason,
     async run(context) {
       const names = await context.memberNames();
       const volumes: Volume[] = [];
       for (const name of names) volumes.push(await Volume.mountExt4(context, name, diskMiB));
-      await context.fixture.waitForHealthy();
+      await context.waitForHealthy();
       const workload = await context.startWorkload({ clients: 16 });
       for (let i = 0; i < 3; i += 1) {
         await context.waitForWrites(workload, 500);
@@ -43,7 +43,7 @@ export const resourceScenarios: readonly Scenario[] = [
         await Promise.all(names.map((name) => context.kill(name)));
         for (const volume of volumes) await volume.restorePower();
         await context.cluster.heal();
-        await context.fixture.waitForHealthy();
+        await context.waitForHealthy();
       }
       context.recordMetric('power cuts', 3);
     },
@@ -67,8 +67,8 @@ async function exhaustMemory(context: ScenarioContext): Promise<void> {
     for (const upload of uploads) upload.destroy();
   }
   await context.waitForWrites(workload, 50);
-  await context.fixture.waitForHealthy(60_000);
-  context.check('it was started again', (await findMemberPid(context, follower)) !== pid);
+  await context.waitForHealthy(60_000);
+  context.check('it was restarted', (await findMemberPid(context, follower)) !== pid);
 }
 
 /** Sends all but the last byte of a large write, and leaves the request open. */

@@ -1,0 +1,65 @@
+// The vitest fixtures of the e2e tests. Import `it` from here, and get a cluster from `bootCluster`
+// or `sharedCluster`. Both clean up after the test, even if it fails.
+import { chooseRuntime } from '@corral/cluster';
+import type { RuntimeKind } from '@corral/cluster';
+import { reportNotTested } from '@corral/kit/testing';
+import { test } from 'vitest';
+import { stopClients } from './helpers.js';
+import { bootTestCluster, destroyTestCluster, resetForReuse } from './test-cluster.js';
+import type { ClusterOptions, TestCluster } from './test-cluster.js';
+
+type GetCluster = (options?: ClusterOptions) => Promise<TestCluster>;
+
+type Fixtures = {
+  /** Boots a new cluster, which is removed after the test. */
+  readonly bootCluster: GetCluster;
+  /**
+   * Reuses the cluster of the file's previous `sharedCluster` call after healing and emptying it,
+   * because booting takes longer than most faults. Boots a new one if the options differ, or if the
+   * previous test changed the set of nodes or their code. Call it at most once per test.
+   */
+  readonly sharedCluster: GetCluster;
+};
+
+/** The runtimes that are available on this host, for `it.for` or `describe.each`. */
+export const runtimes = await detectRuntimes();
+
+/** The cluster that the tests of the current file share. */
+let shared: TestCluster | undefined;
+
+export const it = test.extend<Fixtures>({
+  bootCluster: async ({ signal }, use) => {
+    const clusters: TestCluster[] = [];
+    await use(async (options = {}) => {
+      const cluster = await bootTestCluster(options, signal);
+      clusters.push(cluster);
+      return cluster;
+    });
+    for (const cluster of clusters) await destroyTestCluster(cluster);
+  },
+  sharedCluster: async ({ signal }, use) => {
+    await use(async (options = {}) => {
+      if (shared !== undefined && (await resetForReuse(shared, options))) return shared;
+      await destroySharedCluster();
+      shared = await bootTestCluster(options, signal);
+      return shared;
+    });
+    // After a timeout, the test's code may still be using the cluster.
+    if (signal.aborted) await destroySharedCluster();
+    else if (shared !== undefined) await stopClients(shared);
+  },
+});
+
+/** Removes the shared cluster. destroy-shared-cluster.ts calls this at the end of each test file. */
+export async function destroySharedCluster(): Promise<void> {
+  const cluster = shared;
+  shared = undefined;
+  if (cluster !== undefined) await destroyTestCluster(cluster);
+}
+
+async function detectRuntimes(): Promise<readonly RuntimeKind[]> {
+  const { runtime, why: reason } = await chooseRuntime(process.env);
+  if (runtime === 'docker') return ['process', 'docker'];
+  reportNotTested(`containers are not tested here: ${reason}`);
+  return ['process'];
+}

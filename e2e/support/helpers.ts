@@ -1,0 +1,151 @@
+// Clients, workloads, commands and assertions for a running cluster.
+import assert from 'node:assert/strict';
+import { Writable } from 'node:stream';
+import { checkHistory } from '@corral/checker';
+import type {
+  Cluster,
+  ClusterStatus,
+  NodeStatus,
+  OperationCounts,
+  Workload,
+  WorkloadOptions,
+} from '@corral/cluster';
+import { EtcdClient } from '@corral/etcd-client';
+import { poll, systemClock } from '@corral/kit';
+
+/**
+ * Requests per second for a client that is pinned to one node. This is enough load, and leaves
+ * capacity for nodes that are starting.
+ */
+const pinnedClientRate = 20;
+/**
+ * Requests per second for a client that knows all members and must not notice when one of them
+ * stops. The rate is higher because an idle connection is closed without notice, possibly just as
+ * the next request is sent.
+ */
+const unpinnedClientRate = 30;
+/** One client for each of three members, so that any member that stops has a client. */
+const unpinnedClientCount = 3;
+
+const clientsByCluster = new WeakMap<Cluster, EtcdClient[]>();
+const workloadsByCluster = new WeakMap<Cluster, Workload[]>();
+
+/** Creates a v2 client whose endpoints are the given nodes (default: all nodes). */
+export async function createClient(
+  cluster: Cluster,
+  nodes?: readonly string[],
+  timeoutMs = 10_000,
+): Promise<EtcdClient> {
+  const status = await cluster.status();
+  const selected = status.nodes.filter((node) => nodes?.includes(node.name) ?? true);
+  const client = connect(selected, timeoutMs);
+  clientsByCluster.set(cluster, [...(clientsByCluster.get(cluster) ?? []), client]);
+  return client;
+}
+
+/**
+ * Starts a workload. With `through`, each listed node gets one client that uses only that node.
+ * Otherwise, every client knows all central nodes.
+ */
+export async function startWorkload(
+  cluster: Cluster,
+  through?: readonly string[],
+  options: WorkloadOptions = {},
+): Promise<Workload> {
+  const clients = through?.length ?? unpinnedClientCount;
+  const workload = cluster.workload({
+    timeoutMs: 10_000,
+    clients,
+    rate: clients * (through === undefined ? unpinnedClientRate : pinnedClientRate),
+    ...(through === undefined ? {} : { through }),
+    ...options,
+  });
+  workloadsByCluster.set(cluster, [...(workloadsByCluster.get(cluster) ?? []), workload]);
+  await workload.start();
+  return workload;
+}
+
+/** Stops everything that `createClient` and `startWorkload` started. The fixtures call it after each test. */
+export async function stopClients(cluster: Cluster): Promise<void> {
+  const workloads = workloadsByCluster.get(cluster)?.splice(0) ?? [];
+  await Promise.all(workloads.map((workload) => workload.halt()));
+  for (const client of clientsByCluster.get(cluster)?.splice(0) ?? []) client.close();
+}
+
+/** Waits until every running central node has `value` at the v2 key `key`. */
+export async function expectReplicated(
+  cluster: Cluster,
+  key: string,
+  value: string,
+  timeoutMs = 10_000,
+): Promise<void> {
+  const { nodes } = await cluster.status();
+  const members = nodes.filter(({ role, state }) => role === 'central' && state === 'running');
+  for (const member of members) {
+    const client = connect([member], 10_000);
+    const hasValue = async (): Promise<true | undefined> => {
+      const response = await client.keys.get(key).catch(() => undefined);
+      return response?.node.value === value ? true : undefined;
+    };
+    try {
+      await poll(hasValue, { clock: systemClock, what: `${key} on ${member.name}`, timeoutMs });
+    } finally {
+      client.close();
+    }
+  }
+}
+
+/**
+ * Stops the workload and asserts that its history is linearizable. The history ends with reads of
+ * the written keys, so a lost write fails the check.
+ */
+export async function expectNoDataLoss(workload: Workload): Promise<OperationCounts> {
+  const verdict = checkHistory(await workload.stop(20_000));
+  assert.equal(verdict.kind, 'linearizable', JSON.stringify(verdict));
+  assert.ok(workload.counts.acknowledged > 0, 'nothing was acknowledged');
+  return workload.counts;
+}
+
+/** Runs a command on a node, and returns its exit code and output. */
+export async function execOnNode(
+  cluster: Cluster,
+  name: string,
+  args: readonly string[],
+): Promise<{ readonly code: number; readonly stdout: string; readonly stderr: string }> {
+  const access = cluster.access(await cluster.resolve(name), process.env);
+  const [stdout, stderr] = [new TextCollector(), new TextCollector()];
+  const code = await access.run(args, { stdin: undefined, stdout, stderr });
+  return { code, stdout: stdout.text, stderr: stderr.text };
+}
+
+/** Sends SIGKILL to a node's etcd process, and leaves the rest of the node running. */
+export async function killMember(cluster: Cluster, name: string): Promise<void> {
+  const { pid } = await cluster.resolve(name);
+  if (pid !== null) process.kill(pid, 'SIGKILL');
+  else await execOnNode(cluster, name, ['systemctl', 'kill', '-s', 'SIGKILL', 'etcd2.service']);
+}
+
+/** Returns the last lines of a node's etcd log. */
+export async function readMemberLog(cluster: Cluster, name: string, lines = 200): Promise<string> {
+  const access = cluster.access(await cluster.resolve(name), process.env);
+  return (await access.lastLines('etcd2.service', lines)).join('\n');
+}
+
+/** Returns the names of the central nodes, with the leader first. */
+export function centralNodeNames(status: ClusterStatus): string[] {
+  const names = status.nodes.filter((node) => node.role === 'central').map((node) => node.name);
+  return names.sort((a, b) => Number(b === status.leader) - Number(a === status.leader));
+}
+
+function connect(nodes: readonly NodeStatus[], timeoutMs: number): EtcdClient {
+  return new EtcdClient({ endpoints: nodes.map((node) => node.clientUrls[0] ?? ''), timeoutMs });
+}
+
+class TextCollector extends Writable {
+  text = '';
+
+  override _write(chunk: Buffer, _encoding: BufferEncoding, done: () => void): void {
+    this.text += chunk.toString();
+    done();
+  }
+}
