@@ -25,8 +25,8 @@ function localServiceSkipReason(runtime: RuntimeKind): string | undefined {
 export const discoveryScenarios: readonly Scenario[] = [
   {
     id: 'E24',
-    fault: 'the discovery service is gone after boot; every node is killed and started',
-    guarantee: 'nobody needs it any more',
+    fault: 'the discovery service stops after the boot, then every node is killed and restarted',
+    guarantee: 'no node needs the discovery service after the boot',
     cluster: { workers: 1 },
     async run(context) {
       const names = [...(await context.memberNames()), 'w1'];
@@ -34,10 +34,10 @@ export const discoveryScenarios: readonly Scenario[] = [
       await context.cluster.inject({ kind: 'discovery' });
       const { discovery: service } = await context.cluster.status({ units: false });
       const serviceState = await fetch(service?.url ?? '').then(
-        () => 'it answers',
+        () => 'it responds',
         () => 'gone',
       );
-      context.check('the service is gone', serviceState === 'gone', serviceState);
+      context.check('the discovery service is down', serviceState === 'gone', serviceState);
       for (const name of names) {
         await context.kill(name);
         await context.cluster.act(name, 'start');
@@ -53,8 +53,8 @@ export const discoveryScenarios: readonly Scenario[] = [
   {
     id: 'E24b',
     needsCorral: true,
-    fault: 'the discovery service comes when a node that boots has asked for it in vain',
-    guarantee: 'nodes ask again, say so in their logs, and boot',
+    fault: 'the discovery service starts only after a booting node has failed to reach it',
+    guarantee: 'nodes retry, log the retries, and boot',
     skipReason: localServiceSkipReason,
     run: (context) =>
       withDiscoveryService(context, { isLate: true, size: 3 }, async (boot) => {
@@ -64,7 +64,7 @@ export const discoveryScenarios: readonly Scenario[] = [
             ['n1', 'n2', 'n3'].map((name) => readMemberLog(cluster, name, 200)),
           );
           context.check(
-            'its log says that it tries again',
+            'the node logs its retry',
             logs.some((log) => log.includes('retrying')),
           );
         });
@@ -74,8 +74,8 @@ export const discoveryScenarios: readonly Scenario[] = [
   {
     id: 'E24c',
     needsCorral: true,
-    fault: 'the discovery token is not known',
-    guarantee: 'the boot ends at once and says why',
+    fault: 'the discovery token is unknown',
+    guarantee: 'the boot fails immediately and reports why',
     skipReason: localServiceSkipReason,
     run: (context) =>
       withDiscoveryService(context, { isLate: false, size: undefined }, async (boot) => {
@@ -83,20 +83,28 @@ export const discoveryScenarios: readonly Scenario[] = [
         const elapsedMs = await context.measureMs(async () => {
           bootError = await boot().then(() => 'it booted', formatErrorWithDetails);
         });
-        context.check('it says why', /token not found or expired/.test(bootError), bootError);
+        context.check(
+          'the error gives the reason',
+          /token not found or expired/.test(bootError),
+          bootError,
+        );
         context.recordMetric('after', elapsedMs, 'ms', { max: 10_000 });
       }),
   },
   {
     id: 'E24d',
     needsCorral: true,
-    fault: 'the discovery token is for more members than come',
-    guarantee: 'the boot ends in time and says whom it waits for',
+    fault: 'the discovery token expects more members than start',
+    guarantee: 'the boot times out and reports what it was waiting for',
     skipReason: localServiceSkipReason,
     run: (context) =>
       withDiscoveryService(context, { isLate: false, size: 5 }, async (boot) => {
         const bootError = await boot().then(() => 'it booted', formatErrorWithDetails);
-        context.check('it says whom it waits for', /waiting for 2 more/.test(bootError), bootError);
+        context.check(
+          'the error says what the boot was waiting for',
+          /waiting for 2 more/.test(bootError),
+          bootError,
+        );
       }),
   },
 ];

@@ -24,8 +24,8 @@ const millionOperations = 1_000_000;
 export const enduranceScenarios: readonly Scenario[] = [
   {
     id: 'E30',
-    fault: `soak: a random fault every minute (--minutes M, ${soakMinutes} unless told)`,
-    guarantee: 'nothing is lost; memory, open files, files on disk and latency do not grow',
+    fault: `soak: a random fault every minute (--minutes M, default ${soakMinutes})`,
+    guarantee: 'no data is lost; memory, open files, files on disk and latency do not grow',
     isOptIn: true,
     run: runSoak,
   },
@@ -33,7 +33,7 @@ export const enduranceScenarios: readonly Scenario[] = [
     id: 'million',
     fault:
       'a random fault every few seconds until a million operations are done (--minutes M at most)',
-    guarantee: 'all of it is linearizable',
+    guarantee: 'the whole history is linearizable',
     isOptIn: true,
     run: runMillionOperations,
   },
@@ -61,7 +61,7 @@ async function runSoak(context: ScenarioContext): Promise<void> {
   }
   await context.sleep(Math.max(0, deadline - systemClock.now()));
   context.recordMetric('faults', faultCount);
-  context.recordMetric('whole again after', slowestRecoveryMs, 'ms', { max: 30_000 });
+  context.recordMetric('recovered after', slowestRecoveryMs, 'ms', { max: 30_000 });
   await finishTrend();
   await compareWithFreshCluster(context, workload);
 }
@@ -88,7 +88,7 @@ async function compareWithFreshCluster(
   await freshWorkload.halt();
   const freshP50 = writeLatencyMs(freshWorkload.history, { from }).p50;
   context.recordMetric('p50 of a new cluster', freshP50, 'ms');
-  context.recordMetric('p50 at last', writeLatencyMs(workload.history, { from }).p50, 'ms', {
+  context.recordMetric('p50 at the end', writeLatencyMs(workload.history, { from }).p50, 'ms', {
     max: 2 * freshP50 + 10,
   });
 }
@@ -117,7 +117,7 @@ async function runMillionOperations(context: ScenarioContext): Promise<void> {
   }
   context.recordMetric('faults', faultCount);
   context.recordMetric(
-    'operations a second',
+    'operations per second',
     (countCompleted(workload.counts) * 1_000) / (systemClock.now() - startMs),
   );
 }
