@@ -157,7 +157,7 @@ export class ScenarioContext {
 
   /** Sends SIGSTOP to all processes of a node, and verifies that its etcd process is stopped. */
   pause(node: string): Promise<void> {
-    return this.#injectAndVerify(node, 'pause', 'still');
+    return this.#injectAndVerify(node, 'pause', 'paused');
   }
 
   /** Injects a fault of any kind. Kills and pauses are verified, as in `kill` and `pause`. */
@@ -278,7 +278,7 @@ export class ScenarioContext {
   async #injectAndVerify(
     node: string,
     kind: 'kill' | 'pause',
-    expectedState: 'gone' | 'still',
+    expectedState: 'gone' | 'paused',
   ): Promise<void> {
     // A node that is already down has no pid.
     const pid = await findMemberPid(this, node).catch(() => undefined);

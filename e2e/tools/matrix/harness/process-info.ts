@@ -22,14 +22,14 @@ export async function findMemberPid(
 }
 
 /**
- * Reads /proc/pid/stat (proc(5)). `still` means that the process is stopped by a signal or frozen
+ * Reads /proc/pid/stat (proc(5)). `paused` means that the process is stopped by a signal or frozen
  * with its container.
  */
-export function readProcessState(pid: number): 'alive' | 'still' | 'gone' {
+export function readProcessState(pid: number): 'alive' | 'paused' | 'gone' {
   try {
     const [, state = ''] = /\) (\w) /.exec(readFileSync(`/proc/${pid}/stat`, 'utf8')) ?? [];
     if ('ZX'.includes(state)) return 'gone';
-    return 'TD'.includes(state) ? 'still' : 'alive';
+    return 'TD'.includes(state) ? 'paused' : 'alive';
   } catch {
     return 'gone';
   }
