@@ -16,7 +16,7 @@ export type NoResponse = 'nobody' | 'lost';
 export function roundTrip<Response>(
   sim: SimContext,
   machine: Machine | undefined,
-  serve: (target: RequestTarget, respond: (respond: Response) => void) => void,
+  serve: (target: RequestTarget, respond: (response: Response) => void) => void,
   onResult: (result: Response | NoResponse) => void,
 ): void {
   const { loop, network, options } = sim;
