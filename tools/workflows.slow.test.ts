@@ -102,9 +102,25 @@ function getReleaseJob(name: string): string {
   return new RegExp(`^  ${name}:\n(    .*\n)+`, 'm').exec(releaseWorkflow)?.[0] ?? '';
 }
 
+/** Returns the jobs in release.yml that do not wait for `prerequisite`, directly or through other jobs. */
+function listReleaseJobsIndependentOf(prerequisite: string): readonly string[] {
+  const waits = (job: string): boolean => {
+    const [, needs = ''] = /^ {4}needs: (.*)$/m.exec(getReleaseJob(job)) ?? [];
+    return (needs.match(/\w+/g) ?? []).some((needed) => needed === prerequisite || waits(needed));
+  };
+  const [, jobs = ''] = releaseWorkflow.split('\njobs:\n');
+  return (jobs.match(/(?<=^ {2})\w+(?=:$)/gm) ?? []).filter((job) => !waits(job));
+}
+
 it('the release workflow checks the npm package name before it publishes anything', () => {
   expect(getReleaseJob('name')).toContain('run: tools/publish.sh name\n');
-  for (const job of ['archives', 'image']) expect(getReleaseJob(job)).toContain('needs: name\n');
+  expect(listReleaseJobsIndependentOf('name')).toEqual(['name', 'test']);
+});
+
+it('the release workflow runs the test workflow before it publishes anything', () => {
+  expect(getReleaseJob('test')).toContain('uses: ./.github/workflows/test.yml\n');
+  expect(readFileSync(join(workflowsDir, 'test.yml'), 'utf8')).toContain('\n  workflow_call:\n');
+  expect(listReleaseJobsIndependentOf('test')).toEqual(['name', 'test']);
 });
 
 it('the release workflow uses trusted publishing, with Node 24.15 or later for npm 11.5.1', () => {

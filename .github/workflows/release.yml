@@ -10,8 +10,10 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: tools/publish.sh name
+  test:
+    uses: ./.github/workflows/test.yml
   archives:
-    needs: name
+    needs: [name, test]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
@@ -25,7 +27,7 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
   image:
-    needs: name
+    needs: [name, test]
     strategy:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
@@ -54,18 +56,18 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
   package:
-    # npm takes no version a second time, so it comes when all else has succeeded.
+    # npm never accepts a version twice, so this job runs only after everything else has succeeded.
     needs: [archives, images]
     runs-on: ubuntu-24.04
     permissions:
       contents: read
-      # npm trusts the run itself, which also signs the provenance.
+      # Trusted publishing authenticates with the run's OIDC token, which also signs the provenance.
       id-token: write
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          # Trusted publishing needs npm 11.5.1, which Node 20 and 22 do not bring.
+          # Trusted publishing needs npm 11.5.1, which Node 20 and 22 do not include.
           node-version: 24.24.0
       - run: npm ci
       - run: tools/publish.sh package

@@ -6,6 +6,7 @@ on:
   schedule:
     - cron: '17 3 * * *'
   workflow_dispatch:
+  workflow_call:
 permissions:
   contents: read
 jobs:
@@ -17,11 +18,11 @@ jobs:
         with:
           # The base can be any number of commits back.
           fetch-depth: 0
-      # .ci/run installs Kubernetes with it.
+      # .ci/run installs Kubernetes with micromamba.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
       - run: tools/in-debian.sh .ci/run
         env:
-          # Scheduled and manual runs have no base, and test everything.
-          CORRAL_CI_BASE: ${{ github.event.pull_request.base.sha || github.event.before || 'none' }}
+          # Scheduled runs, manual runs and releases have no base, and test everything.
+          CORRAL_CI_BASE: ${{ github.event.pull_request.base.sha || (github.ref_type == 'branch' && github.event.before) || 'none' }}
