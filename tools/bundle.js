@@ -59,7 +59,7 @@ if (values.out === undefined) {
   await bundleInPlace('corral', 'cli', 'main.js');
   await bundleInPlace('coreos-cloudinit', 'cloudinit', 'main.js');
   await bundleInPlace('daemon', 'cluster', 'daemon/main.js');
-  writeEntryPoints(packagesDir);
+  await writeEntryPoints();
 } else for (const name of positionals) await bundleProgram(name, values.out);
 
 /** @param {string} name @param {string} outDir */

@@ -1,28 +1,77 @@
-// Writes the entry points that Corral starts by path in a clone. A clone can be rebuilt while a daemon or a
-// `corral try` of an earlier version is running, and those processes start these files later. The paths therefore
-// stay as they were released, and each file only loads the module that implements it.
+// Writes the entry points that Corral starts by path. An installation can be rebuilt while a daemon or a
+// `corral try` of an earlier version is running, and those processes load these files later. The paths therefore
+// stay as they were released, even where the source file has another name.
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import { build } from 'rolldown';
 
-/** Maps each released path to its module, both relative to packages/. */
-const entryPoints = {
+const packagesDir = join(import.meta.dirname, '../packages');
+
+/** Maps a released path to the module that it loads, both relative to packages/. */
+const forwardedEntries = {
   'cluster/dist/keeper/launch-keeper-main.cjs': 'cluster/dist/daemon/launch-main.cjs',
   'cluster/dist/keeper/keeper-main.js': 'cluster/dist/daemon/main.js',
-  'cluster/dist/nodes/doors/doors.worker.js':
-    'cluster/dist/nodes/client-proxy/client-proxies.worker.js',
   'kubernetes/dist/envtest/stand-in-main.js': 'kubernetes/dist/envtest/shim-main.js',
 };
 
-/** @param {string} packagesDir */
-export function writeEntryPoints(packagesDir) {
-  for (const [entry, module] of Object.entries(entryPoints)) {
-    const path = join(packagesDir, entry);
+/** Writes the entry points of a clone into the packages' dist/ directories. */
+export async function writeEntryPoints() {
+  for (const [entry, module] of Object.entries(forwardedEntries)) {
     const specifier = `./${relative(dirname(entry), module)}`;
     const code = entry.endsWith('.cjs') ? `require('${specifier}');\n` : `import '${specifier}';\n`;
-    mkdirSync(dirname(path), { recursive: true });
-    // Replace the file atomically, because another process may be starting it.
-    const tempPath = `${path}.${process.pid}`;
-    writeFileSync(tempPath, code);
-    renameSync(tempPath, path);
+    writeAtomically(join(packagesDir, entry), code);
   }
+  const workerDir = join(packagesDir, 'cluster/dist/nodes/doors');
+  await writeClientProxyWorker(join(workerDir, 'doors.worker.js'));
+  await writeFaultProxyForOldWorkers(workerDir);
+}
+
+/**
+ * Bundles the client proxy worker into one file. The worker loads the fault proxy at the first request fault. If
+ * that read from disk, it could combine the modules of two builds.
+ *
+ * @param {string} file
+ */
+export async function writeClientProxyWorker(file) {
+  writeAtomically(file, await bundle('cluster/dist/nodes/client-proxy/client-proxies.worker.js'));
+}
+
+/**
+ * Workers of releases up to f94488f1 are not bundled. They import `@corral/witness` at the first request fault, and
+ * by then Node has cached their own version of `@corral/kit`, which lacks the current exports. A self-contained copy
+ * of the package is therefore placed where only modules in `workerDir` resolve it.
+ *
+ * @param {string} workerDir
+ */
+async function writeFaultProxyForOldWorkers(workerDir) {
+  const packageDir = join(workerDir, 'node_modules/@corral/witness');
+  writeAtomically(join(packageDir, 'index.js'), await bundle('witness/dist/index.js'));
+  writeAtomically(
+    join(packageDir, 'package.json'),
+    '{ "type": "module", "exports": "./index.js" }\n',
+  );
+}
+
+/** @param {string} module relative to packages/ */
+async function bundle(module) {
+  const { output } = await build({
+    input: join(packagesDir, module),
+    platform: 'node',
+    write: false,
+    output: { format: 'esm', codeSplitting: false },
+  });
+  return output[0].code;
+}
+
+/**
+ * Replaces the file in one step, because another process may be loading it.
+ *
+ * @param {string} path
+ * @param {string} text
+ */
+function writeAtomically(path, text) {
+  mkdirSync(dirname(path), { recursive: true });
+  const tempPath = `${path}.${process.pid}`;
+  writeFileSync(tempPath, text);
+  renameSync(tempPath, path);
 }

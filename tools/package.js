@@ -20,6 +20,7 @@ import { promisify } from 'node:util';
 import { rolldown } from 'rolldown';
 import { programNamesIn } from '../packages/kit/dist/bundle/own-programs.js';
 import { inlineBcrypt, inlineDockerClient, stubUnusedDockerModules } from './bundle-plugins.js';
+import { writeClientProxyWorker } from './entry-points.js';
 import { collectTypes } from './package-types.js';
 
 const root = join(import.meta.dirname, '..');
@@ -45,7 +46,6 @@ const internalEntries = {
   keeper: 'cluster/dist/daemon/main.js',
   page: 'dashboard/dist/main.js',
   container: 'dashboard/dist/container-main.js',
-  doors: 'cluster/dist/nodes/client-proxy/client-proxies.worker.js',
   'stand-in': 'kubernetes/dist/envtest/shim-main.js',
   'needed-node': 'kit/dist/machine/needed-node.js',
 };
@@ -60,6 +60,7 @@ const allPrograms = [...programs, ...nodeOnlyPrograms, ...imageOnlyPrograms];
 const [modules, { stderr }] = await Promise.all([
   bundleLibrary(),
   promisify(execFile)(process.execPath, [...bundleArgs, ...allPrograms]),
+  writeClientProxyWorker(join(outDir, 'doors.js')),
 ]);
 process.stderr.write(stderr);
 writeLicenses(modules);

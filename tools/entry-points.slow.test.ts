@@ -1,0 +1,57 @@
+// A daemon keeps running while its installation is rebuilt or upgraded, and starts some built files only later.
+import { once } from 'node:events';
+import { copyFileSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { Worker } from 'node:worker_threads';
+import { describe, expect, it, onTestFinished } from 'vitest';
+
+const root = join(import.meta.dirname, '..');
+
+/** Copies a module to an empty directory, where it cannot import anything but Node's built-in modules. */
+function copyAlone(module: string): string {
+  const dir = mkdtempSync(join(tmpdir(), 'corral-entry-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  const copy = join(dir, 'module.mjs');
+  copyFileSync(module, copy);
+  return copy;
+}
+
+describe('built entry points', () => {
+  it.each([
+    'packages/cluster/dist/keeper/launch-keeper-main.cjs',
+    'packages/cluster/dist/keeper/keeper-main.js',
+    'packages/cluster/dist/nodes/doors/doors.worker.js',
+    'packages/dashboard/dist/main.js',
+    'packages/kubernetes/dist/envtest/stand-in-main.js',
+    'dist/keeper.js',
+    'dist/doors.js',
+    'dist/page.js',
+    'dist/stand-in.js',
+  ])('keep the released path %s', (path) => {
+    expect(existsSync(join(root, path))).toBe(true);
+  });
+});
+
+describe('the client proxy worker', () => {
+  it.each([
+    ['a clone', 'packages/cluster/dist/nodes/doors/doors.worker.js'],
+    ['the npm package', 'dist/doors.js'],
+  ])('of %s loads the fault proxy without reading another file', async (_, path) => {
+    const worker = new Worker(copyAlone(join(root, path)), { execArgv: [] });
+    onTestFinished(async () => void (await worker.terminate()));
+
+    worker.postMessage({ id: 1, order: { kind: 'watch' } });
+
+    expect(await once(worker, 'message')).toEqual([{ id: 1 }]);
+  });
+
+  it('of an earlier release finds a fault proxy that needs none of the packages it has loaded', async () => {
+    const importer = join(root, 'packages/cluster/dist/nodes/doors/door-witness.js');
+    const faultProxy = copyAlone(createRequire(importer).resolve('@corral/witness'));
+
+    expect(await import(pathToFileURL(faultProxy).href)).toHaveProperty('LinkWitness');
+  });
+});
