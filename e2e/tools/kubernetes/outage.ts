@@ -2,7 +2,7 @@
 // the writers observe.
 import type { Cluster } from '@corral/cluster';
 import { errorMessage, systemClock } from '@corral/kit';
-import { Refusal } from '@corral/kubernetes';
+import { KubernetesApiError } from '@corral/kubernetes';
 import type { ControlPlane } from '@corral/kubernetes';
 
 export type OutageKind = 'kill' | 'pause' | 'cut';
@@ -82,11 +82,11 @@ async function createWithRetry(
       break;
     } catch (error) {
       // No other writer uses this name, so a conflict means that an earlier attempt succeeded.
-      if (attempt > 0 && error instanceof Refusal && error.status === 409) {
+      if (attempt > 0 && error instanceof KubernetesApiError && error.status === 409) {
         stats.failedButWritten += 1;
         break;
       }
-      if (error instanceof Refusal && error.status < 429) throw error;
+      if (error instanceof KubernetesApiError && error.status < 429) throw error;
       controlPlane.check();
       if (systemClock.now() - startMs > retryTimeoutMs) {
         const message = `${name} could not be written for a minute: ${errorMessage(error)}`;

@@ -6,7 +6,7 @@ export type { KubernetesBinaries } from './control-plane/binaries.js';
 export { Testbed } from './testbed.js';
 // The control plane on its own
 export { ControlPlane } from './control-plane/control-plane.js';
-export { Refusal } from './control-plane/api.js';
+export { KubernetesApiError } from './control-plane/api.js';
 export type { ApiWatchEvent, KubernetesApi, KubernetesObject } from './control-plane/api.js';
 
 // Deprecated aliases for names that earlier releases exported.
@@ -19,4 +19,8 @@ export {
 export type {
   /** @deprecated Use `ApiWatchEvent`. */
   ApiWatchEvent as Change,
+} from './control-plane/api.js';
+export {
+  /** @deprecated Use `KubernetesApiError`. */
+  KubernetesApiError as Refusal,
 } from './control-plane/api.js';

@@ -30,7 +30,7 @@ type Method = 'GET' | 'POST' | 'PATCH' | 'DELETE';
 export const testbedUser = 'corral-testbed';
 
 /** An error response from the API server, with its HTTP status. */
-export class Refusal extends Error {
+export class KubernetesApiError extends Error {
   readonly status: number;
 
   constructor(status: number, message: string) {
@@ -66,7 +66,7 @@ export class KubernetesApi {
     });
   }
 
-  /** Sends a request and parses the JSON response. Throws `Refusal` for a status of 400 or above. */
+  /** Sends a request and parses the JSON response. Throws `KubernetesApiError` for a status of 400 or above. */
   async ask<T = KubernetesObject>(method: Method, path: string, body?: unknown): Promise<T> {
     return JSON.parse(await this.askForText(method, path, body)) as T;
   }
@@ -78,7 +78,7 @@ export class KubernetesApi {
     for await (const chunk of response.setEncoding('utf8')) text += String(chunk);
     const status = response.statusCode ?? 0;
     if (status >= 400)
-      throw new Refusal(status, `${method} ${path}: ${status} ${extractMessage(text)}`);
+      throw new KubernetesApiError(status, `${method} ${path}: ${status} ${extractMessage(text)}`);
     return text;
   }
 
@@ -109,7 +109,8 @@ export class KubernetesApi {
           if (event.type !== 'BOOKMARK') onEvent(event);
         }
       } catch (error) {
-        if (error instanceof Refusal && error.status === 410) resourceVersion = undefined;
+        if (error instanceof KubernetesApiError && error.status === 410)
+          resourceVersion = undefined;
         await systemClock.sleep(200, { signal }).catch(() => undefined);
       }
     }
@@ -134,7 +135,10 @@ export class KubernetesApi {
     );
     if (response.statusCode !== 200) {
       response.resume();
-      throw new Refusal(response.statusCode ?? 0, `the API server rejected the watch on ${path}`);
+      throw new KubernetesApiError(
+        response.statusCode ?? 0,
+        `the API server rejected the watch on ${path}`,
+      );
     }
     const lines = new LineSplitter();
     for await (const chunk of response) {

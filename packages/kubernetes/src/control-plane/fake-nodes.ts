@@ -1,7 +1,7 @@
 // Fake nodes with no machine behind them. They report the status that a kubelet would, and mark
 // every pod as running.
 import { systemClock } from '@corral/kit';
-import { Refusal } from './api.js';
+import { KubernetesApiError } from './api.js';
 import type { ApiWatchEvent, KubernetesApi, KubernetesObject } from './api.js';
 
 const leaseRenewalMs = 10_000;
@@ -70,8 +70,9 @@ async function retry(request: () => Promise<unknown>, signal: AbortSignal): Prom
       await request();
       return;
     } catch (error) {
-      if (error instanceof Refusal && error.status === 404) return;
-      if (error instanceof Refusal && [400, 403, 422].includes(error.status)) throw error;
+      if (error instanceof KubernetesApiError && error.status === 404) return;
+      if (error instanceof KubernetesApiError && [400, 403, 422].includes(error.status))
+        throw error;
       await systemClock.sleep(200, { signal }).catch(() => undefined);
     }
   }
@@ -79,7 +80,7 @@ async function retry(request: () => Promise<unknown>, signal: AbortSignal): Prom
 
 async function ignoreAlreadyExists(request: Promise<unknown>): Promise<void> {
   await request.catch((error: unknown) => {
-    if (!(error instanceof Refusal && error.status === 409)) throw error;
+    if (!(error instanceof KubernetesApiError && error.status === 409)) throw error;
   });
 }
 

@@ -1,7 +1,7 @@
 // Waits until an API server's caches reflect a reset, which was written directly to the store.
 import { poll, systemClock } from '@corral/kit';
 import { crdKeyPrefix, tryParseObject } from '../changes/stored-objects.js';
-import { Refusal } from '../control-plane/api.js';
+import { KubernetesApiError } from '../control-plane/api.js';
 import type { KubernetesApi } from '../control-plane/api.js';
 import type { RestoredObject } from '../control-plane/baseline.js';
 import type { AuditedRequest } from './audit-log.js';
@@ -99,7 +99,7 @@ async function listResources(api: KubernetesApi, apiVersion: string): Promise<re
   try {
     return (await api.ask<{ resources: Resource[] }>('GET', getApiPath(apiVersion))).resources;
   } catch (error) {
-    if (error instanceof Refusal && error.status === 404) return [];
+    if (error instanceof KubernetesApiError && error.status === 404) return [];
     throw error;
   }
 }

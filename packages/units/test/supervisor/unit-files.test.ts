@@ -55,7 +55,7 @@ it('starts a service after its setup oneshot, and expands a variable into argume
 
   expect(await node.supervisor.start('watch.service')).toBe('done');
   const main = node.processes.pidOf('/bin/etcdctl');
-  await node.supervisor.stop('folders.service');
+  await node.supervisor.stop('directories.service');
 
   expect(node.processes.events).toEqual([
     'start /bin/install -d /srv/site',

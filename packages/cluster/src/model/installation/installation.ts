@@ -111,18 +111,18 @@ function findClone(from: string): Installation {
     const root = findAbove(from, file);
     if (root !== undefined) programs[name] = join(root, file);
   }
-  const folder = findAbove(from, join(bins, 'etcd2'));
+  const cloneRoot = findAbove(from, join(bins, 'etcd2'));
   return {
-    folder,
+    folder: cloneRoot,
     programs,
-    commands: folder === undefined ? undefined : join(folder, bins),
-    // tools/entry-points.js writes the entry points whose modules have other names.
+    commands: cloneRoot === undefined ? undefined : join(cloneRoot, bins),
+    // tools/entry-points.js writes the files whose paths have no counterpart in src/.
     keeper: join(packages, 'cluster', 'dist', 'keeper', 'launch-keeper-main.cjs'),
     page: join(packages, 'dashboard', 'dist', 'main.js'),
     doors: join(packages, 'cluster', 'dist', 'nodes', 'doors', 'doors.worker.js'),
     standIn: join(packages, 'kubernetes', 'dist', 'envtest', 'stand-in-main.js'),
     etcd: join(packages, 'kv-raft', 'bin', 'etcd.js'),
-    marks: () => (folder === undefined ? [] : listBuildInfoFiles(folder)),
+    marks: () => (cloneRoot === undefined ? [] : listBuildInfoFiles(cloneRoot)),
   };
 }
 

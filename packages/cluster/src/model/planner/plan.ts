@@ -190,10 +190,15 @@ function planNode(spec: ClusterSpec, role: Role, index: number, shared: SharedSe
   // CoreOS names a member after its machine ID. Without a cloud-config from the user, use the
   // node's name instead.
   const nameSetting = userFile === undefined ? { ETCD_NAME: name } : {};
-  const openDoor = role === 'central' ? spec.openDoors?.[index - 1] : undefined;
-  const environment = { ...nameSetting, ...publicProxyEnvironment(address, openDoor) };
+  const publicProxy = role === 'central' ? spec.openDoors?.[index - 1] : undefined;
+  const environment = { ...nameSetting, ...publicProxyEnvironment(address, publicProxy) };
   const identity = { name, role, number, address, hostname: name, machineId };
-  const node = { ...identity, cloudConfig, environment, ...(openDoor && { openDoor }) };
+  const node = {
+    ...identity,
+    cloudConfig,
+    environment,
+    ...(publicProxy && { openDoor: publicProxy }),
+  };
   const configured = spec.set === undefined ? node : withSettings(node, spec.set);
   if (spec.store === 'etcd') return configured;
   return withRequestedSettings(configured, {

@@ -33,8 +33,8 @@ it('plans no proxy on a host with a single loopback address', () => {
 });
 
 it('listens on all addresses if clients reach the host by name', () => {
-  const openDoors = [{ host: 'etcd.test', port: 22_379 }];
-  const { nodes } = testPlan({ central: 1, openDoors });
+  const publicProxies = [{ host: 'etcd.test', port: 22_379 }];
+  const { nodes } = testPlan({ central: 1, openDoors: publicProxies });
   const cluster = { runtime: 'process', number: 7 } as const;
 
   expect(planClientProxy(cluster, nodes[0]!)).toEqual({

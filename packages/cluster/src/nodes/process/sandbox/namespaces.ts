@@ -43,14 +43,14 @@ const unshareFlags = {
 } as const;
 
 /** Thrown if the host does not allow namespaces. The message gives the reason and the fix. */
-export class NoNameSpaces extends ClusterError {
+export class NamespacesDeniedError extends ClusterError {
   constructor(cause: unknown) {
     super('E_FAILED', explainNamespaceError(errorMessage(cause)), { cause });
   }
 }
 
 /**
- * Creates the namespaces and runs the script in them. Rejects with `NoNameSpaces` if they are not
+ * Creates the namespaces and runs the script in them. Rejects with `NamespacesDeniedError` if they are not
  * allowed, or with the script's error if it fails later.
  */
 export async function createNamespaces(options: NamespaceOptions): Promise<NamespaceProcess> {
@@ -73,7 +73,7 @@ export async function createNamespaces(options: NamespaceOptions): Promise<Names
     await waitUntilReady(child, progress);
   } catch (error) {
     child.kill('SIGKILL');
-    throw progress.text.includes('given') ? error : new NoNameSpaces(error);
+    throw progress.text.includes('given') ? error : new NamespacesDeniedError(error);
   }
   const unsharePid = child.pid ?? 0;
   const pid = kind === 'unit' ? (findFirstChild(unsharePid) ?? unsharePid) : unsharePid;
@@ -198,7 +198,7 @@ export async function requireNamespaces(plan: ClusterPlan): Promise<void> {
     });
     namespaces.kill();
   } catch (error) {
-    if (!(error instanceof NoNameSpaces)) throw error;
+    if (!(error instanceof NamespacesDeniedError)) throw error;
     const fallbackCommand = formatUpCommand({ ...planToSpec(plan), store: undefined });
     const message = `a real etcd must run in the namespaces of its node, but ${error.message}`;
     throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import { unitDeviceMounts } from './devices.js';
 import { formatFstab, readMountTable } from '../../../model/state/mounts.js';
-import { createNamespaces, hasFullIdRange, NoNameSpaces } from './namespaces.js';
+import { createNamespaces, hasFullIdRange, NamespacesDeniedError } from './namespaces.js';
 import type { NamespaceProcess } from './namespaces.js';
 import { prepareRoot, systemMounts } from './node-root.js';
 import type { RootPlan } from './node-root.js';
@@ -154,7 +154,7 @@ export class NodeSandbox {
       this.#setupProblem = undefined;
       return this.#namespaces;
     } catch (error) {
-      if (error instanceof NoNameSpaces) namespaceSupport.deniedReason = error.message;
+      if (error instanceof NamespacesDeniedError) namespaceSupport.deniedReason = error.message;
       else
         this.#setupProblem = `cannot create the root file system of this node (${errorMessage(error)})`;
       return undefined;
