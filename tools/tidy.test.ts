@@ -274,6 +274,78 @@ describe('code', () => {
   });
 });
 
+describe('terminology', () => {
+  /** Maps words that Corral does not use to the standard term. Released names are written in backticks. */
+  const standardTerms = {
+    '(?<!zoo )keepers?': 'daemon',
+    'doors?': 'client proxy',
+    'stand[- ]?ins?': 'shim or fake',
+    'folders?': 'directory',
+    'name spaces?': 'namespace',
+    'plain runs?': 'baseline run',
+    'mend(s|ed)?': 'fix or heal',
+    'refusals?': 'rejection or error',
+    'turn(s|ed)? away': 'reject',
+    patience: 'timeout',
+    'wish(es)?': 'option or request',
+    surroundings: 'environment',
+    anew: 'again',
+  };
+  const files = trackedFiles.filter(
+    (path) => !/^(packages\/search|e2e\/corpus\/released)\/|^tools\/tidy\.test\.ts$/.test(path),
+  );
+  const codeFiles = files.filter((path) => /\.[cm]?[jt]sx?$/.test(path));
+
+  const rules = Object.entries(standardTerms).map(([pattern, term]) => ({
+    pattern: new RegExp(`\\b${pattern}\\b`, 'i'),
+    term,
+  }));
+
+  /** Returns "path: word (write term)" for each nonstandard word in `text`, also inside camelCase names. */
+  function findNonstandardWords(path: string, text: string): string[] {
+    const words = text.replace(/`[^`]*`/g, '').replace(/([a-z])([A-Z])/g, '$1 $2');
+    return rules.flatMap(({ pattern, term }) => {
+      const [word] = pattern.exec(words) ?? [];
+      return word === undefined ? [] : [`${path}: ${word} (write ${term})`];
+    });
+  }
+
+  /** Checks the parts of all code files that `pattern` matches. */
+  function checkCode(pattern: RegExp): string[] {
+    return codeFiles.flatMap((path) =>
+      findNonstandardWords(path, read(path).match(pattern)?.join('\n') ?? ''),
+    );
+  }
+
+  it('is standard in file names', () => {
+    // The path of this directory in the cluster image is released.
+    const paths = files.filter(
+      (path) => !path.startsWith('docker/cluster/usr/lib/corral/stand-ins/'),
+    );
+    expect(paths.flatMap((path) => findNonstandardWords(path, path))).toEqual([]);
+  });
+
+  it('is standard in comments', () => {
+    expect(checkCode(/^ *\/\*[^]*?\*\/|(^| )\/\/ .*/gm)).toEqual([]);
+  });
+
+  it('is standard in test titles', () => {
+    expect(checkCode(/\b(it|test|describe)(\.\w+\(.*\))?\(\s*(['"]).*\3/g)).toEqual([]);
+  });
+
+  it('is standard in the names of variables, functions and types', () => {
+    expect(
+      checkCode(/\b(const|let|function\*?|class|interface) \w+|^(export )?type \w+/gm),
+    ).toEqual([]);
+  });
+
+  it('is standard in the prose of Markdown files', () => {
+    const pages = files.filter((path) => path.endsWith('.md'));
+    const stripCode = (page: string): string => read(page).replace(/```[^]*?```/g, '');
+    expect(pages.flatMap((page) => findNonstandardWords(page, stripCode(page)))).toEqual([]);
+  });
+});
+
 describe.each(packages)('package %s', (name) => {
   const packageDir = `packages/${name}`;
 
