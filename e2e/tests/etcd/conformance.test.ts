@@ -17,7 +17,7 @@ const [newestEtcd] = findRealEtcds(process.env['PATH'] ?? '');
 const referenceEtcd =
   newestEtcd !== undefined && isComparable(newestEtcd.version) ? newestEtcd : undefined;
 if (referenceEtcd === undefined) {
-  const reason = newestEtcd === undefined ? 'found none' : `there is ${newestEtcd.version}`;
+  const reason = newestEtcd === undefined ? 'found none' : `found ${newestEtcd.version}`;
   reportNotTested(`the live comparison with etcd needs version 3.5 or later: ${reason}`);
 }
 

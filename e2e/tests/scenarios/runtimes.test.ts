@@ -1,6 +1,6 @@
 // Tests faults whose behavior may differ between the process and Docker runtimes. The tests share
 // one cluster per runtime, because most leave it intact and a boot takes longer than they do.
-// Runtime-independent faults are tested in e2e/tests/members.
+// Runtime-independent faults are tested in e2e/tests/etcd.
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildComponent, findComponent } from '@corral/cluster/dev';

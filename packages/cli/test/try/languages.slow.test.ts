@@ -1,5 +1,5 @@
 // Tests that `corral try` finds the bug in the Python and Go versions of the example service, and
-// that the fixed versions survive. e2e/tests/main-job tries every fault on the JavaScript version.
+// that the fixed versions survive. e2e/tests/smoke tries every fault on the JavaScript version.
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
