@@ -23,15 +23,15 @@ const slowGlob = '**/*.slow.test.ts';
 const isolatedGlob = '**/*.isolated.test.ts';
 const slowIsolatedGlob = '**/*.isolated.slow.test.ts';
 
-// Every Node process would spend 40 ms loading these certificates at startup. Tests connect only to
-// the host.
+// Loading these certificates costs every Node process 40 ms at startup. Tests do not need them,
+// because they connect only to the local machine.
 delete process.env['NODE_EXTRA_CA_CERTS'];
 // nx sets this variable, which would make the programs under test color the output that tests compare.
 delete process.env['FORCE_COLOR'];
 
 const defaults = {
-  // Let one process run many test files and reuse its modules, because loading them takes longer
-  // than most tests.
+  // Reuse each worker process and its loaded modules for many test files. Loading the modules takes
+  // longer than most tests.
   isolate: false,
   unstubEnvs: true,
   exclude: [...excludedFromSearch, isolatedGlob, slowIsolatedGlob],
@@ -45,8 +45,8 @@ const defaults = {
 };
 
 /**
- * Keys the module cache, because cached modules contain resolved import paths that depend on the
- * package.json files.
+ * The key of the module cache. Cached modules contain resolved import paths, so a change to any
+ * package.json must invalidate them.
  */
 const manifestsHash = createHash('sha256');
 for (const name of packageNames(import.meta.dirname)) {
@@ -58,8 +58,8 @@ const moduleCache = `.cache/modules/${manifestsHash.digest('hex').slice(0, 16)}`
 const resolve = { alias: { 'corral/vitest': '@corral/cluster/vitest' } };
 
 /**
- * Small test files that run long, in the order in which they should start. Until vitest has
- * recorded durations, it starts the largest files first.
+ * Test files that are small but slow, in the order in which they should start. Until vitest has
+ * recorded durations, it starts the largest files first, so these would start late.
  */
 const longestFiles = [
   '/packaging/npm-package.test.ts',
@@ -129,15 +129,15 @@ const slowProjects = (): TestProjectInlineConfiguration[] => [
   // Isolate the examples, as vitest does by default for users. Otherwise `test.override` would leak
   // into the next file in the same process.
   project('examples', 'examples', '**/*.test.ts', { isolate: true }),
-  // These tests assert timing, so they run after the projects above. Container clusters spend less
-  // time idle than process clusters, so they get fewer workers.
+  // These tests assert timing, so they run only after the other parallel projects. With Docker they
+  // get fewer workers, because container clusters are idle less often than process clusters.
   project('e2e', 'e2e/tests', 'scenarios/**/*.test.ts', {
     ...clusterTestOptions,
     maxWorkers: hasDocker() ? 2 : 3,
     sequence: { groupOrder: 1 },
   }),
-  // These tests use small process clusters that are mostly idle, and assert no timing, so they run
-  // alongside the others.
+  // These tests can run in parallel with the other projects. Their process clusters are small and
+  // mostly idle, and they do not assert timing.
   project('e2e-process', 'e2e/tests', '{etcd,kubernetes,try}/**/*.test.ts', clusterTestOptions),
   project('packaging', 'e2e/tests', 'packaging/**/*.test.ts', {
     globalSetup: ['./e2e/tests/packaging/support/build-package.ts'],
@@ -162,8 +162,8 @@ function selectProjects(): TestProjectInlineConfiguration[] {
 export default defineConfig({
   test: {
     reporters: ['default', './tools/summary-reporter.js'],
-    // Compile each module once, even if many projects load it. The projects share the cache because
-    // they have the same root.
+    // Cache compiled modules on disk, so that a module is compiled once even if many projects load
+    // it. The projects can share the cache because they have the same root.
     experimental: { fsModuleCache: true, fsModuleCachePath: moduleCache },
     // Use more workers than cores, because most tests wait for other processes or for timers.
     maxWorkers: availableParallelism() + 2,

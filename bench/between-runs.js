@@ -1,5 +1,5 @@
-// Measures Corral's overhead between two runs of `corral try`, from the end of one test command to
-// the start of the next, as that command observes it. This includes starting a shell.
+// Measures Corral's overhead between two test runs of `corral try`. The test command itself records
+// when one run ends and the next begins, so the overhead includes starting a shell.
 //
 //   node bench/between-runs.js [--runs 30] [-- OPTIONS OF corral try]
 import { spawnSync } from 'node:child_process';
@@ -16,8 +16,8 @@ const corral = join(import.meta.dirname, '../dist/bin/corral');
 const dir = mkdtempSync(join(tmpdir(), 'corral-between-runs-'));
 const timesFile = join(dir, 'times');
 
-// Each run leaves a key and a lease for Corral to clean up. Each fault is a rejected write, which
-// the script ignores.
+// The test script leaves a key and a lease behind, so that Corral has something to clean up. Each
+// run injects one fault, a rejected write, which the script ignores.
 const script = `date +%s%N >>"$0"
 curl -s "$CORRAL_URL/v3/lease/grant" -d '{"TTL":600}' --next "$CORRAL_URL/v3/kv/put?[1-${values.runs}]" -d '{"key":"YQ=="}'
 date +%s%N >>"$0"`;

@@ -1,5 +1,5 @@
-// Measures the boot time of a Docker cluster, and compares it with the same number of bare systemd
-// containers from the same image. Docker's own work dominates and varies by host, so both are
+// Compares the boot time of a Docker cluster with that of the same number of bare systemd
+// containers from the same image. Most of the time is Docker's own and varies by host, so both are
 // measured in the same run.
 //
 //   node bench/containers.js [--runs 3]

@@ -123,8 +123,8 @@ async function timeWatchMode(names) {
   const exited = new Promise((resolve) => child.once('close', resolve));
   await waitForVersion(names, firstVersion);
   const samples = await repeat(async () => {
-    // Let the previous rollout finish, because it is still checking the last node when that node
-    // first responds.
+    // Wait for the previous rollout to finish. `corral dev` is still checking the last node when
+    // that node first reports the new version.
     await new Promise((resolve) => setTimeout(resolve, 1_000));
     const startMs = performance.now();
     await waitForVersion(names, bumpVersion());

@@ -1,6 +1,6 @@
-// Selects the long tests that CI runs: those of the projects that nx finds affected since a base
-// commit. The base must precede every commit under test, so `HEAD~1` is not enough. Without a base,
-// CI runs all tests.
+// Selects the long tests that CI runs. These are the tests of the projects that nx reports as
+// affected since a base commit. A push can contain several commits, so `HEAD~1` is not a safe base.
+// Without a base, CI runs all tests.
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,8 +9,8 @@ import { isSelected, packagesByTestFile } from './test-selection.js';
 /** @typedef {{ readonly commit: string, readonly source: string }} Base */
 
 /**
- * Selects the affected tests and prints the decision. Returns the file `filters` for vitest (empty
- * to run all tests), and summary lines that list what the filters exclude.
+ * Selects the affected tests and prints the decision. `filters` lists the test files for vitest,
+ * and is empty if all tests must run. `skipNotes` describes the skipped tests for the summary.
  *
  * @param {string} clone
  * @param {string | undefined} baseOverride the value of CORRAL_CI_BASE
@@ -51,7 +51,7 @@ export function selectAffected(clone, baseOverride) {
  * Chooses the base commit from the first of these that applies:
  * 1. The commit in CORRAL_CI_BASE.
  * 2. The commit where this branch diverged from origin/main.
- * 3. The commit in .ci/base, because a clean clone of main cannot tell which commits are new.
+ * 3. The commit in .ci/base. In a clean clone of main, git cannot tell which commits are new.
  * Returns undefined if the clone lacks the named commit, as after a force push or in a shallow
  * clone.
  *

@@ -176,7 +176,8 @@ describe('the nx project graph', () => {
     const nxJson = readFileSync(join(root, 'nx.json'), 'utf8');
     const [, listedPackages = ''] =
       /"store-program": \[\s*"\{workspaceRoot\}\/packages\/\{(.*?)\}/.exec(nxJson) ?? [];
-    // The projects that use this input already depend on etcd-client and its dependencies.
+    // etcd-client and its dependencies need not be listed, because every project that uses this
+    // input already depends on them.
     const coveredPackages = new Set([
       ...listedPackages.split(','),
       ...transitiveDependencies('etcd-client'),
@@ -191,8 +192,8 @@ describe('the nx project graph', () => {
 
   it.each([
     ['packages/proxy/src/index.ts', ['packages/kv-raft', 'e2e'], ['packages/raft']],
-    // The tests of etcd-client and proxy start an etcd member, although kv-raft depends on these
-    // packages.
+    // etcd-client and proxy do not depend on raft. They are affected because their tests start an
+    // etcd member.
     ['packages/raft/src/index.ts', ['packages/etcd-client', 'packages/proxy'], ['packages/units']],
     ['docker/node/usr/lib/corral/launch', ['packages/cluster', 'examples'], ['packages/kv-raft']],
     ['vitest.config.ts', ['packages/raft', 'packages/kit', 'e2e'], []],

@@ -1,8 +1,8 @@
 #!/usr/bin/env node
-// Starts Chromium for the browser tests in its own network namespace, where that is possible.
-// Chromium aborts all requests, even those to localhost, whenever an IP address in its network
-// changes, and containers change addresses all the time. Requests leave the namespace through an
-// HTTP proxy in this process, which forwards only to 127.0.0.1.
+// Starts Chromium for the browser tests, in a separate network namespace if possible. Chromium
+// aborts all requests, even to localhost, whenever an IP address on its network changes, and that
+// happens constantly while containers start and stop. Requests leave the namespace through an HTTP
+// proxy in this process, which forwards only to 127.0.0.1.
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { createServer, request as httpRequest } from 'node:http';
 import { createServer as createSocketServer } from 'node:net';
@@ -13,7 +13,10 @@ import { createServer as createSocketServer } from 'node:net';
 
 const programFlag = '--program=';
 const args = process.argv.slice(2);
-/** The path of the real browser. It arrives as a flag, because the launcher can pass nothing else to a browser. */
+/**
+ * The path of the real browser. The tests start this script as if it were the browser, so they pass
+ * the path as a flag.
+ */
 const program = args.find((arg) => arg.startsWith(programFlag))?.slice(programFlag.length) ?? '';
 const unshareFlags = [...(process.getuid?.() === 0 ? [] : ['--map-root-user']), '--net'];
 /**

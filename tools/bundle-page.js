@@ -1,6 +1,6 @@
-// Bundles each web page into one HTML string, with an inline script and style whose hashes a
-// Content-Security-Policy can allow. The result is written as a module, so every bundle that
-// contains the page's server also contains the page. Part of `npm run build`.
+// Bundles each web page into one HTML string with an inline script and style, and computes their
+// hashes for the Content-Security-Policy. The result is written as a JavaScript module, so that the
+// page is bundled with its server. Part of `npm run build`.
 //
 //   node tools/bundle-page.js [PACKAGE...]
 import { createHash } from 'node:crypto';
@@ -51,7 +51,8 @@ async function bundlePage(name, styles) {
   const page = { html, scriptSource: toCspHashSource(script), styleSource: toCspHashSource(style) };
   const file = join(packageDir, 'dist/built-page.js');
   const text = `export const page = ${JSON.stringify(page)};\n`;
-  // Write the file only if it changed, because a newer file makes the bundles that contain it rebuild.
+  // Skip the write if nothing changed. A newer timestamp would trigger a rebuild of every bundle
+  // that contains the page.
   if (!existsSync(file) || readFileSync(file, 'utf8') !== text) writeFileSync(file, text);
 }
 

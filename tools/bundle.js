@@ -1,11 +1,14 @@
-// Bundles Corral's programs. Without arguments, bundles the programs that a clone starts most
-// often. One file with a V8 code cache loads faster than a hundred modules (see bench/startup.js).
-// The inputs are the output of tsc and the installed npm packages, and a bundle is used only while
-// it is not older than its inputs. Part of `npm run build`.
+// Bundles Corral's programs, because one file with a V8 code cache loads faster than a hundred
+// modules (see bench/startup.js). The inputs are the output of tsc and the installed npm packages.
+// A bundle that is older than its inputs is not used.
+//
+//   node tools/bundle.js
+//
+// Bundles the most frequently started programs inside the clone. Part of `npm run build`.
 //
 //   node tools/bundle.js --out DIR NAME...
 //
-// This form writes each named program to DIR/NAME.mjs, which needs only Node. For a program that
+// Writes each named program to DIR/NAME.mjs, which needs only Node.js. For a program that cluster
 // nodes start at every boot, DIR/NAME/ holds the bundle and its code cache.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
@@ -72,8 +75,8 @@ async function bundleProgram(name, outDir) {
   }
   const file = join(outDir, `${name}.mjs`);
   if (!programsWithCodeCache.includes(name)) return bundleModule(join(packagesDir, entry), file);
-  // List no inputs for the staleness check, because the source modules are not shipped with this
-  // bundle.
+  // The empty list of inputs turns off the staleness check, because the source modules are not
+  // shipped with this bundle.
   await bundleWithCodeCache(name, join(outDir, name), join(packagesDir, entry), () => []);
   await bundleModule('launcher', file, { plugins: [launcherPlugin(`${name}/`)] });
   await bundleModule('launcher', join(outDir, name, 'start.cjs'), {
@@ -82,8 +85,8 @@ async function bundleProgram(name, outDir) {
 }
 
 /**
- * Returns a plugin that provides a virtual entry module, which runs the bundle in the relative
- * `bundleDir`.
+ * Returns a plugin that provides the virtual entry module "launcher". That module runs the bundle
+ * in `bundleDir`, which is relative to the launcher.
  *
  * @param {string} bundleDir
  * @returns {Plugin}
@@ -148,14 +151,16 @@ async function bundleInPlace(name, packageName, main, subdir = 'bundle') {
   });
   // Node starts a CommonJS file faster than an ES module.
   await bundleModule(launcher, launcherBundle, { external: `./${base}` });
-  // Move the bundle into place last, because `isCurrent` then treats the launcher as up to date too.
+  // Move the bundle into place last. Once it is there, `isCurrent` assumes that the launcher is up
+  // to date too.
   rmSync(bundleDir, { recursive: true, force: true });
   renameSync(tempPath, bundleDir);
 }
 
 /**
  * Writes a bundle and its code cache to `bundleDir`, in the layout that kit/src/bundle/bundled.ts
- * reads. `listInputs` returns the files that make the bundle stale when they are newer than it.
+ * reads. `listInputs` returns the files to check for staleness: if one is newer than the bundle,
+ * the bundle is not used.
  *
  * @param {string} name
  * @param {string} bundleDir
@@ -177,7 +182,7 @@ async function bundleWithCodeCache(name, bundleDir, input, listInputs) {
     file,
     format: 'cjs',
     codeSplitting: false,
-    // Compile `import()` to `require()`, which the loader passes in.
+    // Compile `import()` to `require()`, because the bundle loader provides `require`.
     dynamicImportInCjs: false,
     // Strip comments, because the whole file is read at every start.
     comments: { annotation: false, jsdoc: false },
@@ -188,8 +193,8 @@ async function bundleWithCodeCache(name, bundleDir, input, listInputs) {
   const escapeCodeUnit = (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
   const code = readFileSync(file, 'utf8').replace(/[^\0-\x7f]/g, escapeCodeUnit);
   writeFileSync(file, wrapBundleCode(shortLivedPrograms.has(name) ? makeRequiresLazy(code) : code));
-  // Backdate the bundle to the start of bundling. A source that was compiled meanwhile may be
-  // missing from the bundle, so it must count as newer.
+  // Set the bundle's mtime to the time when bundling started. If tsc rewrote a module meanwhile,
+  // the bundle may lack that change and must count as stale.
   utimesSync(file, startTime, startTime);
   const modules = output.flatMap((chunk) => ('moduleIds' in chunk ? chunk.moduleIds : []));
   writeFileSync(join(bundleDir, 'inputs.json'), `${JSON.stringify(listInputs(modules))}\n`);

@@ -8,7 +8,10 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 const script = join(import.meta.dirname, '../.ci/run');
 const firstStepExitCode = 42;
 
-/** Runs the script with only fake programs on PATH. The fake `mktemp`, its first step, ends the run. */
+/**
+ * Runs the script with only fake programs on PATH. The script's first step calls `mktemp`, whose
+ * fake fails and so stops it.
+ */
 function runOn(machine: { readonly uid: number; readonly osRelease: string }): {
   readonly status: number | null;
   readonly stderr: string;

@@ -32,8 +32,8 @@ const workloads = {
 };
 
 /**
- * A cloud-config with one finding to report. It uses only common YAML syntax, so that the parser
- * for rare syntax stays out of the cache.
+ * A typical cloud-config, with one unknown key to exercise the warning code. It uses only common
+ * YAML syntax, so that the parser for rare syntax stays out of the cache.
  */
 const typicalConfig = `#cloud-config
 hostname: a
@@ -60,8 +60,8 @@ users:
 const [name = '', bundleDir = '', dataDir = ''] = process.argv.slice(2);
 const bundle =
   readBundle(pathToFileURL(`${bundleDir}/`)) ?? assert.fail(`no bundle in ${bundleDir}`);
-// Keep the program from changing V8 flags here, because V8 rejects a cache that was created with
-// other flags. In a real start, the program sets its flags only after its code is loaded.
+// Ignore the program's changes to V8 flags, because V8 rejects a cache that was created with other
+// flags. A real start loads the cache before the program sets its flags.
 v8.setFlagsFromString = () => undefined;
 process.on('exit', () => {
   const code = bundle.script.createCachedData();
@@ -136,7 +136,7 @@ function listClusters() {
   run(['list']);
 }
 
-/** The daemon exits on its own, because no client tells it to boot the cluster. */
+/** Runs the cluster daemon, which exits on its own because no client tells it to boot the cluster. */
 function runDaemon() {
   const spec = { name: 'k', central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
   const planOptions = { number: 0, discoveryPort: 0, token: 't', createdAt: '' };

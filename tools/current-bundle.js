@@ -5,8 +5,10 @@ import { fileURLToPath } from 'node:url';
 import { readBundle } from '@corral/kit/bundled';
 
 /**
- * Returns true if the bundle is not older than its inputs or the bundler scripts, its code cache
- * matches this Node binary, and the launcher that is built with it exists.
+ * Returns true if the bundle needs no rebuild:
+ * - It is not older than its inputs or the bundler scripts.
+ * - Its code cache matches this Node binary.
+ * - Its launcher exists.
  *
  * @param {URL} bundleDir
  * @param {string} launcher
@@ -20,9 +22,9 @@ export function isCurrent(bundleDir, launcher, bundlerFiles) {
 }
 
 /**
- * Lists the files whose modification time changes when one of Corral's `modules` is rebuilt. These
- * are each package's .tsbuildinfo, which tsc writes with the package, and the validator's page,
- * which tsc does not write.
+ * Lists the files whose mtime shows that one of `modules` was rebuilt. For each Corral package this
+ * is the .tsbuildinfo that tsc writes. The validator's page is listed separately, because tsc does
+ * not build it.
  *
  * @param {readonly string[]} modules
  */

@@ -27,8 +27,9 @@ export async function writeEntryPoints() {
 }
 
 /**
- * Bundles the client proxy worker into one file. The worker loads the fault proxy at the first request fault. If
- * that read from disk, it could combine the modules of two builds.
+ * Bundles the client proxy worker into one file. The worker imports the fault proxy lazily, at the
+ * first request fault. Without bundling, a rebuild before that import would mix the modules of two
+ * builds.
  *
  * @param {string} file
  */
@@ -37,9 +38,10 @@ export async function writeClientProxyWorker(file) {
 }
 
 /**
- * Workers of releases up to f94488f1 are not bundled. They import `@corral/witness` at the first request fault, and
- * by then Node has cached their own version of `@corral/kit`, which lacks the current exports. A self-contained copy
- * of the package is therefore placed where only modules in `workerDir` resolve it.
+ * Writes a self-contained copy of `@corral/witness` that only modules in `workerDir` resolve. It
+ * serves workers of releases up to f94488f1, which are not bundled and import the package at the
+ * first request fault. By then Node has cached their old `@corral/kit`, which lacks the exports
+ * that the current package needs.
  *
  * @param {string} workerDir
  */

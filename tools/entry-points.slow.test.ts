@@ -1,4 +1,5 @@
-// A daemon keeps running while its installation is rebuilt or upgraded, and starts some built files only later.
+// Tests the built files that a running daemon loads by path. The daemon may load them after its
+// installation was rebuilt or upgraded.
 import { once } from 'node:events';
 import { copyFileSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';

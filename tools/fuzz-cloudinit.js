@@ -84,7 +84,7 @@ const fragments = [
 ];
 
 /**
- * Generates the input with the given `index` for `seed`.
+ * Generates fuzz input number `index`. The same `seed` and `index` always give the same text.
  *
  * @param {number} seed
  * @param {number} index

@@ -6,8 +6,8 @@ import { packageNames } from '@corral/kit';
 import { expect, it } from 'vitest';
 
 /**
- * The other layers that each layer may import. The `rules` layer is pure, so it may not use the
- * clock and sockets in `base`.
+ * The other layers that each layer may import. `rules` must stay pure, so it may not import `base`,
+ * which provides the clock and sockets.
  */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
   base: [],

@@ -1,7 +1,7 @@
-// An nx plugin that makes nx.json the only nx configuration. nx applies `targetDefaults` only to
-// targets that a project already has, so this plugin gives each project the targets whose filters
-// match it. The plugin's options declare what a project's tests need beyond the dependencies in its
-// package.json, so that `nx affected` accounts for it.
+// An nx plugin that keeps all nx configuration in nx.json. nx applies `targetDefaults` only to
+// targets that a project already has, so this plugin creates each target in the projects that its
+// filter matches. The plugin's options declare test dependencies that are not in package.json, so
+// that `nx affected` knows about them.
 import { basename, dirname } from 'node:path';
 
 /**

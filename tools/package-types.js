@@ -1,6 +1,6 @@
-// Collects the type declarations for the published package. It copies the files that the entry
-// points reach, and replaces `@corral/*` imports with relative paths, because users do not have
-// those packages.
+// Collects the type declarations for the published package. Copies every declaration file that the
+// entry points import, directly or indirectly. Replaces `@corral/*` imports with relative paths,
+// because users do not have those packages.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 
@@ -8,8 +8,8 @@ import { dirname, join, relative } from 'node:path';
 const externalPattern = /^(node:|vitest$)/;
 
 /**
- * Copies the declaration files that `entries` reach from `packages` to `out`, as
- * `PACKAGE/FILE.d.ts`.
+ * Copies the declaration files of `entries`, and all those that they import, from `packages` to
+ * `out/PACKAGE/FILE.d.ts`.
  *
  * @param {readonly string[]} entries @param {{ packages: string, out: string }} dirs
  */

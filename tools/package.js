@@ -28,7 +28,10 @@ const outDir = join(root, 'dist');
 /** @param {string} path */
 const packagePath = (path) => join(root, 'packages', path);
 const programs = programNamesIn('everywhere', 'installation');
-/** These programs are commands only on nodes, because the host has its own commands with the same names. */
+/**
+ * Programs that are on the PATH of cluster nodes only, because they would shadow the host's
+ * commands of the same name.
+ */
 const nodeOnlyPrograms = programNamesIn('process nodes');
 const imageOnlyPrograms = programNamesIn('component image');
 /** The entry points that users import. They must match `exports` in package.json. */
@@ -106,8 +109,8 @@ function writeCommands() {
     if (!hasCodeCache)
       writeFileSync(join(bin, `${name}.js`), renderLauncher(`../programs/${name}.mjs`));
     const file = `$(dirname "$(readlink -f "$0")")/${hasCodeCache ? cjsLauncher : `${name}.js`}`;
-    // Under `corral try`, tests that start etcd must get the shim, even if this script comes first
-    // on their PATH.
+    // `corral try` sets CORRAL_ETCD_SHIM to intercept tests that start etcd. Forward to the shim,
+    // in case this script comes before it on the tests' PATH.
     const shimRedirect =
       name === 'etcd' ? '[ -z "$CORRAL_ETCD_SHIM" ] || exec "$CORRAL_ETCD_SHIM" "$@"\n' : '';
     writeFileSync(
@@ -119,8 +122,8 @@ function writeCommands() {
 }
 
 /**
- * Returns a launcher that checks the Node version before it imports `module`, which an old Node may
- * not parse.
+ * Returns the source of a launcher that checks the Node version and then imports `module`. The
+ * check comes first, because an old Node may fail to parse `module`.
  *
  * @param {string} module @param {number | ''} exitCode
  */

@@ -1,6 +1,6 @@
-// Setup file for the quick tests, which must need only the sources. It throws if a test starts Node
-// or a program in this repository, because that program may come from an older build. Such a test
-// belongs in a .slow.test.ts file.
+// Setup file for the quick tests, which must work without a build. It throws if a test starts Node
+// or a program in this repository, because that program could come from an outdated build. Such a
+// test belongs in a .slow.test.ts file.
 import { ChildProcess } from 'node:child_process';
 import { createRequire, syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// Records the public interface of a release, which later versions must keep.
+// Records the public interface of a release, with which later versions must stay compatible.
 //
 //   node tools/record-release.js NAME [DIRECTORY]
 //

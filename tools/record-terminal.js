@@ -16,8 +16,8 @@ const commands = [
 ];
 const [columns, height] = [92, 26];
 /**
- * The simulated time for each keystroke and for reading a command's output, and the minimum time
- * between frames. The commands themselves play back in real time.
+ * Playback timing: the delay per keystroke, the pause after each command for reading its output,
+ * and the minimum time between frames. Command output plays back in real time.
  */
 const [keystrokeMs, readingPauseMs, frameMs] = [25, 2_000, 100];
 
@@ -85,7 +85,8 @@ try {
   const options = { title: commands.join(', '), columns, height, endMs: Math.round(nowMs) };
   writeFileSync(join(root, 'docs/recording.svg'), renderSvg(frames, options));
 } finally {
-  // This command does not appear in the recording, because the SVG file is already written.
+  // Clean up the cluster. This does not appear in the recording, because the SVG file is already
+  // written.
   await run('corral down --all --yes');
   rmSync(home, { recursive: true, force: true });
 }

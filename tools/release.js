@@ -97,8 +97,8 @@ function addNode(dir, arch) {
 
 /**
  * Recreates the V8 code caches with the archive's Node, because a cache is valid only for the
- * binary that wrote it. For another architecture, whose Node the host cannot run, removes the
- * caches instead.
+ * binary that wrote it. The host cannot run a Node for another architecture, so in that case the
+ * caches are removed instead.
  *
  * @param {string} dir @param {string} arch
  */

@@ -1,5 +1,5 @@
-// Checks that programs written against an earlier release keep working: everything in its recorded
-// contract must still exist. `node tools/record-release.js NAME` records a new release.
+// Checks backward compatibility: every export, flag and JSON field in the recorded contract of an
+// earlier release must still exist. `node tools/record-release.js NAME` records a new release.
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { listResponseShapes } from './released/responses.js';
@@ -51,8 +51,8 @@ describe('the current build', () => {
   let current = empty;
 
   beforeAll(async () => {
-    // Start both listings first. They run in child processes while this process reads the exports
-    // from the sources.
+    // List the flags and the JSON fields in the background. Both use child processes, which run
+    // while this process reads the exports from the sources.
     const releasedCommands = readContracts().flatMap(([, { programs }]) => Object.keys(programs));
     const listings = Promise.all([
       listCommandFlags(root, releasedCommands),

@@ -1,6 +1,6 @@
-// Runs a program from the current sources in this working tree, so that it never tests an older
-// build. Package bins load this script to run their src/main.ts. It bundles all programs of the
-// package into a separate directory, which leaves the files of a running cluster untouched.
+// Runs a program from the current sources in this working tree, so that it never tests an outdated
+// build. A package's bin loads this script to run its src/main.ts. All programs of the package are
+// bundled into .cache/programs, so the files that a running cluster uses stay untouched.
 //
 //   node tools/run-sources.js packages/NAME/src/FILE.ts ARG...
 import { execFileSync } from 'node:child_process';
@@ -26,8 +26,8 @@ import { rolldown } from 'rolldown';
 const root = join(import.meta.dirname, '..');
 const cacheDir = join(root, '.cache/programs');
 /**
- * How long an unused bundle stays in the cache. Running programs do not need it, because they read
- * it at startup.
+ * How long an unused bundle stays in the cache. Evicting a bundle does not affect a running
+ * program, which has already read it at startup.
  */
 const cacheTtlMs = 24 * 3_600_000;
 
@@ -64,7 +64,8 @@ const packageDir = join(
   relative(join(root, 'packages'), main).split('/')[0] ?? '',
 );
 const bundleDir = await build();
-// The program and its child processes print this in their verdicts, to identify the code under test.
+// The program and its child processes print this value with their results, to identify the code
+// under test.
 process.env['CORRAL_JUDGED_CODE'] = describeCode();
 process.setSourceMapsEnabled(true);
 await import(pathToFileURL(join(bundleDir, `${basename(main, '.ts')}.js`)).href);

@@ -1,6 +1,6 @@
-// A vitest reporter that collects the test counts and the reasons for skipped tests. It prints them
-// as a summary at exit, or writes them to the file in CORRAL_TEST_RESULTS if that is set. It counts
-// test cases, and a test file that fails to load counts as one failure.
+// A vitest reporter that collects the test counts and the reasons for skipped tests. At exit it
+// prints a summary, or writes the data to the file named by CORRAL_TEST_RESULTS if that is set. A
+// test file that fails to load counts as one failed test.
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +9,8 @@ import { formatSummary, writeResult } from './test-results.js';
 /** @import { TestModule } from 'vitest/node' */
 
 export default class SummaryReporter {
-  // Tests write their "not tested" notes here. Their worker processes inherit the environment variable.
+  // The directory in which tests leave notes about what they could not test. Worker processes find
+  // it through the inherited environment variable.
   #notesDir = (process.env['CORRAL_NOT_TESTED'] = mkdtempSync(join(tmpdir(), 'corral-notes-')));
   /**
    * The reasons that tests passed to `skip`.

@@ -64,8 +64,8 @@ export class Screen {
     if (command === 'G') this.#column = Number(codes) - 1;
     if (command === 'K') this.#rows.at(-1)?.splice(this.#column);
     if (command !== 'm') return;
-    // Any code that resets one style resets all styles. That is enough, because `corral` never
-    // nests them.
+    // Every unknown code, such as one that ends a single style, resets all styles. That is enough,
+    // because `corral` never nests styles.
     for (const code of codes.split(';')) this.#style = classBySgrCode.get(code) ?? '';
   }
 }

@@ -13,7 +13,8 @@ import { dirname } from 'node:path';
  */
 
 /**
- * A run without a result file was killed or never started, which counts as one failure.
+ * The result to assume if a run left no result file. The run was killed or never started, which
+ * counts as one failure.
  *
  * @type {Result}
  */
@@ -44,8 +45,9 @@ export function mergeResults(results) {
 }
 
 /**
- * Formats the summary: each distinct skip reason, the verified scenarios, a hint on how to run the
- * remaining tests if `isPartialRun` is set, and finally "N passed, N failed[, N skipped]".
+ * Formats the summary of a test run. It lists each distinct skip reason and the passed smoke tests,
+ * and ends with "N passed, N failed[, N skipped]". With `isPartialRun`, it also says how to run the
+ * remaining tests.
  *
  * @param {Result} result
  * @param {boolean} isPartialRun

@@ -1,6 +1,6 @@
-// Selects test files by project. e2e, examples and bench depend on nearly every package, so nearly
-// every change affects them. Their longest test files cover single components, so those files run
-// with the long tests of these components instead.
+// Selects the test files that a change affects. e2e, examples and bench depend on nearly every
+// package, so nearly every change affects them. To save time, their slowest test files are assigned
+// to the packages that they cover, and run when those are affected.
 
 /**
  * Maps a test file to the packages that it covers. A file that is not listed runs whenever its own

@@ -1,6 +1,6 @@
-// Gives a test run one parent directory for all its temporary directories. vitest.config.ts loads
-// this file. Killed tests leave clusters and files in that directory, and `corral gc` finds them
-// because its name contains the owner's PID (see kit/src/files/temporary.ts).
+// Creates one parent directory for all temporary directories of a test run. vitest.config.ts loads
+// this file. Killed tests leave clusters and files behind in that directory. `corral gc` can tell
+// that it is abandoned, because its name contains the owner's PID (see kit/src/files/temporary.ts).
 import { chmodSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,8 +19,8 @@ if (!tmpdir().includes('/corral-work.')) {
 }
 
 /**
- * A directory that still holds clusters must be kept, or nothing could find their running
- * processes.
+ * Returns whether `dir` still holds cluster state. If so, it must be kept, because the state is
+ * needed to find the clusters' running processes.
  *
  * @param {string} dir
  */

@@ -10,8 +10,8 @@ it.each([
   ['is removed if no cluster is left', 'corral-cli-a/clusters', false],
   ['is kept for `corral gc` if a cluster is left', 'corral-cli-a/clusters/default', true],
 ])('the temporary directory of a test run %s', (_title, leftoverPath, isKept) => {
-  // Create the parent outside the current run's directory, or the script would treat this as a
-  // nested run.
+  // Create `parentDir` outside this test run's own temporary directory. Otherwise test-temp-dir.js
+  // would detect a nested run and create no directory.
   const parentDir = mkdtempSync(join(tmpdir().replace(/\/corral-work\..*/, ''), 'corral-outside-'));
   onTestFinished(() => rmSync(parentDir, { recursive: true, force: true }));
   const program = `

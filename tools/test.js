@@ -17,7 +17,7 @@ import { selectAffected } from './affected.js';
 import { formatSummary, readResult, mergeResults, writeResult } from './test-results.js';
 
 const root = join(import.meta.dirname, '..');
-// Run vitest directly instead of through npx, because a signal would stop only npx.
+// Run vitest's script directly, because a signal sent to npx would not reach vitest.
 const vitest = join(root, 'node_modules/vitest/vitest.mjs');
 const [mode = 'quick', ...vitestArgs] = process.argv.slice(2);
 const testGroup = mode === 'affected' ? 'others' : mode;
@@ -52,8 +52,8 @@ async function run(program, args) {
 }
 
 /**
- * Runs `corral gc`, which finds the clusters and processes of interrupted tests by their directory
- * names, and exits.
+ * Cleans up after an interrupt, and exits. `corral gc` recognizes the leftover clusters and
+ * processes by the names of their temporary directories.
  */
 function cleanUpAndExit() {
   process.stderr.write(

@@ -99,7 +99,8 @@ describe('files', () => {
     expect(bins.length).toBeGreaterThan(0);
     for (const path of bins) {
       expect(statSync(join(root, path)).mode & 0o777, path).toBe(0o755);
-      // Skip shell scripts. A shell wrapper detects startup conditions that Node itself cannot see.
+      // Only JavaScript bins must be stubs. A shell wrapper has its own logic, to detect startup
+      // conditions that Node cannot see.
       if (!path.endsWith('.js')) continue;
       const text = readLines(path).slice(1).join('\n');
       const isCommonJs = trackedFiles.includes(join(dirname(path), 'package.json'));
@@ -275,7 +276,10 @@ describe('code', () => {
 });
 
 describe('terminology', () => {
-  /** Maps words that Corral does not use to the standard term. Released names are written in backticks. */
+  /**
+   * Maps each banned word to the standard term. Text in backticks is exempt, so that comments can
+   * still mention released names.
+   */
   const standardTerms = {
     '(?<!zoo )keepers?': 'daemon',
     'doors?': 'client proxy',
@@ -310,7 +314,7 @@ describe('terminology', () => {
     });
   }
 
-  /** Checks the parts of all code files that `pattern` matches. */
+  /** Returns the nonstandard words in those parts of the code files that match `pattern`. */
   function checkCode(pattern: RegExp): string[] {
     return codeFiles.flatMap((path) =>
       findNonstandardWords(path, read(path).match(pattern)?.join('\n') ?? ''),
@@ -318,7 +322,8 @@ describe('terminology', () => {
   }
 
   it('is standard in file names', () => {
-    // The path of this directory in the cluster image is released.
+    // Exempt this directory, because its path in the cluster image is part of earlier releases and
+    // cannot change.
     const paths = files.filter(
       (path) => !path.startsWith('docker/cluster/usr/lib/corral/stand-ins/'),
     );

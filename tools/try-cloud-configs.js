@@ -1,6 +1,6 @@
-// Boots each cloud-config in a directory on one central node, on three central nodes, and on a
-// worker. Uses the process runtime, prints a table of results, and cleans up afterward. Run
-// `npm run build` first.
+// Boots each cloud-config in a directory in three setups: on one central node, on three central
+// nodes, and on a worker. Uses the process runtime, prints a table of results, and cleans up
+// afterward. Run `npm run build` first.
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -95,8 +95,8 @@ async function boot(file, { role, central, workers }, home) {
       remedies = [],
     } = /** @type {{ code?: string, message?: string, remedies?: string[] }} */ (error);
     const fixHint = remedies.length > 0 ? `. Fix: ${remedies[0]}` : '';
-    // These errors occur before anything starts. They are the expected result for a file that
-    // cannot boot.
+    // These two errors mean that Corral rejected the file before it started anything. That is the
+    // correct outcome for a file that cannot boot, so it is not a failure.
     const cell = ['E_CLOUD_CONFIG', 'E_CONFIG'].includes(code) ? 'refused' : 'FAILED';
     return { cell, messages: [...messages, `${code} ${message}${fixHint}`] };
   }

@@ -1,7 +1,7 @@
-// Type-checks the repository without changing any file that can run. An incremental `tsc -b` also
-// emits JavaScript, which the nodes of a running cluster would load at their next restart. So this
-// script gives each project a shadow tsconfig in .cache/types, with the same sources and settings,
-// and keeps the build info and declarations there.
+// Type-checks the repository without touching the build output. An incremental `tsc -b` also emits
+// JavaScript, which the nodes of a running cluster would load at their next restart. So this script
+// gives each project a shadow tsconfig in .cache/types, with the same sources and settings, and
+// keeps the build info and declarations there.
 //
 //   node tools/typecheck.js [DIRECTORY]    checks everything, or one project and its dependencies
 import { spawnSync } from 'node:child_process';
@@ -50,8 +50,8 @@ function writeShadowConfig(path) {
       emitDeclarationOnly: true,
       declarationMap: false,
       sourceMap: false,
-      // Resolve other packages to their sources. tsc then uses the declarations of their shadow
-      // projects.
+      // Resolve imports of other packages to their sources instead of dist/. tsc maps those sources
+      // to the declarations in .cache/types.
       customConditions: ['@corral/source'],
     },
     references: referencedConfigs.map((config) => ({ path: toShadowPath(config) })),

@@ -1,4 +1,4 @@
-// Checks that tools/typecheck.js finds type errors without writing any file that can run.
+// Checks that tools/typecheck.js finds type errors without touching the build output.
 import { spawnSync } from 'node:child_process';
 import {
   cpSync,

@@ -1,6 +1,5 @@
-// Checks that the GitHub Actions workflows are valid according to GitHub's parser, and contain no
-// inline logic. Also tests tools/publish.sh, which they call, with fakes for the programs that
-// publish.
+// Checks that the GitHub Actions workflows pass GitHub's own parser and contain no inline logic.
+// Also tests their script tools/publish.sh, with fakes for docker, gh, npm and npx.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -67,8 +66,8 @@ describe.each(readdirSync(workflowsDir))('%s', (name) => {
 });
 
 /**
- * Runs tools/publish.sh with fake programs. `calls` has one line for each program call. `view` is a
- * shell script that fakes `npm view`.
+ * Runs tools/publish.sh with fake programs, and returns their command lines in `calls`, one per
+ * line. The `view` option is a shell script that fakes `npm view`.
  */
 function publish(
   subcommand: string,
@@ -127,6 +126,7 @@ it('the release workflow uses trusted publishing, with Node 24.15 or later for n
   const [, major = '', minor = ''] =
     /node-version: (\d+)\.(\d+)/.exec(getReleaseJob('package')) ?? [];
 
+  // Trusted publishing needs npm 11.5.1 or later, which Node 24.15 includes.
   expect(Number(major) * 1000 + Number(minor)).toBeGreaterThanOrEqual(24_015);
   expect(getReleaseJob('package')).toContain('id-token: write');
   expect(releaseWorkflow).not.toMatch(/secrets\.|NODE_AUTH_TOKEN|registry-url/);

@@ -25,12 +25,13 @@ export function buildCommit(commit: string, dir: string, repository = repoRoot):
   npm('run', '--silent', 'build');
 }
 
-/** Copying is faster than `npm ci` and needs no registry. */
+/** Copies the repository's node_modules into `dir`, which is faster than `npm ci` and needs no registry. */
 function copyNodeModules(repository: string, dir: string): void {
   const packageDirs = ['.', ...packageNames(repository).map((name) => `packages/${name}`)];
   for (const packageDir of packageDirs) {
     const nodeModules = join(repository, packageDir, 'node_modules');
-    // The workspace symlinks are relative, so in the copy they point to that commit's packages.
+    // The workspace symlinks are relative. Copied verbatim, they point to the packages of the
+    // commit in `dir`.
     if (!existsSync(nodeModules) || !existsSync(join(dir, packageDir))) continue;
     cpSync(nodeModules, join(dir, packageDir, 'node_modules'), {
       recursive: true,

@@ -29,7 +29,7 @@ const { values } = parseArgs({
 });
 const settleMs = 3_000;
 const fakeServer = join(import.meta.dirname, '../../packages/dashboard/test/support/serve-fake.js');
-/** This much history fills the charts for a screenshot. */
+/** How long to run the workload so that the charts have enough data for a screenshot. */
 const historyMs = 15_000;
 
 async function main(): Promise<void> {
@@ -70,7 +70,10 @@ async function measure(cluster: Cluster, browser: Browser): Promise<void> {
   );
 }
 
-/** Measures the longest main-thread task of an idle dashboard that receives new metrics every second. */
+/**
+ * Measures the longest main-thread task while the dashboard shows a large fake cluster. There is no
+ * user input, but new metrics arrive every second.
+ */
 async function measureLarge(browser: Browser): Promise<void> {
   const server = spawn(process.execPath, [fakeServer, '0', 'large'], {
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -133,7 +136,7 @@ async function measureCoreUsage(clusterDir: string): Promise<number> {
   return (processTreeCpuMs(Number(daemonPid)) - cpuMsBefore) / (systemClock.now() - startMs);
 }
 
-/** Returns an empty array if the process has exited. */
+/** Returns a process's arguments, or an empty array if the process has exited. */
 function readCommandLine(pid: string): readonly string[] {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
@@ -147,7 +150,10 @@ function processTreeCpuMs(pid: number): number {
   return children.reduce((sum, child) => sum + processTreeCpuMs(Number(child)), readCpuMs(pid));
 }
 
-/** Kills the leader, and returns the milliseconds from the next election until the dashboard shows it. */
+/**
+ * Kills the leader, and returns how many milliseconds after the next election the dashboard shows
+ * the new leader.
+ */
 async function measureFailoverDelay(cluster: Cluster, page: Page): Promise<number> {
   const { events } = await cluster.events();
   const lastElection = events.findLast((event) => event.kind === 'election');

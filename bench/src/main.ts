@@ -29,7 +29,10 @@ const { stdout, stderr } = process;
 const repoRoot = join(import.meta.dirname, '../..');
 const missingProgramExitCode = 5;
 const corralSide = createCorralSide('corral', repoRoot);
-/** Returns the side to compare with for an API, or undefined if this host has none. */
+/**
+ * Returns the implementation to compare Corral with (etcd or another commit), or undefined if the
+ * host has none for `api`.
+ */
 type FindOtherSide = (api: Api) => Side | undefined;
 
 function prepareOtherSides({ against }: BenchOptions, dir: string): FindOtherSide {
@@ -112,7 +115,10 @@ async function runBenchmarks(
   return results;
 }
 
-/** If `--tolerance` is set, reruns the benchmarks that exceed it, and returns those that still do. */
+/**
+ * Reruns the benchmarks whose CPU time exceeds `--tolerance`, and returns those that exceed it
+ * again. Returns none if `--tolerance` is not set.
+ */
 async function confirmRegressions(
   results: readonly BenchmarkResult[],
   { benchmarks, tolerance }: BenchOptions,

@@ -12,10 +12,9 @@ export type BenchOptions = {
   readonly scale: number;
   /** A commit of this repository to compare with instead of etcd. */
   readonly against: string | undefined;
-  /** The run fails if the CPU time per request grew by more than this fraction. */
+  /** The run fails if the CPU time per request exceeds the other side's by more than this fraction. */
   readonly tolerance: number | undefined;
   readonly json: boolean;
-  /** The directory in which to save the results. */
   readonly outputDir: string | undefined;
 };
 
@@ -45,7 +44,7 @@ function formatUsageNote({ isLong, isHuge }: Benchmark): string {
   return isLong === true ? ' (minutes)' : '';
 }
 
-/** Throws a user-facing error if the arguments are invalid. */
+/** Parses the arguments. Throws a user-facing error if they are invalid. */
 export function parseOptions(args: readonly string[]): BenchOptions | 'help' {
   const { values, positionals } = parseArgs({
     args: [...args],

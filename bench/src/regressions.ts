@@ -4,7 +4,10 @@
 import { medianRatio } from './report.js';
 import type { BenchmarkResult } from './report.js';
 
-/** Returns the results whose CPU time per request exceeds the other side's by more than `tolerance`, a fraction. */
+/**
+ * Returns the results in which Corral's CPU time per request is over (1 + `tolerance`) times that
+ * of the other side.
+ */
 export function findRegressions(
   results: readonly BenchmarkResult[],
   tolerance: number,

@@ -10,9 +10,9 @@ export type BenchmarkResult = {
   readonly id: string;
   readonly what: string;
   readonly figures: readonly Metric[];
-  /** The etcd version that was compared with. */
+  /** The version of the etcd that Corral was compared with. */
   readonly etcd?: string | undefined;
-  /** Set if the result comes from an earlier run, to that run's commit. */
+  /** The commit that was measured. Set only for results that were loaded from an earlier run. */
   readonly commit?: string | undefined;
 };
 
@@ -39,7 +39,7 @@ type TableLine = {
 const barWidth = 300;
 const lineHeight = 22;
 const labelWidth = 560;
-/** The chart draws larger ratios at this length. */
+/** Bars in the chart are capped at this ratio. */
 const ratioMax = 8;
 
 /**
@@ -50,7 +50,7 @@ export function medianRatio({ values: [ours, theirs] }: Metric): number {
   return median(ours.map((value, i) => value / (theirs[i] ?? Number.NaN)));
 }
 
-/** Returns undefined if the metric has no goal. */
+/** Returns whether the metric meets its goal, or undefined if it has no goal. */
 export function isGoalMet(metric: Metric): boolean | undefined {
   const { ratioLeast, ratioMost, most } = metric.goal ?? {};
   const ratio = medianRatio(metric);
@@ -80,7 +80,10 @@ export function renderTable(results: readonly BenchmarkResult[], sides: PerSide<
     .concat('\n');
 }
 
-/** Returns the sides' names, adding the etcd version if it is the same for all results. */
+/**
+ * Returns the column headings for the two sides. The second one includes the etcd version if all
+ * results share it.
+ */
 function formatSideNames(
   results: readonly BenchmarkResult[],
   [ours, theirs]: PerSide<string>,
@@ -209,7 +212,10 @@ ${rows.join('\n')}
 `;
 }
 
-/** Lists the benchmarks by etcd version, unless all used the same one. The v2 benchmarks may need an older etcd. */
+/**
+ * Lists which etcd version each benchmark used, because the v2 benchmarks may need an older etcd.
+ * Returns an empty string if all used the same version.
+ */
 function formatEtcdVersions(results: readonly BenchmarkResult[]): string {
   const versions = [...new Set(results.map(({ etcd }) => etcd))].filter(
     (version) => version !== undefined,
@@ -223,7 +229,10 @@ function formatEtcdVersions(results: readonly BenchmarkResult[]): string {
     .join('');
 }
 
-/** Lists the benchmarks by their number of rounds, which can differ between runs. */
+/**
+ * Lists how many rounds each benchmark ran. The counts can differ, because results may come from
+ * different runs.
+ */
 function formatRoundCounts(results: readonly BenchmarkResult[]): string {
   const countRounds = ({ figures: metrics }: BenchmarkResult): number =>
     metrics[0]?.values[0].length ?? 0;

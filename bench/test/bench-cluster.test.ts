@@ -1,4 +1,4 @@
-// Tests starting the members of one side.
+// Tests how `BenchCluster` handles members that fail to start.
 import { expect, it } from 'vitest';
 import { BenchCluster } from '../src/harness/bench-cluster.js';
 

@@ -20,7 +20,7 @@ const results: readonly BenchmarkResult[] = [
       {
         what: 'requests',
         unit: '/s',
-        // The second round was slow for both sides.
+        // The second round was slow for both Corral and etcd.
         values: [
           [20_000, 6_000, 21_000],
           [10_000, 2_000, 10_000],

@@ -1,4 +1,5 @@
-// Tests the order in which the two sides are measured.
+// Tests the order in which `runRounds` measures Corral (side 0) and the server that it is compared
+// with (side 1).
 import { expect, it } from 'vitest';
 import { runRounds } from '../src/harness/benchmark.js';
 

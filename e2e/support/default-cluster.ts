@@ -1,5 +1,5 @@
-// The default cluster as a user gets it. It is booted by `corral up` without flags, and used only
-// through the built commands and the addresses that they print.
+// Boots a cluster with a plain `corral up`, and uses it as a user would: only through the built
+// commands and the addresses that they print.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -32,8 +32,8 @@ export const binDir = join(cliDir, '../../node_modules/.bin');
 
 export class DefaultCluster implements AsyncDisposable {
   /**
-   * CORRAL_HOME, and the working directory of commands. Its name contains the pid, so that a later
-   * run can clean up if this one is killed.
+   * The temporary CORRAL_HOME, which is also the working directory of commands. Its name contains
+   * the pid, so that a later test run can remove it if this process is killed.
    */
   readonly home = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
   /** The client URLs that `corral up` printed. */

@@ -1,4 +1,4 @@
-// Helpers that deploy a modified build of the store to a running cluster, and query the version
+// Deploys a modified build of Corral's etcd server to a running cluster, and queries the version
 // that each node reports.
 import type { Cluster, CodeRolloutReport } from '@corral/cluster';
 import { buildComponent, findComponent } from '@corral/cluster/dev';

@@ -1,12 +1,12 @@
-// Inspects Docker and /proc directly. A test that checks for leaked resources must not rely on
-// Corral to list them.
+// Inspects Docker and /proc directly, so that a test for leaked resources does not rely on Corral
+// to list them.
 import { execFileSync } from 'node:child_process';
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { poll, systemClock } from '@corral/kit';
 
 /**
- * Lists the Docker containers, networks and volumes that belong to a CORRAL_HOME. Returns one
- * string of IDs for each resource type that has any.
+ * Lists the IDs of the Docker containers, networks and volumes that belong to a CORRAL_HOME. Each
+ * string holds the IDs of one resource type. The array is empty if there are no resources.
  */
 export function listDockerResources(home: string): string[] {
   const filter = ['--filter', `label=io.corral.home=${home}`];
@@ -19,7 +19,6 @@ export function listDockerResources(home: string): string[] {
     .filter((text) => text !== '');
 }
 
-/** Runs the `docker` command and returns its trimmed stdout. */
 export function docker(...args: readonly string[]): string {
   return execFileSync('docker', args).toString().trim();
 }
@@ -69,7 +68,7 @@ export function findDaemonPid(home: string): number | undefined {
   const daemonPid = pids.find((pid) => {
     try {
       const commandLine = readFileSync(`/proc/${pid}/cmdline`, 'latin1');
-      // The daemon's built entry point keeps its released file name.
+      // `keeper-main` is the file name of the daemon's entry point.
       return commandLine.includes('keeper-main') && commandLine.includes(home);
     } catch {
       return false;

@@ -14,9 +14,9 @@ type Fixtures = {
   /** Boots a new cluster, which is removed after the test. */
   readonly bootCluster: GetCluster;
   /**
-   * Reuses the cluster of the file's previous `sharedCluster` call after healing and emptying it,
-   * because booting takes longer than most faults. Boots a new one if the options differ, or if the
-   * previous test changed the set of nodes or their code. Call it at most once per test.
+   * Returns a cluster that is shared with the other tests in the file, which saves a boot. It is
+   * healed and emptied first. If the options differ from the last call's, or a test changed the set
+   * of nodes or their code, a new cluster is booted instead. Call it at most once per test.
    */
   readonly sharedCluster: GetCluster;
 };
@@ -44,7 +44,7 @@ export const it = test.extend<Fixtures>({
       shared = await bootTestCluster(options, signal);
       return shared;
     });
-    // After a timeout, the test's code may still be using the cluster.
+    // Do not reuse the cluster after a timeout, because the test's code may still be using it.
     if (signal.aborted) await destroySharedCluster();
     else if (shared !== undefined) await stopClients(shared);
   },

@@ -14,17 +14,17 @@ import { EtcdClient } from '@corral/etcd-client';
 import { poll, systemClock } from '@corral/kit';
 
 /**
- * Requests per second for a client that is pinned to one node. This is enough load, and leaves
- * capacity for nodes that are starting.
+ * Requests per second for a client that is pinned to one node. The rate is low enough to leave CPU
+ * time for nodes that are starting.
  */
 const pinnedClientRate = 20;
 /**
- * Requests per second for a client that knows all members and must not notice when one of them
- * stops. The rate is higher because an idle connection is closed without notice, possibly just as
- * the next request is sent.
+ * Requests per second for a client that knows all members, and must see no errors when one stops.
+ * The higher rate keeps its connections busy. A member closes idle connections without notice,
+ * which can race with the next request.
  */
 const unpinnedClientRate = 30;
-/** One client for each of three members, so that any member that stops has a client. */
+/** With three members, this gives each member one client, so stopping any member affects a client. */
 const unpinnedClientCount = 3;
 
 const clientsByCluster = new WeakMap<Cluster, EtcdClient[]>();
@@ -44,8 +44,8 @@ export async function createClient(
 }
 
 /**
- * Starts a workload. With `through`, each listed node gets one client that uses only that node.
- * Otherwise, every client knows all central nodes.
+ * Starts a workload. If `pinnedNodes` is given, each listed node gets one client that uses only
+ * that node. Otherwise, every client knows all central nodes.
  */
 export async function startWorkload(
   cluster: Cluster,
@@ -106,7 +106,6 @@ export async function expectNoDataLoss(workload: Workload): Promise<OperationCou
   return workload.counts;
 }
 
-/** Runs a command on a node, and returns its exit code and output. */
 export async function execOnNode(
   cluster: Cluster,
   name: string,
@@ -125,7 +124,6 @@ export async function killMember(cluster: Cluster, name: string): Promise<void> 
   else await execOnNode(cluster, name, ['systemctl', 'kill', '-s', 'SIGKILL', 'etcd2.service']);
 }
 
-/** Returns the last lines of a node's etcd log. */
 export async function readMemberLog(cluster: Cluster, name: string, lines = 200): Promise<string> {
   const access = cluster.access(await cluster.resolve(name), process.env);
   return (await access.lastLines('etcd2.service', lines)).join('\n');

@@ -16,8 +16,8 @@ export async function findEngineOrReport(): Promise<Engine | undefined> {
 }
 
 /**
- * Builds the images before a test suite runs, and afterwards removes the ones that did not exist
- * before. Returns a function that maps a target to its image reference.
+ * Registers hooks that build the images before a test suite, and remove the newly built ones after
+ * it. Returns a function that gives the image reference of a target.
  */
 export function useImages<Target extends ImageTarget>(
   engine: Engine,
@@ -56,8 +56,8 @@ export function useImages<Target extends ImageTarget>(
 }
 
 /**
- * Maps the absolute path of each file and link in an image to its content. The content is empty
- * unless `shouldRead` accepts the path.
+ * Returns the files and links in an image, as a map from absolute path to content. Only the paths
+ * that `shouldRead` accepts are read. The others map to ''.
  */
 export async function listImageFiles(
   { docker }: Engine,

@@ -11,7 +11,7 @@ import { stopClients } from './helpers.js';
 /** A `Cluster` with the settings that it was booted with. Disposing of it also removes `home`. */
 export type TestCluster = Cluster & { readonly home: string; readonly spec: ClusterSpec };
 
-/** The default is three central nodes and two workers on the process runtime. */
+/** Options for a test cluster. The default is three central nodes and two workers on the process runtime. */
 export type ClusterOptions = Partial<Omit<ClusterSpec, 'name'>>;
 
 const homePattern = /^corral-e2e-(\d+)-/;
@@ -72,8 +72,8 @@ export async function resetForReuse(
 }
 
 /**
- * The options for most scenarios. They match the default cluster, except that a crashed member
- * restarts after 5 seconds instead of CoreOS's 10.
+ * Returns the options that most scenario tests use. The nodes are configured as in the default
+ * cluster, except that a crashed member restarts after 5 seconds instead of CoreOS's 10.
  */
 export function fastRestartOptions(runtime: RuntimeKind): ClusterOptions {
   const central = {
@@ -98,8 +98,8 @@ coreos:
 }
 
 /**
- * Fills in the defaults. Quick failover is the default, so that tests wait for a normal election
- * only if they ask for it.
+ * Fills in the default options. Failover is `quick` unless a test overrides it, so that most tests
+ * need not wait for an election timeout.
  */
 function buildSpec(options: ClusterOptions, name: string): ClusterSpec {
   const defaults = { runtime: 'process', central: 3, workers: 2, cloudConfigs: {} } as const;

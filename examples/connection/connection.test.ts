@@ -1,5 +1,5 @@
-// Tests that an application reconnects to etcd. Only its connections are broken, and the cluster
-// stays healthy.
+// Tests that an application reconnects to etcd. The faults break only the application's
+// connections, so the cluster stays healthy.
 //
 //     npx vitest run examples/connection
 import { spawn } from 'node:child_process';

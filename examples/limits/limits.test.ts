@@ -27,6 +27,7 @@ test(
       await member.call('defragment', {});
     }
     const { alarms } = await etcd.call('alarm', {});
+    // Action 2 is DEACTIVATE, which clears the alarm.
     for (const alarm of alarms) await etcd.call('alarm', { ...alarm, action: 2 });
     await write();
   },

@@ -17,7 +17,7 @@ import { beforeEach, vi } from 'vitest';
 const postgresRoot = '/usr/lib/postgresql';
 const version = existsSync(postgresRoot) ? readdirSync(postgresRoot).sort().at(-1) : undefined;
 const isInstalled = version !== undefined && existsSync('/usr/bin/patroni');
-/** PostgreSQL refuses to run as root, so root runs it as the `postgres` user. */
+/** PostgreSQL refuses to run as root. If this test runs as root, it starts Patroni as the `postgres` user. */
 const postgresAccount = /^postgres:[^:]*:(\d+):(\d+)/m.exec(readFileSync('/etc/passwd', 'utf8'));
 const runAs =
   userInfo().uid === 0
@@ -64,7 +64,10 @@ test('survives the loss of both leaders', { timeout: 180_000 }, async ({ cluster
   }
 });
 
-/** Derives a loopback address from the pid, so that concurrent test runs can all use the default ports. */
+/**
+ * Returns a loopback address that is derived from the pid, so that concurrent test runs can all use
+ * the default ports.
+ */
 function loopbackAddress(nodeNumber: number): string {
   return `127.${100 + nodeNumber}.${(process.pid >> 8) & 255}.${process.pid & 255 || 1}`;
 }
@@ -119,7 +122,7 @@ async function runSql({ address }: PatroniNode, query: string): Promise<string> 
   return (await promisify(execFile)('psql', args)).stdout.trim();
 }
 
-/** Simulates a crash, so that Patroni cannot release its lease. */
+/** Kills Patroni and PostgreSQL as in a crash, so that Patroni cannot release its lease. */
 async function killPatroni({ patroni, dataDir }: PatroniNode): Promise<void> {
   if (patroni.exitCode !== null || patroni.signalCode !== null) return;
   patroni.kill('SIGKILL');

@@ -1,5 +1,5 @@
-// Tests your own service. When etcd's leader is killed, the service must keep working and must not
-// lose any note that it reported as saved.
+// A template for testing your own service. When etcd's leader is killed, the service must keep
+// working and must not lose any note that it reported as saved.
 //
 //     npx vitest run examples/service
 import { spawn } from 'node:child_process';
@@ -26,7 +26,7 @@ test(
     await cluster.kill('leader');
     await cluster.waitFor.leader();
     clearInterval(timer);
-    await Promise.all(requests); // a write that the killed leader lost fails after 7 s
+    await Promise.all(requests); // a write lost with the leader times out after 7 s
     await expect.poll(() => save('last'), { timeout: 10_000 }).toBe(true);
 
     await using etcd = await cluster.etcd3();

@@ -1,7 +1,7 @@
-// Finds what a released contract has and the current build lacks. Additions are allowed.
+// Finds breaking changes: anything in a release's recorded contract that the current build lacks.
+// Additions are allowed.
 import type { Contract } from './contract.js';
 
-/** Returns one line for each breaking change. */
 export function findBreakingChanges(released: Contract, current: Contract): readonly string[] {
   const exportProblems = Object.entries(released.exports).flatMap(([entry, names]) =>
     Object.entries(names).flatMap(([name, kind]) => {
@@ -29,7 +29,10 @@ export function findBreakingChanges(released: Contract, current: Contract): read
   return [...exportProblems, ...flagProblems, ...responseProblems];
 }
 
-/** A field without a type was null when it was recorded, so it matches every type. */
+/**
+ * Compares two fields of the form "PATH TYPE". A field has no type if its value was null, and then
+ * it matches every type.
+ */
 function isSameField(released: string, current: string): boolean {
   const [releasedPath, releasedType] = released.split(' ');
   const [currentPath, currentType] = current.split(' ');

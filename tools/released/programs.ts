@@ -8,8 +8,8 @@ import { packageNames } from '@corral/kit';
 export type FlagsByCommand = Readonly<Record<string, readonly string[]>>;
 
 /**
- * Lists the commands and flags of the programs built in `root`. Also probes the `releasedCommands`
- * that no help text lists, because they may be hidden.
+ * Lists the commands and flags of the programs built in `root`. Hidden commands appear in no help
+ * text, so any of the `releasedCommands` that is still missing is tried directly with `--help`.
  */
 export async function listCommandFlags(
   root: string,

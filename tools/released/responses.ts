@@ -6,8 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 /**
- * Maps a request ("GET /v2/keys/a") or a command ("corral status") to its HTTP status, if it has
- * one, and its JSON fields with their types ("node.key string").
+ * Maps a request ("GET /v2/keys/a") or a command ("corral status") to the shape of its response. A
+ * shape lists the HTTP status, if there is one, and each JSON field with its type ("node.key
+ * string").
  */
 export type ResponseShapes = Readonly<Record<string, readonly string[]>>;
 
@@ -41,7 +42,7 @@ const proxyRoutes = 'GET /v2/keys/dir/b|GET /v2/config/local/proxy|GET /metrics|
 const discoveryRoutes = `GET /|GET /new?size=3|PUT /new|GET /TOKEN|GET /TOKEN/_config/size|GET /health
   GET /metrics|GET /robots.txt`;
 
-/** Boots a cluster of local processes with the programs built in `root`, records its responses, and removes it. */
+/** Boots a temporary cluster with the programs built in `root`, and returns the shapes of its responses. */
 export async function listResponseShapes(root: string): Promise<ResponseShapes> {
   const home = mkdtempSync(join(tmpdir(), 'corral-released-'));
   const name = `released-${process.pid}`;

@@ -1,7 +1,7 @@
 // Measures how long a follower's client waits when the leader is killed. Each follower has one
 // writer that sends one request at a time, and the members use their default timeouts. Corral runs
-// with `--failover quick` in all but one benchmark. At the end, every acknowledged write must still
-// exist.
+// with `--failover quick`, except in `failover-etcd`. At the end, every acknowledged write must
+// still exist.
 import { sendRequest, putOverJson, rangeOverJson } from '../harness/http.js';
 import type { HttpResponse } from '../harness/http.js';
 import { quantile } from '../harness/statistics.js';
@@ -13,7 +13,7 @@ import { writeAtLeast } from './write-at-least.js';
 
 const failoverCount = 20;
 const writeBeforeKillMs = 300;
-/** The number of 1 KiB keys in a busy cluster. */
+/** The number of 1 KiB keys that are written first if `isBusy` is set. */
 const dataKeyCount = 200_000;
 /** The client retries after this long, because the killed leader may have lost its request. */
 const requestTimeoutMs = 500;
@@ -33,7 +33,7 @@ type FailoverOptions = {
   readonly p99Goal?: Goal;
   /** Defaults to v2. */
   readonly api?: Api;
-  /** Defaults to quick. */
+  /** The value of Corral's `--failover` flag. Defaults to quick. */
   readonly failover?: 'etcd' | 'quick';
 };
 
@@ -111,7 +111,8 @@ async function runFailoverBenchmark(
       values: quantiles(0.99),
       goal: options.isBusy ? undefined : p99Goal,
     },
-    // Until the process exits, its connections stay open, so the followers cannot detect the failure.
+    // This is reported because the killed leader's connections stay open until its process has
+    // exited. Before that, the followers cannot detect the failure.
     {
       what: 'p50 until the process has exited',
       unit: 'ms',
@@ -151,7 +152,7 @@ async function measureFailovers(
   return failovers;
 }
 
-/** Generates background writes, and ignores their errors. */
+/** Writes to all members as background load, and ignores failed requests. */
 async function runBackgroundWrites({ dir }: BenchContext, cluster: BenchCluster): Promise<void> {
   const urls = cluster.members.map(({ clientUrl }) => clientUrl);
   await runWrk(dir, { name: 'beside', writeRatio: 1 }, { urls, connections: 48, seconds: 2 });

@@ -11,7 +11,6 @@ import { measureRestart } from './memory.js';
 const keyCount = 500_000;
 const flags = ['--snapshot-count', '10000'];
 const probeIntervalMs = 2;
-/** The number of snapshots to measure. */
 const snapshotCount = 5;
 
 type GrowthResult = {
@@ -86,8 +85,8 @@ async function measureGrowth(context: BenchContext, sideIndex: 0 | 1): Promise<G
 }
 
 /**
- * Returns the slowest response time during each snapshot. It uses a single member, because other
- * members on the host would add to the latency.
+ * Returns the slowest response time during each snapshot. The cluster has one member, because more
+ * members would compete for the host's CPU and add latency.
  */
 async function measureSnapshotLatencies(
   context: BenchContext,

@@ -1,6 +1,8 @@
-// Benchmarks creating objects through a Kubernetes API server. It compares three backends, each
-// with its own API server: a `corral up` cluster reached directly, one reached through its client
-// proxies, and three etcd members.
+// Benchmarks creating objects through a Kubernetes API server. Compares three backends, each with
+// its own API server:
+// - a `corral up` cluster, reached at its nodes' addresses
+// - a `corral up` cluster, reached through its client proxies
+// - three etcd members
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
@@ -23,7 +25,7 @@ type ProcessKind = 'apiServer' | 'members' | 'daemon';
 
 const objectCount = 2_000;
 const writerCount = 16;
-/** These rounds are not measured, because the JIT needs them to optimize the JavaScript servers. */
+/** Unmeasured rounds at the start, which give the JIT time to optimize Corral's servers. */
 const warmUpRounds = 2;
 
 export const kubernetesBenchmarks: readonly Benchmark[] = [
@@ -107,8 +109,8 @@ async function runKubernetesBenchmark({
   const throughputLosses = proxied.map(
     ({ rate }, i) => 100 * (1 - rate / (direct[i]?.rate ?? Number.NaN)),
   );
-  // The rates vary by more than the proxies cost. The daemon's share of the total CPU time is more
-  // stable.
+  // The noise in the throughput is larger than the cost of the client proxies. So also report their
+  // share of the total CPU time, which is more stable. The proxies run in the daemon.
   const cpuShares = proxied.map(({ cpu }, i) => {
     const proxyCpu = cpu.daemon - (direct[i]?.cpu.daemon ?? Number.NaN);
     return (100 * proxyCpu) / (cpu.apiServer + cpu.members + cpu.daemon);

@@ -1,6 +1,6 @@
 // Measures large requests and their effect on other clients. While a large request runs, a separate
-// process writes and reads single keys on all members. Only one side runs at a time, because
-// members with a large store use much of the host even when idle.
+// process writes and reads single keys on all members. Corral's cluster and the other one never run
+// at the same time, because members with a large store load the host even when idle.
 import { rpcs } from '@corral/etcd3';
 import { errorMessage } from '@corral/kit';
 import { GrpcClient } from '../clients/grpc-client.js';
@@ -12,16 +12,18 @@ import { BackgroundClients } from '../clients/background-clients.js';
 import type { Latencies } from '../clients/background-clients.js';
 import type { BenchCluster } from '../harness/bench-cluster.js';
 
-/** One kind of large request to measure. */
 export type LargeRequest = {
   readonly description: string;
   /**
-   * How many times to send the request. By default it is repeated for the duration of a round. A
-   * request that adds data needs a fixed count, or else the faster side or a longer round would
-   * leave more data for all later measurements.
+   * How many times to send the request. By default, it is repeated until the round ends. A request
+   * that adds data needs a fixed count. Otherwise the faster side or a longer round would add more
+   * data and skew all later measurements.
    */
   readonly times?: number | undefined;
-  /** Sends the request and returns its duration in milliseconds. If it rejects, the duration counts as infinite. */
+  /**
+   * Sends the request and returns its duration in milliseconds. A failed request rejects, and is
+   * recorded with an infinite duration.
+   */
   readonly run: (cluster: BenchCluster) => Promise<number>;
 };
 
@@ -113,7 +115,10 @@ async function measureRequests(
   return { baseline, requests: requestResults };
 }
 
-/** Calls `run` `times` times, or for `seconds` if `times` is undefined. Returns the duration of each call. */
+/**
+ * Calls `run` repeatedly, and returns the duration of each call. Stops after `times` calls, or
+ * after `seconds` if `times` is undefined.
+ */
 async function repeat(
   { times, seconds }: Pick<LargeRequest, 'times'> & Pick<BenchContext, 'seconds'>,
   run: () => Promise<number>,

@@ -90,12 +90,15 @@ function listRequests(
 }
 
 /**
- * The members' `--snapshot-count`. A new member gets a snapshot only if the log was compacted, and
- * etcd keeps 5,000 entries beyond this.
+ * The value for the members' `--snapshot-count` flag. A new member receives a snapshot only after
+ * the log was compacted, and etcd keeps 5,000 more entries than this value.
  */
 const snapshotCount = 5_000;
 const updatePasses = 2;
-/** Each transaction adds 10,000 versions, which the later watch, new member and restart all have to process. */
+/**
+ * How many large transactions to send. Each adds 10,000 key versions, which slow down the later
+ * watch, member join and restart.
+ */
 const transactionCount = 30;
 const watchCount = 3;
 

@@ -27,8 +27,8 @@ export type CpuProfile = {
 
 const loadSeconds = 15;
 /**
- * The part of the profile to analyze. Before it the JIT is still warming up, and after it the
- * process is shutting down.
+ * The part of the profile to analyze, measured back from its end. Earlier, the JIT is still warming
+ * up. Later, the process is shutting down.
  */
 const analysisWindow = { fromEndMs: 7_000, toEndMs: 1_000 };
 
@@ -113,7 +113,10 @@ async function listRepeatedly({ dir, scale }: BenchContext, cluster: BenchCluste
   }
 }
 
-/** Returns each category's share of the busy time. Only the first metric, idle, is a share of the total time. */
+/**
+ * Returns the percentage of time spent in each category. "idle" is relative to the total time, and
+ * all others are relative to the busy time.
+ */
 export function computeTimeShares(
   { nodes, samples, timeDeltas }: CpuProfile,
   window = analysisWindow,
@@ -160,6 +163,6 @@ function categorize({ functionName, url }: CpuProfile['nodes'][number]['callFram
   if (functionName === '(idle)') return 'idle';
   if (functionName === '(garbage collector)') return 'garbage collector';
   if (url.startsWith('node:')) return "Node's code";
-  // Functions without a file are native calls, and nearly all of them write to sockets.
+  // A function without a source file is a native call. Nearly all of these calls write to sockets.
   return url === '' ? 'of busy time: system calls' : "Corral's code";
 }

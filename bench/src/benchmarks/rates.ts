@@ -1,11 +1,12 @@
-// Measures the request rate of both sides, in alternating rounds of a few seconds.
+// Measures the request rates of Corral and the implementation that it is compared with, in
+// alternating rounds of a few seconds.
 import { withPinnedCores } from '../harness/cpu-pinning.js';
 import { toMetric, runRounds } from '../harness/benchmark.js';
 import type { BenchContext, Metric, Goal, PerSide } from '../harness/benchmark.js';
 import type { BenchCluster } from '../harness/bench-cluster.js';
 import type { LoadResult } from '../clients/wrk.js';
 
-/** The goal for writes when the members share one core. docs/benchmarks.md explains why it is not higher. */
+/** The write throughput goal for members that share one core. docs/benchmarks.md explains why it is not higher. */
 export const oneCoreWriteGoal: Goal = { ratioLeast: 1.4 };
 
 export type RateOptions = {
@@ -13,7 +14,7 @@ export type RateOptions = {
   readonly runLoad: (cluster: BenchCluster, seconds: number) => Promise<LoadResult>;
   readonly rateGoal: Goal;
   readonly p99Goal?: Goal | undefined;
-  /** The goal for the rate when the members run on a core of their own. */
+  /** The throughput goal when all members are pinned to one core that nothing else in the benchmark uses. */
   readonly oneCoreGoal?: Goal | undefined;
 };
 
@@ -41,8 +42,8 @@ export async function measureRates(
     toMetric(results, 'p99', 'ms', ({ p99Ms }) => p99Ms, p99Goal),
     toMetric(results, 'CPU', 'µs/request', ({ cpuMicros }) => cpuMicros),
   ];
-  // The one-core goal applies only against etcd. Two Corral versions are compared by their CPU time
-  // instead.
+  // Measure on one core only when comparing with etcd, the only side that has a `version`. Two
+  // Corral commits are compared by their CPU time instead.
   if (oneCoreGoal === undefined || clusters[1].side.version === undefined) return metrics;
   const pinnedResults = await withPinnedCores(clusters, measure);
   return [

@@ -29,7 +29,10 @@ type RoundResult = {
   readonly proxiedPuts: LoadResult;
 };
 
-/** Runs one side at a time, because even idle members of the other side would use part of the host. */
+/**
+ * Runs only one cluster at a time, because even the idle members of a second cluster would compete
+ * for the host.
+ */
 async function runScaleBenchmark(
   members: number,
   context: BenchContext,

@@ -18,7 +18,7 @@ export const startBenchmarks: readonly Benchmark[] = [
       const results = await runRounds(context, (side, round) =>
         measureStart(context, side, round, 1),
       );
-      // Node's own startup time is a floor that Corral cannot improve on.
+      // Also measure Node's own startup time, which is a lower bound for Corral's.
       const nodeBaseline = await runRounds(context, (side) =>
         Promise.resolve(side === 0 ? measureEmptyNodeMs() : 0),
       );

@@ -15,7 +15,7 @@ export async function getWarmClusters(context: BenchContext): Promise<PerSide<Be
   const coldClusters = clusters.filter((cluster) => !warmClusters.has(cluster));
   if (coldClusters.length > 0)
     context.log(`warming up: loading keys, then ${warmUpSeconds} s of writes`);
-  // Warm up both sides concurrently, which halves the time and is still enough load.
+  // Warm up both clusters concurrently. That halves the time, and each still gets enough load.
   await Promise.all(
     coldClusters.map(async (cluster) => {
       warmClusters.add(cluster);

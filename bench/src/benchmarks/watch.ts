@@ -12,13 +12,16 @@ import { getWarmClusters } from './warm-up.js';
 
 const connectBatchSize = 250;
 /**
- * The number of events to deliver before measuring. It is the same for both APIs, because V8
- * optimizes code only after enough calls.
+ * The number of events to deliver before measuring, because V8 optimizes code only after enough
+ * calls. Both APIs use the same number.
  */
 const warmUpEvents = 20_000;
 /** File descriptors to leave for the members, the log files and this process's own use. */
 const reservedFiles = 200;
-/** A distinctive watch ID, so that other bytes are not mistaken for the response that confirms the watch. */
+/**
+ * The v3 watch ID. The benchmark searches the raw bytes for it to detect that the watch was
+ * created, so it must be unlikely to occur by chance.
+ */
 const watchId = 2 ** 40 + 77;
 
 type WatchProtocol = {
@@ -28,7 +31,7 @@ type WatchProtocol = {
   readonly encodeWatch: (host: string, key: string) => string | Buffer;
   /** Text that appears in the response once the watch is established. */
   readonly startedMarker: string;
-  /** Returns text that appears in the event for `key`. */
+  /** Returns the text that identifies the watch event for `key` in the response. */
   readonly eventMarker: (key: string) => string;
   readonly write: (clientUrl: string, key: string) => Promise<unknown>;
 };
@@ -130,7 +133,6 @@ export async function measureFanOut(
   return { durationMs, cpuMicros, elections };
 }
 
-/** Resolves once the socket has received `text`. */
 function waitForText(socket: Socket, text: string): Promise<void> {
   return new Promise((resolve, reject) => {
     let received = '';

@@ -12,7 +12,10 @@ const urls = process.argv.slice(2);
 let latencies: { -readonly [Kind in keyof Latencies]: number[] } = { writes: [], reads: [] };
 const inFlight = new Set<Promise<void>>();
 
-/** Retries until the request succeeds, because that is how long a real client would wait. */
+/**
+ * Sends a request until it succeeds, and records the latency including all retries, as a real
+ * client would experience it.
+ */
 async function sendWithRetry(url: string, kind: keyof Latencies, dueAt: number): Promise<void> {
   const { [kind]: samples } = latencies;
   const key = `steady/${url}`;
@@ -38,8 +41,8 @@ function getClient(url: string): GrpcClient {
   return client;
 }
 
-// Latency is measured from the time a request was due, and a slow request does not delay later
-// ones. This avoids coordinated omission.
+// Send requests on a fixed schedule, without waiting for earlier ones, and measure latency from the
+// scheduled time. This avoids coordinated omission.
 let dueAt = performance.now();
 setInterval(() => {
   for (; dueAt <= performance.now(); dueAt += intervalMs) {

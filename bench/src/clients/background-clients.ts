@@ -7,10 +7,13 @@ import { trackChild } from '../harness/child-processes.js';
 import { environment } from '../harness/bench-cluster.js';
 import type { BenchCluster } from '../harness/bench-cluster.js';
 
-/** The child process needs the compiled file, even when tests import this module as TypeScript source. */
+/**
+ * The script of the child process. The path points into dist/, because Node cannot run the
+ * TypeScript source from which tests import this module.
+ */
 const program = join(import.meta.dirname, '../../dist/clients/background-clients-main.js');
 
-/** A shorter window might contain no requests. */
+/** The minimum duration of a measurement. A shorter one might contain no requests. */
 const windowMinMs = 150;
 
 /** The latency of each request, in milliseconds. */

@@ -10,7 +10,7 @@ export function frameMessage(message: Uint8Array): Buffer {
   return Buffer.concat([header, message]);
 }
 
-/** Encodes the connection preface and a first call, whose stream stays open after `message`. */
+/** Encodes the HTTP/2 connection preface and a streaming call that sends `message` and then stays open. */
 export function encodeOpenCall(host: string, path: string, message: Uint8Array): Buffer {
   const headers = Object.entries({
     ':method': 'POST',

@@ -48,9 +48,9 @@ export async function runGrpcLoad(
       );
       const latenciesMs = readFileSync(logPath, 'latin1').trimEnd().split('\n').map(parseLatencyMs);
       rmSync(logPath);
-      // A failed gRPC call has HTTP status 200 and no message, so estimate the errors from the
-      // bytes received. Responses are never shorter than the probe's, because their revisions only
-      // grow.
+      // A failed gRPC call also has HTTP status 200, but no message. So estimate the number of
+      // errors from the missing bytes. A successful response is never shorter than the one to the
+      // `probe` call, because the revisions in it only grow.
       const errors = Math.max(0, requests - Math.floor(dataBytes / probe.dataBytes));
       return { requests, errors, p50Ms: median(latenciesMs), p99Ms: quantile(latenciesMs, 0.99) };
     }),
@@ -84,9 +84,9 @@ export async function repeatGrpcCall(
 export type CallTiming = { readonly sentAt: number; readonly doneAt: number };
 
 /**
- * Generates the same load as `runGrpcLoad`, but with one process per connection, which sends its
- * index in the HTTP header `header`. Returns each connection's call timings in the order in which
- * the calls were sent.
+ * Generates the same load as `runGrpcLoad`, and returns each connection's call timings in sending
+ * order. Every connection gets its own h2load process, and identifies itself by its index in the
+ * HTTP header named `header`.
  */
 export function runTimedGrpcLoad(
   dir: string,
@@ -153,7 +153,6 @@ export function parseSummary(text: string): { requests: number; dataBytes: numbe
   return { requests: Number(requests), dataBytes: Number(dataBytes) };
 }
 
-/** Runs h2load and returns its stdout. */
 export async function runH2load(args: readonly string[]): Promise<string> {
   const running = promisify(execFile)('h2load', args);
   trackChild(running.child);

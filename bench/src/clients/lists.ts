@@ -11,7 +11,10 @@ export type ListApi = 'gRPC' | 'JSON' | 'v2';
 /** The h2load arguments and the URL path of a list request. */
 type ListRequest = { readonly args: readonly string[]; readonly path: string };
 
-/** The minimum size of a list response. A smaller one is an error, which gRPC also sends with HTTP status 200. */
+/**
+ * The minimum size of a valid list response. Errors are detected by size, because gRPC sends them
+ * with HTTP status 200.
+ */
 export type ExpectedSize = { readonly bytesMin: number };
 
 /**

@@ -13,8 +13,8 @@ export type Workload = {
   readonly valueBytes?: number;
   readonly keys?: number;
   /**
-   * If true, every write uses a new key that no other request or differently named workload uses,
-   * so the store grows.
+   * If true, every write creates a new key, so the store grows. The keys contain the workload's
+   * `name`, so workloads with different names do not share keys.
    */
   readonly isGrowing?: boolean;
   /** A query string for reads, such as ?quorum=true. */
@@ -32,7 +32,7 @@ export type LoadResult = {
   readonly errors: number;
 };
 
-/** Gives each run its own script files, because runs may be concurrent. */
+/** Numbers the wrk runs, so that concurrent runs do not write to the same script file. */
 let runCount = 0;
 
 /** Runs a workload against all `urls` for `seconds`, dividing `connections` among them. */
@@ -101,7 +101,6 @@ function spawnWrk(
   });
 }
 
-/** Builds the wrk script for the URL at `urlIndex`. */
 export function buildLuaScript(workload: Workload, urlIndex: number): string {
   const {
     name,
@@ -112,7 +111,8 @@ export function buildLuaScript(workload: Workload, urlIndex: number): string {
     query = '',
     path,
   } = workload;
-  // In a mixed workload, every nth request is of the rarer kind.
+  // If reads and writes are mixed, the less frequent kind is sent once in every `rareInterval`
+  // requests.
   const rareInterval =
     writeRatio > 0 && writeRatio < 1 ? Math.round(1 / Math.min(writeRatio, 1 - writeRatio)) : 0;
   return `

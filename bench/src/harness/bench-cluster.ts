@@ -1,5 +1,5 @@
-// `BenchCluster` runs the members of one side as separate processes, with the same flags for both
-// sides. Their CPU and memory usage is read from /proc.
+// Runs a cluster of Corral or etcd members as separate processes, with the same flags for both.
+// Their CPU and memory usage is read from /proc.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -13,7 +13,10 @@ import { sum } from './statistics.js';
 
 export type { Api } from './http.js';
 
-/** One side of a comparison, which is a server program that accepts etcd's flags. */
+/**
+ * A server implementation that is benchmarked: Corral or etcd. Each benchmark compares two sides,
+ * and both accept etcd's flags.
+ */
 export type Side = {
   readonly name: string;
   /** Set only for a real etcd. */
@@ -23,7 +26,7 @@ export type Side = {
   readonly v3Flags: readonly string[];
 };
 
-/** Returns the side for Corral's store in a built checkout of this repository. */
+/** Returns the `Side` that runs Corral's store from `tree`, a built checkout of this repository. */
 export function createCorralSide(name: string, tree: string): Side {
   const program = [process.execPath, join(tree, 'packages/kv-raft/bin/etcd2.js')];
   return { name, program, v3Flags: ['--enable-v3'] };
@@ -38,12 +41,11 @@ export type Member = {
 
 export type BenchClusterOptions = {
   readonly side: Side;
-  /** The directory in which the members store their data. */
   readonly dir: string;
   readonly members?: number;
-  /** The default is v2 only. */
+  /** 'v3' enables the v3 API. By default, only v2 is enabled. */
   readonly api?: Api;
-  /** Extra flags, which both sides' programs must support. */
+  /** Extra member flags, which both Corral and etcd must support. */
   readonly flags?: readonly string[];
   /** Corral's failover mode, which etcd ignores. Defaults to the program's own default. */
   readonly failover?: 'etcd' | 'quick';
@@ -51,7 +53,10 @@ export type BenchClusterOptions = {
 
 const clockTicksPerSecond = 100;
 
-/** If this variable is set, every Node process spends 40 ms reading the certificates at startup. */
+/**
+ * This variable is removed from the members' environment, because it makes every Node process spend
+ * 40 ms reading certificates at startup.
+ */
 const extraCaCertsVariable = 'NODE_EXTRA_CA_CERTS';
 
 /** PATH without the node_modules directories, which contain Corral's own `etcd` command. */

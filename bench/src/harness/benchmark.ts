@@ -2,11 +2,13 @@
 import type { Api, Side, BenchCluster } from './bench-cluster.js';
 
 /**
- * The limits that a metric must meet. Ratios are Corral's value divided by the other side's. The
- * field names are those of results.json.
+ * The limits that a metric must meet. All that are set apply. Ratios are Corral's value divided by
+ * the other side's. The field names are those of results.json.
  */
 export type Goal = {
+  /** The minimum ratio. */
   readonly ratioLeast?: number;
+  /** The maximum ratio. */
   readonly ratioMost?: number;
   /** An absolute maximum for Corral's value. */
   readonly most?: number;
@@ -36,8 +38,8 @@ export type BenchContext = {
   readonly scale: number;
   readonly log: (text: string) => void;
   /**
-   * Returns a three-member cluster for each side. It is shared by the benchmarks of one API, which
-   * must leave it as they found it.
+   * Returns a three-member cluster for each side. All benchmarks of one API share these clusters,
+   * and must leave them as they found them.
    */
   readonly getSharedClusters: (api: Api) => Promise<PerSide<BenchCluster>>;
 };
@@ -52,8 +54,8 @@ export type Benchmark = {
   /** The API that the benchmark requires. The default is v2, which the newest etcd versions lack. */
   readonly api?: Api;
   /**
-   * True if the benchmark uses the shared clusters. For all other benchmarks they are stopped, to
-   * free the host.
+   * True if the benchmark uses `getSharedClusters`. Otherwise the shared clusters are stopped
+   * before it runs, so that it has the host to itself.
    */
   readonly usesSharedClusters?: boolean;
   readonly run: (context: BenchContext) => Promise<readonly Metric[]>;

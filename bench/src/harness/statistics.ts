@@ -5,7 +5,7 @@ export function median(numbers: readonly number[]): number {
 }
 
 /**
- * Returns the value below which the fraction `share` of the numbers lie. It rounds up to an actual
+ * Returns the `q`-quantile of `numbers`, such as the median for 0.5. It rounds up to an actual
  * value, without interpolating.
  */
 export function quantile(numbers: readonly number[], share: number): number {

@@ -1,14 +1,17 @@
-// The marks that a probe records as requests pass through a member. They are stored as plain
-// numbers, so that they create no garbage.
+// Defines marks, the timestamped events that a probe records as requests pass through a member.
+// They are stored as plain numbers, so that they create no garbage.
 
 /**
- * Each mark has a kind, a time in milliseconds since the epoch, and up to three numbers. Each
- * comment below starts with the meaning of those numbers.
+ * The kinds of marks. A mark consists of its kind, a time in milliseconds since the epoch, and up
+ * to three arguments, which are listed in parentheses below.
  */
 export const markKind = {
   /** (sequence, connection, stream) A request was read from its socket. */
   read: 1,
-  /** (session, sequence) All requests up to this one were sent to the leader, which may be this member. */
+  /**
+   * (session, sequence) All requests up to `sequence` were handed to the leader, which may be this
+   * member itself.
+   */
   forwarded: 2,
   /** (session, sequence) The request arrived from another member. */
   arrived: 3,
@@ -16,9 +19,9 @@ export const markKind = {
   appended: 4,
   /** (index) The in-memory log now ends at this index. */
   received: 5,
-  /** (index) A disk write that ends with this entry started. */
+  /** (index) The member started to write the log to disk, up to this entry. */
   saving: 6,
-  /** (index) The disk write that ends with this entry completed. */
+  /** (index) The log is now on disk up to this entry. */
   saved: 7,
   /** (index) This member learned that the entry is committed. */
   committed: 8,

@@ -13,7 +13,10 @@ type ReceiveArgs = [from: string, commands: readonly Uint8Array[]];
 type ProposeResult = ReturnType<RaftNode['propose']>;
 type Batch = { readonly runs: readonly (readonly Entry[])[] };
 
-/** The kernel allocates memory only for the part of the array that is actually written. */
+/**
+ * The capacity of `marks`. A large value is cheap, because the kernel allocates memory only for the
+ * pages that are written.
+ */
 const marksMax = 8_000_000;
 /** Limits how often schedstat is read, because each read takes a few microseconds. */
 const sampleIntervalMs = 0.25;
@@ -58,7 +61,7 @@ const storageFile = 'kv-raft/dist/disk/file-storage.js';
 const raftFile = 'raft/dist/index.js';
 /** The gRPC call whose request is currently being read. */
 let currentCall: GrpcCall | undefined;
-/** Mirrors the sequence numbers that `Proposals` assigns. */
+/** The sequence number of the latest request. It is counted here in the same way as in `Proposals`. */
 let sequence = 0;
 
 await wrapMethod(

@@ -5,7 +5,7 @@ import { markKind, markLength } from './marks.js';
 export const causes = ['disk', 'garbage collector', 'no core', 'event loop', 'client'] as const;
 export type Cause = (typeof causes)[number];
 
-/** One step of a request's timeline, with its milliseconds by cause. */
+/** One step of a request's timeline. `ms` splits its duration by cause. */
 export type Step = { readonly name: string; readonly ms: Readonly<Record<Cause, number>> };
 export type RequestTimeline = { readonly ms: number; readonly steps: () => readonly Step[] };
 
@@ -17,8 +17,9 @@ type Mark = {
 };
 type MemberMarks = Readonly<Record<keyof typeof markKind, readonly Mark[]>>;
 /**
- * Describes a step by its end time. GC pauses and CPU waits of the member in `by`, if any, are
- * attributed first, and the remaining time goes to the given cause.
+ * A step's name, its end time, the member that performs it (if any) and its default cause. That
+ * member's GC pauses and CPU waits are subtracted first, and the remaining time is attributed to
+ * the default cause.
  */
 type StepSpec = readonly [
   name: string,
@@ -27,7 +28,10 @@ type StepSpec = readonly [
   Cause,
 ];
 
-/** Omits calls that were only partly recorded, which happens at the start and end of the load. */
+/**
+ * Builds a timeline for each call. Omits calls that were only partly recorded, which happens at the
+ * start and end of the load.
+ */
 export function buildTimelines(
   reports: readonly Float64Array[],
   timings: readonly (readonly CallTiming[])[],
@@ -84,12 +88,15 @@ export function buildTimelines(
   });
 }
 
-/** A leader batches commands while a disk write is in progress, so its queueing time counts as disk time. */
+/**
+ * Returns the cause of the time that a request spends queued. A leader holds commands back while it
+ * writes to disk, so its queueing time counts as disk time.
+ */
 function queueCause(servingMember: MemberMarks, leader: MemberMarks): Cause {
   return servingMember === leader ? 'disk' : 'event loop';
 }
 
-/** Returns the replication steps of the member whose disk write completed the majority. */
+/** Returns the steps that replicate entry `index`, following the member whose disk write completed the quorum. */
 function quorumSteps(
   members: readonly MemberMarks[],
   leader: MemberMarks,
@@ -120,13 +127,14 @@ function toSteps({ sentAt, doneAt }: CallTiming, stepSpecs: readonly StepSpec[])
   let from = sentAt;
   return stepSpecs.map(([name, endsAt = from, member, cause]) => {
     const to = Math.min(doneAt, Math.max(from, endsAt));
-    // A CPU wait is sampled only once the thread runs again, so the wait ends at the mark's time.
+    // A CPU wait is recorded when the thread runs again, so the mark's time is the end of the wait.
     const cpuWaitMs = overlapMs(member?.cpuWait ?? [], from, to, ({ at, first }) => [
       at - first,
       at,
     ]);
     const gcMs = overlapMs(member?.gcPause ?? [], from, to, ({ at, first }) => [at, at + first]);
-    // If a garbage collection waits for a CPU, that time counts as garbage collection.
+    // Time in which the garbage collector waited for a CPU counts as garbage collection, not as 'no
+    // core'.
     const ms = {
       disk: 0,
       'garbage collector': gcMs,

@@ -1,5 +1,5 @@
-// Implements `--trace`. It prints the calls that carry one write through real members, with the
-// line at which each file calls the next.
+// Implements `--trace`. It prints the function calls that one write passes through in real members,
+// with their source locations.
 import { readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
 import type { SourceMapPayload } from 'node:module';
@@ -16,7 +16,7 @@ import {
   startProbedCluster,
 } from './probed-cluster.js';
 
-/** A stack frame, with the position of its call in the compiled file. */
+/** A stack frame. `line` and `column` are the position in the compiled file at which it calls the next function. */
 export type Frame = {
   readonly url: string;
   readonly line: number;
@@ -42,7 +42,7 @@ const callCount = 20;
 /** Lets the members finish one write before the next is sent. */
 const pauseMs = 30;
 
-/** Returns the trace as text. */
+/** Sends `call` to a follower several times, and returns the call trace of a typical write as text. */
 export async function showTrace(call: GrpcCall, dir: string): Promise<string> {
   await using cluster = await startProbedCluster(new URL('./trace-probe.js', import.meta.url), dir);
   const leader = await cluster.waitForLeader();
@@ -66,7 +66,7 @@ export async function showTrace(call: GrpcCall, dir: string): Promise<string> {
   const writes = callRanges
     .slice(1)
     .map(({ from, to }) => stacks.filter(({ at }) => at >= from && at <= to))
-    // Drop the stacks that belong to the end of the previous write.
+    // Each write starts at `Proposals.add`. Earlier stacks are left over from the previous write.
     .map((writeStacks) =>
       writeStacks.slice(
         writeStacks.findIndex(({ tracepoint }) => tracepoint.name === 'Proposals.add'),
@@ -105,8 +105,8 @@ async function putSequentially(url: string, { message }: GrpcCall): Promise<Time
 }
 
 /**
- * Formats call chains with one line per file. Each chain starts at the point where it diverges from
- * the previous one.
+ * Formats call chains as a tree, with one line for the consecutive calls within a file. Leading
+ * lines that a chain shares with the previous chain are omitted.
  */
 export function formatTrace(chains: readonly Chain[]): string {
   const lines: string[] = [];

@@ -11,7 +11,10 @@ beforeAll(async () => {
 });
 afterAll(() => cluster[Symbol.asyncDispose]());
 
-/** Runs `corral etcdctl` with long timeouts, because hashing a password on a busy host can exceed the default. */
+/**
+ * Runs `corral etcdctl` with long timeouts. On a busy host, hashing a password can take longer than
+ * etcdctl's default timeout.
+ */
 function etcdctl(commandLine: string, options?: RunOptions): Promise<RunResult> {
   const args = commandLine.split(' ');
   const isV2 = selectApi(args, options?.env?.['ETCDCTL_API']) === '2';

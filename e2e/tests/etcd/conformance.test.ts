@@ -1,5 +1,5 @@
-// Runs the response comparison of `npm run answers`. The reference is the newest etcd on this host,
-// or recorded responses if no suitable etcd is installed.
+// Compares Corral's responses with etcd's, as `npm run answers` does. Uses the newest etcd on the
+// host, or recorded responses if no suitable etcd is installed.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { findRealEtcds, reportNotTested } from '@corral/kit/testing';
@@ -8,7 +8,7 @@ import { findProblems, isComparable, compareResponses } from '../../tools/confor
 import { corralServers, realEtcd } from '../../tools/conformance/servers.js';
 
 /**
- * The etcd version behind the recorded responses. To record them again, download it with
+ * The etcd version that the responses were recorded from. To record them again, download it with
  * tools/newer-etcd.sh and run `npm run answers -- --record`.
  */
 const recordedVersion = '3.5.30';
@@ -34,7 +34,7 @@ it(`a single member responds like etcd ${referenceEtcd?.version ?? recordedVersi
   expect(findProblems(exchanges)).toEqual([]);
 });
 
-// Each request file gets a new cluster, because the responses contain revisions.
+// Boot a new cluster for each request file, because the expected responses contain revision numbers.
 it.for(readdirSync(join(toolDir, 'requests')))(
   `the default cluster responds to %s like etcd ${recordedVersion}, except for known differences`,
   async (only) => {

@@ -1,5 +1,5 @@
-// Tests replacing the store's code in a running cluster, with a developer's modified build or with
-// an earlier release.
+// Tests replacing the etcd server's code in a running cluster, with a modified build or with an
+// earlier release.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -52,7 +52,8 @@ describe('Cluster.dev', () => {
     await cluster.dev({ component, text, nodes: [follower] });
     const deployedBuilds = (await cluster.status()).nodes.map(({ dev }) => dev['etcd2']);
     await workload.progress(50);
-    // At this point the leader runs the older version, and the next leader may run either.
+    // Switch all nodes to the current version. The rollout starts under a leader that runs the old
+    // release, and the next leader may run either version.
     await cluster.dev({ component, text: undefined });
     await workload.progress(50);
     await workload.halt();
@@ -61,8 +62,9 @@ describe('Cluster.dev', () => {
     const { state, nodes } = await cluster.status();
     expect([state, ...nodes.map(({ dev }) => dev)]).toEqual(['healthy', {}, {}, {}, {}]);
     const counts = await expectNoDataLoss(workload);
-    // The old release closes its connections 100 ms after it is told to stop. On a busy host, a
-    // write may still be in flight then. Its outcome is unknown, which does not count as a loss.
+    // Only writes that definitely failed (`notTaken`) are errors here. Writes with an unknown
+    // outcome are allowed, because the old release closes its connections 100 ms after it is told
+    // to stop. On a busy host, a write may still be in flight then.
     expect(counts.notTaken, workload.failures.join('\n')).toBe(0);
   });
 });

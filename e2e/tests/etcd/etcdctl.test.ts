@@ -85,7 +85,8 @@ describe('corral etcdctl with all members running', () => {
     const { nodes, leader } = await cluster.status();
     const follower = nodes.find(({ name, role }) => role === 'central' && name !== leader);
 
-    // Move it twice, because a single request could reach the leader by chance.
+    // Transfer leadership twice, because the proxy could forward a single request to the leader by
+    // chance.
     for (const target of [follower, nodes.find(({ name }) => name === leader)]) {
       const id = target?.memberId ?? '';
       const output = await cluster.corral('exec', 'w1', '--', 'etcdctl', 'move-leader', id);
@@ -96,8 +97,8 @@ describe('corral etcdctl with all members running', () => {
 
 describe('corral etcdctl with the first member down', () => {
   /**
-   * Runs `etcdctl` directly, with the variables that `corral env` sets. The killed member is the
-   * first endpoint.
+   * Runs `etcdctl` directly, with the variables that `corral env` sets. The first endpoint in them
+   * is the killed member.
    */
   const etcdctlFromEnv = (commandLine: string): Promise<RunResult> => {
     const urls = cluster.urls.join(',');

@@ -13,7 +13,10 @@ import {
   startWorkload,
 } from '../../support/helpers.js';
 
-/** All five nodes get the same cloud-config, so the ones that register after the cluster is full become proxies. */
+/**
+ * The cloud-config for all five nodes. Nodes that register with discovery after the cluster is full
+ * become proxies.
+ */
 const file = join(import.meta.dirname, '../../../examples/article/central.yaml');
 const config = { file, text: readFileSync(file, 'utf8') };
 const threeMemberDiscovery = { cloudConfigs: { central: config, worker: config } };
@@ -83,12 +86,12 @@ describe('membership', () => {
     bootCluster,
   }) => {
     const cluster = await bootCluster({ central: 1, workers: 0 });
-    // Use only writes, because a write waits for a leader. A read gives each endpoint only a share
-    // of its timeout, including endpoints that were removed.
+    // Send only writes, because they wait for a leader. A read could time out, because it splits
+    // its timeout among all endpoints, including those of removed members.
     const workload = await startWorkload(cluster, undefined, { mix: { set: 1 } });
     await workload.progress(30, 10_000);
-    // The clients learn a new member's endpoint once it has joined. They keep the endpoints of
-    // removed members.
+    // Adds a member, then tells the clients about its endpoint. Clients never forget an endpoint,
+    // even after its member is removed.
     const grow = async (): Promise<void> => {
       await cluster.addNode('central');
       await workload.learn();
@@ -142,8 +145,8 @@ coreos:
     await workload.progress(20, 10_000);
     const { clientUrls } = await cluster.resolve(leader);
 
-    // Write more entries than `snapshot-count` plus the 5,000 that are kept after a snapshot. This
-    // is fast because concurrent writes share one disk sync.
+    // Force log compaction by writing more than `snapshot-count` plus the 5,000 entries that are
+    // kept after a snapshot. This is fast because concurrent writes share one disk sync.
     const acceptedCounts = await Promise.all(
       Array.from({ length: 40 }, () => pipelineWrites(clientUrls[0] ?? '', 150)),
     );

@@ -90,8 +90,8 @@ describe('quorum', () => {
     await cluster.waitFor.healthy({ within: '20s' });
     await workload.progress(20, 15_000);
 
-    // Check all gaps, not only the longest. A busy host or a second election after the heal may
-    // cause a longer one.
+    // The fault must explain one of the gaps between writes, but not necessarily the longest. A
+    // busy host or a second election after healing may cause a longer gap.
     const gaps = findWriteGaps(await workload.stop(20_000));
     expect(nodes.map(({ state }) => state)).toEqual(nodes.map(() => 'running'));
     expect(writeError).toBeInstanceOf(Error);

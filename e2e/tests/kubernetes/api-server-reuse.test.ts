@@ -1,5 +1,5 @@
-// Tests that during a search envtest gets API servers that are reused across runs, and that each
-// run's object changes are recorded.
+// Tests how `corral try` reuses envtest's API servers across test runs, and how it records the
+// object changes of each run.
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { request } from 'node:https';
@@ -136,8 +136,8 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
     const testBody = (cwd: string) => async (): Promise<void> => {
       await using env = await startEnvironment({}, cwd);
       await env.installCrd(makeCrd('Cake'));
-      // Wait until the CRD's Established time is backdated. The API server delays each create for a
-      // newly established CRD.
+      // The API server delays each create request for a newly established CRD. Wait until Corral
+      // has backdated the CRD's Established condition, which avoids that delay.
       await waitUntil(async () => {
         const { body } = await env.request('GET', `${crdsPath}/cakes.shop.test`);
         type Condition = { type: string; lastTransitionTime: string };
@@ -211,7 +211,7 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
       await using env = await startEnvironment({ 'service-cluster-ip-range': '10.7.0.0/24' });
       expect((await env.request('GET', `${services}/kubernetes`)).body).toContain('10.7.0.1');
     });
-    // Two idle servers remain, plus the one that KUBECONFIG points to.
+    // Expect three API servers: two idle ones kept for reuse, and the one that KUBECONFIG points to.
     await expect.poll(listApiServerPids).toHaveLength(3);
   });
 
@@ -304,7 +304,7 @@ type Kubeconfig = {
   users: [{ user: { token: string } }];
 };
 
-/** Resets the testbed and records one run, in the same way as a search does. */
+/** Resets the testbed, then runs `testBody` and records its object changes, as `corral try` does. */
 async function recordRun(
   testBody: () => Promise<void>,
   needsNewServer = false,

@@ -1,5 +1,5 @@
-// Tests `corral run` and `corral try` with a real API server, both one that envtest starts and one
-// that stays up across runs.
+// Tests `corral run` and `corral try` with real API servers: one that envtest starts, and one that
+// stays up across runs.
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -26,8 +26,8 @@ describe.runIf(hasKubernetes)('corral with a Kubernetes API server', () => {
       hasHelp: true,
       username: 'ann',
       groups: ['cooks', 'guests', 'system:authenticated'],
-      // In order: rejected by fail-next, accepted, forbidden for a user without permissions, and
-      // forbidden for an anonymous user.
+      // The statuses of four create requests: one failed by the fail-next fault, one accepted, one
+      // from a user without permissions, and one from an anonymous user.
       created: [503, 201, 403, 403],
       isInCluster: true,
       codes: [0, expect.anything()],

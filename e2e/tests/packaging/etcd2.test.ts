@@ -1,6 +1,5 @@
-// Smoke tests that start etcd2, its proxy mode and the discovery service in every supported way, in
-// their distributed forms. They check only that the programs start and serve requests. Other tests
-// cover behavior.
+// Smoke tests for etcd2, its proxy mode and the discovery service as they are distributed to users.
+// The tests cover every way to start them, but check only that they serve requests.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePort, createTestAuthority, hasOpenssl, startDns } from '@corral/kit/testing';
@@ -61,7 +60,8 @@ describe.each(distributions)('%s', { concurrent: true }, (_name, distribution) =
   );
 });
 
-// These tests use no Node features beyond those of the test above, so one distribution is enough.
+// Run these tests on one distribution only. The test above already covers the Node features that
+// they use.
 describe.each(distributions.slice(-1))('%s', { concurrent: true }, (_name, distribution) => {
   it('keeps data and users across a restart, and grows a cluster restored from a backup', async () => {
     await using tempDir = await createTempDir();

@@ -1,5 +1,5 @@
-// Tests the npm package as another project gets it. The package is packed, then installed into an
-// empty project that has only vitest, TypeScript and type definitions.
+// Tests the npm package as a user would install it. The package is packed, then installed into a
+// new project that has only vitest, TypeScript and type definitions.
 import { execFile } from 'node:child_process';
 import { mkdir, readFile, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -71,13 +71,13 @@ it('the installed package supports vitest tests, strict type checking and its co
   await corral('up', 'mine', '--runtime', 'process', '--central', '1', '--workers', '0');
   const { stdout: keys } = await corral('exec', 'n1', '-n', 'mine', '--', 'etcdctl', 'ls', '/');
   const { stdout: downOutput } = await corral('down', 'mine');
-  // etcdctl delegates `snapshot restore` to the etcd2 program, so it must be able to find that program.
+  // Checks that etcdctl can find the etcd2 program, which it runs to perform `snapshot restore`.
   const restoreError = await run('node_modules/.bin/etcdctl', ['snapshot', 'restore', 'none.db'], {
     ...execOptions,
     env: { ...execOptions.env, ETCDCTL_API: '3' },
   }).catch((error: unknown) => error);
   if (runtime === 'docker') {
-    // The node image must be buildable from the package's files alone.
+    // Booting on Docker checks that the package contains all files needed to build the node image.
     await corral('up', 'boxes', '--runtime', 'docker', '--central', '1', '--workers', '0');
     await corral('down', 'boxes');
   }
@@ -88,7 +88,8 @@ it('the installed package supports vitest tests, strict type checking and its co
   expect(missingExamplesError).toMatchObject({
     stderr: expect.stringContaining(`fix     cp -r ${packageDir}/examples .\n`) as string,
   });
-  // The suggested command uses `cp -n`, because the user may have edited the other copied examples.
+  // If only one example is missing, the suggested fix uses `cp -n` so that it does not overwrite
+  // the user's edits to the others.
   expect(missingFileError).toMatchObject({
     stderr: expect.stringContaining(`fix     cp -rn ${packageDir}/examples .\n`) as string,
   });

@@ -1,5 +1,5 @@
-// Tests that each command reports the required Node version before an old Node parses its code, and
-// that `corral` reports a missing Node.
+// Tests that each command reports the required Node version on an old Node, instead of failing with
+// a syntax error. Also tests that `corral` reports when Node is missing.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { programNamesIn } from '@corral/kit/own-programs';
@@ -9,7 +9,7 @@ import { createTempDir } from './support/distributions.js';
 
 const binDir = join(import.meta.dirname, '../../../node_modules/.bin');
 
-// These commands are harmless even if the version check wrongly accepts an old Node.
+// These commands are chosen because they change nothing, even if the version check fails to stop them.
 it.each([
   ...['up --dry-run', 'status', 'down', '--help'].map((args) => `corral ${args}`),
   ...programNamesIn('everywhere', 'installation').map((name) => `${name} --version`),

@@ -1,5 +1,5 @@
-// Tests the image that runs a whole cluster in one container. Runs the Go, Python and Node examples
-// that start it and kill its leader, and inspects it with `docker`.
+// Tests the image that runs a whole cluster in one container. The Go, Python and Node examples each
+// start the container and kill the leader. A final test inspects the container with `docker`.
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { createTempDir } from './support/distributions.js';
 const run = promisify(execFile);
 const repoRoot = join(import.meta.dirname, '../../..');
 const examplesDir = join(import.meta.dirname, '../../../examples/container');
-/** The GOPATH of Debian's etcd source, which has the Go client under its older import path. */
+/** The GOPATH in which Debian installs etcd's source. The Go client there still has its old import path. */
 const goPath = '/usr/share/gocode';
 
 type Language = {

@@ -15,7 +15,6 @@ if (engine !== undefined && !canBuild) {
 describe.runIf(engine !== undefined && canBuild)('the cli image', () => {
   const imageRef = useImages(engine!, ['cli']);
 
-  /** Runs the image, asserts that it exits with 0, and returns its output. */
   async function runImage(options: Parameters<typeof createContainer>[1]): Promise<string> {
     const container = await createContainer(engine!, {
       ...options,

@@ -1,6 +1,5 @@
-// Tests network faults between the host's applications and the cluster, as seen by a real gRPC
-// client and a keep-alive HTTP client. The clients should observe what they would on a faulty
-// network.
+// Tests network faults between applications on the host and the cluster. A real gRPC client and a
+// keep-alive HTTP client must see the same effects as on a faulty network.
 import { once } from 'node:events';
 import { Agent, request } from 'node:http';
 import { connect } from 'node:net';
@@ -15,11 +14,12 @@ import { execOnNode } from '../../support/helpers.js';
 import { fastRestartOptions } from '../../support/test-cluster.js';
 
 type ConnectedClients = {
-  /** The name of the leader. */
+  /** The name of the leader, which both clients are connected to. */
   readonly node: string;
   readonly url: URL;
-  /** `put` (gRPC) and `get` (HTTP) resolve with `ok`, or with the error code if the request failed. */
+  /** Sends a gRPC put. Resolves with `ok`, or with the name of the gRPC status code on failure. */
   readonly put: () => Promise<string>;
+  /** Sends an HTTP GET. Resolves with `ok`, or with the error code if the connection failed. */
   readonly get: (path?: string) => Promise<string>;
 };
 

@@ -1,5 +1,6 @@
-// Tests that typical users' cloud-configs boot without being rewritten. They may be incomplete, written
-// for etcd 0.4, copied from another cluster, or edited after the first boot.
+// Tests that Corral boots the cloud-configs that users really have, without modifying them. They
+// may be incomplete, written for etcd 0.4, copied from another cluster, or edited after the first
+// boot.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
-// Docker-only tests of a node's lifecycle, covering a reboot from inside the node and a container
-// that was removed externally.
+// Docker-only tests of a node's lifecycle: a reboot from inside the node, and the removal of its
+// container with `docker rm`.
 import { poll, systemClock } from '@corral/kit';
 import { expect } from 'vitest';
 import { docker, killDaemon } from '../../support/docker.js';
@@ -52,7 +52,8 @@ export function defineContainerLifecycleTests(): void {
     docker('rm', '-f', nodes.find(({ name }) => name === 'n3')?.container ?? '');
 
     const startError = await cluster.act('n3', 'start').catch((error: unknown) => error);
-    // The next daemon adopts the running containers, and its boot fails with the same error.
+    // Kill the daemon, so that `start` launches a new one. The new daemon adopts the running
+    // containers, and must fail with the same error.
     await killDaemon(cluster.home);
     const adoptionError = await cluster.start().catch((error: unknown) => error);
     const status = await cluster.status();

@@ -12,7 +12,10 @@ import {
 } from '../../support/helpers.js';
 import { fastRestartOptions } from '../../support/test-cluster.js';
 
-/** With 50% packet loss, the chance of losing all of these datagrams or none is below one in a million. */
+/**
+ * The number of datagrams to send. With 50% packet loss, the chance that all or none of them are
+ * lost is below one in a million.
+ */
 const datagramCount = 100;
 const receiverScript = `
 const socket = require('dgram').createSocket('udp4');
@@ -22,8 +25,8 @@ socket.on('message', (data) => {
   else require('fs').writeSync(1, count + '\\n'), process.exit();
 });
 socket.bind(7000, () => require('fs').writeFileSync('/tmp/listening', ''));`;
-// Resolves the name only once. Otherwise each datagram would wait for its own DNS lookup, and the
-// end marker could overtake the others.
+// The sender resolves the host name only once. With one DNS lookup per datagram, the end marker
+// could overtake the data.
 const senderScript = `
 const socket = require('dgram').createSocket('udp4');
 require('dns').lookup(process.argv[1], 4, (error, address) => {
@@ -51,8 +54,8 @@ async function countDeliveredDatagrams(
 }
 
 /**
- * Requests /version from one node to another. Returns curl's exit code, which is 0 on success and
- * 28 on a timeout.
+ * Runs curl on node `from` to fetch /version from node `to`. Returns curl's exit code, which is 0
+ * on success and 28 on a timeout.
  */
 async function curlVersion(cluster: Cluster, from: string, to: string): Promise<number> {
   const url = `http://${to}:2379/version`;

@@ -1,6 +1,6 @@
-// Tests features that need nodes with their own operating system, such as the article's
-// core-01.yaml, Docker inside a node and all unit types. Also tests how Docker resources are
-// isolated and cleaned up.
+// Tests features that need nodes with their own operating system: the article's core-01.yaml,
+// Docker inside a node, and all systemd unit types. Also tests the isolation and cleanup of Docker
+// resources.
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { request } from 'node:http';
@@ -79,8 +79,8 @@ describe.runIf(runtimes.includes('docker'))('nodes on the Docker runtime', () =>
   it("runs a cloud-config's timer, socket and oneshot units", async ({ bootCluster }) => {
     const central = {
       file: 'units.yaml',
-      // This custom etcd2.service uses Type=notify, as CoreOS's did. The oneshot also checks that
-      // /tmp and /run allow executables.
+      // The custom etcd2.service uses Type=notify, as on CoreOS. The oneshot script runs from /tmp
+      // and then from /run, to check that both allow executables.
       text: `#cloud-config
 write_files:
   - path: /tmp/once

@@ -1,6 +1,5 @@
-// Tests two other Docker daemon setups, which tools/other-engine.sh starts. A daemon with cgroup v2
-// must run a cluster, and a rootless daemon must be rejected with an error that names its missing
-// cgroups.
+// Tests Corral with two other Docker daemon setups, which tools/other-engine.sh starts. With cgroup
+// v2, a cluster must work. With rootless Docker, Corral must report that cgroups are missing.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

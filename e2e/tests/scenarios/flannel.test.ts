@@ -1,5 +1,6 @@
-// Tests Docker containers inside two nodes, with addresses from flanneld. The containers must reach
-// each other, including after a reboot, and be affected by faults on the link between their nodes.
+// Tests Docker containers that run inside two nodes and get their addresses from flanneld. The
+// containers must reach each other, even after a reboot. Faults on the link between the nodes must
+// also affect them.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '@corral/cluster';
@@ -15,12 +16,15 @@ const text = readFileSync(join(import.meta.dirname, '../../..', file), 'utf8');
 const networkConfigKey = '/coreos.com/network/config';
 const dropInPath = '/etc/systemd/system/flanneld.service.d/50-network-config.conf';
 
-/** Builds an image from the node's own socat binary, and starts a container that runs a TCP echo server. */
+/**
+ * A script that builds an image from the node's socat binary, and starts a container that runs a
+ * TCP echo server.
+ */
 const startEchoServer = `set -e
 tar -chf - -C / usr/bin/socat $(ldd /usr/bin/socat | grep -o '/[^ ]*' | cut -c 2-) | docker import - socat
 docker run -d --name echo --restart always --stop-signal KILL socat /usr/bin/socat -d -d TCP-LISTEN:7,fork,reuseaddr PIPE`;
 
-/** Waits until flanneld.service on a node matches `expected`, which is tested against "state: reason". */
+/** Waits until the status of flanneld.service on a node, formatted as "state: reason", matches `expected`. */
 async function waitForFlanneld(cluster: Cluster, node: string, expected: RegExp): Promise<void> {
   const check = async (): Promise<true | undefined> => {
     const { units } = await cluster.resolve(node);
@@ -50,7 +54,10 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     return (await execOnNode(cluster, 'n1', ['sh', '-c', script])).stdout === 'across\n';
   }
 
-  /** Polls, because flanneld adds a route shortly after the subnet's lease appears. */
+  /**
+   * Waits until the echo container is reachable. flanneld adds the route to a subnet shortly after
+   * the subnet is leased.
+   */
   const waitUntilReachable = (): Promise<true> =>
     poll(async () => ((await canReachEcho()) ? true : undefined), {
       clock: systemClock,
@@ -135,7 +142,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     await Promise.all(
       ['n1', 'w1'].map((node) => sh(node, `rm ${dropInPath} && systemctl daemon-reload`)),
     );
-    // The restart returns even though there is no network config, just as a boot does.
+    // The restart must not block on the missing network config, just as a boot does not.
     await sh('w1', 'docker stop echo && rm /run/flannel/subnet.env && systemctl restart flanneld');
     await waitForFlanneld(cluster, 'w1', /^active: waiting for the network configuration/);
     const foreignLease = '{"PublicIP":"10.255.0.1","BackendType":"vxlan"}';
@@ -162,7 +169,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
 
   it('lose their connections when the link between their nodes is reset', async () => {
     const target = `TCP:${await fetchEchoAddress('w1')}:7`;
-    // socat logs a reset as a warning, which `-d` enables.
+    // Pass `-d`, because socat logs a connection reset only as a warning.
     await sh('n1', `docker run -d --name held socat /usr/bin/socat -d ${target} PIPE`);
     const script = 'docker inspect -f "{{.State.Pid}}" held | xargs -I% nsenter -t % -n ss -Htn';
     await poll(async () => ((await sh('n1', script)).startsWith('ESTAB') ? true : undefined), {

@@ -1,5 +1,5 @@
-// Tests fleet as a cloud-config starts it. A unit that is submitted on one node runs on a node with
-// matching metadata, survives an etcd leader change, and moves when its node is lost.
+// Tests fleet, started from a cloud-config. A submitted unit must run on a node with matching
+// metadata, survive an etcd leader change, and move when its node is lost.
 import { readFileSync, readdirSync } from 'node:fs';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect } from 'vitest';
@@ -28,7 +28,10 @@ const workerConfig = makeCloudConfig('disk=ssd').replace(
   / {4}initial-adv.*\n.*\n/,
   '    proxy: on\n',
 );
-/** The pid in the duration makes this command line unique on the host. */
+/**
+ * The command that the test unit runs. The duration contains this process's pid, so that the
+ * command line is unique on the host.
+ */
 const sleepCommand = `sleep 1000.${process.pid}`;
 const unitFile = `[Service]
 ExecStart=/bin/sh -c 'echo here is $(hostname); exec ${sleepCommand}'
@@ -45,8 +48,8 @@ describe.each(runtimes)('fleet on %s nodes', (runtime) => {
       central: { file: 'central.yaml', text: makeCloudConfig('disk=hdd') },
       worker: { file: 'worker.yaml', text: workerConfig },
     };
-    // fleet handles a leader change in the same way on both runtimes, and containers boot slowly,
-    // so Docker gets only one member.
+    // On Docker, use one member and skip the leader change, because containers boot slowly. The
+    // process runtime already covers the leader change.
     const central = runtime === 'docker' ? 1 : 3;
     const cluster = await bootCluster({ runtime, central, workers: 2, cloudConfigs });
     const { nodes, leader } = await cluster.status();
@@ -87,7 +90,7 @@ describe.each(runtimes)('fleet on %s nodes', (runtime) => {
     const secondWorker = firstWorker === 'w1' ? 'w2' : 'w1';
     const status = await fleetctl('status a');
     expect(status).toContain('Active: active (running)');
-    // The journal shows each line exactly once.
+    // The unit's output must appear in the journal exactly once.
     expect((await fleetctl('journal a')).match(/here is \w+/g)).toEqual([`here is ${firstWorker}`]);
 
     if (central > 1) {
@@ -113,7 +116,7 @@ describe.each(runtimes)('fleet on %s nodes', (runtime) => {
       'a.service',
     ]);
     expect(statusOnFirstWorker.stderr).toContain('Unit a.service could not be found');
-    // On a host that runs other containers too, this test can exceed the default timeout.
+    // The timeout is long because containers are slow on a host that runs other containers too.
   }, 300_000);
 });
 

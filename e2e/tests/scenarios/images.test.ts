@@ -12,8 +12,8 @@ import { findEngineOrReport, listImageFiles, useImages } from '../../support/ima
 const engine = await findEngineOrReport();
 
 /**
- * Files that every image may contain. Docker adds some to each container, and the rest are Node and
- * the system files that it needs.
+ * Files that every image may contain: those that Docker adds to each container, plus Node and the
+ * system files that it needs.
  */
 const baseFilePatterns = [
   /^\/(\.dockerenv|dev\/console|etc\/(hostname|hosts|mtab|resolv\.conf))$/,
@@ -145,8 +145,8 @@ describe.runIf(engine !== undefined)('the component images', () => {
     await waitForLeader(survivors);
 
     for (const member of survivors) await expect.poll(() => member.get('before')).toBe('one');
-    // Retry this idempotent write, because the proxy returns 502 if it first uses its connection to
-    // the killed member.
+    // Retry the write, which is idempotent. The proxy returns 502 if it first tries its connection
+    // to the killed member.
     await expect.poll(() => proxy.put('after', 'two')).toBe('two');
     await leader.start();
     for (const service of [...members, proxy]) {
@@ -157,7 +157,8 @@ describe.runIf(engine !== undefined)('the component images', () => {
     expect(await proxy.healthCheck()).toBe(0);
     await Promise.all(members.map(({ container }) => container.kill()));
     expect(await proxy.healthCheck()).toBe(1);
-    // Without a SIGTERM handler, PID 1 would be killed after the timeout and exit with 137.
+    // The proxy must handle SIGTERM. Otherwise Docker would kill it after the timeout, and the exit
+    // code would be 137.
     await proxy.container.stop({ t: 60 });
     expect((await proxy.container.inspect()).State.ExitCode).toBe(0);
   });
@@ -229,8 +230,9 @@ class Service {
   }
 
   /**
-   * Returns the body of a GET, or of a PUT if `form` is given. It avoids fetch(), whose first
-   * request hangs if Docker accepts and closes the connection before the server listens.
+   * Sends a GET, or a PUT if `formBody` is given, and returns the response body. This does not use
+   * fetch(), whose first request hangs if Docker accepts and closes the connection before the
+   * server is listening.
    */
   async requestText(path: string, form?: string): Promise<string> {
     const httpRequest = request(this.#url + path, {
@@ -247,7 +249,7 @@ class Service {
     return this.#requestValue(key, `value=${value}`);
   }
 
-  /** Reads without quorum, so a member responds from its local copy. */
+  /** Reads a key without quorum, so a member responds from its local copy. */
   get(key: string): Promise<string> {
     return this.#requestValue(key);
   }
@@ -258,7 +260,10 @@ class Service {
     return /"value":"(\w+)"/.exec(text)?.[1] ?? text;
   }
 
-  /** Runs the image's health check and returns its exit code. Docker itself would run it only after a minute. */
+  /**
+   * Runs the image's health check now and returns its exit code. Docker would not run it until a
+   * minute after the start.
+   */
   async healthCheck(): Promise<number | null> {
     const [, ...Cmd] = (await this.container.inspect()).Config.Healthcheck?.Test ?? [];
     const exec = await this.container.exec({ Cmd });

@@ -17,7 +17,10 @@ const configurations = [
   ...(hasEtcd ? [['process', 'etcd'] as const] : []),
 ];
 
-/** Recreates the etcd 3.6 data directory that packages/kv-raft/test/etcd-data/newer-etcd.slow.test.ts recorded. */
+/**
+ * Creates an etcd 3.6 data directory from a fixture. The fixture was recorded by
+ * packages/kv-raft/test/etcd-data/newer-etcd.slow.test.ts.
+ */
 function createEtcdDataDir(): string {
   const dir = mkdtempSync(join(tmpdir(), 'corral-imported-'));
   onTestFinished(() => rmSync(dir, { recursive: true }));

@@ -1,5 +1,5 @@
-// Tests how `npm run outages` compares what the clients of two stores observed, and how it picks
-// the etcd to compare with.
+// Tests two parts of `npm run outages`: comparing what the clients of etcd and Corral observed
+// during an outage, and choosing the etcd binary.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

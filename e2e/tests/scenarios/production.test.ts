@@ -1,6 +1,5 @@
-// Tests the production architecture with a container network. A container on one worker must reach
-// a web service on another worker, both before and after all nodes are upgraded to a different
-// image.
+// Tests the production preset with a container network. A container on one worker must reach a web
+// service on another worker, both before and after all nodes are upgraded to a new image.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';

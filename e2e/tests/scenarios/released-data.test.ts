@@ -1,5 +1,4 @@
-// Tests that the current programs can open the data that earlier releases stored, without losing
-// any of it.
+// Tests that the current version opens data that earlier releases stored, without losing any of it.
 import { execFile, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -37,8 +36,8 @@ function readRecordedResponse(release: Release, name: string): unknown {
 }
 
 /**
- * Parses JSON without the `ttl` fields. The remaining TTL shrinks over time, whereas the expiration
- * time stays the same.
+ * Parses JSON and drops the `ttl` fields, because the remaining TTL shrinks over time. Expiration
+ * times are stable, so they are kept.
  */
 function parseWithoutTtl(text: string): unknown {
   return JSON.parse(text, (key, value: unknown) => (key === 'ttl' ? undefined : value));
@@ -109,8 +108,8 @@ describe.each(['697853d', '1d3751a6'] as const)(
       expect(status).toMatchObject({ state: 'healthy' });
       expect(status, 'the v3 API must stay disabled').not.toHaveProperty('v3');
       expect(await Promise.all(values)).toEqual(['v1\n', 'v2\n', 'v3\n']);
-      // The members now advertise client proxy addresses, so faults also affect clients that get
-      // their endpoints from the member list.
+      // After the upgrade, the members must advertise client proxy addresses (127.x.250.x). Faults
+      // then also affect clients that get their endpoints from the member list.
       const countProxiedUrls = async (): Promise<number> =>
         (await corral('etcdctl', '-n', 'kept', 'member', 'list')).match(/127\.\d+\.250\.\d/g)
           ?.length ?? 0;
@@ -186,9 +185,9 @@ describe.each([
       ['kept/k3', 'v3'],
       ['\xff\0\xfe', '\xc3(\x80'],
     ]);
-    // A cluster keeps the defaults that it was created with. The etcd 2.3 defaults accept any
-    // number of unstarted members. The 3.6 defaults (used since f94488f1) reject the third one at
-    // the latest.
+    // Add three members that never start, to check that the cluster kept the defaults that it was
+    // created with. The etcd 2.3 defaults accept all three. The 3.6 defaults (used since f94488f1)
+    // reject at least one.
     const responses: string[] = [];
     for (const port of await freePorts(3)) {
       const response = await fetch(`${url}/v2/members`, {
@@ -227,7 +226,8 @@ describe('a cluster with fleet stored by release 1d3751a6', () => {
 
 describe.each([
   ['745b3ee7', []],
-  // Version 2 of the file format accepts a fault for one specific test.
+  // This release wrote version 2 of the file format, in which a fault is accepted for one specific
+  // test.
   ['f94488f1', ['--test', 'jobs.test.js > each letter is sent']],
 ] as const)('corral-try.json written by release %s', (release, testFlags) => {
   it('still marks its finding as accepted', async () => {
@@ -274,8 +274,8 @@ async function createCorralRunner(
 }
 
 /**
- * Takes a host-wide lock on a released cluster's addresses by listening on one of them. The
- * addresses are fixed, so only one test run at a time can use the cluster.
+ * Takes a host-wide lock on a released cluster's addresses, by listening on an address in its
+ * range. The addresses are fixed, so only one test run at a time can use the cluster.
  */
 async function lockAddresses(clusterNumber: number): Promise<void> {
   const lockServer = await poll(

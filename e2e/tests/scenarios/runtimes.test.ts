@@ -1,6 +1,6 @@
 // Tests faults whose behavior may differ between the process and Docker runtimes. The tests share
-// one cluster per runtime, because most leave it intact and a boot takes longer than they do.
-// Runtime-independent faults are tested in e2e/tests/etcd.
+// one cluster per runtime, because booting takes longer than most tests. Faults that do not depend
+// on the runtime are tested in e2e/tests/etcd.
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildComponent, findComponent } from '@corral/cluster/dev';
@@ -168,7 +168,8 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
     await expectNoDataLoss(workload);
   });
 
-  // packages/cluster/test/nodes/process/dev-code.slow.test.ts covers the process runtime.
+  // This test is Docker-only because packages/cluster/test/nodes/process/dev-code.slow.test.ts
+  // covers the process runtime.
   it.runIf(runtime === 'docker')(
     'deploys a modified discovery service and reverts it',
     async ({ sharedCluster }) => {
@@ -200,7 +201,7 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
     const cluster = await sharedCluster(fastRestartOptions(runtime));
     using tree = new TreeCopy();
     const originalLeader = await cluster.waitFor.leader();
-    // Each client of this workload knows all members.
+    // Each client of this workload knows all members, so it can fail over when one restarts.
     const workload = await startWorkload(cluster);
     await workload.progress(30, 10_000);
     tree.edit('packages/kv-raft/src/config/version.ts', `'3.6.14'`, `'3.6.77'`);

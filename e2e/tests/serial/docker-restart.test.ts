@@ -1,6 +1,6 @@
-// Tests that a cluster survives a restart (as in an upgrade) and a crash of the Docker daemon. They
-// run only if CORRAL_TEST_ENGINE names a script that restarts a daemon that nothing else uses
-// (tools/engine.sh).
+// Tests that a cluster survives a restart (as in an upgrade) and a crash of the Docker daemon. The
+// tests run only if CORRAL_TEST_ENGINE is set to a script that restarts a dedicated Docker daemon,
+// such as tools/engine.sh.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { poll, systemClock } from '@corral/kit';
@@ -55,8 +55,8 @@ describe.runIf(canRestart)('a Docker cluster', () => {
       );
       await cluster.waitFor.leader({ within: '60s' });
       const stoppedNodeState = (await cluster.resolve(stoppedNode)).state;
-      // The firewall rules were lost with the container. Corral's daemon restores them when it sees
-      // the container start.
+      // Wait for the partition to take effect again. Its firewall rules were lost when the
+      // container stopped, and Corral's daemon restores them once the container starts.
       const curl = ['curl', '-s', '-o', '/dev/null', '--max-time', '1'];
       await poll(
         async () => {

@@ -1,5 +1,6 @@
-// Tests Corral's two main use cases with the commands that `npm ci` installed. A cluster survives
-// the loss of its leader, and `corral try` finds the request whose failure breaks an application.
+// Smoke tests for Corral's two main use cases, using the commands that `npm ci` installed. A
+// cluster must survive the loss of its leader, and `corral try` must find the fault that breaks an
+// application.
 import { execFile } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -78,7 +79,7 @@ describe.concurrent('the default cluster', () => {
 });
 
 describe.concurrent('corral try', () => {
-  /** Runs `corral try` on a copy of examples/jobs/node. With `isFixed`, applies the example's fix first. */
+  /** Runs `corral try` on a copy of examples/jobs/node. If `isFixed` is true, applies the example's fix first. */
   async function tryService(home: string, isFixed: boolean): Promise<RunResult> {
     cpSync(join(repoRoot, 'examples/jobs/node'), home, { recursive: true });
     writeFileSync(join(home, 'package.json'), '{ "type": "module" }');

@@ -1,6 +1,6 @@
-// Pastes a `corral try` finding into the tests of examples/jobs, and checks that they fail with the
-// buggy service and pass with the fixed one. Covers the Go helper, the Python helper and the test
-// library.
+// Adds the fault from a `corral try` finding to the tests of examples/jobs, as a user would. The
+// tests must then fail with the buggy service and pass with the fixed one. Covers the Go helper,
+// the Python helper and the test library.
 import { execFile, execFileSync } from 'node:child_process';
 import {
   cpSync,
@@ -21,7 +21,7 @@ const repoRoot = join(import.meta.dirname, '../../..');
 const scratchDir = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
 afterAll(() => rmSync(scratchDir, { recursive: true, force: true }));
 
-/** The request pattern that the finding suggests for use in tests. */
+/** The request pattern that `corral try` prints with the finding, for pasting into a test. */
 const requestPattern = 'Txn: *jobs/0';
 /** The GOPATH in which Debian installs etcd's source, including its Go client. */
 const goPath = '/usr/share/gocode';
@@ -74,8 +74,8 @@ function runExampleTests(
 ): Promise<{ code: unknown; output: string }> {
   const { helperFile, testFile, insertFault, command } = languages[name] as Language;
   const dir = copyExample(name, isFixed);
-  // Replace the helper's placeholder package name. Also use the Go client's older import path,
-  // which is the one that Debian ships.
+  // Replaces the Go helper's placeholder package name, and switches to the old import path under
+  // which Debian ships the etcd client.
   const adaptSource = (text: string): string =>
     text.replace('package yours', 'package jobs').replace('etcd/client/v3', 'etcd/clientv3');
   cpSync(join(repoRoot, 'examples/testing', helperFile), join(dir, helperFile));

@@ -1,4 +1,5 @@
-// Tests how the trial of a published program is compared with the faults that are known to break it.
+// Tests `findDeviations`, which compares the `corral try` results for a published program with the
+// faults that are known to break it.
 import { expect, it } from 'vitest';
 import { findDeviations } from '../../tools/published/published.js';
 

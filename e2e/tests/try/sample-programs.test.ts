@@ -1,5 +1,5 @@
-// Runs `corral try` on a sample of the programs of `npm run trial:programs`, with only the fault
-// that exposes each program's bug.
+// Runs `corral try` on some of the programs that `npm run trial:programs` uses. To save time, it
+// injects only the fault that exposes each program's bug.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,8 +1,9 @@
-// Sends the same requests to a real etcd and to Corral, and checks the differences in their
+// Sends the same requests to a real etcd and to Corral, and checks each difference in their
 // responses against known.txt.
-// Each entry in known.txt has one or more pattern lines (a file name and a request, with * as a
-// wildcard), followed by an indented reason. A reason that starts with `etcd 3.5:` applies only to
-// that version. One that starts with `default cluster:` applies only to that server.
+//
+// An entry in known.txt has one or more pattern lines, followed by an indented reason. A pattern is
+// a file name and a request, with * as a wildcard. If the reason starts with `etcd 3.5:` or
+// `default cluster:`, the entry applies only to that version or server.
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
@@ -18,8 +19,8 @@ export type Comparison = ScriptLine & {
   /** Corral's response. */
   readonly corral: string;
   /**
-   * The response that Corral must give. It is `reference` without the CORS header if the Corral
-   * server does not send that header.
+   * The response that Corral must give. This equals `reference`, except that the CORS header is
+   * removed for the default cluster, which does not send it.
    */
   readonly expected: string;
   /** The known.txt entry that allows the responses to differ. */
@@ -30,15 +31,15 @@ export type KnownDifference = {
   readonly pattern: string;
   readonly reason: string;
   /**
-   * True if the entry may go unused. The default cluster inherits the entries for a single member,
-   * but its timing differs, so it may not need them all.
+   * True if it is not an error when no difference matches this entry. The default cluster shares
+   * the entries for Corral's single member, but may not need them all because its timing differs.
    */
   readonly isOptional: boolean;
 };
 
 /**
- * This header is removed in code, because a known.txt entry would excuse every other difference in
- * each HTTP response too.
+ * The CORS header that etcd sends and the default cluster does not. It is stripped in code, because
+ * a known.txt entry for it would also hide all other differences in HTTP responses.
  */
 const corsHeader = '\naccess-control-allow-origin: *';
 
@@ -47,17 +48,20 @@ export type CompareOptions = {
   readonly reference?: Server | undefined;
   readonly corral: Server;
   readonly referenceVersion: string;
-  /** Sends only the requests in this file. Defaults to all files. */
+  /** The only request file to send. By default, all files are sent. */
   readonly only?: string | undefined;
 };
 
 /**
- * Requires etcd 3.5 or later. etcd 3.4 has a different JSON gateway, checks fewer permissions, and
- * crashes on some of the requests.
+ * Returns true for etcd 3.5 and later. etcd 3.4 cannot serve as a reference, because it has a
+ * different JSON gateway, checks fewer permissions, and crashes on some requests.
  */
 export const isComparable = (version: string): boolean => /^3\.([5-9]|\d\d)\./.test(version);
 
-/** Sends every request to both servers and pairs their responses. `toolDir` is this file's source directory. */
+/**
+ * Sends every request to both servers and pairs their responses. `toolDir` is the directory that
+ * contains requests/, recorded/ and known.txt.
+ */
 export async function compareResponses(
   toolDir: string,
   options: CompareOptions,
@@ -88,15 +92,15 @@ export async function compareResponses(
 }
 
 /**
- * Returns true if Corral gave the expected response. Two missing responses prove nothing, so they
- * do not count as a match.
+ * Returns true if Corral gave the expected response. A request that timed out on both servers does
+ * not count as a match.
  */
 export const isMatch = ({ expected, corral }: Comparison): boolean =>
   expected === corral && corral !== noResponse;
 
 /**
- * Describes the differences that known.txt does not explain, and the known.txt entries that no
- * difference needs anymore.
+ * Returns a message for each difference that known.txt does not list, and for each known.txt entry
+ * that is obsolete.
  */
 export function findProblems(comparisons: readonly Comparison[]): readonly string[] {
   const differing = comparisons.filter((comparison) => !isMatch(comparison));
@@ -126,7 +130,10 @@ export function formatComparison({
   return `${location}  ${text}\n  etcd   ${indent(reference)}\n  Corral ${indent(corral)}${reasonLine}`;
 }
 
-/** A recording has each request on a line that starts with `> `, followed by etcd's response. */
+/**
+ * Returns the path of the recorded responses for a request file. In that file, each request is on a
+ * line that starts with `> `, followed by etcd's response.
+ */
 const recordingPath = (toolDir: string, file: string): string => join(toolDir, 'recorded', file);
 
 /** Saves the real etcd's responses as the new recording. */

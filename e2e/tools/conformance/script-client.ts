@@ -1,6 +1,6 @@
-// Sends the requests of a script to one member and formats its responses as text. Values that
-// differ between any two members are masked: IDs, terms, sizes, times and the cluster's other
-// initial members.
+// Sends the requests of a script to one member and formats the responses as text. Values that vary
+// between members are masked: IDs, terms, sizes and times. The cluster's other initial members are
+// hidden.
 import { connect } from 'node:http2';
 import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
 import type { RpcName } from '@corral/etcd3';
@@ -21,7 +21,7 @@ const comparedHeaders = [
   'x-content-type-options',
   'access-control-allow-origin',
 ];
-/** Responses normally arrive immediately. The timeout is long only because the host may be busy. */
+/** The timeout for each response. It is generous because the host may be busy. */
 const responseTimeoutMs = 5_000;
 export const noResponse = `nothing within ${responseTimeoutMs} ms`;
 
@@ -36,7 +36,6 @@ export class ScriptClient implements Disposable {
   /** The name and URLs that the member advertises. */
   #self = { name: '', peerUrl: '', clientUrl: '' };
   #otherIds: readonly bigint[] = [];
-  /** The ID of the most recently added member. */
   #addedId = '$ADDED';
 
   constructor(url: string) {
@@ -97,8 +96,9 @@ export class ScriptClient implements Disposable {
     const response = (await this.#readToEnd(openStream)).replace(/\nend$/, '');
     if (name === 'memberAdd')
       this.#addedId = /member: \{ID: (\d+)/.exec(response)?.[1] ?? this.#addedId;
-    // etcd 3.5 responds before Raft marks a membership change as applied, and drops a second change
-    // that arrives in between. A linearizable read closes that gap.
+    // Follow each membership change with a linearizable read, which waits until the change is
+    // applied. etcd 3.5 responds before that point, and would drop a second change that arrives too
+    // early.
     if (/^member(Add|Remove|Update|Promote)$/.test(name)) {
       await this.#call('memberList', '{linearizable: true}', metadata);
     }
@@ -186,7 +186,7 @@ export class ScriptClient implements Disposable {
     return [response.statusCode, ...lines].join('\n');
   }
 
-  /** Returns those of the space-separated metric names that the member exports. */
+  /** Filters a space-separated list of metric names down to those that the member exports. */
   async #findMetrics(names: string): Promise<string> {
     const { body } = await sendRawRequest(this.#url, { method: 'GET', path: '/metrics' });
     const exportedNames = [...body.matchAll(/^# TYPE (\S+)/gm)].map(([, name = '']) => name);
@@ -252,9 +252,12 @@ export class ScriptClient implements Disposable {
   }
 }
 
-/** Masks for values that differ even between two runs of the same server, in both gRPC messages and JSON. */
+/**
+ * Masks for values that differ even between two runs of the same server. They apply to both gRPC
+ * messages and JSON.
+ */
 const masks: readonly (readonly [pattern: RegExp, mask: string])[] = [
-  // etcd determines its storage version only a few seconds after it starts.
+  // Drop the storage version, because etcd sets it only a few seconds after it starts.
   [/"?storageVersion"?: ?"?[\w.]+"?, /g, ''],
   [/("storage":")[\w.]+/g, '$1*'],
   [/cluster_id: CLUSTER, member_id: MEMBER, (revision: \d+, )?raft_term: \d+/g, '$1ids'],
@@ -264,12 +267,13 @@ const masks: readonly (readonly [pattern: RegExp, mask: string])[] = [
   // A snapshot's content and size differ from one database to the next.
   [/("?remaining_bytes"?: ?"?\*"?, ?)?("blob":")[^"]+/g, '$2*'],
   [/,"version":"[\d.]+"(?=\}\})/g, ''],
-  // Member lists are sorted by ID, so put the added member last.
+  // etcd sorts members by ID, which varies between runs. Always list the added member last.
   [/(members: \[)(\{ID: ADDED.*?\}), (\{ID: MEMBER.*?\})\]/g, '$1$3, $2]'],
-  // Lease IDs that the member generated, both as fields and inside lock keys.
+  // Mask generated lease IDs, both as fields and inside lock keys.
   [/((?:ID|lease)"?: ?"?)\d{15,}/g, '$1*'],
   [/\/[\da-f]{13,16}\b/g, '/*'],
-  // A lease's remaining TTL. All leases in the scripts last hundreds of seconds.
+  // Mask a lease's remaining TTL. It has three digits, because all leases in the scripts last
+  // hundreds of seconds.
   [/(TTL"?: ?"?)\d{3}(?="?, ?"?grantedTTL)/g, '$1*'],
 ];
 

@@ -1,5 +1,6 @@
-// The servers that `npm run answers` compares. The real etcd and Corral's etcd each run as a new
-// single-member cluster with the same flags. The third server is Corral's default cluster.
+// Starts the three servers that `npm run answers` compares: a real etcd, Corral's etcd, and
+// Corral's default cluster. The first two each run as a new single-member cluster with the same
+// flags.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -31,8 +32,8 @@ export const corralServers = {
 } as const satisfies Readonly<Record<string, Server>>;
 
 /**
- * Starts the default cluster and returns the leader's client URL, because the single member that it
- * is compared with is a leader too.
+ * Starts the default cluster and returns the leader's client URL. Requests must go to the leader,
+ * because the single-member reference etcd is also a leader.
  */
 async function startCluster(lines: readonly ScriptLine[]): Promise<RunningServer> {
   const cluster = await DefaultCluster.up();
@@ -54,8 +55,9 @@ async function startCluster(lines: readonly ScriptLine[]): Promise<RunningServer
 }
 
 /**
- * Like etcd, Corral accepts new members only after all members have been connected for a few
- * seconds. The probe uses a peer URL that is already taken, so it never adds a member.
+ * Checks whether the cluster accepts new members yet. Like etcd, Corral does so only after all
+ * members have been connected for a few seconds. The probe uses a peer URL that is already taken,
+ * so it never adds a member.
  */
 async function acceptsMembers(url: string, peerURLs: readonly string[]): Promise<true | undefined> {
   const request = { method: 'POST', path: '/v3/cluster/member/add' };
@@ -76,7 +78,7 @@ async function startMember(binary: string): Promise<RunningServer> {
     'listen-peer-urls': peerUrl,
     'initial-advertise-peer-urls': peerUrl,
     'initial-cluster': `one=${peerUrl}`,
-    // A single member elects itself, so it does not need the default one-second election timeout.
+    // Shorten the election timeout, so that the single member elects itself without waiting a second.
     'heartbeat-interval': '10',
     'election-timeout': '50',
     'bcrypt-cost': '4',
@@ -107,8 +109,8 @@ async function isReady(url: string, child: ChildProcess): Promise<true | undefin
   if (child.exitCode !== null) throw new Error(`the member exited with ${child.exitCode}`);
   try {
     const { status } = await sendRawRequest(url, { method: 'GET', path: '/health' });
-    // etcd reports healthy before it has decided the cluster version. Until then, it rejects a
-    // downgrade with a different error.
+    // Also wait for the cluster version. etcd reports healthy before it has decided the version,
+    // and until then it rejects a downgrade with a different error.
     const { body } = await sendRawRequest(url, { method: 'GET', path: '/version' });
     return status === 200 && /"etcdcluster":"\d/.test(body) ? true : undefined;
   } catch {

@@ -1,5 +1,5 @@
-// Starts etcd and an API server in the same way as controller-runtime's envtest, for tests that
-// drive a `Testbed` in their own process.
+// Starts etcd and an API server as controller-runtime's envtest does. It is used by tests that run
+// a `Testbed` in process.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
@@ -33,7 +33,7 @@ export class FakeEnvtest implements AsyncDisposable {
   readonly #servingCa: ReturnType<typeof createTestAuthority>;
   readonly #clientCa: ReturnType<typeof createTestAuthority>;
   readonly #adminCredentials: Credentials;
-  /** The running child processes, with the API server before etcd. */
+  /** The running child processes. The API server comes first, so that it is stopped before etcd. */
   readonly #processes: ChildProcess[] = [];
 
   private constructor(options: Options, etcdPort: number, port: number) {
@@ -111,7 +111,6 @@ export class FakeEnvtest implements AsyncDisposable {
     return { status: response.statusCode ?? 0, body: await text(response) };
   }
 
-  /** Restarts the API server and leaves etcd running. */
   async restartServer(): Promise<void> {
     await stopProcesses(this.#processes.splice(0, 1), 'SIGTERM');
     await this.#startServer();

@@ -33,8 +33,7 @@ async function main(): Promise<void> {
   if (store === 'etcd') process.env['PATH'] = findNewestEtcd(process.env['PATH']).path;
   const interruption = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    // The handler runs only once, so a second signal of the same kind kills the process without
-    // cleanup.
+    // Handle only the first signal. A second one of the same kind kills the process without cleanup.
     process.once(signal, () => interruption.abort(new Error('interrupted')));
   }
   const log = (line: string): void => console.log(line);

@@ -15,7 +15,7 @@ export type OutageResult = {
   readonly durationMs: number;
   readonly longestMs: number;
   readonly failedAttempts: number;
-  /** The number of objects that were created by a request that had returned an error. */
+  /** The number of objects that were created even though their create request returned an error. */
   readonly failedButWritten: number;
 };
 
@@ -24,15 +24,15 @@ type WriteStats = { longestMs: number; failedAttempts: number; failedButWritten:
 const writerCount = 16;
 /** How long the fault on the leader lasts. */
 const outageMs = 10_000;
-/** The delay before a failed write is retried. Retries stop after `retryTimeoutMs`. */
+/** The delay before a failed write is retried. */
 const retryDelayMs = 100;
 const retryTimeoutMs = 60_000;
 export const configMapsPath = '/api/v1/namespaces/default/configmaps';
 
 /**
- * Creates objects in three equal batches. The fault is injected during the second batch, and the
- * third batch starts only after that. Resolves when all objects exist and the cluster is healthy
- * again.
+ * Creates objects in three equal batches, and injects the fault during the second. The third batch
+ * starts only once the fault is in effect. Resolves when all objects exist and the cluster is
+ * healthy again.
  */
 export async function writeDuringOutage(
   cluster: Cluster,

@@ -1,6 +1,6 @@
-// Runs Kubernetes on a cluster, with a deployment, a watch, and writes that continue while the
-// leader is killed, paused and isolated. Then restores a snapshot into a new cluster and checks
-// that the objects are unchanged.
+// Runs Kubernetes on a Corral cluster while the etcd leader is killed, paused and isolated. A
+// deployment, a watch and concurrent writes must all keep working. Finally restores a snapshot into
+// a new cluster, and checks that the objects are unchanged.
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,7 @@ import type { KubernetesBinaries } from '@corral/kubernetes';
 export type TrialOptions = {
   readonly programs: KubernetesBinaries;
   readonly store: 'corral' | 'etcd';
-  /** The outages to run in turn. Each one gets an equal share of the objects. */
+  /** The outages to inject, in order. An equal share of the objects is written during each. */
   readonly outages: readonly OutageKind[];
   readonly objects: number;
   readonly log: (line: string) => void;
@@ -32,10 +32,13 @@ const replicasPerStep = 10;
 /** Kubernetes creates this ConfigMap in every namespace. */
 const rootCaConfigMap = 'kube-root-ca.crt';
 const certificateConfigMaps = [rootCaConfigMap, 'extension-apiserver-authentication'];
-/** This timeout is long because the controllers have their own timeouts before they retry. */
+/**
+ * The timeout for Kubernetes to converge. It is long because the controllers wait for their own
+ * timeouts before they retry.
+ */
 const controllerTimeoutMs = 90_000;
 
-/** Throws an error that describes what Kubernetes lost or failed to do. */
+/** Runs the whole trial. Throws if Kubernetes loses data or fails to make progress. */
 export async function runTrial(options: TrialOptions): Promise<void> {
   const dir = mkdtempSync(join(tmpdir(), 'corral-kubernetes-'));
   const snapshot = join(dir, 'snapshot.db');
@@ -148,8 +151,8 @@ async function runOutages(
 }
 
 /**
- * Waits until the deployment has `replicas` ready pods, which requires the controllers, the
- * scheduler and the nodes to work.
+ * Waits until the deployment has `replicas` ready pods. This shows that the controllers, the
+ * scheduler and the nodes all work.
  */
 async function waitForReadyPods(api: KubernetesApi, replicas: number): Promise<void> {
   await poll(
@@ -198,8 +201,8 @@ async function checkWatched(
 }
 
 /**
- * Lists the name and resource version of the objects that must survive a restore. Certificates are
- * excluded, because each control plane writes its own.
+ * Lists the name and resource version of each object that must survive a restore. Certificate
+ * ConfigMaps are excluded, because each control plane writes its own.
  */
 async function listStableObjects(api: KubernetesApi): Promise<readonly string[]> {
   const paths = ['/api/v1/configmaps', '/api/v1/namespaces', '/api/v1/services'];

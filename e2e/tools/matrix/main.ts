@@ -57,8 +57,7 @@ async function main(options: MatrixOptions): Promise<number> {
   const { json, runtime, target, seed } = options;
   const interruption = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    // The handler runs only once, so a second signal of the same kind kills the process without
-    // cleanup.
+    // Handle only the first signal. A second one of the same kind kills the process without cleanup.
     process.once(signal, () => {
       stderr.write('interrupted; cleaning up\n');
       interruption.abort(new Error('interrupted'));

@@ -41,7 +41,7 @@ ${allScenarios
 Exit codes: 0 every row that could run passed, 2 usage error, 9 a guarantee was violated, 130 interrupted.
 `;
 
-/** Throws a user-facing error if the arguments are invalid. */
+/** Parses the arguments of `npm run matrix`. Throws a user-facing error if they are invalid. */
 export function parseOptions(args: readonly string[], defaultSeed: number): MatrixOptions | 'help' {
   const { values, positionals } = parseArgs({
     args: [...args],

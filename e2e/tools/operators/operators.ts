@@ -1,6 +1,6 @@
-// Sample Kubernetes controllers with the kinds of bugs that Sieve and Acto report. Each has a
-// directory with the controller, its test, a `fix.diff` that fixes only that bug, and a symlink
-// to the client in examples/operator/node.
+// Sample Kubernetes controllers, with the kinds of bugs that the testing tools Sieve and Acto
+// report. Each has a directory with the controller, its test, a `fix.diff` that fixes only that
+// bug, and a symlink to the client in examples/operator/node.
 import type { SampleProgram } from '../programs/programs.js';
 
 export const operators: readonly SampleProgram[] = [

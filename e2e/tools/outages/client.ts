@@ -6,7 +6,7 @@ import type { ClientDuplexStream, ServiceError, StatusObject } from '@grpc/grpc-
 import { rpcs } from '@corral/etcd3';
 import { systemClock } from '@corral/kit';
 
-/** The outcome of one request. `result` is `ok` or an error text, and `from` and `to` are `systemClock` times. */
+/** The outcome of one request. `result` is `ok` or an error message. The times are from `systemClock`. */
 export type RequestResult = {
   readonly result: string;
   readonly from: number;
@@ -24,7 +24,10 @@ export interface ProbeClient {
   close(): void;
 }
 
-/** Longer than any server-side timeout, even one that starts only after a ten-second outage. */
+/**
+ * The client-side timeout. It is longer than any server-side timeout, even one that starts after a
+ * ten-second outage has ended.
+ */
 const requestTimeoutMs = 20_000;
 const passThrough = (bytes: Buffer): Buffer => bytes;
 
@@ -103,8 +106,8 @@ export async function grantLease(url: string, ttlSeconds: number, key: string): 
 }
 
 /**
- * Returns false if the key does not exist or the request fails. Unless `isLinearizable` is set, the
- * member reads its local state, which works without a leader.
+ * Returns true if the key exists, and false if it does not or the request fails. Unless
+ * `isLinearizable` is set, the member reads its local state, which works without a leader.
  */
 export async function hasKey(url: string, key: string, isLinearizable = false): Promise<boolean> {
   const { path, request, response } = rpcs.range;

@@ -1,9 +1,9 @@
-// Decides whether the clients of two stores observed the same behavior. An outage varies between
-// runs even with one store, so shares of clients are compared with a wide tolerance, and times
-// within a factor of two.
+// Decides whether the clients of two stores observed the same behavior during an outage. Results
+// vary between runs even for one store, so the comparison is loose. The fraction of clients with
+// each outcome may differ widely, and times may differ by a factor of two.
 import type { Outcome, Observations } from './outage.js';
 
-/** One kind of outcome, with the share of clients that observed it and their median time. */
+/** One kind of outcome. `share` is the fraction of clients that observed it, and `ms` is their median time. */
 export type OutcomeShare = { readonly result: string; readonly share: number; readonly ms: number };
 
 export type ComparisonRow = {
@@ -13,10 +13,10 @@ export type ComparisonRow = {
 };
 
 const shareTolerance = 0.5;
-/** An outcome is ignored as noise if its share is below this for both stores. */
+/** An outcome is ignored as noise if, for both stores, less than this fraction of clients observed it. */
 const shareMin = 0.2;
 const timeFactorMax = 2;
-/** A busy host alone causes time differences of this size. */
+/** Time differences up to this size are ignored, because a busy host alone can cause them. */
 const timeToleranceMs = 150;
 
 export function compareObservations(

@@ -1,5 +1,5 @@
-// Runs one outage of the leader while clients use every member, and records what each kind of
-// client observes.
+// Injects one fault into the leader while clients send requests to every member, and records what
+// each kind of client observes.
 import { randomUUID } from 'node:crypto';
 import type { Cluster } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
@@ -27,12 +27,12 @@ const requestIntervalMs = 20;
 /** A request that takes at most this long counts as unaffected by the outage. */
 const slowThresholdMs = 60;
 /**
- * How long the clients run before the outage. The short lease is granted at the start, so it has
- * nearly expired by then.
+ * How long the clients run before the outage. It is chosen so that the `leaseSeconds` lease, which
+ * is granted at the start, has nearly expired when the outage begins.
  */
 const warmUpMs = 4_000;
 const leaseSeconds = 5;
-/** Long enough for all of etcd's timeouts to expire. */
+/** The duration of an outage. It is long enough for all of etcd's timeouts to expire. */
 const outageMs = 10_000;
 /**
  * The duration of the `no-leader` outage. It is short enough for pending writes to reach the new
@@ -48,7 +48,10 @@ type RunningClient = {
   readonly results: Promise<readonly RequestResult[]>;
 };
 
-/** Runs one outage. With `hasV2`, v2 clients run alongside the v3 clients. */
+/**
+ * Runs one outage and returns what the clients observed. If `hasV2` is true, v2 clients run
+ * alongside the v3 clients.
+ */
 export async function runOutage(
   cluster: Cluster,
   kind: OutageKind,

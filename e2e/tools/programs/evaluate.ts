@@ -1,11 +1,12 @@
-// Evaluates the two searches of a sample program (buggy and fixed), and the results of a whole
-// series of programs.
+// Evaluates the `corral try` results for the buggy and the fixed version of a sample program, and
+// decides whether a whole series of programs passed.
 import type { SampleProgram } from './programs.js';
 import type { Trial } from './trial.js';
 
 /**
- * `alarm` means that the fixed program has a finding. `unproven` means that it has none, but the
- * search did not show that it survives the faults.
+ * `found` and `missed` say whether `corral try` reported the bug. `alarm` is a finding in the fixed
+ * program. `unproven` means that the fixed program had no finding, but was not shown to survive the
+ * faults either.
  */
 export type TrialResult = 'found' | 'missed' | 'alarm' | 'unproven' | 'broke off' | 'not tried';
 

@@ -8,10 +8,7 @@ export type SampleProgram = {
   readonly bug: string;
   /** The fault kinds that expose the bug. A finding of any other kind does not count. */
   readonly exposedBy: readonly string[];
-  /**
-   * The value for `corral try --kill`, which is a word in the command lines of the processes that
-   * may be killed.
-   */
+  /** The value for `corral try --kill`. Only processes with this word in their command line may be killed. */
   readonly kill?: string;
 };
 

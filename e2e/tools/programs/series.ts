@@ -13,7 +13,7 @@ import { findMissingPackages, tryProgram } from './trial.js';
 import type { Trial } from './trial.js';
 
 export type Series = {
-  /** The directory in e2e/corpus, which is also the npm script's name after `trial:`. */
+  /** The name of the series' directory in e2e/corpus. Its npm script is `trial:<name>`. */
   readonly name: string;
   readonly usage: string;
   /** The placeholder for a program name in `usage`. */
@@ -23,7 +23,10 @@ export type Series = {
   readonly flags: readonly string[];
   /** The reason why the series cannot run on this host, if any. */
   readonly skipReason?: string | undefined;
-  /** How many bugs may be missed when running all programs, and when running those named on the command line. */
+  /**
+   * How many bugs may be missed. `whenAll` applies when all programs run, and `whenNamed` when the
+   * command line lists the programs.
+   */
   readonly missedMax: { readonly whenAll: number; readonly whenNamed: number };
   /**
    * The exit code if too many bugs are missed, a fixed program does not pass, a search aborts, or

@@ -12,7 +12,7 @@ const goPath = '/usr/share/gocode';
 type Language = {
   /** Matches the file name of the program's test. */
   readonly testFilePattern: RegExp;
-  /** A build command that runs once, before the search runs `command` many times. */
+  /** A command that builds the test. It runs once, before `corral try` runs `command` repeatedly. */
   readonly build?: readonly string[];
   readonly command: (testFile: string) => readonly string[];
   /** Returns the Debian packages to install, or undefined if nothing is missing. */
@@ -58,6 +58,7 @@ export function findMissingPackages(programDir: string): string | undefined {
   return detectLanguage(programDir).language.findMissingPackages();
 }
 
+/** A summary of one `corral try` run on a sample program. */
 export type Trial = {
   /** The IDs of the faults that break the program. */
   readonly findingIds: readonly string[];
@@ -89,7 +90,10 @@ export type Report = {
   readonly untried: readonly string[];
 };
 
-/** Runs the search. Throws an error with the command's output if it produced no report. */
+/**
+ * Runs `corral try` on a copy of the program. If that produces no report, throws an error with the
+ * command's output.
+ */
 export async function tryProgram(
   programDir: string,
   options: {

@@ -54,8 +54,8 @@ function printRow(...cells: readonly string[]): void {
 }
 
 /**
- * Tests a program and prints its table row. Returns false if the result differs from the known one,
- * or if the search produced no report.
+ * Runs `corral try` on a program and prints its table row. Returns false if the findings differ
+ * from the known ones, or if there is no report.
  */
 async function runProgram(
   program: PublishedProgram,
@@ -89,7 +89,6 @@ async function runProgram(
   return deviations.length === 0;
 }
 
-/** Returns the exit code. */
 async function main({ programs, flags }: Options): Promise<number> {
   const scratchDir = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
   const results: boolean[] = [];

@@ -1,5 +1,5 @@
-// The published applications and recipes that are tested. Each has an ordinary test in the
-// directory of the same name.
+// The published applications and recipes that `npm run trial:published` tests. Each has an ordinary
+// test in a directory under e2e/corpus/published.
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import type { Trial } from '../programs/trial.js';
@@ -8,13 +8,13 @@ export type PublishedProgram = {
   /** The name of the program's directory. */
   readonly name: string;
   /**
-   * The Debian packages that the test needs, starting with the program's own. If empty, the program
-   * is npm's `etcd3`.
+   * The Debian packages that the test needs, with the program's own package first. An empty list
+   * means that the program under test is the npm package `etcd3`.
    */
   readonly debianPackages: readonly string[];
   /**
-   * The faults that reliably break the program, in the format of `corral try --only`. If empty, it
-   * must survive all faults.
+   * The faults that reliably break the program, in the format of `corral try --only`. An empty list
+   * means that the program must survive all faults.
    */
   readonly breakingFaults: readonly string[];
 };
@@ -78,8 +78,9 @@ export const publishedPrograms: readonly PublishedProgram[] = [
 ];
 
 /**
- * Describes how a trial differs from the known result. That is either a known fault that no longer
- * breaks the program, or a failure of a program that should survive.
+ * Lists the differences between a trial and the program's known results. A difference is a known
+ * fault that no longer breaks the program, or a new finding in a program that should survive all
+ * faults.
  */
 export function findDeviations(
   { breakingFaults }: Pick<PublishedProgram, 'breakingFaults'>,

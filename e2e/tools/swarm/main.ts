@@ -11,7 +11,10 @@ import { ShellSession } from './shell-session.js';
 const violationExitCode = 9;
 const machines = ['w1', 'w2', 'w3'] as const;
 
-/** Without this variable, Docker contacts a registry for the image every time it starts a service container. */
+/**
+ * A cloud-config fragment that starts Docker with DOCKER_SERVICE_PREFER_OFFLINE_IMAGE. Otherwise
+ * Docker would contact a registry every time it starts a service container.
+ */
 const dockerUnit = `  units:
     - name: docker.service
       command: start
@@ -21,7 +24,10 @@ const dockerUnit = `  units:
             [Service]
             Environment=DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1
 `;
-/** The cloud-config of the swarm manager. It runs the only etcd that is not part of the stack. */
+/**
+ * The cloud-config of the swarm manager. This node runs its own etcd, which is not part of the
+ * stack under test.
+ */
 const managerConfig = `#cloud-config
 coreos:
   etcd2:
@@ -40,8 +46,8 @@ async function exportStack(shell: ShellSession, dir: string): Promise<string> {
 }
 
 /**
- * Forms a swarm from the Docker daemons inside the nodes, and returns the etcd endpoint that each
- * machine will have.
+ * Boots nodes and joins their Docker daemons into a swarm. Returns the etcd endpoint that each
+ * worker will serve once the stack is deployed.
  */
 async function createSwarm(shell: ShellSession, dir: string): Promise<ReadonlyMap<string, string>> {
   writeFileSync(join(dir, 'manager.yaml'), managerConfig);
@@ -66,7 +72,7 @@ async function createSwarm(shell: ShellSession, dir: string): Promise<ReadonlyMa
   return endpoints;
 }
 
-/** Deploys the stack by following the instructions in its comments. */
+/** Deploys the stack, following the instructions in the comments of stack.yaml. */
 async function deploy(shell: ShellSession, stack: string): Promise<void> {
   const [, image = ''] = /^ {2}image: (\S+)$/m.exec(stack) ?? [];
   for (const machine of machines) {
@@ -96,7 +102,7 @@ async function waitUntilHealthy(endpoints: Iterable<string>): Promise<void> {
   }
 }
 
-/** Writes the `--nemesis` script, which kills or restarts the machine that hosts a given endpoint. */
+/** Writes the script for `corral check --nemesis`. It kills or restarts the machine that hosts a given endpoint. */
 function writeNemesis(path: string, endpoints: ReadonlyMap<string, string>): void {
   const cases = [...endpoints].map(([machine, endpoint]) => `${endpoint}) node=${machine} ;;\n`);
   writeFileSync(
@@ -140,7 +146,7 @@ if (process.argv.length > 2) {
   process.exit(['--help', '-h'].includes(process.argv[2] ?? '') ? 0 : 2);
 }
 
-// If this run is killed, the e2e tests later clean up any directory with this name pattern.
+// Use the e2e tests' directory name pattern, so that they clean up after this process if it is killed.
 const dir = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
 const binDir = join(import.meta.dirname, '../../../../packages/cli/bin');
 const shell = new ShellSession(dir, {
@@ -149,7 +155,7 @@ const shell = new ShellSession(dir, {
   CORRAL_HOME: join(dir, 'home'),
 });
 for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-  // The handler runs only once, so a second signal of the same kind kills the process without cleanup.
+  // Handle only the first signal. A second one of the same kind kills the process without cleanup.
   process.once(signal, () => {
     shell.interrupt();
   });

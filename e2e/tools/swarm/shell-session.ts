@@ -26,7 +26,7 @@ export class ShellSession {
     throw new Error(`exited with ${code}: ${command}`);
   }
 
-  /** Runs a command even after a failure or an interruption. */
+  /** Runs a cleanup command, even if an earlier command failed or the session was interrupted. */
   async runCleanup(command: string): Promise<void> {
     const { code } = await this.#spawn(command);
     if (code !== 0) this.exitCode ||= code;

@@ -11,7 +11,7 @@ const { env, stdin, stdout, stderr } = process;
 type MaybeTerminal = { readonly isTTY?: boolean; readonly columns?: number };
 const [stdinTty, stdoutTty, stderrTty]: readonly MaybeTerminal[] = [stdin, stdout, stderr];
 
-// `bin/corral` sets this variable if it was started with SIGHUP ignored, as by nohup.
+// `bin/corral` sets this variable if it was started with SIGHUP ignored, for example under nohup.
 const ignoresHangUp = env['CORRAL_HANGUP'] === 'ignored';
 delete env['CORRAL_HANGUP'];
 const interrupts = new InterruptHandler({ process, ignoresHangUp });

@@ -25,7 +25,6 @@ import { programDescription, helpFooter } from './definitions/overview.js';
 import { wrapSshOptions } from './args/ssh-args.js';
 import { findSubcommand, normalizeArgs } from './args/normalize.js';
 
-/** Runs one command line and returns the exit code. */
 export async function runCommand(rawArgs: readonly string[], context: Context): Promise<number> {
   let exitCode = 0;
   let commanderMessage = '';
@@ -98,7 +97,7 @@ function findCommand(
     command = next;
     path.push(next.name());
   }
-  // An empty path keeps an error of `corral help` from suggesting `corral help help`.
+  // Return an empty path for `corral help`, so that its errors do not suggest `corral help help`.
   return { command, path: path[0] === 'help' ? '' : path.join(' ') };
 }
 

@@ -19,7 +19,10 @@ export type PtySession = {
   readonly waitForExit: () => Promise<number>;
 };
 
-/** The wrapping shell outlives the terminal and sends no SIGHUP, so the CLI sees only failing writes. */
+/**
+ * Starts the CLI in a pseudo-terminal. The wrapping shell ignores the hang-up and does not forward
+ * it, so after `close` the CLI sees only failing writes.
+ */
 export function runInPty(
   args: readonly string[],
   options: { readonly home: string; readonly onCleanup: (cleanup: () => void) => void },

@@ -11,8 +11,8 @@ import { presetLayouts } from './model/plan/presets.js';
 import type { ClusterSpec } from './model/plan/cluster-plan.js';
 
 /**
- * The cluster that a test gets. By default it has no workers, and three central nodes or as many as
- * the preset has. Its nodes are processes, unless the preset or CORRAL_RUNTIME selects Docker.
+ * Options for a test's cluster. The default is three central nodes (or as many as the preset has)
+ * and no workers. Nodes run as processes, unless the preset or CORRAL_RUNTIME selects Docker.
  */
 export type TestSpec = Partial<Omit<ClusterSpec, 'name'>>;
 

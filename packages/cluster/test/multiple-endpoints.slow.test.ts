@@ -1,5 +1,5 @@
-// Tests the fault proxy with applications that use several endpoints. A request must have the same
-// name and count whichever member receives it, so that a fault hits the intended request.
+// Tests the fault proxy with applications that use several endpoints. A fault targets a request by
+// its name and occurrence count, so neither may depend on which member receives the request.
 import { Etcd3 } from 'etcd3';
 import type { IOptions } from 'etcd3';
 import { systemClock } from '@corral/kit';
@@ -16,7 +16,6 @@ async function withEtcd3(options: IOptions, use: (etcd: Etcd3) => Promise<void>)
   await use(etcd).finally(() => etcd.close());
 }
 
-/** Retries `request` until it succeeds. */
 async function retry<T>(request: () => PromiseLike<T>): Promise<T> {
   for (;;) {
     try {

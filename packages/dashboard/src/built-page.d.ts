@@ -2,7 +2,8 @@
 export const page: {
   /** The complete HTML document. It loads no other files. */
   readonly html: string;
-  /** The Content-Security-Policy source expressions that allow the inline script and style. */
+  /** The Content-Security-Policy source expression that allows the inline script. */
   readonly scriptSource: string;
+  /** The same for the inline style. */
   readonly styleSource: string;
 };

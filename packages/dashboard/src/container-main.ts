@@ -11,7 +11,7 @@ const dashboardPort = 8080;
 const home = '/var/lib/corral';
 
 async function main(environment: NodeJS.ProcessEnv): Promise<void> {
-  // PID 1 ignores these signals unless it installs handlers.
+  // PID 1 ignores SIGTERM and SIGINT unless it installs handlers for them.
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => process.exit(0));
   const { CORRAL_TOKEN: token = randomBytes(16).toString('base64url') } = environment;
   if (!/^[\w-]+$/.test(token))
@@ -37,8 +37,8 @@ async function main(environment: NodeJS.ProcessEnv): Promise<void> {
     },
   });
   await cluster.requests.watch();
-  // Start the dashboard last, because the container's health check queries it. By now the cluster
-  // has accepted a write.
+  // Start the dashboard last, so that the container's health check, which queries it, passes only
+  // after the cluster has accepted a write.
   const options = { source: cluster, token, environment, hasAnyName: true };
   await startDashboard({ ...options, host: '0.0.0.0', port: dashboardPort });
   console.log(`store  ${publicEndpoints.map(({ port }) => `http://${host}:${port}`).join()}`);

@@ -1,5 +1,5 @@
 // Exports a cluster as cloud-config files. Each is the user's original file plus a unit that runs
-// the store in a container, because current machines no longer ship etcd2.
+// etcd in a container, because current Linux distributions no longer ship etcd2.
 import { quoteUnitFileWord, shellQuote } from '@corral/kit';
 import { Scalar, YAMLMap, YAMLSeq, isMap, isSeq, parseAllDocuments } from 'yaml';
 import { copyKeysUsage, omitData } from './key-import.js';
@@ -19,8 +19,8 @@ type NodeGroup = {
 };
 
 /**
- * An exported file without its header. `discoveryUsage` holds the instructions for how the machines
- * find each other.
+ * An exported file without its header comment. `discoveryUsage` holds the header lines that tell
+ * the user how to set up discovery.
  */
 type FileBody = {
   readonly text: string;
@@ -108,8 +108,9 @@ function usageLines(
 }
 
 /**
- * Returns placeholder assignments for the address variables that `text` uses. coreos-cloudinit
- * cannot detect addresses itself, and reads them from its environment.
+ * Returns placeholder assignments, such as `COREOS_PRIVATE_IPV4=ADDRESS`, for the address variables
+ * that `text` uses. coreos-cloudinit cannot detect addresses, so it reads them from its
+ * environment.
  */
 function formatAddressVariables(text: string): string {
   const usedVariables = new Set(text.match(/\$(public|private)_ipv[46]/g));
@@ -118,7 +119,10 @@ function formatAddressVariables(text: string): string {
     .join('');
 }
 
-/** Inserts `header` after the first line, which must stay first because it identifies the file type. */
+/**
+ * Inserts `header` after the first line, because "#cloud-config" must stay at the top to identify
+ * the file type.
+ */
 function insertHeader(text: string, header: string): string {
   const [first = '', ...lines] = text.split('\n');
   return [first, header.trimEnd(), ...lines].join('\n');
@@ -176,8 +180,8 @@ function rewriteCloudConfig(
 }
 
 /**
- * Returns an omission for units that the file lists without content, and that must therefore exist
- * on the machine.
+ * Reports the units that the file lists without defining their content. The export does not provide
+ * them, so they must already exist on the machine.
  */
 function omitUndefinedUnits(coreos: YAMLMap, file: string): Omission[] {
   const units = coreos.get('units');
@@ -202,7 +206,10 @@ function ensureStoreUnit(coreos: YAMLMap): YAMLMap {
   return unit;
 }
 
-/** Sets the unit's content and starts it. Returns false if the unit already has content. */
+/**
+ * Sets the unit's content and its `start` command. Returns false, and changes nothing, if the unit
+ * already has content.
+ */
 function setContentIfAbsent(unit: YAMLMap, content: string): boolean {
   if (unit.has('content')) return false;
   unit.set('command', 'start');
@@ -211,8 +218,8 @@ function setContentIfAbsent(unit: YAMLMap, content: string): boolean {
 }
 
 /**
- * Appends a drop-in with `settings`. As on the cluster's nodes it comes last, so it overrides the
- * `etcd2` section.
+ * Adds a drop-in with `settings` after the unit's other drop-ins, as on the cluster's nodes. Its
+ * settings therefore override the `etcd2` section.
  */
 function addDropIn(unit: YAMLMap, settings: readonly (readonly [string, string])[]): void {
   const lines = settings.map(

@@ -17,8 +17,8 @@ export function formatDataMount(node: ExportedNode, dir: string | undefined): st
 }
 
 /**
- * Returns the instructions about the initial data that apply before the first start.
- * `composeCommand` is the Docker Compose command for this file.
+ * Returns the header lines that tell the user how to provide the initial data before the first
+ * start. `composeCommand` is the Docker Compose command line for this file.
  */
 export function dataUsage(cluster: ExportedCluster, composeCommand: string): readonly string[] {
   const { data } = cluster;

@@ -7,8 +7,8 @@ import { tlsFileNames } from './tls-files.js';
 import { formatScalar } from './yaml-format.js';
 
 /**
- * Returns the service name of a node, which is also its host name on the network. Swarm does not
- * allow dots in it.
+ * Returns the service name of a node, which is also its host name on the network. Dots are
+ * replaced, because Swarm does not allow them.
  */
 export const serviceName = ({ name }: ExportedNode): string => name.replaceAll('.', '-');
 
@@ -43,8 +43,8 @@ export function formatVolumes(cluster: ExportedCluster): string {
 }
 
 /**
- * Returns the instructions for providing certificates. `clientHostNames` describes the names by
- * which clients reach the machines.
+ * Returns the header lines that tell the user which certificates to provide. `clientHostNames` is a
+ * phrase for the host names that clients use, such as "localhost".
  */
 export function tlsUsage(cluster: ExportedCluster, clientHostNames: string): readonly string[] {
   const files = [...tlsFileNames(cluster).values()];

@@ -87,8 +87,8 @@ function formatService(cluster: ExportedCluster, node: ExportedNode): string {
 }
 
 /**
- * Advertises two URLs for a member, because clients that request the member list run either in
- * containers or on the machine. Each kind of client can reach one of the URLs.
+ * Returns the setting that makes a member advertise two client URLs: one that other containers can
+ * reach, and one for the host. Clients in either location can then use the member list.
  */
 function advertisedUrlSettings(cluster: ExportedCluster, node: ExportedNode): Environment {
   const publishedNode = { ...node, clientPorts: [hostPort(cluster, node)] };
@@ -97,8 +97,8 @@ function advertisedUrlSettings(cluster: ExportedCluster, node: ExportedNode): En
 }
 
 /**
- * Returns the published port of a node (2379, 2389, 2399 and so on). The ports differ because all
- * nodes share one machine.
+ * Returns the port on which a node is published: 2379, 2389, 2399 and so on. Each node needs its
+ * own, because all of them share one machine.
  */
 function hostPort({ nodes }: ExportedCluster, node: ExportedNode): number {
   return 2379 + 10 * nodes.indexOf(node);

@@ -1,6 +1,6 @@
-// Configures how the members in exported cloud-configs find each other. They use the user's own
-// discovery service, because the public one is deprecated, or a static member list if the store
-// does not support discovery.
+// Configures how the members in exported cloud-configs find each other. They use a discovery
+// service that the user runs, because the public one is deprecated. If the etcd version does not
+// support discovery, they use a static member list.
 import { Scalar, isScalar } from 'yaml';
 import type { YAMLMap } from 'yaml';
 import type { ExportedCluster, ExportedNode, Omission } from './exported-cluster.js';
@@ -9,7 +9,10 @@ import { membersOf, peerUrl } from './store-settings.js';
 const publicDiscoveryHost = 'discovery.etcd.io';
 const discoveryPlaceholder = 'DISCOVERY:8087';
 
-/** Rewrites the `etcd2` section for new machines, and returns the instructions that the user must follow. */
+/**
+ * Rewrites the discovery settings in the `etcd2` section for new machines. Returns the header lines
+ * that tell the user what to fill in.
+ */
 export function rewriteDiscovery(
   section: YAMLMap,
   cluster: ExportedCluster,
@@ -20,7 +23,8 @@ export function rewriteDiscovery(
   if (isScalar(initialCluster)) initialCluster.comment = changeAddressesComment;
   if (findEntry(section, 'discovery') === undefined) return [];
   if (cluster.store.lacksDiscovery === true) return useStaticMemberList(section, cluster, node);
-  // Replace the token, because that of the existing cluster would lead new machines to the old members.
+  // Replace the discovery URL with a placeholder. The existing token would lead new machines to the
+  // old cluster's members.
   setEntry(section, 'discovery', `http://${discoveryPlaceholder}/TOKEN`, ' CHANGE');
   return [
     '',
@@ -33,8 +37,8 @@ export function rewriteDiscovery(
 }
 
 /**
- * Returns an omission if `text` still mentions the public discovery service. The user's units and
- * files are not rewritten.
+ * Reports that `text` still mentions the public discovery service. This happens when the user's own
+ * units or files do, because the export does not rewrite those.
  */
 export function omitPublicDiscovery(text: string, file: string): readonly Omission[] {
   if (!text.includes(publicDiscoveryHost)) return [];
@@ -47,9 +51,9 @@ export function omitPublicDiscovery(text: string, file: string): readonly Omissi
 const changeAddressesComment = ' CHANGE: the addresses of your machines';
 
 /**
- * Replaces discovery with a static `initial-cluster`. The machines share one file, so each member
- * is named after its address. etcd requires the peer URLs that a member advertises to match those
- * in the list.
+ * Replaces discovery with a static `initial-cluster` list. All members share one file, so each uses
+ * its address as its name. The advertised peer URL is overwritten too, because etcd requires it to
+ * match the list.
  */
 function useStaticMemberList(
   section: YAMLMap,
@@ -79,9 +83,9 @@ function useStaticMemberList(
 }
 
 /**
- * Removes comment lines that mention the public discovery service, as the common example files do.
- * `section` itself is included, because the parser attaches a comment above the first key to the
- * map.
+ * Removes YAML comment lines that mention the public discovery service, which many example files
+ * contain. The comments of `section` itself are checked too, because the parser attaches a comment
+ * above the first key to the map.
  */
 function removePublicDiscoveryComments(section: YAMLMap): void {
   const scalars = section.items.flatMap(({ key, value }) => [key, value]).filter(isScalar);

@@ -1,5 +1,6 @@
-// The input and output types of the writers. An exported cluster describes its nodes and their
-// store settings, without any address of the host that it ran on.
+// The input and output types of the writers, which turn a cluster into files for Compose, Swarm,
+// Kubernetes or cloud-config. An exported cluster describes its nodes and their etcd settings, but
+// has no addresses of the host that it ran on.
 
 /** The store that the members run: Corral's or a real etcd. */
 export type ExportedStore = {
@@ -7,9 +8,9 @@ export type ExportedStore = {
   /** The container image reference, such as `corral/etcd2:0.2.0`. */
   readonly image: string;
   readonly servesV2: boolean;
-  /** Corral's store must be configured to serve the v3 API. A real etcd always serves it. */
+  /** Whether the store serves the v3 API. A real etcd always does, but Corral's store must be configured to. */
   readonly servesV3: boolean;
-  /** Whether the store does not accept a discovery URL, as in etcd 3.7 and later. */
+  /** True if the store does not support discovery URLs, as in etcd 3.7 and later. */
   readonly lacksDiscovery?: boolean;
 };
 
@@ -35,8 +36,8 @@ export type ExportedNode = {
    */
   readonly settings: Readonly<Record<string, string>>;
   /**
-   * The settings that were requested for the cluster outside its cloud-configs, including those
-   * whose values are file paths.
+   * The etcd settings that were requested outside the cloud-configs, for example with `--set`.
+   * Unlike `settings`, this includes those whose values are file paths.
    */
   readonly asked?: Readonly<Record<string, string>>;
   /**
@@ -58,8 +59,8 @@ export type InitialData = {
   /** For a real etcd: whether the directory contains `snapshot.db`, a v3 snapshot. */
   readonly hasSnapshot?: boolean;
   /**
-   * For a real etcd: set if the directory contains `v2-keys.json`. The `hidden` keys must be named
-   * explicitly to be imported.
+   * For a real etcd: set if the directory contains `v2-keys.json`. `hidden` lists the hidden v2
+   * keys, which the import command skips unless they are named.
    */
   readonly v2Keys?: { readonly hidden: readonly string[] };
 };
@@ -68,17 +69,16 @@ export type ExportedCluster = {
   readonly name: string;
   readonly store: ExportedStore;
   /**
-   * The cluster name plus a timestamp, such as `default-mjf3k2a1`, so that it differs even between
-   * clusters of the same name. It is the `initial-cluster-token`, and also names the data on the
-   * machines.
+   * A unique ID: the cluster name plus a timestamp, such as `default-mjf3k2a1`. It is used as the
+   * `initial-cluster-token`, and in the names of the data directories and volumes on the machines.
    */
   readonly token: string;
   readonly nodes: readonly ExportedNode[];
   /** Absent if the cluster starts empty. */
   readonly data?: InitialData;
   /**
-   * The parts of the cloud-configs, such as units and users, that apply to a machine but not to a
-   * store container.
+   * The parts of the cloud-configs, such as units and users, that need a whole machine. They are
+   * omitted from targets that only run etcd containers.
    */
   readonly machineParts: readonly Omission[];
   /** The parts that no export target supports. Each writer adds its own omissions to these. */
@@ -89,7 +89,9 @@ export type ExportedCluster = {
 export type Omission = {
   /** The omitted item, such as `fleet.service on n1 n2 n3`. */
   readonly what: string;
+  /** The reason for the omission. */
   readonly why: string;
+  /** What happens instead, or what the user can do about it. */
   readonly instead?: string;
 };
 

@@ -38,7 +38,7 @@ export function describeOmission({ what, why, instead }: Omission): string {
   return `${what}: ${why}${instead === undefined ? '' : `; ${instead}`}`;
 }
 
-/** Returns the comment that accompanies the image in a Compose or Swarm file. */
+/** Returns the hint that is written as a comment above the `image` key in a Compose or Swarm file. */
 export function imageHint({ store }: ExportedCluster): string {
   return store.kind === 'corral'
     ? 'Build it with "corral image build etcd2". For other machines: docker save IMAGE | ssh MACHINE docker load'

@@ -7,11 +7,17 @@ import type { ExportedCluster, ExportedStore } from './exported-cluster.js';
 /** The directory in the container where Corral's store finds the initial data. */
 export const initialDataDir = '/initial-data';
 
-/** A notice for targets that refuse to start a container whose mounted directory is missing. */
+/**
+ * A warning for the file header. Some targets refuse to start a container once its mounted
+ * directory has been deleted.
+ */
 export const keepDirNotice =
   'Keep that directory: no member starts without it. Before you delete it, remove the lines in this file that mount it.';
 
-/** Returns the directory to mount if the store loads initial data at startup, which only Corral's does. */
+/**
+ * Returns the initial data directory to mount into the members. Returns `undefined` for a real
+ * etcd, because only Corral's store can load initial data at startup.
+ */
 export function dataDirToMount({ store, data }: ExportedCluster): string | undefined {
   return store.kind === 'corral' ? data?.folder : undefined;
 }
@@ -57,7 +63,10 @@ export function restoreCommand(
   return args.map(shellQuote).join(' ');
 }
 
-/** Since etcd 3.6, which is also when the v2 API was removed, only `etcdutl` can restore a snapshot. */
+/**
+ * Returns the tool that restores a snapshot. etcd 3.6 moved that command to `etcdutl`. It also
+ * dropped the v2 API, so `servesV2` identifies the older versions.
+ */
 const restoreTool = ({ servesV2 }: ExportedStore): string => (servesV2 ? 'etcdctl' : 'etcdutl');
 
 /**

@@ -1,5 +1,5 @@
-// Instructions for loading exported keys into running members of a real etcd. Each block of
-// instructions starts with an empty line.
+// Generates the header lines that tell the user how to load exported keys into a running real etcd.
+// Each block starts with an empty line.
 import { shellQuote } from '@corral/kit';
 import type { ExportedCluster, Omission } from './exported-cluster.js';
 import { importCommand } from './initial-data.js';
@@ -19,8 +19,8 @@ export function importV2KeysUsage(cluster: ExportedCluster, endpoint: string): r
 }
 
 /**
- * Returns the instructions for copying v2 and v3 keys, for targets that have no step in which a
- * member could restore a snapshot.
+ * Returns the instructions for copying v2 and v3 keys into running members. Used for targets that
+ * cannot restore a snapshot before the members start.
  */
 export function copyKeysUsage(cluster: ExportedCluster, endpoint: string): readonly string[] {
   const { name, data, store } = cluster;
@@ -38,7 +38,7 @@ export function copyKeysUsage(cluster: ExportedCluster, endpoint: string): reado
   ];
 }
 
-/** Returns the omission that accompanies `copyKeysUsage`: members of a real etcd start empty. */
+/** Reports that members of a real etcd start without the exported data. Used together with `copyKeysUsage`. */
 export function omitData({ store, data }: ExportedCluster): readonly Omission[] {
   if (store.kind === 'corral' || data === undefined) return [];
   if (data.hasSnapshot !== true && data.v2Keys === undefined) return [];

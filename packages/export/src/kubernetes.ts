@@ -40,8 +40,8 @@ export const kubernetesWriter: Writer = (cluster) => {
 };
 
 /**
- * Returns the base name of all generated objects. A Service name must start with a letter and
- * contain no underscore, and "kubernetes" is taken by the Service of the API server.
+ * Converts a cluster name into the base name of its Kubernetes objects. A Service name must start
+ * with a letter and contain no underscore, and "kubernetes" is taken by the API server's Service.
  */
 function objectName(clusterName: string): string {
   const name = clusterName.replaceAll('_', '-').replace(/-+$/, '');
@@ -49,8 +49,8 @@ function objectName(clusterName: string): string {
 }
 
 /**
- * Names the volume claim after the unique token. Volumes outlive a StatefulSet, so a later one of
- * the same name would otherwise reuse them.
+ * Returns the name of the volume claim, based on the cluster's unique token. Volumes outlive their
+ * StatefulSet, so with a fixed name, a later cluster of the same name would reuse the old data.
  */
 const claimName = ({ token }: ExportedCluster): string => objectName(token);
 
@@ -129,7 +129,10 @@ function usageLines(cluster: ExportedCluster, member: ExportedNode): readonly st
   ];
 }
 
-/** Returns the instructions for copying the initial data into the volumes, where the pods wait for it. */
+/**
+ * Returns the instructions for copying the initial data into the pods' volumes. Each pod's init
+ * container waits for the copy.
+ */
 function dataUsage(cluster: ExportedCluster, name: string): readonly string[] {
   const dir = dataDirToMount(cluster);
   if (dir === undefined) return [];
@@ -157,8 +160,9 @@ function secretUsage(cluster: ExportedCluster, name: string): readonly string[] 
   const pods = membersOf(cluster).map((_, i) => podHostName(name, i));
   return [
     '',
-    // The names are listed in full, because Node rejects a wildcard followed by a single label, and
-    // etcd resolves them to check the address of a connecting peer.
+    // List every host name instead of a wildcard. Node.js rejects a wildcard with only one label
+    // after it (`*.NAME-peers`), and etcd resolves the names in a peer's certificate to verify its
+    // address.
     'The certificates must be valid for all of these names, and for members that are added later:',
     [name, ...pods, 'localhost'].join(' '),
     `kubectl create secret generic ${name}-tls \\`,
@@ -167,8 +171,9 @@ function secretUsage(cluster: ExportedCluster, name: string): readonly string[] 
 }
 
 /**
- * Returns the instructions for copying keys into a running real etcd. Restoring a snapshot is not
- * used, because it would have to happen before the first start and only then.
+ * Returns the instructions for copying keys into a running real etcd through a port forward. A
+ * snapshot restore is not offered, because it would have to run before a pod's first start but not
+ * before later ones.
  */
 function portForwardUsage(cluster: ExportedCluster, member: ExportedNode): readonly string[] {
   const port = 12_379;
@@ -279,7 +284,10 @@ ${formatPlacement(name)}${formatInitContainer(cluster)}      containers:
 ${formatContainer(cluster, member, count)}${tlsFileNames(cluster).size === 0 ? '' : formatTlsVolume(name)}${formatVolumeClaim(cluster)}`;
 }
 
-/** Schedules each member on its own machine, and in its own zone if there are enough zones. */
+/**
+ * Returns the scheduling rules that put each member on its own machine, and in its own zone if
+ * there are enough zones.
+ */
 function formatPlacement(name: string): string {
   return `      affinity:
         podAntiAffinity:

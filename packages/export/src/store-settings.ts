@@ -1,5 +1,5 @@
-// Computes the environment variables of a node's store for targets where nodes reach each other by
-// host name. All container targets share them.
+// Computes the etcd environment variables of a node. They are the same for all container targets,
+// where nodes reach each other by host name.
 import type { ExportedCluster, ExportedNode, TlsFiles } from './exported-cluster.js';
 import { dataDirToMount, initialDataDir } from './initial-data.js';
 import { tlsDir, tlsFileNames } from './tls-files.js';
@@ -11,8 +11,8 @@ export type HostResolver = (node: ExportedNode) => string;
 
 export const volumeDir = '/var/lib/etcd';
 /**
- * The data directory is a subdirectory of the volume. etcd requires it to be inaccessible to other
- * users, and some volumes start out with a directory in them.
+ * The data directory. It is a subdirectory of the volume, because etcd wants it to be private to
+ * its user, and the root of some volumes is not empty to begin with.
  */
 export const storeDataDir = `${volumeDir}/data`;
 
@@ -35,8 +35,8 @@ export function clientUrl(node: ExportedNode, host: string): string {
 }
 
 /**
- * Returns the host name of the local machine. With TLS it is `localhost`, which is the name that
- * certificates list.
+ * Returns the loopback host for a node's client URL. With TLS it is `localhost`, because that is
+ * the name in the certificates.
  */
 export function loopbackHost({ clientTls }: ExportedNode): string {
   return clientTls === undefined ? '127.0.0.1' : 'localhost';
@@ -88,7 +88,10 @@ export function storeEnvironment(
   };
 }
 
-/** Enables the API that the store does not serve by default: v2 for a real etcd, and v3 for Corral's store. */
+/**
+ * Returns the setting that enables the store's non-default API, if the cluster serves it: v2 for a
+ * real etcd, and v3 for Corral's store.
+ */
 export function apiSettings({ store }: ExportedCluster): Environment {
   if (store.kind === 'etcd') return store.servesV2 ? { ETCD_ENABLE_V2: 'true' } : {};
   return store.servesV3 ? { ETCD_ENABLE_V3: 'true' } : {};
@@ -112,8 +115,8 @@ function tlsSettings(
 }
 
 /**
- * Returns the `etcd gateway` command for the proxy of a real etcd, and otherwise `undefined` to use
- * the image's default command.
+ * Returns the command for a proxy node of a real etcd, which runs `etcd gateway`. Returns
+ * `undefined` for all other nodes, which use the image's default command.
  */
 export function storeCommand(
   cluster: ExportedCluster,

@@ -52,9 +52,9 @@ ${formatSecrets(cluster)}`,
 const memberLabel = ({ token }: ExportedCluster): string => `etcd-${token}`;
 
 /**
- * Returns the node label for proxies. A machine has only one value per label, so no two proxies
- * share a machine. A spread preference would not separate them, because it only counts the tasks of
- * a single service.
+ * Returns the node label that assigns proxies to machines. A machine has one value per label, so
+ * two proxies never share a machine. Swarm's spread preference cannot do this, because it only
+ * spreads the tasks of one service, and each proxy is its own service.
  */
 const proxyLabel = (cluster: ExportedCluster): string => `${memberLabel(cluster)}-proxy`;
 
@@ -158,8 +158,8 @@ x-deploy: &deploy
 }
 
 /**
- * Disables the health check for a real etcd. It responds only after it has found its peers, and
- * they can resolve its name only once it is healthy.
+ * Returns the `healthcheck` key. It is disabled for a real etcd, to avoid a deadlock: etcd responds
+ * only after it has found its peers, but Swarm resolves only the names of healthy containers.
  */
 function formatHealthCheck(cluster: ExportedCluster): string {
   if (cluster.store.kind === 'etcd') {

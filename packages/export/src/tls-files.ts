@@ -1,5 +1,5 @@
-// Maps certificate and key files into a single directory in each container, wherever the
-// cloud-configs keep them.
+// Assigns each certificate and key file a name in one TLS directory, which is mounted into every
+// container. The cloud-configs may keep the files in any directories.
 import type { ExportedCluster } from './exported-cluster.js';
 
 export const tlsDir = '/etc/etcd/tls';

@@ -14,8 +14,8 @@ export function formatScalar(text: string): string {
 }
 
 /**
- * Characters that JSON.stringify leaves unescaped, but that YAML treats as line breaks or rejects,
- * or that reverse the text direction.
+ * Matches characters that JSON.stringify leaves unescaped but that are unsafe in YAML. Some count
+ * as line breaks, some are rejected, and some reverse the text direction.
  */
 const unsafeCharPattern = /[\u007f-\u009f\u2028-\u202e\u2066-\u2069\ufeff]/g;
 const escapeChar = (char: string): string =>

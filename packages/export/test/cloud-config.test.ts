@@ -70,7 +70,8 @@ test('writes valid cloud-configs with a unit that runs the store in Docker', () 
     if (data.kind !== 'cloud-config') throw new Error(data.kind);
     const unit = data.config.units.find(({ name }) => name === 'etcd2.service');
     expect(unit).toMatchObject({ command: 'start' });
-    // Someone else may have published an image with the same name on Docker Hub.
+    // The image must not be pulled, because someone else may have published one with the same name
+    // on Docker Hub.
     expect(unit?.content).toMatch(/ --pull never .* corral\/etcd2:0123456789ab\n/);
     expect(data.config.etcd2).toContainEqual({
       variable: 'ETCD_DISCOVERY',

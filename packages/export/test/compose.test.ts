@@ -32,7 +32,10 @@ function exportCompose(
   return { text, file: parse(text, { merge: true, version: '1.1' }) as ComposeFile };
 }
 
-/** Asserts that `fragments` appear in this order, because users run the commands in a file from top to bottom. */
+/**
+ * Asserts that `fragments` appear in `text` in this order. Order matters, because users run the
+ * commands in a file from top to bottom.
+ */
 function expectInOrder(text: string, fragments: readonly string[]): void {
   const offsets = fragments.map((fragment) => text.indexOf(fragment));
   expect(offsets).not.toContain(-1);
@@ -44,7 +47,7 @@ it('gives each member a name, a volume and a host port', () => {
 
   expect(services['n2']?.environment).toMatchObject({
     ETCD_NAME: 'n2',
-    // Two URLs are advertised, because clients run either in containers or on the machine.
+    // One URL is for clients in other containers, and one for clients on the host.
     ETCD_ADVERTISE_CLIENT_URLS: 'http://n2:2379,http://127.0.0.1:2389',
     ETCD_INITIAL_CLUSTER: 'n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2380',
     ETCD_INITIAL_CLUSTER_TOKEN: 'try-1',
@@ -85,7 +88,8 @@ it('mounts initial data for Corral and lists restore commands for a real etcd', 
   });
   expect(corralServices['n1']?.environment).toMatchObject({ ETCD_INITIAL_DATA: '/initial-data' });
   expect(corralServices['w1']?.volumes).toBeUndefined();
-  // Docker does not start a container whose mounted directory is missing.
+  // The header tells the user to keep the directory, because Docker does not start a container
+  // whose mounted directory is missing.
   expect(exportCompose(createCluster({ data: { folder: './d' } })).text).toContain(
     'Keep that directory',
   );
@@ -158,8 +162,8 @@ it('pins Swarm members by label and uses a health check without quorum', () => {
   });
   expect(JSON.stringify(services['n2']?.healthcheck)).toContain('/debug/member');
   expect(volumes['n2']).toEqual({ name: 'try-1-n2' });
-  // The network has no fixed name, so each stack gets its own. Members of another stack may have
-  // the same service names.
+  // The network has no fixed name, so each stack gets its own. On a shared network, the service
+  // names of two stacks would collide.
   expect(networks?.['store']).not.toHaveProperty('name');
 
   // The file warns that the published port is open to others, and that Docker looks for the image
@@ -215,8 +219,8 @@ it('separates Swarm proxies with different values of one label', () => {
     expect(file.services[name]).toMatchObject({ deploy: { placement } });
     expectInOrder(text, [`--label-add etcd-try-1-proxy=${name} MACHINE-${i + 1}`, 'stack deploy']);
   }
-  // A spread preference would not help: it counts the tasks of one service, and each node is a
-  // separate service.
+  // Swarm's spread preference would not work. It only spreads the tasks of one service, and each
+  // node is a separate service.
   expect(text).not.toContain('spread');
   expect(exportCompose(createCluster({ nodes: [createNode('n1')] }), 'swarm').text).not.toMatch(
     /prox/i,

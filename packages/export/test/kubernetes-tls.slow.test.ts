@@ -1,6 +1,6 @@
-// Tests that a certificate with the names listed in the exported Kubernetes file is accepted. It
-// must pass Node's host name check, which Corral's store uses, and that of a real etcd, which also
-// looks up a connecting peer in DNS.
+// Tests that a certificate works if it has the host names that the exported Kubernetes file asks
+// for. It must pass Node's host name check, which Corral's store uses. It must also pass the checks
+// of a real etcd, which verifies a connecting peer through DNS.
 import { spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -80,7 +80,7 @@ until etcdctl --endpoints https://try-1.try-peers:2379 --cacert "$1/ca.crt" --ce
   put /a b 2>>"$1/client.log"; do :; done
 `;
 const tools = ['etcd', 'etcdctl', 'ip', 'unshare'];
-// Use the system directories, because npm puts Corral's own etcd and etcdctl first on PATH.
+// Search only the system directories, because npm puts Corral's own etcd and etcdctl first on PATH.
 const environment = { PATH: [...systemBinDirs, dirname(process.execPath)].join(':') };
 const canUnshare = spawnSync('unshare', ['-Urmn', 'true']).status === 0;
 const missingTools = tools.filter((name) => findTool(name, environment) === undefined);

@@ -88,7 +88,7 @@ test('sanitizes object names and escapes user text', () => {
     'etcd-3-of-them-peers',
     'etcd-3-of-them',
   ]);
-  // The Service named "kubernetes" is how pods reach the API server.
+  // The name "kubernetes" is taken by the Service through which pods reach the API server.
   expect(getPath(exportObjects(createCluster({ name: 'kubernetes' }))[0], 'metadata/name')).toBe(
     'etcd-kubernetes',
   );
@@ -133,7 +133,7 @@ test('reports member names, proxies and per-member settings as omissions', () =>
 });
 
 /**
- * The directory of the npm package `kubernetes-models`, which provides the published schema as
+ * The directory of the npm package `kubernetes-models`, which provides the Kubernetes API schema as
  * validation functions.
  */
 const schemaDir = process.env['CORRAL_TEST_KUBERNETES'] ?? '';
@@ -161,8 +161,9 @@ describe.skipIf(schemaDir === '')('validation against the Kubernetes schema', ()
   }
 
   /**
-   * Wraps `value` in proxies that remove a path from `unreadPaths` when it is read. The schema
-   * accepts unknown fields but never reads them, so the remaining paths are the unknown ones.
+   * Wraps `value` in proxies, so that `unreadPaths` ends up with the paths of the fields that were
+   * never read. The validator accepts unknown fields but does not read them, so those paths are the
+   * unknown fields.
    */
   function trackReads(value: unknown, path: string, unreadPaths: Set<string>): unknown {
     if (typeof value !== 'object' || value === null) return value;

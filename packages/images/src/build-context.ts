@@ -31,8 +31,8 @@ const minimalSystemFiles = {
 const programsDirName = 'programs';
 
 /**
- * Programs bundled by tools/bundle.js, in the `programs` subdirectory of `dir`. Disposing removes
- * the directory if it was created for this build.
+ * A directory whose `programs` subdirectory holds the bundles made by tools/bundle.js. Disposing
+ * removes the directory, unless it belongs to a packaged installation.
  */
 export type Bundles = { readonly dir: string } & Disposable;
 
@@ -82,8 +82,8 @@ export async function writeBuildContext(
   },
 ): Promise<void> {
   const { target, installDir, bundlesDir, binary, base } = options;
-  // All entries get the same mtime, because the store's bundle is used only if no file next to it
-  // is newer.
+  // Give all entries the same mtime, because etcd2's bundle is ignored as stale if one of its input
+  // files is newer.
   const mtime = new Date();
   const addEntry = (path: string, bytes: Buffer | string, mode = 0o644): void => {
     pack.entry({ name: path, mode, mtime }, bytes as string);
@@ -124,7 +124,8 @@ export async function writeBuildContext(
 }
 
 async function addExecutable(pack: Pack, name: string, path: string): Promise<void> {
-  // Preserve the mtime, because code that Node compiled on the host is valid only for the same file.
+  // Preserve the mtime. V8's code cache, which is compiled on the host, is keyed by the size and
+  // mtime of the Node binary.
   const { size, mtime } = statSync(path);
   await pipeline(createReadStream(path), pack.entry({ name, size, mtime, mode: 0o755 }));
 }

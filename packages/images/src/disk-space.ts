@@ -6,9 +6,12 @@ import { ClusterError } from '@corral/kit';
 import type { Engine } from './engine/engine.js';
 
 const mebibyte = 1_048_576;
-/** Space for the programs and Node, including the build context that the Docker daemon unpacks first. */
+/**
+ * The disk space needed for Corral's programs and Node, including the build context, which the
+ * Docker daemon unpacks first.
+ */
 const imageBytes = 400 * mebibyte;
-/** Space for a Debian root image with Docker installed. */
+/** The disk space needed for the root image, a Debian system with Docker installed. */
 const rootBytes = 700 * mebibyte;
 const cleanupRemedies = ['corral image rm --all', 'corral gc'] as const;
 
@@ -29,8 +32,8 @@ export async function checkDiskSpace(
 }
 
 /**
- * Returns an E_DISK_LOW error with cleanup remedies if `output` mentions a full disk, and otherwise
- * E_IMAGE_BUILD with `options` unchanged.
+ * Creates the error for a failed build step. It is E_DISK_LOW, with cleanup remedies, if `output`
+ * mentions a full disk, and E_IMAGE_BUILD otherwise.
  */
 export function createBuildError(
   message: string,

@@ -2,7 +2,10 @@
 // precedes the target, whether it is needed or not. See FROM and COPY --from in the Dockerfile
 // reference at docs.docker.com.
 
-/** Returns the text before the first stage, followed by `target` and the stages that it depends on. */
+/**
+ * Removes all stages from a Dockerfile except `target` and those that it depends on. Text before
+ * the first stage is kept.
+ */
 export function pruneStages(dockerfile: string, target: string): string {
   const [preamble = '', ...stageTexts] = dockerfile.split(/^(?=FROM )/m);
   const stages = stageTexts.map((text) => {

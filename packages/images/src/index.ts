@@ -1,5 +1,5 @@
-// The public API of the package. Images are tagged with a hash of their content, so this module can
-// find the images of the current source tree and build those that are missing.
+// The public API of the package: finds the images that match the current source tree, and builds
+// those that are missing. Each image is tagged with a hash of its content.
 import { systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import type { Engine } from './engine/engine.js';
@@ -63,9 +63,9 @@ export type BuildOptions = {
   /** An image with Node and apt to build on, instead of bootstrapping Debian on the host. */
   readonly base?: string | undefined;
   /**
-   * If true, the base image is pulled first (node:24-bookworm-slim unless `base` is set). If false,
-   * no registry is contacted. By default, a registry is used only if the host has no tool to
-   * bootstrap Debian.
+   * Whether to pull the base image (`base`, or node:24-bookworm-slim) from a registry. If true, it
+   * is always pulled. If false, no registry is contacted. If unset, it is pulled only when the host
+   * has no tool to bootstrap Debian.
    */
   readonly pull?: boolean | undefined;
   readonly onStep?: (step: BuildStep) => void;
@@ -104,8 +104,8 @@ export async function findNodeImage(engine: Engine): Promise<string | undefined>
 }
 
 /**
- * Builds the requested images that do not exist yet. Throws ClusterError E_IMAGE_BUILD, E_DISK_LOW,
- * or E_IMAGE_MISSING for a missing base image.
+ * Builds the requested images that do not exist yet. Throws ClusterError E_IMAGE_BUILD, E_DISK_LOW
+ * or, if the base image is absent, E_IMAGE_MISSING.
  */
 export async function buildImages(
   engine: Engine,
@@ -184,8 +184,8 @@ async function buildImage(state: BuildState, target: ImageTarget): Promise<Built
 }
 
 /**
- * Returns the reference of the root image (the Debian system) that `target` is built on. `create`
- * builds that image, and is `undefined` if it already exists.
+ * Returns the reference of the root image, the Debian system that `target` is built on, and a
+ * `create` function that builds it. `create` is `undefined` if the image already exists.
  */
 async function planRootImage(
   { engine, installDir, options, base }: BuildState,

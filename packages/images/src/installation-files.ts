@@ -1,6 +1,6 @@
-// Lists the files of this installation that go into the cli image: the compiled packages, their
-// runtime dependencies, and the inputs of the image content hashes. With those inputs, `corral`
-// inside the image finds the node image of the same source tree.
+// Lists the files of this Corral installation that go into the cli image: the compiled packages and
+// their runtime dependencies. The files from which image tags are hashed are included too, so that
+// `corral` inside the image computes the same node image tag.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import {
@@ -56,8 +56,8 @@ export function listInstallationFiles(installDir: string): {
     }
   }
   for (const path of findDependencyDirs(packages, lockfile)) {
-    // Skip the library's nested node_modules. Nested libraries that are required have their own
-    // entry in this loop.
+    // Skip the library's nested node_modules. Any nested library that is needed is copied by its
+    // own iteration of this loop.
     files.push(
       ...readIncludedFiles(installDir, path).filter(
         (file) => !file.path.startsWith(`${path}/node_modules/`),
@@ -99,8 +99,8 @@ function listPackageFiles(installDir: string): ReturnType<typeof listInstallatio
     path: `node_modules/.bin/${name}`,
     target: `../../dist/bin/${name}`,
   }));
-  // The commands in a release archive run the bundled `node/bin/node`, so link that path to the
-  // image's Node.
+  // A release archive includes its own Node at `node/bin/node`, which its commands run. In the
+  // image, link that path to the image's Node.
   const node = 'node/bin/node';
   if (existsSync(join(installDir, node))) links.push({ path: node, target: '/usr/bin/node' });
   return { files, links };

@@ -1,6 +1,6 @@
-// Lists, removes and loads Corral's images on the Docker daemon. An image counts as Corral's only
-// if both its label and its name match, because a user's image that is derived from Corral's
-// inherits the label.
+// Lists, removes and loads Corral's images on the Docker daemon. They are recognized by both label
+// and name. The label alone is not enough, because users' images that are derived from Corral's
+// inherit it.
 import type { Readable } from 'node:stream';
 import { ClusterError } from '@corral/kit';
 import type { Engine } from './engine/engine.js';
@@ -11,7 +11,7 @@ import type { ImageTarget } from './names.js';
 import { contentHash, findInstallDir } from './sources.js';
 
 export type StoredImage = {
-  /** The image target, or "root" for the minimal Debian that node images are built on. */
+  /** The image's build target, such as "node", or "root" for the minimal Debian that node images are built on. */
   readonly name: string;
   readonly id: string;
   /** The image's tags in the form corral/NAME:TAG, sorted. */
@@ -27,6 +27,7 @@ export type StoredImage = {
 
 export type RemovedImage = { readonly references: readonly string[]; readonly bytes: number };
 
+/** An image loaded from an archive. `current` is true if it matches the current source tree. */
 export type LoadedImage = { readonly reference: string; readonly current: boolean };
 
 export type InspectedImage = {
@@ -52,9 +53,9 @@ export async function inspectImage(
 }
 
 /**
- * Inspects the image that the current source tree would build. An image transferred with
- * `docker save corral/NAME:latest` has lost its content hash tag but not its label, so this
- * function restores the tag.
+ * Inspects the image that matches the current source tree, or returns `undefined` if there is none.
+ * An image that was transferred with `docker save corral/NAME:latest` has lost its content hash
+ * tag. It is recognized by its label, and the tag is restored.
  */
 export async function inspectCurrentImage(
   engine: Engine,
@@ -113,9 +114,9 @@ export async function listImages(engine: Engine): Promise<readonly StoredImage[]
 }
 
 /**
- * Removes all of Corral's images, or those named by target, tag or reference. Root images go last,
- * because the others are built on them. Throws ClusterError E_IMAGE_MISSING if a name matches no
- * image, and E_FAILED if a container uses one.
+ * Removes all of Corral's images, or those selected by target, tag, reference or ID. Root images
+ * are removed last, because the others are built on them. Throws ClusterError E_IMAGE_MISSING if a
+ * name matches no image, and E_FAILED if a container uses one.
  */
 export async function removeImages(
   engine: Engine,
@@ -169,8 +170,8 @@ export async function loadImage(
 }
 
 /**
- * Whether a loaded image matches the current source tree, by its tag or its label. A match by label
- * also restores the content hash tag that `docker save` omitted.
+ * Returns whether a loaded image matches the current source tree, judging by its tag or its content
+ * hash label. If only the label matches, the tag that `docker save` omitted is restored.
  */
 async function isCurrentImage(engine: Engine, reference: string): Promise<boolean> {
   const [, name = '', tag = ''] = /^corral\/([^:]+):(.*)$/.exec(reference) ?? [];

@@ -7,23 +7,23 @@ export const imageTargets = ['node', ...componentImages, 'cli', 'cluster'] as co
 export type ImageTarget = (typeof imageTargets)[number];
 
 /**
- * Labels for images. Containers inherit the labels of their image, so none of these may be used to
- * identify a cluster node.
+ * The labels that Corral puts on its images. Containers inherit the labels of their image, so these
+ * must not be used to recognize cluster nodes.
  */
 export const imageLabel = 'io.corral.image';
 export const contentLabel = 'io.corral.image.content';
 export const baseLabel = 'io.corral.image.base';
 
-/** The base image that `--pull` fetches if none is named. */
+/** The base image that `--pull` fetches when `--base` is not given. */
 export const defaultBaseImage = 'node:24-bookworm-slim';
 
 /**
- * The name of the root image, the minimal Debian that the node image is built on. It is used
- * alongside the target names.
+ * The name of the root image, the minimal Debian that the node image is built on. It takes the
+ * place of a target name in tags and labels.
  */
 export const rootImageName = 'root';
 
-/** Returns the programs that an image contains, each bundled as one file. */
+/** Returns the names of Corral's programs that an image contains. Each is bundled as one file. */
 export function listImagePrograms(target: ImageTarget): readonly string[] {
   if (target === 'node') return programNamesIn('everywhere');
   return builtinPrograms.flatMap(({ name, image, aloneIn }: BuiltinProgram) =>

@@ -19,8 +19,8 @@ export async function needsRegistry(
     readonly systemFolders?: readonly string[];
   },
 ): Promise<boolean> {
-  // A base image from a registry would install its packages from elsewhere, ignoring the mirror
-  // that the user asked for.
+  // If the user named a Debian mirror, do not fall back to a registry. A base image from there
+  // would ignore the mirror when it installs packages.
   if (options.mirror !== undefined) return false;
   const isRootMissing = await Promise.all(
     targets.filter(usesRootImage).map(async (target) => {

@@ -1,10 +1,13 @@
-// Inspects the Node binary that is copied into images. It is the one that runs this process, and it
-// must need only libraries that a minimal Debian has.
+// Inspects the Node binary that is copied into images, which is the one running this process. It
+// may depend only on shared libraries that a minimal Debian has.
 import { execFile } from 'node:child_process';
 import { realpathSync } from 'node:fs';
 import { ClusterError } from '@corral/kit';
 
-/** Matches the shared libraries that every Debian has. See the ldd(1) output for a Node build from nodejs.org. */
+/**
+ * Matches the shared libraries that every Debian system has. They are the ones that ldd(1) lists
+ * for a Node build from nodejs.org.
+ */
 const standardLibraryPattern =
   /^(linux-vdso|linux-gate|ld-linux.*|lib(c|stdc\+\+|gcc_s|m|dl|pthread))\.so(\.\d+)*$/;
 

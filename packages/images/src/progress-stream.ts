@@ -1,6 +1,6 @@
-// Parses the progress stream that the Docker daemon sends during an image operation: one JSON
-// object per line, split into arbitrary chunks. An object with an error means that the operation
-// failed, even though the HTTP status was a success.
+// Parses the progress stream that the Docker daemon sends during an image operation. The stream has
+// one JSON object per line, and chunks may end mid-line. An object with an error means that the
+// operation failed, even though the HTTP status was a success.
 export type ProgressMessage = {
   readonly stream?: string;
   readonly status?: string;

@@ -1,7 +1,7 @@
-// Builds the root image, the Debian system under the node and cli images, without a registry.
-// mmdebstrap (or else debootstrap) bootstraps it from a Debian mirror, and the Docker daemon
-// imports the output as a stream. The tag is a hash of the inputs, so each variant is built only
-// once.
+// Builds the root image, which is the Debian system that the node and cli images are built on. No
+// registry is needed: mmdebstrap (or else debootstrap) installs the system from a Debian mirror,
+// and its output is streamed into the Docker daemon. The tag is a hash of the inputs, so each
+// variant is built only once.
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { chmodSync, mkdirSync } from 'node:fs';
@@ -22,7 +22,10 @@ import type { Environment, RunningTool, ToolResult, ToolCommand } from './tool.j
 
 const debianSuite = 'bookworm';
 const defaultMirror = 'http://deb.debian.org/debian';
-/** Directories under /usr/share that no node needs. They make up a third of the size. */
+/**
+ * Directories under /usr/share that are left out of the image. No node needs them, and they would
+ * make up a third of its size.
+ */
 const excludedShareDirs = ['doc', 'man', 'locale', 'info', 'lintian', 'doc-base'];
 
 export type RootSystem = {
@@ -39,7 +42,6 @@ export type BootstrapOptions = {
 
 export type Bootstrapper = { readonly name: 'mmdebstrap' | 'debootstrap'; readonly path: string };
 
-/** Returns the reference of the root image for a package list and mirror. */
 export function rootImageReference({ packages, mirror }: RootSystem): string {
   const hash = createHash('sha256');
   hash.update([debianSuite, process.arch, mirror ?? '', ...packages].join('\n'));
@@ -76,7 +78,6 @@ export function findBootstrapper(
   return { name: 'debootstrap', path: debootstrap };
 }
 
-/** Returns the reference of the root image that has `packages` installed on top of `base`. */
 export function baseRootImageReference(packages: readonly string[], base: BaseImage): string {
   const hash = createHash('sha256').update([base.id, ...packages].join('\n'));
   return `${repositoryName(rootImageName)}:${hash.digest('hex').slice(0, 12)}`;
@@ -151,8 +152,7 @@ function startMmdebstrap(
     '--format=tar',
     ...includeFlags(system),
     ...excludeFlags,
-    // Skip fsync. The image is written once and discarded on failure, so no file needs to reach the
-    // disk.
+    // Skip fsync. Durability does not matter, because the files are discarded if the build fails.
     '--dpkgopt=force-unsafe-io',
     debianSuite,
     '-',
@@ -168,8 +168,8 @@ function includeFlags({ packages }: RootSystem): readonly string[] {
 }
 
 /**
- * Runs a command with only the system directories on PATH. Package scripts expect Debian's
- * programs, not those that the user has put ahead of them.
+ * Wraps a command so that it runs with only the system directories on PATH. Debian's package
+ * scripts expect Debian's programs, not ones that the user has put earlier on PATH.
  */
 function withSystemPath(options: BootstrapOptions, args: readonly string[]): ToolCommand {
   return { ...options, program: 'env', args: [`PATH=${systemBinDirs.join(':')}`, ...args] };
@@ -208,9 +208,9 @@ async function startDebootstrap(
 }
 
 /**
- * Streams the tool's output into the Docker daemon as an image. The request starts only with the
- * first byte, because the daemon drops a request that is silent for minutes. The output of a failed
- * tool does not become an image.
+ * Streams the tool's output into the Docker daemon as an image. The import request is not sent
+ * until the tool writes its first byte, because the daemon drops a request that is idle for
+ * minutes. If the tool fails, no image is created.
  */
 async function importImage(
   engine: Engine,
@@ -220,7 +220,8 @@ async function importImage(
 ): Promise<void> {
   const { stdout } = tool;
   const body = new PassThrough();
-  // If the tool produced no output, the stream has no reader to handle its error.
+  // Avoid an unhandled error event: if the tool fails without any output, nothing else listens to
+  // `body`.
   body.on('error', () => undefined);
   const exited = tool.exited.then((result) => {
     if (result.code === 0) body.end();

@@ -1,7 +1,7 @@
-// The files that every node ships with, whether it is a container or a directory with processes:
+// The files that are preinstalled on every node, in both the Docker and the process runtime:
 // CoreOS's unit files and a few others.
 
-/** The CoreOS release that a node imitates. Scripts compare against this version. */
+/** The CoreOS release that a node imitates. Users' scripts may check this version. */
 const coreosVersion = '1185.3.0';
 
 export const shippedUnits: Readonly<Record<string, string>> = {
@@ -25,7 +25,7 @@ TimeoutStartSec=0
 [Install]
 WantedBy=multi-user.target
 `,
-  // User units may depend on the store under its etcd 0.4 unit name.
+  // Users' units may depend on etcd.service, the unit's name in etcd 0.4.
   'etcd.service': `[Unit]
 Description=etcd 0.4 (provided by etcd2)
 Requires=etcd2.service
@@ -118,8 +118,8 @@ DISTRIB_DESCRIPTION="CoreOS ${coreosVersion} (Corral node)"
 };
 
 /**
- * Returns a no-op unit for a service that a node does not need, but that other units wait for or
- * cloud-configs commonly start.
+ * Returns a unit that does nothing. It replaces a service that a node does not need, but that other
+ * units wait for or that cloud-configs commonly start.
  */
 function shimUnit(description: string, explanation: string): string {
   return `[Unit]

@@ -18,14 +18,13 @@ export type SourceFile = {
   readonly mode: number;
 };
 
-/** The scripts that bundle Corral's programs. */
 export const bundlerScripts = ['bundle', 'bundle-plugins', 'compile-program'].map(
   (name) => `tools/${name}.js`,
 );
 
 /**
- * Returns the nearest directory at or above `startDir` that contains docker/Dockerfile. It also
- * holds the compiled code. Throws ClusterError E_IMAGE_BUILD if there is none.
+ * Returns the root of the Corral installation: the nearest directory at or above `startDir` that
+ * contains docker/Dockerfile. Throws ClusterError E_IMAGE_BUILD if there is none.
  */
 export function findInstallDir(startDir: string = import.meta.dirname): string {
   for (let dir = startDir; ; dir = dirname(dir)) {
@@ -41,7 +40,6 @@ export function findInstallDir(startDir: string = import.meta.dirname): string {
   }
 }
 
-/** Returns the Dockerfile, reduced to the stages that `target` needs. */
 export function readDockerfile(target: ImageTarget, installDir: string): string {
   return pruneStages(readFileSync(join(installDir, 'docker', 'Dockerfile'), 'utf8'), target);
 }
@@ -89,8 +87,8 @@ export function contentHash(target: ImageTarget, installDir: string): string {
 }
 
 /**
- * Whether this is the packaged `corral`, which ships prebuilt bundles, as opposed to a clone, which
- * has to build them.
+ * Whether Corral was installed as a package, which includes prebuilt bundles. A Git clone has to
+ * build them instead.
  */
 export function isPackagedInstall(installDir: string): boolean {
   return !existsSync(join(installDir, 'tools', 'bundle.js'));
@@ -123,8 +121,8 @@ export function isProgramFile(target: ImageTarget, path: string): boolean {
 /** Returns the sorted names of the workspace packages whose code is in the image of `target`. */
 export function listWorkspacePackages(target: ImageTarget, installDir: string): readonly string[] {
   const programs = listImagePrograms(target);
-  // An image with the installation needs all built-in programs, because `corral` starts them on
-  // process nodes.
+  // An image that contains the Corral installation needs all built-in programs, because its
+  // `corral` command starts them on process nodes.
   const includedPrograms = builtinPrograms.filter(
     ({ name }) => includesInstallation(target) || programs.includes(name),
   );
@@ -160,7 +158,10 @@ export function readDebianPackages(target: ImageTarget, installDir: string): rea
   return text.split('\n').filter((line) => line !== '');
 }
 
-/** Lists the JavaScript files that tsc wrote. The store's bundle is skipped, because it is derived from them. */
+/**
+ * Lists the JavaScript files that tsc wrote. Skips the directory of etcd2's bundle, which is
+ * generated from those files.
+ */
 function listCompiledFiles(installDir: string, path: string): string[] {
   let entries;
   try {
@@ -198,7 +199,7 @@ function clusterEntrypoint(installDir: string): SourceFile {
   const main = isPackagedInstall(installDir)
     ? 'dist/container.js'
     : 'packages/dashboard/dist/container-main.js';
-  // Print a message first, because the program takes seconds to load.
+  // Print a banner first, because the main program takes seconds to load.
   const banner = 'Booting a three-member cluster; this takes a few seconds';
   const text = `#!/usr/bin/node\nconsole.log('${banner}');\nimport('/opt/corral/${main}');\n`;
   return { path: 'entries/corral-cluster', bytes: Buffer.from(text), mode: 0o755 };

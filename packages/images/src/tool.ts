@@ -29,16 +29,16 @@ const logLinesMax = 20;
 const killAfterMs = 5_000;
 
 /**
- * Starts a tool. The `exited` promise never rejects. With `exposeStdout` the caller reads stdout,
- * and otherwise it goes into the log.
+ * Starts a tool. Its `exited` promise never rejects. If `exposeStdout` is set, the caller must read
+ * stdout. Otherwise stdout is logged along with stderr.
  */
 export function startTool(
   command: ToolCommand,
   options: { readonly exposeStdout: boolean } = { exposeStdout: false },
 ): RunningTool {
   const log: string[] = [];
-  // Use a separate process group. These tools start child processes, and Ctrl-C must reach them
-  // only through this process.
+  // Give the tool its own process group. It starts child processes, and the terminal's Ctrl-C must
+  // not reach them directly, because this process handles the abort.
   const child = spawn(command.program, [...command.args], {
     ...(command.environment && { env: { ...command.environment } }),
     stdio: ['ignore', 'pipe', 'pipe'],

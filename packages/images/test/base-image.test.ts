@@ -12,8 +12,8 @@ const containerRoutes = {
 };
 
 /**
- * Counts only the connections to this fake engine, because other tests in this process may have
- * connections too.
+ * Counts the busy HTTP connections to `engine`. Connections to other servers are ignored, because
+ * they may belong to other tests in this process.
  */
 function countBusyConnections({ engine }: FakeEngine): number {
   const { port } = new URL(engine.address);
@@ -53,7 +53,8 @@ describe('inspecting a base image', () => {
 
     expect(base).toEqual({ name: 'mine:1', id: 'sha256:b', nodePath: '/usr/local/bin/node' });
     expect(fake.routes.at(-1)).toBe('DELETE /containers/c1');
-    // An unread response would keep its connection open, and with it the process.
+    // Check that all responses were read. An unread one would keep its connection open and the
+    // process alive.
     await poll(() => (countBusyConnections(fake) === 0 ? true : undefined), {
       clock: systemClock,
       what: 'all responses to be read',

@@ -12,7 +12,6 @@ export type RecordedRequest = {
   readonly route: string;
   readonly query: Readonly<Record<string, string>>;
   readonly body: Buffer;
-  /** Whether the whole body was received. */
   readonly complete: boolean;
 };
 

@@ -1,4 +1,5 @@
-// Tests that the cli image contains enough files to run, such as the entry point of every library.
+// Tests that the cli image contains the files that Corral needs at run time, such as the entry
+// point of every library.
 import { readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';

@@ -8,7 +8,6 @@ import { bundlerScripts, findInstallDir } from '../src/sources.js';
 
 export function createTestInstallation(): {
   readonly dir: string;
-  /** Writes a file at `path`, relative to `dir`. */
   readonly writeFile: (path: string, text: string) => void;
 } & Disposable {
   const dir = mkdtempSync(join(tmpdir(), 'corral-installation-'));

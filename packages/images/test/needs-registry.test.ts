@@ -36,7 +36,8 @@ it('needs a registry for the node image only without a bootstrap tool or mirror'
   chmodSync(join(PATH, 'mmdebstrap'), 0o755);
 
   expect(withoutTool).toBe(true);
-  // Pulling would ignore the mirror, so the build reports the missing tool instead.
+  // A pulled base image would ignore the mirror, so with a mirror the build fails and reports the
+  // missing tool.
   expect(withMirror).toBe(false);
   expect(await needsRegistry(fake.engine, ['node'], installDir, options)).toBe(false);
 });

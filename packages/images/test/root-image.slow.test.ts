@@ -138,7 +138,8 @@ describe('building a root image', () => {
       onLine,
     });
     await toolStarted;
-    // Connections are accepted in order, so after this ping any earlier connection has been counted.
+    // The server accepts connections in order, so once this ping returns, any earlier connection
+    // has been counted. The ping itself counts as one.
     await fake.engine.docker.ping().catch(() => undefined);
     const connectionsBeforeOutput = fake.connections;
     writeFileSync(join(tool.dir, 'made'), '');

@@ -19,7 +19,10 @@ export type TestbedOptions = ControlPlaneOptions & {
   readonly files: ShimFiles;
   /** The client URLs for direct access to the store, bypassing faults. API servers use `etcdServers` instead. */
   readonly members: readonly string[];
-  /** Set this if the tests run many times, each time through `record`. API servers then store objects as JSON. */
+  /**
+   * Set this for a fault search, which runs the tests many times through `record`. API servers then
+   * store objects as JSON, so that their changes can be read.
+   */
   readonly isForSearch?: boolean;
 };
 
@@ -35,8 +38,8 @@ type Variables = Readonly<Record<string, string | undefined>>;
 /** How long controllers get to react to a reset. */
 const settleMs = 200;
 /**
- * How long the store must be unchanged before the baseline is taken. A readiness check is not
- * enough, because Kubernetes versions differ in what their controllers write at startup.
+ * How long the store must stay unchanged before the baseline snapshot is taken. A readiness check
+ * is not enough, because what controllers write at startup differs between Kubernetes versions.
  */
 const quietMs = 500;
 
@@ -92,8 +95,8 @@ export class Testbed implements AsyncDisposable {
   }
 
   /**
-   * Calls `run` and records its changes. During the run, envtest gets pooled API servers unless
-   * `needsNewServer` is set. Requires `isForSearch`.
+   * Calls `run`, and records the objects that it changes. envtest gets pooled API servers during
+   * the run, unless `needsNewServer` is set. Requires the `isForSearch` option.
    */
   async record<Result>(
     { needsNewServer = false }: { readonly needsNewServer?: boolean },
@@ -117,8 +120,8 @@ export class Testbed implements AsyncDisposable {
     await this.#baseline?.restore(async (round) => {
       if (hasControllers || round > 1) await systemClock.sleep(settleMs);
     });
-    // Tests that define a kind again wait for it to appear in discovery, so the old definition must
-    // be gone from there.
+    // Wait until the previous run's CRDs have left API discovery. Otherwise a test that reinstalls
+    // a CRD would mistake the stale entry for its own.
     await this.#controlPlane.until("the API server to drop the previous run's kinds", async () =>
       (await this.#listApiGroups()).every((name) => this.#initialGroups.includes(name)),
     );

@@ -1,4 +1,4 @@
-// Tests what admission controllers may have cached from the previous lease.
+// Tests whether a pooled server can be reused, given what its admission controllers may have cached.
 import { systemClock } from '@corral/kit';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { waitForAdmission } from '../src/pool/caches.js';

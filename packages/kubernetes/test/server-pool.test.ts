@@ -4,8 +4,8 @@ import { PooledServer } from '../src/pool/pooled-server.js';
 import { ServerPool } from '../src/pool/server-pool.js';
 
 /**
- * Takes three leases, and returns whether each got a server. `failures` says, in order, whether
- * each new server's first reset fails.
+ * Acquires a server three times, and returns whether each attempt succeeded. `failures[i]` says
+ * whether the first reset of the i-th new server fails.
  */
 async function leaseThreeTimes(failures: readonly boolean[]): Promise<boolean[]> {
   onTestFinished(() => void vi.restoreAllMocks());

@@ -1,4 +1,4 @@
-// Tests which envtest starts can share an API server.
+// Tests which API server command lines can share a pooled server.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { toServerSpec } from '../src/envtest/server-spec.js';
 
 let port = 4_000;
 
-/** Returns the spec key for a start that has its own port, directory and key files. */
+/** Returns the spec key for an API server command line with a unique port, directory and key files. */
 function getSpecKey(
   extraArgs: readonly string[],
   { tokens = '', variables = {} } = {},

@@ -8,7 +8,7 @@ const options = { budgetS: 60, signal: new AbortController().signal };
 
 // Each test needs a few seconds of CPU time, and the host may be busy.
 describe('runMutant', { timeout: 300_000 }, () => {
-  // One mutant for each kind of checker.
+  // One mutant for each checker: `cluster`, `core` and `tests`.
   it.each(['vote-before-save', 'lost-probe', 'no-lease'])('catches the mutant %s', async (name) => {
     const mutant = mutants.find((candidate) => candidate.name === name) as Mutant;
 

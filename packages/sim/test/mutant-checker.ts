@@ -1,9 +1,10 @@
-// The entry point through which @corral/mutants runs the simulation to detect a planted bug.
+// The entry point for mutation testing (@corral/mutants), which runs the simulation to see whether
+// it detects an injected bug.
 import { runSeed } from '../src/index.js';
 import { profile } from '../src/options/profiles.js';
 import type { ProfileName } from '../src/options/profiles.js';
 
-/** Runs one seed and returns its failure, if any. `aim` is a profile name, or empty for the default profile. */
+/** Runs one seed and returns its failure, if there is one. An empty `profileName` selects the default profile. */
 export async function findFailure(
   seed: number,
   aim: string,

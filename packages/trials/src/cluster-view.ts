@@ -1,5 +1,5 @@
-// The parts of a cluster's status that this package needs. Callers may use a richer type, and get
-// that type back.
+// The parts of a cluster's status that this package needs. Its functions are generic, so a caller
+// that passes a more detailed status type gets that type back.
 
 export type NodeView = {
   readonly name: string;
@@ -14,6 +14,7 @@ export type NodeView = {
     /** Set if the member receives the log but does not vote. */
     readonly learner?: true;
   } | null;
+  /** Set if the member did not respond to the status request in time. */
   readonly slowToAnswer?: true;
   readonly faults: readonly string[];
 };

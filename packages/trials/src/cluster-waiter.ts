@@ -1,5 +1,5 @@
-// Waits for cluster conditions. Each method resolves only after it has observed the condition, and
-// describes the current state on a timeout.
+// Waits for a cluster to reach a condition. Each method resolves only after it has observed the
+// condition. A timeout error describes the cluster's current state.
 import { ClusterError, PollTimeoutError, toMilliseconds, poll, systemClock } from '@corral/kit';
 import type { Duration } from '@corral/kit';
 import { compareMembers } from './compare-members.js';
@@ -21,8 +21,8 @@ export class ClusterWaiter<View extends ClusterView> {
   readonly #canShortenLimits: () => boolean;
 
   /**
-   * `api` returns the API that the cluster's store is configured for. `canShortenLimits` says
-   * whether a timeout error may suggest shorter limits (see store/failover-advice.ts).
+   * `api` returns the API version that the cluster serves. If `canSpeedUpFailover` returns true,
+   * timeout errors may include advice on faster failover (see store/failover-advice.ts).
    */
   constructor(
     fetchStatus: () => Promise<View>,
@@ -34,7 +34,7 @@ export class ClusterWaiter<View extends ClusterView> {
     this.#canShortenLimits = canShortenLimits;
   }
 
-  /** Waits for a leader that can reach a quorum, other than the node in `not`. */
+  /** Waits for a leader that can reach a quorum. `options.not` excludes a node, such as the previous leader. */
   leader(
     options: WaitOptions & { readonly not?: string | { readonly name: string } } = {},
   ): Promise<View['nodes'][number]> {
@@ -59,8 +59,8 @@ export class ClusterWaiter<View extends ClusterView> {
 
   /**
    * Waits until all central nodes follow one leader and hold the same keys, values and indexes.
-   * Throws `ClusterError` E_DIVERGED if members at the same applied index keep holding different
-   * data. If the store has several APIs, `api` selects whose keys to compare.
+   * Throws `ClusterError` E_DIVERGED if members keep returning different data at the same applied
+   * index. `options.api` selects the v2 or v3 keyspace.
    */
   async converged(
     options: WaitOptions & { readonly api?: ApiName | undefined } = {},

@@ -1,13 +1,15 @@
-// Checks whether all members hold the same data. It compares their responses for all keys, not what
-// they report about their logs.
+// Checks whether all members hold the same data, by reading all keys from each. It does not rely on
+// the log positions that they report.
 import { ClusterError } from '@corral/kit';
 import type { StoreApi } from './store/store-api.js';
 import type { ClusterView } from './cluster-view.js';
 
 /**
- * Returns undefined if all voting central nodes hold the same data, and `different` while one of
- * them lags. Returns an E_DIVERGED error if they differ at the same index, which may be transient
- * while changes are being applied.
+ * Compares the data of all voting members. Returns:
+ * - undefined if they all hold the same data.
+ * - 'different' if a member is lagging or unreachable, or there is no leader.
+ * - an E_DIVERGED error if they differ at the same index. This may be transient while a change is
+ *   being applied.
  */
 export async function compareMembers(
   { nodes, leader }: ClusterView,

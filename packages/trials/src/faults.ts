@@ -9,8 +9,8 @@
 export type DirectedLink = { readonly from: string; readonly to: string };
 
 /**
- * The link end that stands for the store's clients on the host, outside of any node. Corral's own
- * connections are not included.
+ * The name of the link endpoint that represents etcd clients running on the host, outside any node.
+ * It does not include Corral's own connections.
  */
 export const clientEndpoint = 'client';
 
@@ -34,8 +34,8 @@ export type Fault =
   | { readonly kind: 'drop'; readonly links: readonly DirectedLink[]; readonly lossRatio: number };
 
 /**
- * A fault that a user may request. No node has its own clock or disk, so those two kinds are
- * rejected with an explanation.
+ * A fault that a user may request. `clock` and `disk` faults are always rejected with an
+ * explanation, because nodes share the host's clock and disk.
  */
 export type FaultSpec = Fault | { readonly kind: 'clock' | 'disk'; readonly on: string };
 
@@ -49,8 +49,9 @@ type ClusterFaultKind = Exclude<Fault['kind'], NodeFaultKind | LinkFaultKind>;
 export type FaultRecord = {
   readonly id: number;
   readonly spec: Fault;
-  /** An ISO 8601 timestamp. */
+  /** When the fault was injected, as an ISO 8601 timestamp. */
   readonly since: string;
+  /** When the fault heals by itself (ISO 8601), or null if it lasts until it is healed. */
   readonly until: string | null;
 };
 
@@ -63,7 +64,7 @@ type FaultDescription = {
   readonly button?: string;
 };
 
-/** Faults that require a running node. Each is a method of the node's handle. */
+/** Descriptions of the faults that target a running node. Each is also a method of the node's handle. */
 export const nodeFaults: Readonly<Record<NodeFaultKind, FaultDescription>> = {
   kill: {
     help: 'send SIGKILL to all processes of a node; it stays down until healed',
@@ -76,14 +77,14 @@ export const nodeFaults: Readonly<Record<NodeFaultKind, FaultDescription>> = {
 
 type LinkFaultDescription = FaultDescription & {
   /**
-   * Whether the fault blocks all traffic. Injecting it verifies that, and it can isolate a node
-   * from the others.
+   * Whether the fault blocks all traffic on its links, and so can isolate a node. After injecting
+   * such a fault, Corral verifies that nothing gets through.
    */
   readonly blocks?: true;
   /** The parameters that set the fault's severity. */
   readonly measures: readonly FaultParameterName[];
   /**
-   * Why process nodes do not support the fault. Corral reports this instead of faking the fault.
+   * If set, process nodes do not support the fault, and this is the reason that the user sees.
    * Container nodes support all link faults.
    */
   readonly notOnProcesses?: string;
@@ -163,9 +164,11 @@ export const faultParameters: Readonly<Record<FaultParameterName, FaultParameter
 };
 
 /**
- * Faults that target no single node or link. `command` holds the arguments of `corral fault`, and
- * `mark` labels the fault in a check's timeline. `title`, `story` and `healed` are texts for
- * events.
+ * Texts for the faults that affect the whole cluster:
+ * - `command`: the arguments of `corral fault`.
+ * - `where`: what the fault affects.
+ * - `mark`: its label in a check's timeline.
+ * - `title`, `story`, `healed`: the event's title, and its messages for injection and healing.
  */
 export const clusterFaults = {
   discovery: {
@@ -189,14 +192,16 @@ export const clusterFaults = {
 
 type ClusterFaultTexts = Readonly<Record<'where' | 'mark' | 'title' | 'story' | 'healed', string>>;
 
-/** Also handles kinds that only the daemon of a newer version knows. */
+/**
+ * Returns the display texts of a cluster-wide fault. Falls back to generic texts for an unknown
+ * kind, which a newer daemon may report.
+ */
 export function getClusterFaultTexts(kind: string): ClusterFaultTexts {
   const textsByKind: Readonly<Record<string, ClusterFaultTexts>> = clusterFaults;
   const [where, story, healed] = [kind, `${kind} began`, `${kind} is over`];
   return textsByKind[kind] ?? { where, mark: kind, title: kind, story, healed };
 }
 
-/** The kinds, in the order of the tables above. */
 export const nodeFaultKinds = Object.keys(nodeFaults) as readonly NodeFaultKind[];
 export const linkFaultKinds = Object.keys(linkFaults) as readonly LinkFaultKind[];
 export const clusterFaultKinds = Object.keys(clusterFaults) as readonly ClusterFaultKind[];

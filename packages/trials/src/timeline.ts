@@ -1,5 +1,5 @@
-// A cluster's history of faults, recoveries and elections. History diagrams show it behind the
-// client operations, and it identifies the fault that made clients wait.
+// Records a cluster's faults, recoveries and elections. Reports draw them behind the client
+// operations, and use them to show which fault caused a stall.
 import type { TimelineEvent } from '@corral/checker';
 import { getPartitionSides, getClusterFaultTexts } from './faults.js';
 import type { Fault } from './faults.js';
@@ -8,7 +8,7 @@ export class Timeline {
   readonly #localEvents: TimelineEvent[] = [];
   #daemonEvents: readonly TimelineEvent[] = [];
 
-  /** All events, sorted by start time. Times are in milliseconds of the system clock's `now`. */
+  /** All events, sorted by start time. Times are in milliseconds, from `systemClock.now()`. */
   get marks(): readonly TimelineEvent[] {
     return [...this.#daemonEvents, ...this.#localEvents].sort((a, b) => a.at - b.at);
   }

@@ -1,5 +1,5 @@
-// Tests that waits resolve only once their condition is observed, and describe the cluster on a
-// timeout.
+// Tests that `ClusterWaiter` resolves only once a condition is observed, and describes the cluster
+// on a timeout.
 import { describe, expect, it } from 'vitest';
 import { ClusterWaiter } from '../src/cluster-waiter.js';
 import type { ClusterView, NodeView } from '../src/cluster-view.js';
@@ -103,7 +103,7 @@ describe('waitFor', () => {
       return Promise.resolve(createStatus(`n${fetchCount}`, [createNode(`n${fetchCount}`)]));
     });
     const first = waiter.leader();
-    // Let the first fetch start. Its result may be stale for later callers.
+    // Let the first fetch start. Later callers must not reuse it, because its result may be stale.
     await Promise.resolve();
     const others = Array.from({ length: 10 }, () => waiter.leader());
 

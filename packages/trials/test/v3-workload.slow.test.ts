@@ -27,7 +27,7 @@ function createWorkload(url: string, name: (typeof workloadNames)[number]): Work
   return new Workload({ ...workloads[name], clients: 3, seed: 1 }, { stores, api: 'v3' });
 }
 
-/** Starts a workload on a fake store that has `misbehavior` from the start. */
+/** Starts a workload on a fake store. `misbehavior` sets the store's fault flags before the first request. */
 async function startWorkload(
   name: (typeof workloadNames)[number],
   misbehavior: Partial<FakeGateway> = {},

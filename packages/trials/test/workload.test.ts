@@ -1,5 +1,5 @@
 // Tests that a workload's history accurately records successful, rejected and unknown operations.
-// Like users, these tests run the checker on it, with a correct store and a misbehaving one.
+// The tests run the checker on histories from a correct store and from a misbehaving one.
 import { checkHistory } from '@corral/checker';
 import type { Operation } from '@corral/checker';
 import { systemClock } from '@corral/kit';

@@ -1,5 +1,5 @@
-// Global setup that builds the npm package directory once, before these tests start. Several tests
-// pack that directory, and it is briefly missing each time it is rebuilt.
+// A global setup that builds the npm package directory once, before the packaging tests. Several
+// tests pack that directory, and a rebuild during the tests would briefly remove it.
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 

@@ -1,5 +1,5 @@
-// Runs Corral's programs in the forms that users get, on every available Node version. The forms
-// are the installed commands and the single-file bundles that the images contain.
+// Runs Corral's programs as they are distributed, on every available Node version. There are two
+// distributions: the commands that npm installs, and the single-file bundles in the images.
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -46,7 +46,6 @@ export class Distribution {
     );
   }
 
-  /** Runs a program and waits for it to exit. */
   async run(
     program: Program,
     args: readonly string[],
@@ -108,9 +107,9 @@ export class RunningProgram {
 }
 
 /**
- * Returns the distributions of `programs`, each with a label for test titles. Call it at the top
- * level of a test file, because it registers hooks. It omits the installed commands on the current
- * Node, which the packages' own tests cover.
+ * Returns a [label, distribution] pair for each way in which `programs` are distributed. The
+ * installed commands on the current Node are left out, because each package's own tests cover them.
+ * Call this at the top level of a test file, because it registers hooks.
  */
 export function useDistributions(
   ...programs: readonly BundledProgram[]
@@ -130,7 +129,10 @@ export function useDistributions(
   ];
 }
 
-/** Returns the installed commands once for each supported Node that is available. */
+/**
+ * Returns a [label, distribution] pair that runs the installed commands, for each available and
+ * supported Node version.
+ */
 export function installedDistributions(): readonly (readonly [string, Distribution])[] {
   return listSupportedNodes().map(([version, node]) => [
     `installed commands, Node ${version}`,

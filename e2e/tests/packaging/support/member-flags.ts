@@ -6,7 +6,7 @@ export type MemberPlan = {
   readonly name: string;
   readonly url: string;
   readonly peerUrl: string;
-  /** All flags except those that tell the member how to find its peers. */
+  /** The member's command-line flags, without the bootstrap flags such as `--initial-cluster` or `--discovery`. */
   readonly args: readonly string[];
 };
 

@@ -9,8 +9,8 @@ import { listConfiguredNodes, createTempDir } from './distributions.js';
 import type { RunResult } from './distributions.js';
 
 /**
- * Kills a program that keeps running on an old Node. The timeout is long because dozens of programs
- * may start at once.
+ * The time after which a program that did not exit on an old Node is killed. It is long because
+ * dozens of programs may start at once.
  */
 const timeoutMs = 100_000;
 const fakeVersion = '18.20.8';
@@ -20,8 +20,8 @@ Object.defineProperty(process, 'version', { value: 'v${fakeVersion}' });
 `;
 
 /**
- * Runs a command on each old Node, and returns each result with the error message that the command
- * should print.
+ * Runs a command on each unsupported Node version. Each result includes the error message that the
+ * command is expected to print.
  */
 export async function runOnOldNodes(
   file: string,

@@ -2,12 +2,13 @@
 // copy of the example's test.
 
 const firstPort = 8_123;
-/** The statement with which the service handles an etcd error by moving to the next endpoint. */
+/** The source line with which the example service switches to the next endpoint after an etcd error. */
 const rotateEndpoints = 'endpoints.push(endpoints.shift());';
 
 /**
- * Each variant replaces `from` with `to` in the correct service. With `follower`, the service
- * contacts a follower first.
+ * Each variant is the example service with the text `from` replaced by `to`. If `follower` is set,
+ * the service contacts a follower first. If `isOutage` is set, the test also runs the outage
+ * snippet from docs/test-library.md.
  */
 const variants = [
   { name: 'correct' },
@@ -29,9 +30,9 @@ const variants = [
 ] as const;
 
 /**
- * Returns the files of all variants by name (`services`), and the workload test from
- * docs/test-library.md (`workloadTest`). Each variant has its own port. The test of the `isOutage`
- * variant includes that page's outage snippet.
+ * Returns `services`, which maps file names to the source and test of each variant. Each variant
+ * listens on its own port. Also returns `workloadTest`, the workload example in `markdown`
+ * (docs/test-library.md).
  */
 export function generateServiceVariants(
   markdown: string,

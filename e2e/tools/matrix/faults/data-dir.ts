@@ -7,8 +7,8 @@ import type { ScenarioContext } from '../harness/context.js';
 const dataDirPath = 'var/lib/etcd2';
 
 /**
- * Returns the host path of a node's etcd data directory. For a container this is inside Docker's
- * writable layer, which may be changed only while the container is down.
+ * Returns the host path of a node's etcd data directory. For a container, the path is in Docker's
+ * writable layer, so modify it only while the container is stopped.
  */
 export async function findDataDir(
   context: Pick<ScenarioContext, 'cluster'>,

@@ -8,9 +8,9 @@ import { findMemberPid } from '../harness/process-info.js';
 import type { ScenarioContext } from '../harness/context.js';
 import { waitUntil } from '../harness/polling.js';
 
-/** cgroup v1 has a separate hierarchy for each resource (cgroups(7)). */
+/** The root of the cgroup v1 memory hierarchy. See cgroups(7). */
 const memoryCgroupRoot = '/sys/fs/cgroup/memory';
-/** Prints a container's memory usage in bytes from inside it, with either cgroup v2 or v1. */
+/** A script that runs inside a container and prints its memory usage in bytes. It supports cgroup v1 and v2. */
 const readUsageScript =
   'cat /sys/fs/cgroup/memory.current 2>/dev/null || cat /sys/fs/cgroup/memory/memory.usage_in_bytes';
 

@@ -10,7 +10,10 @@ const pollIntervalMs = 50;
 export class RebootMonitor {
   /** The largest number of nodes that were observed down at the same time. */
   downNodesMax = 0;
-  /** The machines that acquired the lock, in order. Simultaneous holders are joined into one entry. */
+  /**
+   * The machines that acquired the lock, in order. Machines that held it at the same time share one
+   * space-separated entry.
+   */
   readonly holders: string[] = [];
   readonly #stopController = new AbortController();
   #loops: Promise<unknown> = Promise.resolve();

@@ -18,9 +18,9 @@ export function straceSkipReason(): string | undefined {
 }
 
 /**
- * Injects a fault into every later call of one system call, until `release` is called. `injection`
- * is an strace expression such as `pwrite64:error=EIO` or `pwrite64:delay_enter=100000` (in
- * microseconds). See strace(1), "Tampering".
+ * Makes one system call fail or slow down in a member's process, until `release` is called.
+ * `injection` is an strace expression such as `pwrite64:error=EIO` or `pwrite64:delay_enter=100000`
+ * (in microseconds). See strace(1), "Tampering".
  */
 export async function injectSyscallFault(
   context: ScenarioContext,

@@ -1,6 +1,5 @@
-// Mounts a dedicated volume on a node's data directory. It is either a small one that can be filled
-// up, or one that can simulate a power failure. Mounting requires root, and the node is stopped
-// while its data is moved.
+// Mounts a dedicated volume on a node's data directory, to simulate a full disk or a power failure.
+// Mounting requires root. The node is stopped while its data is moved to the volume.
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
   closeSync,
@@ -49,7 +48,6 @@ export class Volume {
     this.#imageFile = imageFile;
   }
 
-  /** Mounts a tmpfs of the given size. */
   static mountTmpfs(context: ScenarioContext, node: string, mebibytes: number): Promise<Volume> {
     return Volume.#attach(context, node, undefined, (dir) =>
       run('mount', '-t', 'tmpfs', '-o', `size=${mebibytes}m,mode=700`, 'tmpfs', dir),
@@ -97,7 +95,7 @@ export class Volume {
     return volume;
   }
 
-  /** Fills the volume with a ballast file until no space is left. */
+  /** Writes a filler file until the volume has no space left. */
   fill(): void {
     const file = openSync(join(this.dir, ballastFile), 'w');
     for (let bytes = 1024 * 1024; bytes >= 512;) {
@@ -131,8 +129,8 @@ export class Volume {
   /** Remounts the volume with the data that had reached the disk, as after a reboot. */
   async restorePower(): Promise<void> {
     this.#unmount();
-    // Wait for the loop device to be released. A container that is starting briefly holds a copy of
-    // every mount, including this dead one.
+    // Wait for the loop device to be released. Any container that starts in the meantime briefly
+    // holds a copy of every mount, which keeps the device busy.
     const imageFile = this.#imageFile ?? '';
     await waitUntil(`${imageFile} to be free`, () => run('losetup', '-j', imageFile) === '');
     run('mount', '-o', 'loop', this.#imageFile ?? '', this.dir);
@@ -158,7 +156,7 @@ function run(file: string, ...args: readonly string[]): string {
   return execFileSync(file, args, { stdio: ['ignore', 'pipe', 'pipe'] }).toString();
 }
 
-/** Skips sockets, because a killed member leaves one behind and `cpSync` cannot copy it. */
+/** Copies a directory without its sockets. A killed member leaves a socket behind, which `cpSync` cannot copy. */
 function copyDir(from: string, to: string): void {
   cpSync(from, to, { recursive: true, filter: (path) => !lstatSync(path).isSocket() });
 }

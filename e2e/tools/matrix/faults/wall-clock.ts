@@ -24,8 +24,9 @@ const faketimeEnv = [
 ];
 
 /**
- * The lines that etcd2.service needs for `shiftWallClock` to work. A member that runs directly on
- * the host does not get LD_PRELOAD from its unit, so `env` has to start it inside the node.
+ * The lines that etcd2.service needs for `shiftWallClock` to work. They wrap etcd2 in `env`, so
+ * that it starts inside the node. Otherwise it would run directly on the host, and not get
+ * LD_PRELOAD from its unit.
  */
 export const faketimeServiceLines: readonly string[] = [
   'ExecStart=',

@@ -1,6 +1,6 @@
-// `ScenarioContext` holds everything that a scenario works with, including its cluster, workloads
-// and leader history, and collects its observations. A scenario that changes anything outside the
-// cluster's fault API must register a cleanup with `defer`.
+// `ScenarioContext` gives a scenario its cluster, workloads and leader history, and collects what
+// the scenario observes. A scenario that breaks something without using the cluster's fault API
+// must undo it with `defer`.
 import type {
   ApiName,
   ClusterStatus,
@@ -27,10 +27,13 @@ import { readProcessState, findMemberPid } from './process-info.js';
 import { waitUntil } from './polling.js';
 import { Watcher } from './watcher.js';
 
-/** A generous timeout for events that must happen eventually. Time limits are checked separately. */
+/**
+ * The timeout for anything that must happen eventually. It is generous, because scenarios check
+ * their time limits separately.
+ */
 export const waitTimeoutMs = 60_000;
 const slowWriteMs = 30;
-/** The slowdown at which a violation's message mentions the host's load. */
+/** At or above this slowdown factor, a violation message also mentions the host's load. */
 const notableSlowdown = 1.5;
 
 export type ScenarioContextOptions = {
@@ -40,7 +43,7 @@ export type ScenarioContextOptions = {
   readonly api: ApiName;
   readonly seed: number;
   readonly prng: Prng;
-  /** The duration of scenarios that run for a set time. If undefined, each uses its own default. */
+  /** How long timed scenarios run. If undefined, each scenario uses its own default. */
   readonly minutes: number | undefined;
   /** Reports the progress of a long scenario. */
   readonly log: (text: string) => void;
@@ -60,9 +63,12 @@ export class ScenarioContext {
   readonly metrics: Metric[] = [];
   readonly notes: string[] = [];
   readonly violations: string[] = [];
-  /** Exceeded limits that would be violations on an idle host. */
+  /** Limits that were exceeded while the host was too busy to count them as violations. */
   readonly inconclusive: string[] = [];
-  /** Set if injecting a fault showed that this host does not support it. */
+  /**
+   * The reason why this host cannot inject the scenario's fault, if that became apparent only while
+   * injecting it.
+   */
   unavailableReason: string | undefined;
   readonly #slowdownMeter = new SlowdownMeter();
   readonly #cleanups: (() => Promise<unknown>)[] = [];
@@ -112,9 +118,9 @@ export class ScenarioContext {
   }
 
   /**
-   * Starts a workload and, unless `watched` is false, watchers for its keys. Resolves after the
-   * first writes are acknowledged. With the v3 API, the first call also starts a lock workload. All
-   * of them are checked at the end of the scenario.
+   * Starts a workload, and resolves after its first writes are acknowledged. Also starts watchers
+   * for its keys, unless `hasWatchers` is false. With the v3 API, the first call starts a lock
+   * workload too. All of them are checked at the end of the scenario.
    */
   async startWorkload(
     options: WorkloadOptions & { readonly watched?: boolean } = {},
@@ -168,20 +174,26 @@ export class ScenarioContext {
   }
 
   /**
-   * Adds a fault to the timeline that the scenario injected and verified itself, outside the
-   * cluster's fault API.
+   * Adds a fault to the timeline. Use it for faults that the scenario injected and verified without
+   * the cluster's fault API.
    */
   recordFault(description: string): void {
     this.cluster.timeline.note(systemClock.now(), description, 'fault');
   }
 
-  /** The faults that were in effect, without node names. The cluster verifies a cut link by probing it. */
+  /**
+   * Describes each fault that took effect, without node names. Link cuts are included because the
+   * cluster probes the link after cutting it.
+   */
   get injected(): readonly string[] {
     const faults = this.cluster.timeline.marks.filter(({ kind }) => kind === 'fault');
     return faults.map(({ text }) => text.replace(/ [nw]\d.*/, ''));
   }
 
-  /** Records a metric, and a violation if it is outside `limits`. Time limits are given for an idle host. */
+  /**
+   * Records a metric. If it is outside `limits`, also records a violation. Time limits are for an
+   * idle host, and are scaled up on a busy one.
+   */
   recordMetric(
     name: string,
     value: number,
@@ -214,9 +226,9 @@ export class ScenarioContext {
   }
 
   /**
-   * Records a count of leader or term changes, and checks it against `max`. On a very busy host an
-   * excess is only inconclusive, because a leader that gets no CPU for an election timeout is
-   * rightly replaced.
+   * Records a count of leader or term changes, which must not exceed `max`. On a very busy host, a
+   * higher count is inconclusive instead of a violation. A leader that gets no CPU time for an
+   * election timeout is correctly replaced.
    */
   recordElections(name: string, changes: number, max = 0): void {
     const isHostIdle = this.slowdown < slowdownMax;
@@ -225,7 +237,7 @@ export class ScenarioContext {
     this.inconclusive.push(`${name}: ${changes}, expected at most ${max}`);
   }
 
-  /** How many times slower the host has been than when idle, since the scenario started. */
+  /** The host's slowdown factor since the scenario started, relative to an idle host. */
   get slowdown(): number {
     return this.#slowdownMeter.slowdown;
   }
@@ -267,7 +279,6 @@ export class ScenarioContext {
     return systemClock.sleep(ms);
   }
 
-  /** Runs `action` and returns its duration. */
   async measureMs(action: () => Promise<unknown>): Promise<number> {
     const startMs = systemClock.now();
     await action();

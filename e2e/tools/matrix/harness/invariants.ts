@@ -1,5 +1,5 @@
-// The checks that run after every scenario. The cluster must recover, lose no acknowledged write,
-// and have a linearizable history. All members must converge, and no term may have had two leaders.
+// Checks the invariants that must hold after every scenario: the cluster recovers, no acknowledged
+// write is lost, the history is linearizable, all members converge, and no term had two leaders.
 import { acknowledgedChanges, checkHistory, checkLocks, checkWatch } from '@corral/checker';
 import type { History } from '@corral/checker';
 import type { OperationCounts } from '@corral/cluster';
@@ -33,14 +33,17 @@ export async function checkInvariants(context: ScenarioContext): Promise<void> {
 }
 
 /**
- * Counts the operations with a definite response. Requests that were not accepted or have an
- * unknown outcome prove nothing.
+ * Counts the operations that got a definite response. This excludes requests that no member
+ * accepted, and those with an unknown outcome.
  */
 export function countCompleted({ operations, notTaken, unknown }: OperationCounts): number {
   return operations - notTaken - unknown;
 }
 
-/** The history ends with a read of every key, so a lost write makes it non-linearizable. */
+/**
+ * Checks that a history is linearizable. This also detects lost writes, because the history ends
+ * with a read of every key.
+ */
 function checkLinearizability(context: ScenarioContext, history: History): void {
   checkWatchesAndLocks(context, history);
   const verdict = checkHistory(history);

@@ -39,7 +39,7 @@ export class LeaderTracker {
     return this.#highestTerm;
   }
 
-  /** Counts the leaders that were first observed at or after `since`, a `systemClock` time. */
+  /** Counts the leader changes observed since `since`, a `systemClock` time. */
   changesSince(since: number): number {
     return this.#leaderTerms.filter((leaderTerm) => leaderTerm.observedAt >= since).length;
   }

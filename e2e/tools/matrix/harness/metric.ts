@@ -2,7 +2,6 @@
 // host is.
 import { readFileSync } from 'node:fs';
 
-/** A measured value, with its optional limits. */
 export type Metric = {
   readonly name: string;
   readonly value: number;
@@ -22,7 +21,10 @@ export function scaleTimeLimit(metric: Metric, slowdown: number): Metric {
   return { ...metric, max: max * Math.min(slowdown, slowdownMax) };
 }
 
-/** Above this slowdown, exceeding a time limit or a limit on leader changes is inconclusive and not a violation. */
+/**
+ * Above this slowdown factor, the host is too busy to check limits on time or leader changes.
+ * Exceeding one is then inconclusive, not a violation.
+ */
 export const slowdownMax = 3;
 
 export function isWithinLimits({ value, max = Infinity, min = -Infinity }: Metric): boolean {
@@ -39,8 +41,8 @@ export class SlowdownMeter {
   readonly #startTimes = readSchedulerTimes();
 
   /**
-   * How many times slower this process has run than on an idle host, since the meter was created.
-   * It is 1 if the kernel provides no data.
+   * The factor by which this process has been slowed down since the meter was created. It is 1 on
+   * an idle host, or if the kernel provides no data.
    */
   get slowdown(): number {
     const { runNs, waitNs } = readSchedulerTimes();

@@ -22,8 +22,8 @@ export async function findMemberPid(
 }
 
 /**
- * Reads /proc/pid/stat (proc(5)). `paused` means that the process is stopped by a signal or frozen
- * with its container.
+ * Reads a process's state from /proc/pid/stat (see proc(5)). `paused` means that it is stopped by a
+ * signal or frozen with its container.
  */
 export function readProcessState(pid: number): 'alive' | 'paused' | 'gone' {
   try {

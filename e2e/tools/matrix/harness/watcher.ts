@@ -96,14 +96,14 @@ export class Watcher {
           waitIndex = index + 1;
         }
       } catch (error) {
-        // Error 401 means that the event history was cleared. A watcher that is connected to a
-        // paused member can fall that far behind.
+        // Error 401 means that the requested index is no longer in the event history. This can
+        // happen to a watcher that was connected to a paused member.
         if (!isEtcdError(error, 401)) throw error;
         const rootResponse = await this.#client.keys
           .get('', { quorum: true })
           .catch(() => undefined);
-        // The current index is unknown without a quorum. Retry, and the next watch will fail with
-        // 401 again.
+        // Without a quorum, the current index cannot be read. Retry the watch, which will fail with
+        // 401 and end up here again.
         if (rootResponse === undefined) {
           await systemClock.sleep(retryDelayMs);
           continue;

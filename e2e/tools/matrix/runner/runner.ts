@@ -17,8 +17,9 @@ export type RunResult = {
   readonly runtime: RuntimeKind;
   readonly seed: number;
   /**
-   * `not judged` means that the only limits exceeded were ones that the host's load could explain.
-   * `not here` means that the scenario was skipped.
+   * `held`: all guarantees held. `broken`: at least one was violated. `not judged`: a limit was
+   * exceeded, but the host's load could explain it. `not here`: the scenario was skipped on this
+   * host.
    */
   readonly verdict: 'held' | 'broken' | 'not judged' | 'not here';
   /** The faults that were verified to be in effect. */
@@ -42,7 +43,10 @@ export type RunOptions = {
   readonly signal?: AbortSignal;
 };
 
-/** Never rejects. Errors are reported in the result. */
+/**
+ * Boots a cluster, runs the scenario on it and checks the invariants. Never rejects, because errors
+ * are reported in the result.
+ */
 export async function runScenario(scenario: Scenario, options: RunOptions): Promise<RunResult> {
   const { runtime, seed, minutes, log = () => undefined, signal } = options;
   const { api, store } = options.target ?? { api: 'v2', store: 'corral' };
@@ -111,8 +115,8 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
 }
 
 /**
- * Runs the scenario, then the common checks. They run even if the scenario threw, because the
- * correctness of the clients' responses matters most.
+ * Runs the scenario, then checks the invariants. The checks run even if the scenario threw, because
+ * incorrect responses to clients matter more than any other failure.
  */
 async function runAndCheck(
   scenario: Scenario,
@@ -138,8 +142,8 @@ async function runAndCheck(
 }
 
 /**
- * Waits for `work`, but rejects as soon as `signal` aborts. The abandoned work then fails, because
- * its cluster is gone.
+ * Waits for `work`, but rejects as soon as `signal` aborts. `work` is not canceled, and fails later
+ * once its cluster is removed.
  */
 async function raceAbort(work: Promise<void>, signal?: AbortSignal): Promise<void> {
   if (signal === undefined) return work;

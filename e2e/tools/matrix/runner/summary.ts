@@ -1,5 +1,5 @@
-// Pure functions that merge the runs of a scenario into one table row, with the range of each
-// metric and a single verdict.
+// Merges the repeated runs of a scenario into one table row, with the range of each metric and a
+// single verdict.
 import type { Scenario } from '../scenarios/scenario.js';
 import type { Metric } from '../harness/metric.js';
 import type { RunResult } from './runner.js';
@@ -8,13 +8,12 @@ export type Summary = {
   readonly scenario: Scenario;
   readonly verdict: RunResult['verdict'];
   readonly runs: number;
-  /** Short descriptions of the injected faults, the metrics and the notes. */
+  /** What was observed: short descriptions of the injected faults, the metrics and the notes. */
   readonly seen: readonly string[];
   /** The distinct violations with their seeds, or the reason why the scenario was skipped. */
   readonly reasons: readonly string[];
 };
 
-/** Summarizes all runs of one scenario. */
 export function summarize(runs: readonly [RunResult, ...RunResult[]]): Summary {
   const [{ scenario }] = runs;
   const worst = (['broken', 'not judged'] as const).find((candidate) =>

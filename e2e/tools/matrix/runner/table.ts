@@ -4,7 +4,7 @@ import type { RunResult, Target } from './runner.js';
 import type { Summary } from './summary.js';
 
 const headings = ['', 'fault', 'guarantee', 'observed', 'verdict'];
-/** The share of the flexible width that the fault, guarantee and observed columns each get. */
+/** The fractions of the remaining width that go to the fault, guarantee and observed columns. */
 const columnShares = [0.25, 0.3, 0.45];
 const verdictWidth = 10;
 /** Wide enough for the longest ID, `million`. */

@@ -32,9 +32,9 @@ export const allScenarios: readonly Scenario[] = [
 ].sort((a, b) => parseIdNumber(a) - parseIdNumber(b));
 
 /**
- * Returns the scenarios that the selectors match, or undefined if a selector matches none. `E5`
- * matches E5 and its variants such as E5b, `E5b` matches only that variant, and `E7-E12` is a
- * range. Without selectors, returns all scenarios that are not opt-in.
+ * Returns the scenarios that the selectors match, or undefined if any selector matches nothing.
+ * `E5` selects E5 and its variants, `E5b` selects only that variant, and `E7-E12` selects a range.
+ * Without selectors, returns all scenarios except the opt-in ones.
  */
 export function selectScenarios(selectors: readonly string[]): readonly Scenario[] | undefined {
   if (selectors.length === 0) return allScenarios.filter((scenario) => scenario.isOptIn !== true);
@@ -57,7 +57,7 @@ function matchesSelector(scenario: Scenario, selector: string): boolean {
   return scenario.id === id || `E${number}` === id;
 }
 
-/** Returns Infinity for an ID without a number, so that it sorts last. */
+/** Returns the number in a scenario's ID. Returns Infinity if there is none, so that the scenario sorts last. */
 function parseIdNumber({ id }: Scenario): number {
   const number = Number.parseInt(id.slice(1), 10);
   return Number.isNaN(number) ? Infinity : number;

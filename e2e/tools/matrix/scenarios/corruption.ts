@@ -93,7 +93,8 @@ export const corruptionScenarios: readonly Scenario[] = [
       const [, follower = ''] = await context.memberNames();
       const workload = await context.startWorkload({ clients: 12 });
       for (const damageKind of ['flipped', 'gone']) {
-        // Write enough for a second snapshot, after which the member keeps two.
+        // Write enough to trigger at least two snapshots, so that there is an older one to fall
+        // back to.
         await context.waitForWrites(workload, 1_500);
         await context.kill(follower);
         const snapshots = listSnapshots(await findDataDir(context, follower));
@@ -131,7 +132,7 @@ export const corruptionScenarios: readonly Scenario[] = [
 ];
 
 /**
- * Kills a follower and corrupts its data. The follower must refuse to rejoin with an error that
+ * Kills a follower and corrupts its data. On restart, the follower must exit with an error that
  * matches `expectedError`, while the other members keep serving. It is then replaced with a new
  * member.
  */
@@ -154,15 +155,15 @@ async function damageFollower(
   await expectExitAndReplace(context, follower, expectedError);
 }
 
-/** Starts a node whose member must exit on its own, checks its error, and replaces it. */
+/** Starts a node, checks that its member exits with `expectedError`, and then replaces the node. */
 async function expectExitAndReplace(
   context: ScenarioContext,
   node: string,
   expectedError: RegExp,
 ): Promise<void> {
   const [workload] = context.workloads;
-  // Starting may fail. Some damage is detected at startup, and some only when the leader contacts
-  // the member.
+  // Ignore a failed start. The member detects some corruption at startup, and other corruption only
+  // when the leader contacts it.
   await context.cluster.act(node, 'start').catch(() => undefined);
   const outcome = await context
     .waitUntil((status) => (isDown(status, node) ? true : undefined), `${node} to refuse to start`)
@@ -213,8 +214,8 @@ async function rollBackFollower(context: ScenarioContext): Promise<void> {
 }
 
 /**
- * Returns true if the segment's `.broken` backup contains the torn bytes that the member cleared at
- * `offset`. Each backup overwrites the previous one.
+ * Returns true if the member saved the torn bytes at `offset` in the segment's `.broken` file
+ * before it cleared them. Each new backup overwrites that file.
  */
 function hasBackupOfTornTail(path: string, offset: number): boolean {
   const backupPath = `${path}.broken`;

@@ -48,7 +48,7 @@ export const crashScenarios: readonly Scenario[] = [
       const baselineP99 = writeLatencyMs(workload.history, { from: baselineFrom, to: from }).p99;
       const { p99 } = writeLatencyMs(workload.history, { from, to });
       context.recordMetric('p99 before', baselineP99, 'ms');
-      // Always allow 50 ms, because smaller differences are noise from the host.
+      // Allow at least 50 ms, because latencies below that are dominated by noise on the host.
       context.recordMetric('p99 after', p99, 'ms', { max: Math.max(50, 2 * baselineP99) });
     },
   },

@@ -110,9 +110,9 @@ export const discoveryScenarios: readonly Scenario[] = [
 ];
 
 /**
- * Starts a local discovery service, and passes `body` a function that boots a cluster against it.
- * With `isLate`, the service starts only after a node's first attempt fails. Without `size`, the
- * service does not know the token.
+ * Starts a local discovery service, and calls `body` with a function that boots a cluster using it.
+ * If `isLate` is true, the service starts only after a node has failed to connect. If `size` is
+ * undefined, the discovery token is not registered.
  */
 async function withDiscoveryService(
   context: ScenarioContext,

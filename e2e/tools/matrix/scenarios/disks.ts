@@ -9,7 +9,10 @@ import type { ScenarioContext } from '../harness/context.js';
 import { longestGapMs, writeLatencyMs } from './latency.js';
 import type { Scenario } from './scenario.js';
 
-/** Restarts etcd after one second. CoreOS's ten-second delay would only make these scenarios slower. */
+/**
+ * Restarts etcd one second after it exits. CoreOS's default of ten seconds would only slow these
+ * scenarios down.
+ */
 const fastRestartConfig = centralConfig({ service: ['RestartSec=1s', 'StartLimitInterval=0'] });
 const diskMiB = 48;
 
@@ -150,7 +153,7 @@ async function measureWriteP50(context: ScenarioContext, durationMs: number): Pr
   return workload === undefined ? Number.NaN : writeLatencyMs(workload.history, { from }).p50;
 }
 
-/** Fills the disks of the selected nodes, then writes more than the members have preallocated. */
+/** Fills the disks of the selected nodes, then writes enough to exhaust the members' preallocated WAL space. */
 async function fillDisks(
   context: ScenarioContext,
   selectNodes: (names: string[]) => string[],
@@ -178,8 +181,8 @@ async function fillDisks(
     const log = await context.readLog(fullNodes[0] ?? '', 400);
     context.check(
       'the member logs that the disk is full',
-      // If the member has restarted in the meantime, it logs the system's error text instead of its
-      // own.
+      // Accept both messages. A member that has restarted on the full disk logs the operating
+      // system's error instead of its own.
       /disk is full|no space left/.test(log),
       log.slice(-300),
     );
@@ -200,7 +203,10 @@ async function fillDisks(
   context.recordMetric('recovered after', recoveryMs, 'ms', { max: 30_000 });
 }
 
-/** Grows the log by overwriting one key with large values, and returns the errors of the writes that failed. */
+/**
+ * Grows the WAL by `mebibytes`, by repeatedly writing a large value to one key. Returns the error
+ * messages of the failed writes.
+ */
 async function writeLargeValues(client: EtcdClient, mebibytes: number): Promise<readonly string[]> {
   const value = 'x'.repeat(256 * 1024);
   const writeErrors: string[] = [];

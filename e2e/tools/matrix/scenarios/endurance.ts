@@ -1,4 +1,4 @@
-// Long-running scenarios, namely a soak test and a run of one million checked operations.
+// Long-running scenarios: a soak test, and a linearizability check of one million operations.
 import type { Workload } from '@corral/cluster';
 import { generateRandomFaults, checkFaultKinds, runFaultCycle } from '@corral/cluster/check';
 import type { PlannedFault, FaultOutcome } from '@corral/cluster/check';
@@ -67,8 +67,8 @@ async function runSoak(context: ScenarioContext): Promise<void> {
 }
 
 /**
- * Compares the final latency with that of a fresh cluster. Both run at the same time, so the host's
- * load affects them equally.
+ * Compares the write latency at the end of the soak test with that of a fresh cluster. Both
+ * clusters run at the same time, so the host's load affects them equally.
  */
 async function compareWithFreshCluster(
   context: ScenarioContext,
@@ -96,16 +96,17 @@ async function compareWithFreshCluster(
 async function runMillionOperations(context: ScenarioContext): Promise<void> {
   const startMs = systemClock.now();
   const deadline = startMs + (context.minutes ?? Infinity) * minuteMs;
-  // On a host with few cores, responses are slow and it takes many clients to keep all members
-  // busy. A write without a response stays pending in the history forever, so spread the writes
-  // over many keys to keep the check fast.
+  // Use many clients to keep all members busy, because responses are slow on a host with few cores.
+  // Use many keys to keep the linearizability check fast, because each write without a response
+  // stays pending forever.
   const workload = await context.startWorkload({
     clients: 256,
     keys: 2_000,
     through: await context.memberNames(),
     watched: false,
   });
-  // Target one member at a time, because no operation completes without a majority.
+  // Affect only one member at a time, so that the cluster keeps its quorum and operations keep
+  // completing.
   const faultGenerator = createFaultGenerator(context, 1);
   let faultCount = 0;
   while (countCompleted(workload.counts) < millionOperations && systemClock.now() < deadline) {

@@ -6,8 +6,8 @@ import { systemClock } from '@corral/kit';
 export type TimeRange = { readonly from: number; readonly to?: number };
 
 /**
- * Returns the longest interval in the range without an acknowledged write, including a gap that is
- * still open at the end. The range ends now by default.
+ * Returns the longest time in the range during which no write was acknowledged. This includes the
+ * time from the last write to the end of the range, which defaults to now.
  */
 export function longestGapMs(
   history: History,

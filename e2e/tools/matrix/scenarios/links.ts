@@ -53,8 +53,8 @@ export const linkScenarios: readonly Scenario[] = [
         jitterMs: 0,
         bytesPerSecond: 125_000,
       });
-      // Verify that the limit works. Only replication over a throttled link can make this write
-      // take a second.
+      // Verify that the bandwidth limit is in effect. At 1 Mbit/s, replicating this 128 KiB value
+      // must take at least a second.
       const client = await context.createClient();
       const value = 'x'.repeat(128 * 1024);
       const largeWriteMs = await context.measureMs(() => client.keys.set('/large', value));
@@ -104,7 +104,8 @@ async function measureWithDelay(context: ScenarioContext, delayMs: number): Prom
   if (workload === undefined) throw new Error('no workload is running');
   const to = systemClock.now();
   const roundTripMs = 2 * delayMs;
-  // A follower's client needs an extra round trip to reach the leader.
+  // The upper limit allows for clients of a follower, which need an extra round trip to reach the
+  // leader.
   context.recordMetric(
     `${delayMs} ms: p50`,
     writeLatencyMs(workload.history, { from, to }).p50,

@@ -18,8 +18,8 @@ export const membershipScenarios: readonly Scenario[] = [
       const { cluster } = context;
       const [, killed = ''] = await context.memberNames();
       await context.kill(killed);
-      // Remove the killed member first, because etcd refuses to add a fourth member while only two
-      // are running.
+      // Remove the killed member first, because etcd rejects a fourth member while only two are
+      // running.
       await cluster.removeNode(killed);
       await cluster.addNode('central');
       await context.waitForHealthy();
@@ -54,8 +54,8 @@ export const membershipScenarios: readonly Scenario[] = [
       const client = await context.createClient();
       const addedIds: string[] = [];
       let rejection = 'none was rejected';
-      // Retry on "unhealthy cluster". The cluster rejects changes until its members have been
-      // connected for five seconds.
+      // Keep adding members until one is rejected. Retry on "unhealthy cluster", which the cluster
+      // returns until its members have been connected for five seconds.
       while (addedIds.length < 5 && /^none|unhealthy cluster/.test(rejection)) {
         // Nothing listens on this port, so the member never starts.
         await client.members.add([`http://127.0.0.1:${addedIds.length + 1}`]).then(

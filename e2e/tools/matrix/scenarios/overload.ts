@@ -1,5 +1,5 @@
-// Scenarios with many clients, covering watchers that lose their member and clients that try to
-// exhaust the server.
+// Scenarios with many clients: watchers whose member is killed, and clients that try to exhaust the
+// server's resources.
 import { readFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { connect } from 'node:net';
@@ -19,17 +19,20 @@ const slowSocketCount = 1_000;
 const watchedKey = '/bell';
 const eventCount = 3;
 
-/** File descriptors to leave for the rest of this process, whose limits the nodes share. */
+/**
+ * The number of file descriptors to leave unused for the rest of this process. The nodes inherit
+ * the same limit.
+ */
 const reservedSockets = 2_000;
 /**
- * Every published container port goes through docker-proxy. With 3,600 connections, the
- * docker-proxy of Docker 20.10 died and the node became unreachable.
+ * The connection limit on the Docker runtime, where every published port goes through docker-proxy.
+ * In Docker 20.10, docker-proxy crashed at 3,600 connections and left the node unreachable.
  */
 const dockerProxyConnectionsMax = 2_000;
 
 /**
- * Limits the size of request bodies. Without this, a member accepts 10 MB bodies as etcd does, and
- * they slow it down just as much.
+ * A cloud-config that limits the size of request bodies. By default, a member accepts 10 MB bodies
+ * like etcd does, and is slowed down by them.
  */
 const bodyLimitConfig = centralConfig({ service: ['Environment=ETCD_LIMIT_FORM_BYTES=1500000'] });
 
@@ -61,8 +64,8 @@ async function killLeaderWithWatchers(context: ScenarioContext): Promise<void> {
   const { nodes } = await context.cluster.status({ units: false });
   const urls = nodes.flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
   const count = capSocketCount(context, watcherCount);
-  // Use one controller per watcher. With a shared signal, adding or removing each of its thousands
-  // of listeners would take linear time.
+  // Give each watcher its own AbortController. A shared signal would have thousands of listeners,
+  // and adding or removing one takes linear time.
   const watchControllers = Array.from({ length: count }, () => new AbortController());
   const abortWatches = (): Promise<void> => {
     for (const controller of watchControllers) controller.abort();
@@ -112,7 +115,8 @@ async function killLeaderWithWatchers(context: ScenarioContext): Promise<void> {
   const memoryAfter = await readMemberMemoryMiB(context, follower);
   context.recordMetric('memory of a member before', memoryBefore, 'MiB');
   context.recordMetric('during', memoryDuring, 'MiB');
-  // Compare with the peak, because V8 does not return heap memory immediately.
+  // Compare with the memory use under load, not before it, because V8 does not release heap memory
+  // immediately.
   context.recordMetric('after', memoryAfter, 'MiB', { max: 1.25 * memoryDuring });
 }
 
@@ -170,10 +174,13 @@ async function floodLeader(context: ScenarioContext): Promise<void> {
   context.recordElections('leader changes', context.leaders.changesSince(from));
 }
 
-/** All requests share this body. Otherwise building the strings would make the clients slower than the member. */
+/**
+ * The body of every large write. It is built once, because building it per request would make the
+ * clients the bottleneck.
+ */
 const largeBody = Buffer.from(`value=${'x'.repeat(9_900_000)}`);
 
-/** Returns the response's status code, or 0 if the request failed. */
+/** Sends `largeBody` in a PUT. Returns the response's status code, or 0 if the request failed. */
 function putLargeValue(target: URL): Promise<number> {
   return new Promise((resolve) => {
     const httpRequest = request(new URL('/v2/keys/huge', target), {

@@ -137,7 +137,7 @@ async function isolateLeader(context: ScenarioContext): Promise<void> {
   context.check('its write fails', !write.ok, 'it was acknowledged');
   context.check('its quorum read fails', !quorumRead.ok, 'it succeeded');
   context.check('its local read succeeds', localRead.ok, 'it failed');
-  // etcd's request timeout is 5 s plus two election timeouts.
+  // The limit is just above etcd's request timeout, which is 5 s plus two election timeouts.
   context.recordMetric('rejected after', Math.max(write.ms, quorumRead.ms), 'ms', { max: 8_000 });
 }
 
@@ -155,7 +155,7 @@ async function cutOneWay(
   await context.sleep(5_000);
   const endMs = systemClock.now();
   await context.waitForWrites(workload, 50);
-  // An election timeout is between 1 and 2 s.
+  // The limit allows for a few election timeouts, which last 1 to 2 s each.
   context.recordMetric(
     'longest write gap',
     longestGapMs(workload.history, { from: startMs, to: endMs }),

@@ -33,7 +33,8 @@ export const pauseScenarios: readonly Scenario[] = [
       const workload = await context.startWorkload({ clients: 16, through: [leader] });
       const memoryBefore = await readMemberMemoryMiB(context, leader);
       await context.pause(follower);
-      // Write more entries than `snapshot-count` plus the 5,000 that are kept after a snapshot.
+      // Force log compaction by writing more than `snapshot-count` plus the 5,000 entries that are
+      // kept after a snapshot.
       await context.waitForWrites(workload, 7_000);
       const memoryAfter = await readMemberMemoryMiB(context, leader);
       await context.cluster.heal();
@@ -54,8 +55,8 @@ export const pauseScenarios: readonly Scenario[] = [
 ];
 
 /**
- * Pauses the leader while each client is pinned to one node. The paused leader's clients therefore
- * get its first responses after it resumes, which must not be stale.
+ * Pauses the leader while each client is pinned to one node. The old leader's clients receive its
+ * first responses after it resumes, so the history shows whether those are stale.
  */
 async function pauseLeader(context: ScenarioContext, seconds: number): Promise<void> {
   const names = await context.memberNames();

@@ -16,8 +16,8 @@ const resources = [
 ] as const;
 
 /**
- * Starts sampling, and returns a function that stops it. That function records the medians of the
- * first and last third of the samples, and checks the growth between them.
+ * Starts sampling the members' resource use, and returns a function that stops sampling and checks
+ * for growth. The check compares the medians of the first and last third of the samples.
  */
 export function trackResourceGrowth(context: ScenarioContext): () => Promise<void> {
   /** Each sample has one value per entry of `resources`, in the same order. */

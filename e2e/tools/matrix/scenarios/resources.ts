@@ -38,7 +38,7 @@ export const resourceScenarios: readonly Scenario[] = [
       const workload = await context.startWorkload({ clients: 16 });
       for (let i = 0; i < 3; i += 1) {
         await context.waitForWrites(workload, 500);
-        // Cut the disks before killing the nodes, so that nothing written after this moment survives.
+        // Cut the power to the disks before killing the nodes, so that no later write reaches a disk.
         for (const volume of volumes) volume.cutPower();
         await Promise.all(names.map((name) => context.kill(name)));
         for (const volume of volumes) await volume.restorePower();

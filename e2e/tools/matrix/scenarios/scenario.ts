@@ -1,5 +1,5 @@
-// Defines a scenario of the fault matrix, which is a fault together with the behavior that is
-// guaranteed under it.
+// Defines a scenario of the fault matrix: a fault, and the behavior that the cluster guarantees
+// under that fault.
 import type { ClusterSpec, RuntimeKind } from '@corral/cluster';
 import type { ScenarioContext } from '../harness/context.js';
 
@@ -22,7 +22,7 @@ export type Scenario = {
    * uses the v2 API.
    */
   readonly needsCorral?: boolean;
-  /** True if the e2e test suite also runs this scenario. */
+  /** True if the scenario is short enough to run in the e2e test suite too. */
   readonly isShort?: boolean;
   /** True for long-running scenarios, which run only when they are selected by ID. */
   readonly isOptIn?: boolean;

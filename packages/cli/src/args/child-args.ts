@@ -3,11 +3,10 @@
 import type { Command } from 'commander';
 
 /**
- * Inserts `--` before the arguments that belong to the program that a command runs. This applies
- * only to commands whose last argument is `<command...>` or `[command...]`. Corral's options may
- * appear anywhere before that point.
- * An existing `--` is kept. Otherwise the program starts at the first argument that is neither an
- * option nor one of the command's earlier positionals.
+ * Inserts `--` between Corral's arguments and those of the child program, unless there is one
+ * already. The child's arguments start at the first positional that the command does not take
+ * itself, so Corral's options may appear anywhere before that. Applies only to commands whose last
+ * argument is `<command...>` or `[command...]`.
  */
 export function delimitChildArgs(program: Command, args: readonly string[]): readonly string[] {
   const command = program.commands.find((candidate) => candidate.name() === args[0]);

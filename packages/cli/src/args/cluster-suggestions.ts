@@ -14,7 +14,7 @@ const nodeSubcommands: Readonly<Record<string, 'inspect' | 'rm' | 'start' | 'sto
   down: 'rm',
 };
 
-/** Prepends remedies that show the command line as it was probably intended. */
+/** Adds corrected command lines to an unknown-cluster error, ahead of its other remedies. */
 export function withClusterSuggestions(
   error: ClusterError,
   command: string,
@@ -26,8 +26,8 @@ export function withClusterSuggestions(
     near: similarClusters = [],
     nodeOf: clustersWithNode = [],
   } = error.details as Partial<UnknownClusterDetails>;
-  // Prefer the occurrence after `-n`, which is certainly the cluster name, even if other arguments
-  // are identical.
+  // The name may occur more than once in `args`. Prefer the occurrence after `-n`, which is
+  // certainly the cluster name.
   const nameOptionIndex = args.findIndex(
     (arg, i) => arg === name && /^(-n|--name)$/.test(args[i - 1] ?? ''),
   );
@@ -35,7 +35,7 @@ export function withClusterSuggestions(
     nameOptionIndex === -1 ? args.findIndex((arg) => arg === name) : nameOptionIndex;
   const verb = nodeSubcommands[command];
   const isNode = clustersWithNode.length > 0 && verb !== undefined;
-  // Users paste remedies, so never suggest removing a cluster that they did not name.
+  // Users paste suggested commands, so never suggest removing a cluster that they did not name.
   const clusters = command === 'down' ? [] : [...clustersWithNode, ...similarClusters];
   const suggestions = isNode
     ? clustersWithNode.map(
@@ -48,7 +48,7 @@ export function withClusterSuggestions(
   return error.withRemedies([...remedies, ...error.remedies]);
 }
 
-/** Suggests `-n` for a command that names no cluster, when clusters exist but none is the default. */
+/** Suggests adding `-n NAME` when the command line names no cluster and there is no default cluster. */
 function suggestNameOption(
   command: string,
   args: readonly string[],

@@ -4,8 +4,8 @@ import { shellQuote } from '@corral/kit';
 import type { Context } from '../context/context.js';
 
 /**
- * The first matching row wins. A `*` stands for the remaining arguments, the first of which must
- * not be an option. A row without `*` ignores the remaining arguments.
+ * Maps other tools' commands to Corral's. The first matching row wins. `*` stands for the remaining
+ * arguments, the first of which must not be an option. A row without `*` ignores them.
  */
 const commandEquivalents: readonly (readonly [pattern: string, equivalent: string])[] = [
   ['create', 'up'],
@@ -65,7 +65,7 @@ const optionEquivalents: Readonly<Record<string, string>> = {
   'up --agents': '--workers',
 };
 
-/** Options of other tools for behavior that Corral always has. */
+/** Options that users know from other tools but do not need, because Corral always behaves that way. */
 const redundantOptions: Readonly<Record<string, readonly string[]>> = {
   exec: ['-i', '-t', '-it', '-ti'],
   shell: ['-i', '-t', '-it', '-ti'],

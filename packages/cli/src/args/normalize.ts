@@ -30,7 +30,10 @@ export function normalizeArgs(program: Command, args: readonly string[]): readon
   return [group.name(), ...(hasSubcommand ? [] : [list.name()]), ...args.slice(1)];
 }
 
-/** Counts the option arguments before the command. Returns 0 if they request help. */
+/**
+ * Counts the arguments before the command name: options and their values. Returns 0 if they include
+ * `-h`, `--help` or `--`.
+ */
 function countLeadingOptionArgs(program: Command, args: readonly string[]): number {
   const valueOptions = new Set(
     program.commands

@@ -1,6 +1,6 @@
 // Separates the options of ssh(1) from Corral's on the command line of `corral ssh`.
 
-/** The hidden option that carries ssh's arguments, one per value. */
+/** A hidden, repeatable option. Each of its values is passed to ssh as one argument. */
 export const sshOption = '--ssh-option';
 
 const sshValueOptions = 'BbcDEeFIiJLlmOopQRSWw';
@@ -9,9 +9,9 @@ const sshBooleanOptions = '46AaCfGgKkMNnqsTtVvXxYy';
 const [nameOption, sharedOptions] = ['-n', ['-q', '-v']];
 
 /**
- * Rewrites `ssh [OPTION...] NODE [OPTION...] [--] [COMMAND...]` so that each of ssh's arguments is
- * a value of the hidden option. Unknown options are left for commander to reject. Other commands
- * are returned unchanged.
+ * Wraps each argument that is meant for ssh(1) as `--ssh-option=ARG`, in a command line of the form
+ * `ssh [OPTION...] NODE [OPTION...] [--] [COMMAND...]`. Unknown options are left for commander to
+ * reject. Other commands are returned unchanged.
  */
 export function wrapSshOptions(args: readonly string[]): readonly string[] {
   if (args[0] !== 'ssh') return args;

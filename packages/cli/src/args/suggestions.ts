@@ -37,9 +37,9 @@ export function didYouMean(input: string, candidates: readonly string[]): string
 }
 
 /**
- * Appends a suggestion to commander's message about an unknown command or option: Corral's
- * equivalent, or a similar name. A subcommand typed without its group is suggested in full with its
- * arguments, as in `fault kill leader`.
+ * Appends a "Did you mean" hint to commander's message about an unknown command or option. The hint
+ * is Corral's equivalent of another tool's command, or a similar name. A subcommand typed without
+ * its group is completed: `kill leader` becomes `fault kill leader`.
  */
 export async function withSuggestion(
   message: string,
@@ -103,8 +103,8 @@ function stripDashes(input: string): string {
 }
 
 /**
- * For longer input, also compares with the candidate's prefix, because the input may be both
- * mistyped and abbreviated.
+ * Returns the edit distance. Input of four or more characters may be abbreviated as well as
+ * mistyped, so it is also compared with the candidate's prefix.
  */
 function typoDistance(typed: string, candidate: string): number {
   const fullDistance = editDistance(typed, candidate);

@@ -62,7 +62,7 @@ async function resolveLocation(
   context: Context,
 ): Promise<CopyLocation> {
   if (operand.node === undefined) {
-    // `resolve` drops a trailing `/` or `/.`, which affects how a directory is copied.
+    // Keep a trailing `/` or `/.`, which `resolve` drops, because it affects how a directory is copied.
     const suffix = /\/\.?$/.exec(operand.path)?.[0] ?? '';
     const path = resolve(context.folder, operand.path);
     return { side: createFileAccess('/', ''), path: `${path === '/' ? '' : path}${suffix}` };

@@ -28,7 +28,7 @@ export type DevFlags = CommonOptions & {
   readonly watch?: boolean;
   readonly reset?: boolean;
   readonly from?: string;
-  /** Whether to run the type checker. Defaults to true only with `watch`, where it runs in the background. */
+  /** Whether to run the type checker. By default it runs only with `watch`, in the background. */
   readonly check?: boolean;
   readonly timeout?: string;
 };
@@ -83,7 +83,7 @@ export async function runDev(
   }
 }
 
-/** Resolves the targets to node names up front, because the leader changes with every rollout. */
+/** Resolves targets such as `leader` to node names once, because every rollout changes the leader. */
 async function resolveNodeNames(
   cluster: Cluster,
   component: Component | undefined,
@@ -206,7 +206,7 @@ class DevSession {
 }
 
 /**
- * Applies `--timeout` to one rollout. With `--watch`, it applies to each rollout separately. Throws
+ * Applies `--timeout` to one rollout, so `--watch` gets a new timeout for each change. Throws
  * ClusterError E_TIMEOUT.
  */
 function withRolloutTimeout(
@@ -243,7 +243,7 @@ async function reportTypeCheck(
 ): Promise<TypeReport> {
   const progress = createProgress(flags, context, 'types');
   const startedAt = performance.now();
-  // In watch mode, leave the progress line to the current build or rollout.
+  // In watch mode, show no "started" step, because the next build or rollout needs the progress line.
   if (flags.watch !== true) progress.on({ kind: 'step', name: 'types', state: 'started' });
   const typeReport = await Promise.race([check, canceledOnAbort(signal)]);
   if (typeReport.state !== 'canceled') {
@@ -350,7 +350,7 @@ async function reset(
     printOut(context, 'nothing to reset: all nodes run the installed code\n');
 }
 
-/** Returns a filter that excludes the components that do not run on a node, if any nodes are named. */
+/** Returns a filter for components. If nodes are named, it excludes those that do not run on a node. */
 function matchesTargets(targets: readonly string[]): (component: Component) => boolean {
   return ({ renewal }) => renewal.by !== 'cluster' || targets.length === 0;
 }

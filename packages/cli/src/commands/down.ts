@@ -26,7 +26,7 @@ type RemovalResult = {
   readonly bytes: number;
 };
 
-/** Removes one cluster or all of them. With `--all`, the JSON output is an array with one object per cluster. */
+/** Removes one cluster, or all with `--all`, in which case the JSON output is an array. */
 export async function runDown(
   name: string | undefined,
   flags: DownFlags,
@@ -155,7 +155,7 @@ export async function runGc(
   printOut(context, describeGarbage(garbage, dryRun));
 }
 
-/** Summarizes the garbage that was found, and names the clusters that are already shutting down by themselves. */
+/** Summarizes what `gc` found, and lists the clusters skipped because they are already shutting down. */
 export function describeGarbage(garbage: Garbage, dryRun: boolean): string {
   const killVerb = dryRun ? 'would kill' : 'killed';
   const partialClusters =

@@ -108,8 +108,9 @@ async function exportDataOnly(flags: ExportFlags, context: Context): Promise<voi
 }
 
 /**
- * Writes the data to `dir` and returns the export with a reference to it. The reference is relative
- * to `outDir`. Without `outDir` it is absolute, because the shell may redirect stdout anywhere.
+ * Writes the cluster's data to `dir`, and returns `exported` with the path of that data added. The
+ * path is relative to `outDir`. Without `outDir` it is absolute, because stdout may be redirected
+ * anywhere.
  */
 async function exportWithData(
   cluster: Cluster,

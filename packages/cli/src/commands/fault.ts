@@ -80,15 +80,18 @@ export async function injectNodeFault(
 }
 
 /**
- * Reports whether `--check` was given. First validates `--for`, the only option not parsed by now,
- * and throws UsageError if it is invalid.
+ * Returns true if `--check` was given. Also validates `--for`, which `--check` would otherwise
+ * skip, and throws UsageError if it is invalid.
  */
 function isValidateOnly(flags: FaultFlags): boolean {
   readHealAfterMs(flags.for);
   return flags.check === true;
 }
 
-/** Parses `--for`. Returns 0, which means never, if the option is absent. An explicit zero is a usage error. */
+/**
+ * Parses `--for`, the time after which the fault heals. Returns 0 (never) if it is absent, and
+ * rejects an explicit zero.
+ */
 function readHealAfterMs(text: string | undefined): number {
   const forMs = readDuration('--for', text);
   if (text === undefined || forMs > 0) return forMs;
@@ -126,8 +129,8 @@ export async function partition(
   const { leader } = await cluster.status();
   const links = linksBetween(a, b, { oneWay });
   const central = cluster.plan.nodes.filter((node) => node.role === 'central');
-  // A leader that is cut off from the majority steps down after it has gone without a quorum for a
-  // while.
+  // A leader that is cut off from the majority soon steps down, so work out whether to expect a new
+  // one.
   const groupWithoutLeader =
     [a, b].find((group) => leader !== null && !group.includes(leader)) ?? [];
   const cutOffFromLeader =
@@ -144,8 +147,9 @@ export async function partition(
 }
 
 /**
- * Warns that a client link fault misses the addresses that container nodes advertise. Process nodes
- * need no warning, because they advertise their client proxy's addresses (plan/client-proxy-addresses.ts).
+ * Warns that a fault on a client link does not affect the addresses that container nodes advertise.
+ * Process nodes need no warning: they advertise the client proxy, where the fault is injected
+ * (plan/client-proxy-addresses.ts).
  */
 function warnOfUnaffectedAddresses(
   cluster: Cluster,
@@ -216,8 +220,7 @@ export async function injectLinkFault(
     warnOfUnaffectedAddresses(cluster, links, context);
     return;
   }
-  // A fault that the runtime does not support falls through to `inject`, which rejects it and
-  // explains why.
+  // Even with `--check`, pass an unsupported fault on to `inject`, which rejects it and explains why.
   if (isValidateOnly(flags) && getUnsupportedReason(spec, cluster.plan.runtime) === undefined)
     return;
   await cluster.inject(spec, { forMs: readHealAfterMs(flags.for) });
@@ -262,8 +265,8 @@ export async function heal(
 }
 
 /**
- * Resolves a node or a fault ID. Undefined stands for all faults. Throws UsageError if no active
- * fault has the ID.
+ * Resolves the argument of `fault heal` to a node or a fault ID. Undefined means all faults. Throws
+ * UsageError if no active fault has the ID.
  */
 async function resolveHealTarget(
   cluster: Cluster,
@@ -280,7 +283,7 @@ async function resolveHealTarget(
 
 type Injection = {
   readonly inject: (options: FaultOptions) => Promise<FaultRecord | undefined>;
-  /** A node that should no longer be the leader once the cluster has settled. */
+  /** The node that the fault takes down or cuts off. The cluster has not settled while this node is the leader. */
   readonly lostNode?: string | undefined;
 };
 
@@ -308,8 +311,8 @@ async function injectAndReport(
 }
 
 /**
- * Injects a fault and returns the cluster's status while the fault is active. `healedNote` is
- * non-empty if the fault expired before the status was read.
+ * Injects a fault, waits for the cluster to settle, and returns its status. `healedNote` is
+ * non-empty if the fault expired in the meantime.
  */
 async function injectAndSettle(
   cluster: Cluster,
@@ -380,8 +383,8 @@ export async function runFaultList(
 }
 
 /**
- * Parses `FROM:TO`, where each end is a node name, a role or `clientEndpoint`. `FROM` alone means
- * its links to all other nodes.
+ * Parses `FROM:TO`, where each end is a node name, a role or `client`. `FROM` alone means its links
+ * to all other nodes.
  */
 async function readLinks(cluster: Cluster, text: string): Promise<readonly DirectedLink[]> {
   const [first = '', second, extra] = text.split(':');

@@ -1,5 +1,5 @@
-// Implements `corral fleetctl`. Unit files are read on the host, units are queried from the store,
-// and commands that need a fleet machine run on the corresponding node.
+// Implements `corral fleetctl`. It reads unit files from the host and unit state from etcd.
+// Commands that must run on a fleet machine run on that machine's node.
 import { nameFlag } from '@corral/cluster';
 import type { Cluster, ClusterStatus, NodeAccess } from '@corral/cluster';
 import { fleetKeyPrefix, withoutFleetctlVariables } from '@corral/cluster/fleet';
@@ -64,7 +64,7 @@ export async function runFleetctl(
   return code;
 }
 
-/** Stops fleetctl from running programs on the host, where they cannot reach the cluster. */
+/** Prevents fleetctl from running programs on the host, because they know nothing about the cluster. */
 function rejectHostProgram([name = '']: readonly string[]): never {
   throw new Error(`corral fleetctl does not run ${name} on this machine`);
 }
@@ -93,8 +93,8 @@ async function findHelpText(args: readonly string[]): Promise<string | undefined
 }
 
 /**
- * Throws ClusterError E_NODE_LACKS if no node runs fleet. Also checks the units, because a fleetd
- * that has just started has not registered in the store yet.
+ * Throws ClusterError E_NODE_LACKS if no node runs fleet. A fleetd that has just started is not
+ * registered in etcd yet, so this also looks for an active `fleet.service`.
  */
 async function requireFleet(cluster: Cluster, { name }: ClusterStatus): Promise<void> {
   // If the store does not respond, let fleetctl report that.
@@ -120,7 +120,7 @@ async function requireFleet(cluster: Cluster, { name }: ClusterStatus): Promise<
   });
 }
 
-/** Returns a runner that executes commands for a fleet machine on its node, with either runtime. */
+/** Returns a runner that executes a fleet machine's commands on the matching process or container node. */
 function createMachineRunner(cluster: Cluster, context: Context): MachineRunner {
   const accessMachine = async (machineId: string): Promise<NodeAccess> => {
     const node = cluster.plan.nodes.find((candidate) => candidate.machineId === machineId);

@@ -13,7 +13,8 @@ export async function runOpen(
   context: Context,
 ): Promise<void> {
   const cluster = await openCluster(name, flags, context);
-  // If the nodes are running without a daemon, `status` starts one, which then serves the dashboard.
+  // The daemon serves the dashboard. Calling `status` starts a daemon if the nodes are running
+  // without one.
   const { state } = await cluster.status({ units: false });
   const url = cluster.pageUrl;
   if (state === 'stopped') {

@@ -1,5 +1,5 @@
-// Implements `corral reset`, which cleans a cluster for the next test faster than a new boot. Also
-// provides the note that `corral up` prints for a cluster that is not clean.
+// Implements `corral reset`, which cleans a cluster for the next test and is faster than booting a
+// new one. Also builds the note that `corral up` prints if an existing cluster is not clean.
 import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { describeData, nameFlag } from '@corral/cluster';
 import type { Hint } from '@corral/kit';

@@ -19,7 +19,7 @@ import type { StatusView } from '../render/status.js';
 export type StatusFlags = CommonOptions & { readonly watch?: boolean };
 
 const watchIntervalMs = 500;
-/** The columns to drop on a narrow terminal, in the order in which they are dropped. */
+/** Columns to drop on a narrow terminal, least important first. */
 const optionalColumns = ['AGE', 'RUNTIME', 'DISK', 'LEADER'];
 const clearScreen = '\u001b[H\u001b[2J';
 
@@ -46,8 +46,8 @@ export async function runStatus(
   while (!context.signal.aborted) {
     const current = Cluster.attach(context.home, cluster.name);
     const view = await withFleet(current, await watcher.read(current));
-    // Ages change constantly, so they do not count as a change. Only a terminal is redrawn to
-    // update them.
+    // On a terminal, redraw every time to keep the ages current. Elsewhere, print only when this
+    // snapshot changes, which is why it leaves out the ages.
     const snapshot = JSON.stringify([view.status, view.faults, view.fleet]);
     if (context.terminal.screen && (format === 'table' || format === 'wide')) {
       context.streams.stdout(clearScreen);
@@ -142,6 +142,7 @@ async function summarizeCluster(cluster: Cluster): Promise<{
   readonly status: ClusterStatus;
   readonly createdAt: string;
   readonly diskBytes: number;
+  /** The cluster's directory. The name is part of the JSON output of `corral ls`. */
   readonly folder: string;
 }> {
   const { createdAt } = cluster.plan;

@@ -1,5 +1,5 @@
-// Implements `corral upgrade`, which reboots the nodes into a new system one at a time, or shows
-// the plan for doing so.
+// Implements `corral upgrade`, which reboots the nodes into a new system version one at a time.
+// `--plan` only shows what it would do.
 import { nameFlag } from '@corral/cluster';
 import type { Cluster, PlannedNode, UpgradePlan, UpgradeReport } from '@corral/cluster';
 import { shellQuote } from '@corral/kit';

@@ -123,7 +123,10 @@ async function describeUnitPlacement(cluster: Cluster, name: string): Promise<st
   }
 }
 
-/** Example: "degraded, leader n1, applied n1:41 n3:41, n2 killed 12 s ago by fault #2". */
+/**
+ * Summarizes the cluster in one line, such as "degraded, leader n1, applied n1:41 n3:41, n2 killed
+ * 12 s ago by fault #2".
+ */
 async function describeState(cluster: Cluster): Promise<string> {
   const view = await loadStatusView(cluster);
   const { status } = view;

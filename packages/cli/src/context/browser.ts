@@ -22,8 +22,8 @@ export async function openInBrowser(page: string, environment: Environment): Pro
 /** Finds a program that opens URLs. Like other tools, it prefers `$BROWSER`. */
 function findOpener(environment: Environment): string | undefined {
   const { BROWSER = '', DISPLAY = '', WAYLAND_DISPLAY = '' } = environment;
-  // xdg-open is often installed without a desktop, where it shows nothing. Debian also installs it
-  // as `open`.
+  // Without a desktop, skip xdg-open, which is often installed but shows nothing. Debian also
+  // installs it as `open`.
   const hasDesktop = DISPLAY !== '' || WAYLAND_DISPLAY !== '' || platform() === 'darwin';
   const names = [BROWSER, ...(hasDesktop ? ['xdg-open', 'open'] : []), 'wslview'];
   return names

@@ -16,8 +16,8 @@ export type Streams = {
 };
 
 /**
- * The messages for Ctrl-C. `undoing` describes the cleanup that the first Ctrl-C starts. `hint`
- * says how to continue after a second one.
+ * The messages to print on Ctrl-C. `undoing` describes the cleanup that the first Ctrl-C starts.
+ * `hint` tells the user what to do if a second Ctrl-C exits immediately.
  */
 export type InterruptNotice = { readonly undoing: string; readonly hint: Hint };
 
@@ -29,6 +29,7 @@ export type Context = {
   /** The working directory, against which relative paths on the host are resolved. */
   readonly folder: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
+  /** Corral's state directory. */
   readonly home: string;
   /** Aborted by the first Ctrl-C. */
   readonly signal: AbortSignal;
@@ -83,8 +84,8 @@ export function withNpxPrefix({ environment }: Context, text: string): string {
 }
 
 /**
- * Returns an npx prefix that is safe to suggest. If npx finds no local `corral`, it downloads an
- * unrelated package of that name.
+ * Returns the npx prefix for suggested commands. It must resolve to this installation, because npx
+ * otherwise downloads an unrelated package named `corral`.
  */
 function findNpxPrefix(environment: Context['environment']): string {
   const { npm_config_local_prefix: project, npm_config_package: packages } = environment;
@@ -102,8 +103,8 @@ function formatForTerminal(context: Context, text: string): string {
 }
 
 /**
- * Delimits Corral's own control codes. It is random, so that it cannot be forged in the name of a
- * unit or a file.
+ * Surrounds the terminal control codes that Corral itself emits. It is random, so that a unit name
+ * or file name cannot forge it.
  */
 const controlCodeDelimiter = randomUUID();
 

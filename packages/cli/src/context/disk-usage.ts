@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { mountPoints } from '@corral/cluster';
 
 /**
- * Returns the disk usage in bytes, counted like `du`. Skips mount points, which on a node expose
- * the whole host. Files that vanish during the scan count as zero.
+ * Returns the disk usage in bytes, counted like `du`. Skips mount points, because those inside a
+ * node's root lead to the host's entire file system. Files that vanish during the scan count as
+ * zero.
  */
 export async function diskUsage(dir: string, mounts = mountPoints()): Promise<number> {
   return sumDiskUsage(await realpath(dir).catch(() => dir), mounts);

@@ -1,5 +1,6 @@
 // Handles external interruptions: Ctrl-C and other signals, a closed terminal, and a closed pipe.
-// The first one aborts the command, which then removes what it created and heals its faults.
+// The first interruption aborts the command, which then removes what it created and heals its
+// faults.
 import { closeSync, readFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
 // Import only this module, so that `corral --help` does not load all of kit.
@@ -27,6 +28,7 @@ export class InterruptHandler {
   /** The cause of the interruption. Undefined for Ctrl-C. */
   #cause: InterruptCause | undefined;
   #notice: InterruptNotice | undefined;
+  /** How many duplicate signals to ignore. npm forwards a Ctrl-C that the terminal has already delivered. */
   #expectedNpmSignals: number;
 
   constructor({ process, ignoresHangUp }: InterruptHandlerOptions) {
@@ -66,7 +68,7 @@ export class InterruptHandler {
   };
 
   /**
-   * Sets the exit code. After an interruption, exits in the way that its cause would have, for
+   * Sets the exit code. If the command was interrupted, mimics the default effect of the cause, for
    * example by raising SIGTERM again.
    */
   finish(exitCode: number): void {
@@ -123,7 +125,7 @@ export class InterruptHandler {
   }
 }
 
-/** Detects npm as the parent. npm forwards Ctrl-C to its child, which has already received it from the terminal. */
+/** Returns true if the parent process is npm. */
 function isChildOfNpm(ppid: number): boolean {
   try {
     return readFileSync(`/proc/${ppid}/cmdline`, 'latin1').startsWith('npm ');
@@ -133,8 +135,8 @@ function isChildOfNpm(ppid: number): boolean {
 }
 
 /**
- * Closes lost terminals on exit. Node restores the original mode of each terminal when it exits,
- * and aborts if one is gone, but it skips closed descriptors (nodejs/node#51519).
+ * On exit, closes the descriptors of terminals that have gone away. Node would otherwise abort
+ * while it tries to restore their mode (nodejs/node#51519).
  */
 function releaseDeadTerminals(process: NodeJS.Process): void {
   const terminals = [0, 1, 2].filter((fd) => isatty(fd));

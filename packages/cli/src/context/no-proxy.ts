@@ -53,8 +53,8 @@ export function noProxyChanges(
 }
 
 /**
- * Returns the `no_proxy` variables that list nodes of any cluster, as name-value pairs with those
- * addresses removed.
+ * Removes the node addresses of all clusters from the `no_proxy` variables. Returns the changed
+ * variables as name-value pairs.
  */
 export function noProxyWithoutNodes(
   environment: Environment,

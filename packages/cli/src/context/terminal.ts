@@ -37,7 +37,7 @@ export function describeTerminal(
   };
 }
 
-/** CI systems set the variable `CI`. The values "false", "0" and "" count as unset. */
+/** Returns true if the variable `CI` is set to anything but "false", "0" or "". */
 export function isCi(environment: Environment): boolean {
   return !['', 'false', '0'].includes(environment['CI'] ?? '');
 }
@@ -63,8 +63,8 @@ function readColorPreference(environment: Environment): boolean | undefined {
 }
 
 /**
- * As POSIX specifies, the first of `LC_ALL`, `LC_CTYPE` and `LANG` that is set applies. With none
- * set, the locale is C.
+ * Returns true if the locale is UTF-8. As in POSIX, the first of `LC_ALL`, `LC_CTYPE` and `LANG`
+ * that is set applies, and the default is the C locale.
  */
 function isUtf8(environment: Environment): boolean {
   const locales = ['LC_ALL', 'LC_CTYPE', 'LANG'].map((name) => environment[name] ?? '');

@@ -12,7 +12,8 @@ const npmBinPattern = /(^|[\\/])(node_modules[\\/]\.bin|node-gyp-bin)[\\/]?$/;
 
 export function withUserPath(environment: Environment): Environment {
   const { PATH, npm_config_user_agent: npmUserAgent } = environment;
-  // If npm did not start Corral, the user added any such directory on purpose.
+  // If npm did not start Corral, leave PATH alone: any `node_modules/.bin` in it is the user's own
+  // choice.
   if (PATH === undefined || npmUserAgent === undefined) return environment;
   const dirs = PATH.split(delimiter).filter((dir) => !npmBinPattern.test(dir));
   return { ...environment, PATH: dirs.join(delimiter) };

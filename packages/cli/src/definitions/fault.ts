@@ -109,8 +109,8 @@ function addLinkFaults(fault: Command, context: Context): void {
 }
 
 /**
- * Adds hidden `clock` and `disk` commands. All nodes share the host's clock and disk, so the
- * cluster rejects these faults and explains why.
+ * Adds hidden `clock` and `disk` commands, which exist only to explain why these faults are
+ * unsupported: all nodes share the host's clock and disk.
  */
 function addUnsupportedFaults(fault: Command, context: Context): void {
   for (const kind of ['clock', 'disk'] as const) {

@@ -2,7 +2,6 @@
 // directory, so none may import the cluster package or a command's implementation.
 import type { Command } from 'commander';
 
-/** The help text for an argument that names one node. */
 export const nodeHelp = 'a node name (n1, w2) or a role (leader, follower, worker, any)';
 
 export function addClusterOptions(command: Command): Command {
@@ -43,7 +42,7 @@ export function collect(value: string, previous: readonly string[] = []): readon
   return [...previous, value];
 }
 
-/** Adds the store options of commands that boot a cluster. */
+/** Adds `--from` and `--set`, for commands that boot a cluster. */
 export function addStoreOptions(command: Command): Command {
   return command
     .option(
@@ -59,7 +58,7 @@ export function addStoreOptions(command: Command): Command {
     );
 }
 
-/** `run` and `try` share this option and `controllersOption`. */
+/** Shared by `run` and `try`, as is `controllersOption`. */
 export const kubernetesOption = [
   '--kubernetes',
   'run a Kubernetes API server on the cluster; tests reach it through KUBECONFIG or envtest',

@@ -8,7 +8,7 @@ export type EnvTemplate = { readonly name: string; readonly template: string };
 const placeholders = ['urls', 'url', 'host', 'port'] as const;
 type Placeholder = (typeof placeholders)[number];
 
-/** Other uses of braces, as in JSON, are literal text. */
+/** Matches `{name}`. Other braces, such as those in JSON, are literal text. */
 const placeholderPattern = /\{([A-Za-z_][\w-]*)\}/g;
 
 /** Throws UsageError for an invalid name or an unknown placeholder. */
@@ -38,8 +38,8 @@ export function hasAddress({ template }: EnvTemplate): boolean {
 }
 
 /**
- * Reports whether a template uses `{url}`, `{host}` or `{port}`, which need one port that forwards
- * to a live member.
+ * Returns true if a template uses `{url}`, `{host}` or `{port}`. These describe one address, so
+ * they need a local port that forwards to a live member.
  */
 export function needsSingleAddress(templates: readonly EnvTemplate[]): boolean {
   return templates.some(({ template }) =>
@@ -48,8 +48,8 @@ export function needsSingleAddress(templates: readonly EnvTemplate[]): boolean {
 }
 
 /**
- * Detects `{host}` without `{port}`. The tests would then use their own default port, on which
- * another program may listen.
+ * Returns true if the templates use `{host}` but not `{port}`. The tests would then connect to
+ * their own default port, where another program may be listening.
  */
 export function lacksPort(templates: readonly EnvTemplate[]): boolean {
   const used = templates.flatMap(({ template }) => findPlaceholders(template));
@@ -57,8 +57,8 @@ export function lacksPort(templates: readonly EnvTemplate[]): boolean {
 }
 
 /**
- * Expands the templates. `urls` is comma-separated. `port` belongs to the single address, which
- * uses the same scheme as `urls`.
+ * Expands the templates. `urls` is the comma-separated list of member URLs. `port` is the localhost
+ * port for `{url}` and `{port}`.
  */
 export function fillTemplates(
   templates: readonly EnvTemplate[],

@@ -12,7 +12,7 @@ import type { CommonOptions } from './output-format.js';
 
 const nameVariable = 'CORRAL_NAME';
 
-/** Returns the first that is set of the argument, `--name` and `CORRAL_NAME`, or else "default". */
+/** Returns the cluster name from the argument, `--name` or `CORRAL_NAME`, in that order. Defaults to "default". */
 export function resolveClusterName(
   argument: string | undefined,
   options: CommonOptions,
@@ -23,11 +23,11 @@ export function resolveClusterName(
 }
 
 /**
- * Opens the selected cluster. In order of precedence, that is the argument, `--name`,
+ * Opens the cluster that a command applies to. In order of precedence: the argument, `--name`,
  * `CORRAL_NAME`, the only cluster, the only running cluster, or "default".
- * A choice that was not made on the command line is announced on stderr. Commands that pass another
- * program's stderr through use `announce: 'ambiguous'`, which announces it only if there are
- * several clusters.
+ * Prints the chosen name on stderr unless the command line gave it. With `announce: 'ambiguous'`,
+ * prints it only if there are several clusters, which suits commands that pass another program's
+ * stderr through.
  */
 export async function openCluster(
   argument: string | undefined,
@@ -76,8 +76,8 @@ export function withClusterName<T extends CommonOptions>(
 }
 
 /**
- * Treats an argument that names a cluster and no node as `--name`, as in `logs second` or
- * `env second`. Returns the remaining arguments and the updated options.
+ * Finds a cluster name among arguments that normally name nodes, as in `corral logs staging`, and
+ * moves it to `options.name`. A node name takes precedence. `rest` holds the other arguments.
  */
 export function extractClusterName<T extends CommonOptions>(
   args: readonly string[],
@@ -105,7 +105,7 @@ function hasNode(home: string, cluster: string, arg: string): boolean {
   }
 }
 
-/** Accepts both `n1 n2` and `n1,n2`, the syntax of a partition. */
+/** Splits node arguments at commas, so that both `n1 n2` and `n1,n2` work. */
 export function splitNodeList(args: readonly string[]): readonly string[] {
   return args.flatMap((arg) => arg.split(',')).filter((arg) => arg !== '');
 }
@@ -147,7 +147,7 @@ export function readRate(option: string, text: string | undefined): number | und
   throw new UsageError(`${option} ${text}: expected a rate such as 64kbit or 1mbit`);
 }
 
-/** Resolves a node name or role. Does not query the units, which would run a program in each container. */
+/** Resolves a node name or role. Skips the status of units, which costs an exec in each container. */
 export function findNode(cluster: Cluster, target: string): Promise<NodeStatus> {
   return cluster.resolve(target, { units: false });
 }

@@ -9,7 +9,7 @@ export type CommonOptions = {
   readonly verbose?: boolean;
 };
 
-/** The formats of commands that list things. Other commands support only `resultFormats`. */
+/** The output formats of commands that print a list. Other commands support only `resultFormats`. */
 export const listFormats = ['table', 'wide', 'name', 'json', 'yaml'] as const;
 export const resultFormats = ['table', 'json', 'yaml'] as const;
 export type ListFormat = (typeof listFormats)[number];

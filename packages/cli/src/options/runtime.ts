@@ -5,7 +5,7 @@ import type { RuntimeKind } from '@corral/cluster';
 import type { Context } from '../context/context.js';
 import { UsageError } from '../render/error.js';
 
-/** Returns the runtime, with the reason for it if it was chosen automatically. Throws UsageError. */
+/** Returns the runtime. `why` is the reason for an automatic choice, and empty otherwise. Throws UsageError. */
 export async function resolveRuntime(
   option: string | undefined,
   context: Context,

@@ -1,5 +1,5 @@
-// Explains a missing example file. The documentation uses paths such as `examples/...` as if they
-// were in the user's project, but the files are in the installed package.
+// Explains why a file under `examples/` is missing. The documentation writes these paths as if they
+// were in the user's project, but the files ship in the installed package.
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { ClusterError, shellQuote } from '@corral/kit';

@@ -104,7 +104,10 @@ function describeDelay(node: NodeStatus, leader: string | null): string {
     : `${node.name} serves requests, but the test write has not been confirmed yet`;
 }
 
-/** Prefers the reason that the store's unit reports, because the unit knows what it is waiting for. */
+/**
+ * Explains why the node's etcd is not ready. Prefers the reason that the etcd unit reports, which
+ * is the most specific.
+ */
 export function describeNotReady({
   name,
   state,

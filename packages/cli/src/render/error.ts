@@ -19,7 +19,10 @@ export type ErrorStyle = {
   readonly helpTopic?: string;
 };
 
-/** Looks the error up in the shared `exitCodes` table. An error without an ID is a bug, and gives 10. */
+/**
+ * Returns the error's exit code from the shared `exitCodes` table. An error without an ID is a bug,
+ * and exits with 10.
+ */
 export function errorExitCode(error: unknown): number {
   if (!(error instanceof CodedError)) return 10;
   const codes: Readonly<Record<string, number>> = exitCodes;
@@ -64,7 +67,10 @@ type Finding = {
   readonly hint?: string;
 };
 
-/** Each finding is shown with its whole line, so a long line with many findings would produce quadratic output. */
+/**
+ * Limits the findings that are printed. Each repeats its whole source line, so a long line with
+ * many findings would produce quadratic output.
+ */
 const shownFindingsMax = 20;
 
 /** Matches the color codes that programs write to their logs. */

@@ -20,7 +20,7 @@ export type ProgressOptions = {
   readonly quiet: boolean;
   /** The title of the collapsible log group in GitHub Actions. */
   readonly title: string;
-  /** The label for the current step after Ctrl-C. Defaults to "undoing". */
+  /** The word shown before the current step's name after Ctrl-C. Defaults to "undoing". */
   readonly interruptedLabel?: 'undoing' | 'finishing' | undefined;
 };
 
@@ -34,7 +34,7 @@ export class ProgressReporter {
     this.#options = options;
   }
 
-  /** Pass this as `onProgress` to the cluster library. */
+  /** Handles a progress event. Pass it as `onProgress` to the cluster library. */
   readonly on = (progress: Progress): void => {
     if (progress.kind === 'warning') {
       this.#printLine(`  ${this.#colors.yellow('warning')}  ${progress.text}`);
@@ -146,7 +146,7 @@ export class ProgressReporter {
     );
   }
 
-  /** A warning can arrive during a step, so the step's line is redrawn below it. */
+  /** Prints a line. If a step is in progress, redraws that step's line below it. */
   #printLine(text: string): void {
     const { context, quiet } = this.#options;
     if (!this.#isLive) this.#openGroup();

@@ -26,15 +26,18 @@ import { createColors } from '../context/context.js';
 import { truncate, dropColumnsToFit, formatTable, tableWidth } from './table.js';
 import { formatUnitProblems } from './unit-problems.js';
 
-/** The columns to drop on a narrow terminal, in the order in which they are dropped. `-o wide` shows all. */
+/** Columns to drop on a narrow terminal, least important first. `-o wide` shows all. */
 const optionalColumns = ['LAG', 'COMMIT', 'STORE', 'TERM', 'APPLIED'];
-/** The width of "cut:n1>n2 cut:n2>n1". The rest may be truncated, because the fault list below the table has it. */
+/**
+ * The minimum width of the FAULTS column, which fits "cut:n1>n2 cut:n2>n1". The faults are listed
+ * again below the table.
+ */
 const faultsColumnMin = 19;
 
 /** The data for one status screen: the cluster's status, its faults and the current time. */
 export type StatusView = QuorumView & {
   readonly status: ClusterStatus;
-  /** Present only if fleet runs and the command queried it. Null while the store is unavailable. */
+  /** fleet's units, if fleet runs and the command asked for them. Null if they could not be read from etcd. */
   readonly fleet?: FleetStatus | null;
 };
 
@@ -63,7 +66,7 @@ export function renderStatus(view: StatusView, context: Context, wide = false): 
   return `${parts.join('\n')}\n`;
 }
 
-/** Names the store only if it is real etcd. */
+/** Returns the etcd version for the headline, or nothing if the members run Corral's own etcd. */
 function storeSuffix({ etcd }: ClusterStatus): string {
   return etcd === undefined ? '' : ` · etcd ${etcd.version}`;
 }
@@ -238,9 +241,9 @@ function wideNodeCells(node: NodeStatus, hasMixedCode: boolean): readonly string
 }
 
 /**
- * Lists the programs that run code from a working tree, as in "etcd2 0123456789ab". Shows
- * "installed 0123456789ab" if the nodes run different code because Corral was rebuilt between their
- * starts.
+ * Formats the DEV column: the programs that run code from a working tree, as in "etcd2
+ * 0123456789ab". If Corral was rebuilt between the starts of two nodes, so that their installed
+ * code differs, shows "installed 0123456789ab".
  */
 function formatDevCell({ dev, code }: NodeStatus, hasMixedCode: boolean): string {
   const devPrograms = Object.entries(dev).map(([program, hash]) => `${program} ${hash}`);
@@ -248,7 +251,7 @@ function formatDevCell({ dev, code }: NodeStatus, hasMixedCode: boolean): string
   return devPrograms.join(', ') || installed;
 }
 
-/** Longer lists need `-o wide`. */
+/** The number of fleet units to list without `-o wide`. */
 const shownUnitsMax = 20;
 
 /** Lists fleet's units, except the inactive ones. Returns no lines if none remain. */
@@ -270,7 +273,7 @@ function fleetLines(fleet: FleetStatus | null, wide: boolean): readonly string[]
   ];
 }
 
-/** Examples: "running on w1", "running on n1 w1, failed on w2", "not scheduled: ...". */
+/** Formats where a unit runs, such as "running on n1 w1, failed on w2" or "not scheduled: ...". */
 function formatPlacement({ places: placements, why: reason }: FleetUnit): string {
   if (placements.length === 0) return `not scheduled: ${reason ?? 'it has not been started'}`;
   const nodes = new Map<string, string[]>();

@@ -4,10 +4,16 @@ import type { ClusterStatus } from '@corral/cluster';
 
 type Unit = ClusterStatus['nodes'][number]['units'][number];
 
-/** Reasons that mean the unit is in transition or was stopped on request, so nothing is blocking it. */
+/**
+ * Reasons that are shown without the "skipped" label, because the unit is only in transition or was
+ * stopped on request.
+ */
 const transitionReasons: readonly (string | undefined)[] = ['starting', 'stopping', 'stopped'];
 
-/** By default, also lists each unit's warnings, such as settings in its file that are ignored. */
+/**
+ * Returns one line per problem. `include.warnings` adds each unit's warnings, such as ignored
+ * settings in its unit file.
+ */
 export function formatUnitProblems(
   { nodes, notes = [] }: Pick<ClusterStatus, 'nodes' | 'notes'>,
   include = { warnings: true },

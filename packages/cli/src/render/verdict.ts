@@ -11,20 +11,25 @@ import { pluralize } from './table.js';
 export type CheckMetadata = {
   readonly workload?: string;
   readonly seed?: number;
-  /** For example "kill 3, pause 2". */
+  /** The number of injected faults of each kind, such as "kill 3, pause 2". */
   readonly faults?: string;
   readonly tookMs?: number;
   /** The time from the end of the last fault until all members had the same data. */
   readonly equalAfterMs?: number;
   /** The error message if the members did not recover or converge. */
   readonly trouble?: string;
+  /** The error code that goes with `trouble`. */
   readonly troubleId?: string;
+  /** The command line that reproduces the check. */
   readonly repeat?: string;
   /** Identifies the code that was tested. */
   readonly code?: string;
 };
 
-/** A cluster that did not recover fails the check, even if all its responses were correct. */
+/**
+ * Returns the exit code for a check. A cluster that did not recover never passes, even if all its
+ * responses were correct.
+ */
 export function verdictExitCode(
   { verdict }: CheckResult,
   { trouble, troubleId = '' }: CheckMetadata,
@@ -117,8 +122,8 @@ function describeLocks(locks: NonNullable<CheckResult['locks']>): string {
 }
 
 /**
- * A violation takes precedence. Otherwise a failed recovery does, because it explains why the check
- * was inconclusive.
+ * Returns the reason for the headline. A violation comes first. Next comes a failed recovery, which
+ * explains an inconclusive result.
  */
 function verdictReason(result: CheckResult, { trouble }: CheckMetadata): string | undefined {
   const reason = explainFailure(result);

@@ -12,14 +12,14 @@ import { readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
 
 /**
- * Long enough for an election: election timeouts are 1 to 2 s, and an isolated leader takes as long
- * to step down.
+ * How long to wait for the cluster to settle. Election timeouts are 1 to 2 s, and an isolated
+ * leader takes as long to step down.
  */
 export const settleTimeoutMs = 5_000;
 
 /**
- * Names the leader after a fault on `lostNode`, and how long it took to observe. The leader may be
- * `lostNode` again, if it came back.
+ * Describes the leader after a fault on `lostNode`, with the time since `startedAt`. The leader can
+ * be `lostNode` itself if that node has recovered.
  */
 export function describeNewLeader(
   status: ClusterStatus,

@@ -22,8 +22,8 @@ export class StatusWatcher {
   }
 
   /**
-   * Resolves at the first update, or when none will come: a stopped cluster has no daemon, and a
-   * daemon of an older version sends no updates.
+   * Subscribes to the daemon's status updates. Resolves at the first update, or as soon as the
+   * subscription fails, because the cluster is stopped or its daemon is too old.
    */
   #subscribe(cluster: Cluster): Promise<void> {
     this.#isSubscribed = true;

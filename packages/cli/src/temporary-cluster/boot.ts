@@ -70,7 +70,7 @@ export function checkBootFlags({ tls, kubernetes, controllers, port, env }: Boot
   }
 }
 
-/** Returns the members' own client URLs, which bypass faults on the `client` link. */
+/** Returns the members' own client URLs. They bypass the client proxy, so client link faults do not affect them. */
 export async function directMemberUrls(cluster: Cluster): Promise<readonly string[]> {
   const { nodes } = await cluster.status({ units: false });
   return nodes
@@ -79,8 +79,8 @@ export async function directMemberUrls(cluster: Cluster): Promise<readonly strin
 }
 
 /**
- * Throws ClusterError E_PROGRAM_MISSING. Call this before the boot, so that a mistyped command is
- * reported without delay.
+ * Throws ClusterError E_PROGRAM_MISSING if the command is not on PATH. Call it before booting the
+ * cluster, so that a typo is reported quickly.
  */
 export function requireProgram([file = '']: readonly string[], { environment }: Context): void {
   if (file.includes('/') || findTool(file, withUserPath(environment), []) !== undefined) return;

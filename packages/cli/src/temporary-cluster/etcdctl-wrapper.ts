@@ -1,7 +1,7 @@
-// Puts a wrapper script in front of etcdctl. The real etcdctl rejects a flag if the corresponding
-// variable is also set, and a script that passes `ETCD_ENDPOINTS` as a flag does not know that
-// Corral has set the variable. So the wrapper unsets each of Corral's variables whose flag is
-// given. It also picks one member for `snapshot save`, which rejects multiple endpoints.
+// Installs a wrapper script around etcdctl. The real etcdctl rejects a flag such as `--endpoints`
+// if `ETCDCTL_ENDPOINTS` is also set, and the user's scripts do not know that Corral sets it. So
+// the wrapper unsets Corral's variable whenever the matching flag is passed. It also picks one
+// member for `snapshot save`, which rejects multiple endpoints.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
@@ -50,8 +50,8 @@ function renderWrapper(realEtcdctl: string, unsetsApi: boolean): string {
 }
 
 /**
- * Returns shell code that prefers a member with a quorum, and then any member that responds. An
- * authentication error counts as a response.
+ * Returns shell code that picks one endpoint for `snapshot save`. It prefers a member that has a
+ * quorum, and falls back to one that responds. An authentication error counts as a response.
  */
 function renderMemberSelection(etcdctl: string): string {
   return `case "$ETCDCTL_ENDPOINTS" in *,*) [ "$ETCDCTL_ENDPOINTS" = "$CORRAL_ETCDCTL_ENDPOINTS" ] &&

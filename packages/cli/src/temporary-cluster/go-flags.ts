@@ -6,13 +6,19 @@ import type { Environment } from '../context/no-proxy.js';
 
 const fileBytesMax = 1024 * 1024;
 
-/** Setting GOFLAGS hides the flags stored by `go env -w`, so the result includes them. */
+/**
+ * Returns GOFLAGS with `-count=1` added. Includes the flags stored by `go env -w`, which setting
+ * GOFLAGS would otherwise hide.
+ */
 export function uncachedGoFlags(environment: Environment): string {
   const flags = environment['GOFLAGS'] || readStoredFlags(environment);
   return /(^|\s)--?(test\.)?count=/.test(flags) ? flags : `${flags} -count=1`.trim();
 }
 
-/** Reads Go's file directly, because `go env` may download a toolchain and `go` may not be on PATH. */
+/**
+ * Reads the flags stored by `go env -w` from Go's config file. Running `go env` could download a
+ * toolchain, and `go` may not be on PATH.
+ */
 function readStoredFlags({ GOENV, HOME = '', XDG_CONFIG_HOME }: Environment): string {
   if (GOENV === 'off') return '';
   const configDir =

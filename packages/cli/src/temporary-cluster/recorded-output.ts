@@ -19,8 +19,8 @@ export class RecordedOutput {
   #lines: Said[] = [];
 
   /**
-   * Without `stdio`, the output is only recorded. `stdoutFilter` is called for each line of stdout
-   * as it arrives.
+   * Passes the output through to `stdio`, if given. `stdoutFilter` sees each line of stdout as it
+   * arrives, and decides whether to record it.
    */
   constructor(stdio?: Stdio, linesMax = 40, stdoutFilter = keepAll) {
     this.#linesMax = linesMax;

@@ -10,17 +10,20 @@ import { RecordedOutput } from './recorded-output.js';
 
 export type CommandResult = Pick<Attempt, 'from' | 'code' | 'isHung' | 'lengthMs' | 'output'>;
 
-/** The end of the output names the failed tests, but an operator may log many lines after that. */
+/**
+ * How many output lines to keep. The failed tests are named near the end, but an operator may log
+ * many lines after that.
+ */
 const outputLinesMax = 2_000;
-/** Reported for a command that timed out, but exited with 0 on SIGTERM. */
+/** The exit code to report for a command that timed out but then exited with 0 on SIGTERM. */
 const terminatedExitCode = 128 + constants.signals.SIGTERM;
 /** The time between SIGTERM and SIGKILL after a timeout or an abort. */
 const graceMs = 2_000;
 const sizeCheckIntervalMs = 100;
 
 /**
- * Kills the command's process group when the command exits. Throws ClusterError E_PROGRAM_MISSING
- * or E_PROGRAM_UNFIT.
+ * Runs the command, and kills its whole process group when it exits. Throws ClusterError
+ * E_PROGRAM_MISSING or E_PROGRAM_UNFIT.
  */
 export async function runCommandUnderTest(
   command: readonly string[],
@@ -72,7 +75,7 @@ export async function runCommandUnderTest(
     state.isHung = true;
     stop();
   });
-  // A command that lists tests endlessly would fill the disk.
+  // Limit the size of `stdoutFile`, so that endless output cannot fill the disk.
   const sizeCheck =
     stdoutFile === undefined
       ? undefined

@@ -3,15 +3,15 @@
 import type { ClusterError } from '@corral/kit';
 import type { EnvironmentOverrides } from './command-env.js';
 
-/** Whether the command has used the cluster. `own-etcd` means that it has not, but has started its own server. */
+/** Whether the command has sent requests to the cluster. `own-etcd` means that it started its own etcd instead. */
 export type ClusterUsage = 'reached' | 'unreached' | 'own-etcd';
 
 export interface RunHarness extends EnvironmentOverrides {
-  /** Undefined if the command does not need an address of the cluster. */
+  /** Checks whether the command has used the cluster. Undefined if the command does not connect to etcd itself. */
   readonly checkUsage?: () => Promise<ClusterUsage>;
   /**
-   * Returns an error if the command has sent no request. Used instead of `checkUsage` when no fault
-   * can block a connection.
+   * Returns an error if the command has sent no request. This replaces `checkUsage` for protocols
+   * in which no fault can block a connection, so that a lack of requests is conclusive.
    */
   readonly bypassError?: () => ClusterError | undefined;
   /** Restores the initial state before the next run. */

@@ -1,5 +1,5 @@
-// The common part of the test environments of `corral try`. Each has its own cluster, against which
-// it runs the test command.
+// Code shared by the etcd and Kubernetes test environments of `corral try`. A test environment owns
+// one cluster and runs the test command against it.
 import { delimiter, resolve } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import type { Invocation, RunOptions, Stage } from '@corral/search';
@@ -40,7 +40,7 @@ export async function runUnderTest(
     readonly onStart: () => Promise<void> | void;
   },
 ): Promise<CommandResult> {
-  // `CORRAL_TRY` tells tests that request a fault that the search chooses the faults instead.
+  // `CORRAL_TRY` tells tests to skip their own fault injection, because the search chooses the faults.
   const base = { ...withUserPath(context.environment), PYTHONUNBUFFERED: '1', CORRAL_TRY: '1' };
   const standardEnv = await buildCommandEnv(setup.cluster, base, setup);
   const env = applyInvocationEnv(invocation, standardEnv);
@@ -63,7 +63,7 @@ function applyInvocationEnv(
   const merged = { ...standardEnv, ...env };
   for (const [name, entry] of Object.entries(prepend)) {
     const existing = merged[name] ?? '';
-    // An empty entry would mean the current directory.
+    // Avoid a trailing delimiter, because an empty path entry means the current directory.
     merged[name] = existing === '' ? entry : `${entry}${delimiter}${existing}`;
   }
   return merged;

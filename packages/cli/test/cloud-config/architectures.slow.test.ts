@@ -1,5 +1,6 @@
-// Boots the files in examples/architectures as a user would. The cluster package tests that they
-// match the presets, and examples/production boots the production architecture.
+// Boots the cloud-configs in examples/architectures as a user would. Other tests check that they
+// match the presets (in the cluster package) and boot the production architecture (in
+// examples/production).
 import { join } from 'node:path';
 import type { ClusterStatus } from '@corral/cluster';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';

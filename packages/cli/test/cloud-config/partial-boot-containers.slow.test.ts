@@ -60,8 +60,8 @@ it.runIf(hasContainers)(
     const status = await corral('status', '-n', name, '-o', 'json');
     const clearJournal = ['journalctl', '--rotate', '--vacuum-time=1us'];
     await corral('exec', 'n1', '-n', name, '--', ...clearJournal);
-    // Simulates journal rotation. Wait for the change, because a node's units are polled at most once
-    // a second.
+    // Clearing the journal simulates log rotation. Poll for the new warning, because a node's units
+    // are refreshed at most once a second.
     await vi.waitFor(async () => {
       const laterStatus = await corral('status', '-n', name, '-o', 'json');
       expect((JSON.parse(laterStatus.stdout) as Status).nodes[0]?.warnings).toEqual([

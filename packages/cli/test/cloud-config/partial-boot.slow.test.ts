@@ -1,5 +1,4 @@
-// Tests that the first line of the result of `corral up` counts the parts of a cloud-config that
-// failed.
+// Tests that the headline of `corral up` says how many parts of a cloud-config failed.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';

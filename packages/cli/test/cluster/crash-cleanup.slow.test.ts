@@ -1,5 +1,5 @@
-// Kills commands and daemons midway, and checks that no process, port, file or directory is left
-// behind, or that `corral gc` removes it.
+// Kills commands and daemons midway. No process, port, file or directory may be left behind that
+// `corral gc` does not remove.
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -14,7 +14,10 @@ import type { RunResult } from '../run-cli.js';
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 const smallCluster = ['--central', '1', '--workers', '1'];
-/** Commands that the test does not kill run in this process, which is faster. */
+/**
+ * Returns a function that runs `corral` in this process, which is faster. Use it for commands that
+ * the test does not kill.
+ */
 const createCorral =
   (home: string) =>
   (...args: readonly string[]): Promise<RunResult> =>
@@ -59,8 +62,8 @@ function findDaemonPid(home: string): number {
 }
 
 /**
- * A unit with two processes, one of them in its own session. Their arguments contain this test's
- * PID, so that they can be counted.
+ * A cloud-config whose unit starts two `sleep` processes, one of them in its own session. Their
+ * arguments contain this test's PID, so that they can be counted.
  */
 const configWithSleepers = `#cloud-config
 coreos:

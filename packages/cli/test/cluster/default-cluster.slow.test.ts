@@ -1,6 +1,6 @@
-// The cluster of a plain `corral up` reports itself as etcd 3.6, so it must be equally safe. These
-// tests access it as users do, through its printed addresses and `corral etcdctl`. They share one
-// cluster, and each leaves it healthy.
+// Tests the safety checks of the cluster that `corral up` boots by default. It reports itself as
+// etcd 3.6, so it must be as safe as that version. The tests access it as users do, through its
+// printed addresses and `corral etcdctl`. They share one cluster, and each leaves it healthy.
 import type { ClusterStatus } from '@corral/cluster';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runInProcess, createTempHome } from '../run-cli.js';
@@ -99,7 +99,7 @@ describe('the default cluster', () => {
       // Retry, because etcd rejects the change if a member connected within the last five seconds.
       await expect.poll(async () => (await add(1)).stderr).toBe('');
 
-      // Three started members are a quorum of five, but not of six.
+      // The three started members are a quorum in a cluster of five, but not in a cluster of six.
       const [second, third] = [await add(2), await add(3)];
       const lines = (await corralOk('etcdctl member list', api)).trim().split('\n');
 
@@ -223,7 +223,7 @@ describe('the default cluster', () => {
     const added = await corralOk(`etcdctl -u root:pw member add ghost ${unreachableUrl}6`, v2);
     await corralOk(`etcdctl -u root:pw member remove ${/ID ([0-9a-f]+)/.exec(added)![1]!}`, v2);
 
-    // `corral status` must recognize a non-voting learner without credentials.
+    // `corral status` has no credentials, but must still recognize the learner as a non-voting member.
     const addLearner = `member add pupil --learner --peer-urls=${unreachableUrl}7`;
     await corralOk(`etcdctl --user root:pw ${addLearner}`, v3);
     await expect
@@ -232,7 +232,8 @@ describe('the default cluster', () => {
     const [learnerMember] = (await status()).otherMembers!;
     await corralOk(`etcdctl --user root:pw member remove ${learnerMember!.id}`, v3);
 
-    // With authentication enabled in both APIs, neither root password satisfies the other API.
+    // With authentication enabled in both APIs, the request must pass both, and each root password
+    // passes only one.
     await send(`${url}/v2/auth/users/root`, 'PUT', { user: 'root', password: 'other' });
     expect(await send(`${url}/v2/auth/enable`, 'PUT')).toMatch(/^200/);
     for (const user of ['root:pw', 'root:other']) {

@@ -1,5 +1,5 @@
-// Tests `corral check run` on a fresh cluster, an existing one, and one from which an acknowledged
-// key is deleted. Also tests `corral check report` on the results.
+// Tests `corral check run` on fresh and existing clusters, including one that loses an acknowledged
+// write. Also tests `corral check report` on the saved results.
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
@@ -12,7 +12,10 @@ vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 const home = createTempHome(afterAll);
 const corral = (...args: readonly string[]): Promise<RunResult> => runInProcess(args, { home });
 const recoveryErrorJson = '"trouble":"waited for health","troubleId":"E_TIMEOUT"';
-/** Limits the request rate to reduce the load on the members. This rate is enough for a verdict. */
+/**
+ * Runs `corral check run` at a low request rate, which reduces the load on the members and is still
+ * enough for a verdict.
+ */
 const check = (...args: readonly string[]): Promise<RunResult> =>
   corral('check', 'run', '--rate', '50', '--seed', '5', ...args);
 

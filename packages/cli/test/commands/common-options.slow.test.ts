@@ -353,8 +353,8 @@ describe('timeouts and long-running commands', () => {
       .trimEnd()
       .split('\n')
       .map((line) => JSON.parse(line.replace(/^-- {2}/, '')) as { readonly msg: string });
-    // Ignore "is running again", which is reported later for nodes that were still starting when
-    // they were first polled.
+    // Ignore "is running again" events. They appear if a node was still starting when it was first
+    // polled.
     const messages = events.map(({ msg }) => msg.replace(/\d+$/, 'N'));
     expect(messages.filter((msg) => !msg.endsWith(' is running again'))).toEqual([
       'n1 became leader, term N',

@@ -1,6 +1,6 @@
 // Tests `corral dev` on a small cluster: its output, errors, `--watch` and `--reset`. It builds
-// from a copy of the sources in which only the version string differs. Tests that need no restart
-// deploy etcdctl, because each change to the store restarts it.
+// from a copy of the sources in which only the version string differs. Where possible the tests
+// deploy etcdctl, which needs no restart, unlike the store.
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageNames } from '@corral/kit';
@@ -307,8 +307,8 @@ describe('corral dev', () => {
 
 describe('corral dev --watch', () => {
   it('redeploys on each change, survives a build error and exits on Ctrl-C', async () => {
-    // A type check takes longer than this whole test, so a change must not wait for the previous
-    // one's check.
+    // A type check takes longer than this whole test, so a deployment must not wait for the
+    // previous type check.
     const args = ['dev', 'etcdctl', 'n1', '--watch', '--from', tree];
     const buildErrors: string[] = [];
     let deployCount = 0;

@@ -1,4 +1,5 @@
-// Tests the ports that `corral try` holds, and releases for a test suite's own etcd.
+// Tests the localhost ports that `corral try` binds, and releases when a test suite starts its own
+// etcd.
 import { Listener, localhostAddresses } from '@corral/kit';
 import { findFreePort } from '@corral/witness';
 import type { FaultProxy } from '@corral/witness';

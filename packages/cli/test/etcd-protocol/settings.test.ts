@@ -1,4 +1,5 @@
-// The shim must read every config file that etcd accepts. Otherwise that etcd would run without faults.
+// The `etcd` shim must be able to read every config file that etcd accepts. Otherwise it cannot put
+// that server behind the fault proxy.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';

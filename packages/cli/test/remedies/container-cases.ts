@@ -23,7 +23,10 @@ export const bootCommand =
   `${writeWorkerConfig(workerConfig)} && ` +
   'corral up box --runtime docker --central 1 --workers 1 --cloud-config worker=$CORRAL_HOME/worker.yaml';
 
-/** The cluster `box` has one central node and one worker. Each case restores that state. */
+/**
+ * Returns the cases for the cluster `box`, which has one central node and one worker. Each case
+ * restores that state.
+ */
 export function containerCases() {
   const waitReady = 'corral wait --for ready --timeout 30s -n box';
   const slow = 'corral fault slow n1:w1 --delay 5ms -n box';
@@ -166,7 +169,7 @@ const poweroffConfig = [
   '',
 ].join('\\n');
 
-/** Creates a network and a container whose labels name a cluster, but contain no plan. */
+/** Creates a network and a container that are labeled with a cluster name, but have no stored plan. */
 const createOrphans = [
   'labels="--label io.corral.cluster=torn --label io.corral.home=$CORRAL_HOME"',
   'docker network create $labels torn-$$',

@@ -1,5 +1,4 @@
-// Tests that each command that an error suggests for container nodes fixes the state that caused
-// the error.
+// Runs the commands that errors suggest for container nodes, and checks that each one fixes its error.
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { hasDocker, createTempHome } from '../run-cli.js';
 import { bootCommand, containerCases } from './container-cases.js';

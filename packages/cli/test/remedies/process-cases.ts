@@ -29,9 +29,9 @@ const writeConfig = (path: string, extraConfig = ''): string =>
   `printf '${storeConfig}${extraConfig}' > '${path}'`;
 
 /**
- * Boots two clusters, so that a command without a name selects neither. `one` has three central
- * nodes and a worker, and `two` has one central node with a custom cloud-config. Each case leaves
- * both as it found them.
+ * Returns the commands that boot two clusters, so that neither is selected by default. `one` has
+ * three central nodes and a worker. `two` has one central node with a custom cloud-config. Each
+ * case leaves both as it found them.
  */
 export function bootCommands(dir: string): readonly string[] {
   const file = configPath(dir);
@@ -40,7 +40,7 @@ export function bootCommands(dir: string): readonly string[] {
   return ['corral up one --workers 1', boot];
 }
 
-/** The cases write their files to `dir`. */
+/** Returns the test cases. They write their files to `dir`. */
 export function processCases(dir: string, repository: string) {
   const file = configPath(dir);
   const configFlag = `--cloud-config central=${file}`;
@@ -367,8 +367,8 @@ export function processCases(dir: string, repository: string) {
       trigger: 'corral etcdctl -n two ls color',
       expectedOutput: /^color\n/,
     },
-    // This case adds nodes to `two`. It comes last, because the cases above would restart those
-    // nodes too.
+    // This case adds nodes to `two`, so it follows the cases that restart `two`, which would
+    // otherwise restart those nodes too.
     {
       remedy: 'for i in $(seq *); do * || break; done',
       trigger: 'corral check run --time 1s --rate 20 --faults pause -n two',

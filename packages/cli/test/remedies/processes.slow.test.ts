@@ -1,5 +1,4 @@
-// Tests that each command that an error suggests for process nodes fixes the state that caused the
-// error.
+// Runs the commands that errors suggest for process nodes, and checks that each one fixes its error.
 import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';

@@ -1,28 +1,28 @@
-// Defines a remedy test case: a state in which an error or hint suggests a command, which the test
-// then runs.
+// Defines the test cases for remedies, the commands that errors and hints suggest. A case provokes
+// an error and then runs the suggested command.
 import type { CommandTemplate } from '@corral/kit';
 
 /**
- * `Tested` collects the remedies of a list of cases, so that the compiler can compare them with the
- * table of all remedies.
+ * One remedy test case. `Tested` is the union of the tested remedies, which lets the compiler check
+ * that every `CommandTemplate` is covered.
  */
 export type RemedyCase<Tested extends CommandTemplate = CommandTemplate> = {
-  /** The suggested command as it appears in the table, such as `corral node start *`. */
+  /** The suggested command as a `CommandTemplate`, such as `corral node start *`. */
   readonly remedy: Tested;
   /** A more specific template for the printed command, if `remedy` also matches another line. */
   readonly printedAs?: string;
-  /** Command lines that create the state. */
+  /** Command lines that prepare the error. */
   readonly setup?: readonly string[];
   /** The command line whose output suggests the remedy. */
   readonly trigger: string;
   /**
-   * How the user provokes the hint: by replying "no" to a prompt, or by pressing Ctrl-C once the
-   * output matches.
+   * Cancels `trigger` to provoke the hint: "no" declines its prompt, and a pattern sends Ctrl-C
+   * once the output matches.
    */
   readonly cancelWith?: 'no' | RegExp;
   /**
-   * Runs `trigger` as a subprocess, so that Ctrl-C can end it immediately. It would otherwise wait
-   * for something that the remedy removes.
+   * Runs `trigger` as a subprocess, so that a second Ctrl-C can end it immediately. In this process
+   * it would keep waiting for something that the remedy removes.
    */
   readonly isSubprocess?: boolean;
   /** Why the error does not occur on some hosts. The case is skipped if `trigger` succeeds. */
@@ -34,15 +34,15 @@ export type RemedyCase<Tested extends CommandTemplate = CommandTemplate> = {
   readonly placeholders?: Readonly<Record<string, string>>;
   /** A command line that runs while the remedy is waiting. */
   readonly concurrentCommand?: string;
-  /** The expected output of a remedy that does not fix anything by itself. */
+  /** The output to expect from the remedy. If set, it is checked instead of running `verify`. */
   readonly expectedOutput?: RegExp;
   /** Runs the remedy with `--dry-run`, because other tests already boot such a cluster. */
   readonly isDryRun?: boolean;
   /** A command line that must succeed after the remedy. Defaults to `trigger`. */
   readonly verify?: string;
-  /** Other commands that the same output suggests. They fix nothing, and run first. */
+  /** Other commands that the same output suggests. They run before `remedy`, and must not fix the error. */
   readonly otherRemedies?: readonly Pick<RemedyCase<Tested>, 'remedy' | 'expectedOutput'>[];
-  /** Other cases in the same state that fix nothing. They run first. */
+  /** Cases that share this case's setup. They run first, and must not fix the error. */
   readonly priorCases?: readonly RemedyCase<Tested>[];
   /** Other commands whose error or hint must suggest the same command line in this state. */
   readonly otherTriggers?: readonly Pick<RemedyCase, 'trigger' | 'cancelWith'>[];

@@ -116,8 +116,8 @@ function interruptInProcess(
     const onLeave = (notice: { readonly hint: string } | undefined): void => {
       if (notice === undefined) return;
       hint = notice.hint;
-      // Check again on the next iteration of the event loop, when the command has started its next
-      // step.
+      // Match the output again on the next event loop iteration, after the command has started its
+      // next step.
       setImmediate(() => onOutput(''));
     };
     const signal = interrupted.signal;
@@ -125,7 +125,10 @@ function interruptInProcess(
   });
 }
 
-/** Sends SIGINT on every output after `pattern` matches. The second signal makes the command exit immediately. */
+/**
+ * Once the output matches `pattern`, sends SIGINT for each further chunk. The second signal makes
+ * the command exit immediately.
+ */
 function interruptSubprocess(
   args: readonly string[],
   pattern: RegExp,
@@ -142,8 +145,8 @@ function interruptSubprocess(
 }
 
 /**
- * Finds the suggested command. After `fix` or `or` it is the rest of the line. Elsewhere it ends at
- * two spaces, a semicolon or a closing parenthesis.
+ * Extracts the suggested command from `output`. On a `fix` or `or` line it is the rest of the line.
+ * Elsewhere it ends at two spaces, a semicolon or a closing parenthesis.
  */
 function extractRemedy(
   output: string,
@@ -192,8 +195,8 @@ export async function runCommandLine(
   }
   const bin = join(home, 'bin');
   mkdirSync(bin, { recursive: true });
-  // Link Corral's own etcdctl, so that it is used on every host. npm would put it on PATH, but
-  // plain Node does not.
+  // Put Corral's own etcdctl on PATH, so that the test does not depend on the host's etcdctl or on
+  // being started by npm.
   for (const program of [launcher, etcdctl]) {
     const link = join(bin, parse(program).name);
     if (!existsSync(link)) symlinkSync(program, link);

@@ -1,5 +1,5 @@
 // Tests that `corral try` finds the bug in the Python and Go versions of the example service, and
-// that the fixed versions survive. e2e/tests/smoke tries every fault on the JavaScript version.
+// that the fixed versions pass. e2e/tests/smoke covers the JavaScript version with every fault.
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ const examples = join(import.meta.dirname, '../../../../examples/jobs');
 const home = createTempHome(afterAll);
 const buggyFaultId = 'Txn: if jobs/0 exists: delete jobs/0#1=answer-lost';
 const fixedFaultId = 'Txn: if claims/jobs/0 does not exist: put claims/jobs/0#1=answer-lost';
-/** Debian's etcd sources have the client under its old import path. */
+/** Debian's Go sources, which contain the etcd client under its old import path. */
 const goSources = '/usr/share/gocode';
 
 type Language = {

@@ -1,5 +1,5 @@
-// Tests the `leader-killed` fault of `corral try`, with an application that knows one of three
-// addresses and one that knows all.
+// Tests the `leader-killed` fault of `corral try`, with applications that know either one or all of
+// the three member addresses.
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { reportNotTested } from '@corral/kit/testing';

@@ -69,19 +69,20 @@ import { canUseQuickFailover } from '../model/store-settings/failover-setting.js
 import { formatUpCommand } from '../model/planner/up-command.js';
 import type { Progress, UpOptions } from '../model/planner/up-options.js';
 
-// An outdated Node version cannot run a daemon, and would mistake a running daemon for a stopped one.
+// Fail at import time on an outdated Node version. It cannot run a daemon, and would report a
+// running daemon as stopped.
 const versionProblem = checkNodeVersion();
 if (versionProblem !== undefined) throw new ClusterError('E_UNSUPPORTED_SYSTEM', versionProblem);
 
 export class Cluster extends FaultShorthands {
   readonly name: string;
   /**
-   * The cluster's events since this object was created. It is updated after each action of this
-   * object, and when a workload ends.
+   * The cluster's events since this object was created. Updated after calls such as `act`, `inject`
+   * and `heal`, and when a workload ends.
    */
   readonly timeline = new Timeline();
   readonly #eventReader: EventReader;
-  /** Waits for conditions. Each wait resolves only after its condition has actually been observed. */
+  /** Helpers that poll the cluster's status until they observe a condition. */
   readonly waitFor = new ClusterWaiter<ClusterStatus>(
     () => this.status({ units: false }),
     () => getStoreAdapter(this.plan).api,
@@ -90,7 +91,10 @@ export class Cluster extends FaultShorthands {
   /** The workloads that may still be running. */
   #workloads: readonly Workload[] = [];
   readonly #faultProxy = new LazyFaultProxy((url) => killAsLeader(this, url));
-  /** Injects request faults into applications that connect through `endpoints`, as the HTTP API does. */
+  /**
+   * Injects faults into the requests that applications send to the URLs from `endpoints`. The HTTP
+   * API offers the same feature.
+   */
   readonly requests: RequestFaultClient;
   readonly #state: ClusterState;
   readonly #daemon: DaemonClient;
@@ -132,9 +136,8 @@ export class Cluster extends FaultShorthands {
     try {
       await cluster.#daemon.boot(onProgress, signal, options.keepOnFailure === true);
     } catch (error) {
-      // The daemon exits after a failed boot. Wait for that, or the next `up` of the same name
-      // would mistake it for its own daemon. The boot error takes precedence over an error from
-      // waiting.
+      // The daemon exits after a failed boot. Wait for the exit, so that the next `up` with this
+      // name does not connect to the old daemon. If waiting fails, still report the boot error.
       await cluster.#daemon.gone().catch(() => undefined);
       throw options.keepOnFailure === true
         ? error
@@ -202,14 +205,15 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * Throws ClusterError E_CLUSTER_EXISTS if the cluster differs from `spec` in a way that starting
-   * it would not resolve.
+   * Throws ClusterError E_CLUSTER_EXISTS if the cluster does not match `spec`. Differences that the
+   * next start would apply are allowed.
    */
   async checkSame(spec: ClusterSpec): Promise<void> {
     checkSpec(spec);
     const running = await this.isRunning();
     if (listDifferences(spec, this.plan, running).length === 0) return;
-    // Report an invalid cloud-config first, because no other remedy helps until it is fixed.
+    // Called only for validation: an invalid cloud-config must be fixed first, so its error takes
+    // precedence.
     withCloudConfigs(this.plan, spec);
     throw clusterExistsError(spec, this.plan, running);
   }
@@ -229,6 +233,7 @@ export class Cluster extends FaultShorthands {
     return this.#state.readPlan();
   }
 
+  /** The cluster's state directory. */
   get folder(): string {
     return this.#state.dir;
   }
@@ -294,7 +299,7 @@ export class Cluster extends FaultShorthands {
   async down(): Promise<void> {
     checkRemovable(this.folder);
     const workloadsHalted = Promise.all(this.#workloads.map((workload) => workload.halt()));
-    // A daemon that is exiting at this moment may leave something behind, which `sweep` removes.
+    // Shutting down may miss a daemon that is already exiting. `sweep` removes whatever it left behind.
     await this.#daemon.undo();
     await this.#provider.sweep(this.#state, { remove: true });
     this.#state.remove();
@@ -306,7 +311,7 @@ export class Cluster extends FaultShorthands {
     return this.down();
   }
 
-  /** Whether the daemon is running, or the nodes are running without one. */
+  /** Whether the cluster's daemon or any of its nodes is running. */
   async isRunning(): Promise<boolean> {
     return (await this.#daemon.isThere()) || this.#provider.hasRunningNodes(this.#state);
   }
@@ -322,7 +327,7 @@ export class Cluster extends FaultShorthands {
     return { ...stoppedStatus(plan), ...getStoreInfo(plan) };
   }
 
-  /** Streams the cluster's status whenever it changes, and its events, each with an ID. */
+  /** Streams the cluster's status changes and events. */
   watch(options: WatchOptions = {}): AsyncIterable<ClusterUpdate> {
     return watchDaemon(this.#daemon, options);
   }
@@ -338,8 +343,8 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * Resolves one end of a link to a node name, as `resolve` does. The special name `client` is
-   * returned unchanged. Throws ClusterError E_UNKNOWN_NODE.
+   * Resolves the source or destination of a network link to a node name. The special name `client`
+   * is returned unchanged. Throws ClusterError E_UNKNOWN_NODE.
    */
   async linkEnd(target: string): Promise<string> {
     return target === clientEndpoint ? target : this.nameOf(target);
@@ -368,8 +373,8 @@ export class Cluster extends FaultShorthands {
    * E_FAULT_UNAVAILABLE, E_UNKNOWN_NODE or E_FAILED.
    */
   async inject(spec: FaultSpec, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
-    // An older daemon would ignore this fault and report success. It does not support the `events`
-    // call either, so use that call to get an error.
+    // An old daemon silently ignores `no-leader` faults. Such a daemon also lacks the `events`
+    // call, so call it first to fail with an error instead.
     if (spec.kind === 'no-leader') await this.#daemon.call('events', {});
     const resolvedSpec = await this.#resolveNodeNames(spec);
     const record = await this.#daemon.call('inject', {
@@ -450,10 +455,9 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * Waits until the cluster has converged after a fault was injected or healed. That is the case
-   * when a node other than `lost` is the leader, and every running central node follows it and has
-   * applied all entries that were committed by then. It is also the case when no leader can be
-   * elected. Returns the status at that moment, or after `withinMs`.
+   * Waits for the cluster to converge after a fault was injected or healed, for at most `withinMs`,
+   * and returns its status. It has converged if no leader can be elected, or if all running central
+   * nodes follow a leader other than `lost` and have caught up with its commit index.
    */
   settle(options: { readonly lost?: string; readonly withinMs: number }): Promise<ClusterStatus> {
     return waitUntilSettled(() => this.status({ units: false }), options);
@@ -506,9 +510,9 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * Returns the URLs for your application: those of the central nodes, with the leader first, or
-   * those of the workers. Link faults on `client` break connections to these URLs, but do not
-   * affect the clients from `client()` and `etcd3()`.
+   * Returns the client URLs of the central nodes (leader first) or of the workers, for your
+   * application. Link faults on `client` break connections to these URLs. They do not affect
+   * `client()` and `etcd3()`.
    */
   async endpoints(role: Role = 'central'): Promise<readonly string[]> {
     return listEndpoints(await this.status({ units: false }), role);
@@ -526,9 +530,9 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * Fails the next request whose name matches `request`, or the `count`th from now. The names are
-   * those that `corral try` prints, and `*` matches any text. Call `hit` on the result to wait for
-   * the request. Only applications that use the URLs from `witnessed` are affected. Throws
+   * Injects a fault into the next request whose name matches `request`, or into the `count`th
+   * match. Use the names that `corral try` prints, with `*` as a wildcard. Call `hit` on the result
+   * to wait for the request. Only requests to the URLs from `witnessed` are affected. Throws
    * ClusterError E_CONFIG if `witnessed` has not been called.
    */
   failNext(request: string, kind: RequestFaultKind, count = 1): Promise<PendingRequestFault> {
@@ -605,8 +609,8 @@ export class Cluster extends FaultShorthands {
 }
 
 /**
- * An election takes 1 to 2 s. Polling every member without a backoff for that long would take CPU
- * time away from them.
+ * The polling backoff while the cluster settles. An election takes 1 to 2 s, and polling in a tight
+ * loop for that long would take CPU time away from the members.
  */
 const settleBackoff = { firstMs: 10, maxMs: 50 };
 

@@ -30,10 +30,7 @@ export class DaemonClient {
     return callDaemon(this.#state, call, params, options);
   }
 
-  /**
-   * Like `call`, but returns undefined if no daemon manages the cluster, including when the daemon
-   * exits during the call.
-   */
+  /** Like `call`, but returns undefined if the cluster is not running, or if its daemon exits during the call. */
   async callIfHeld<C extends CallName>(
     call: C,
     params: DaemonCalls[C]['words'],
@@ -49,14 +46,13 @@ export class DaemonClient {
     }
   }
 
-  /** Whether a daemon is listening on the control socket. */
   isThere(): Promise<boolean> {
     return isDaemonListening(this.#state);
   }
 
   /**
-   * Whether a daemon manages the cluster. If the nodes are running without a daemon, this starts
-   * one that adopts them.
+   * Returns whether a daemon is running. If the nodes are running without one, first starts a
+   * daemon that adopts them.
    */
   async holds(): Promise<boolean> {
     if (await this.isThere()) return true;
@@ -76,7 +72,6 @@ export class DaemonClient {
     await this.gone();
   }
 
-  /** Waits for the daemon to exit. */
   gone(): Promise<void> {
     return waitForTeardown('the cluster daemon to exit', async () => !(await this.isThere()));
   }
@@ -102,7 +97,7 @@ export class DaemonClient {
       }
       await this.call('boot', { keep }, { onEvent, signal });
     } catch (error) {
-      // The daemon rolls back the boot when the caller that started it disconnects.
+      // If this call started the boot, aborting makes the daemon roll it back and exit. Wait for that.
       if (signal?.aborted === true && boot.isOurs) await this.gone();
       throw error;
     }
@@ -137,9 +132,9 @@ export async function waitForPendingShutdown(home: string, name: string): Promis
 }
 
 /**
- * Waits for the daemon of a deleted cluster with the same name, which exits once it notices that
- * its directory is gone. Call this before creating a cluster. Throws ClusterError E_FAILED if a
- * process keeps listening on the control socket.
+ * Call this before creating a cluster. If a cluster of the same name was deleted from disk, its
+ * daemon may still be running. This waits until that daemon notices and exits. Throws ClusterError
+ * E_FAILED if a process keeps listening on the control socket.
  */
 export async function waitForPreviousDaemon(state: ClusterState): Promise<void> {
   const isGone = async (): Promise<true | undefined> =>

@@ -82,8 +82,8 @@ export class DataImport {
   }
 
   /**
-   * Returns a plan whose cluster starts from the copy of this data in the directory of `state`.
-   * Throws ClusterError E_CONFIG.
+   * Returns `plan`, changed so that the cluster boots from the copy that `copyTo` writes. Throws
+   * ClusterError E_CONFIG.
    */
   plan(plan: ClusterPlan, state: ClusterState): ClusterPlan {
     const data = { path: this.#path, ...this.#data.facts };
@@ -98,8 +98,8 @@ export class DataImport {
     try {
       if (plan.etcd === undefined) await this.#data.writeTo(dir);
       else await this.#writeEtcdDataDirs(dir, plan);
-      // In a container, the member runs as another user and must be able to read the copy. Other
-      // users of the host still cannot enter the `clusters` directory.
+      // Make the copy world-readable, because a member in a container runs as another user. The
+      // enclosing `clusters` directory still keeps other users of the host out.
       for (const path of [dir, ...listDescendants(dir)]) chmodSync(path, 0o755);
       seedEtcdDataDirs(state);
     } catch (error) {
@@ -132,8 +132,9 @@ export function seedEtcdDataDirs(state: ClusterState): void {
 }
 
 /**
- * Throws ClusterError E_CONFIG if members were added or removed after the first boot. A member that
- * joined later would try to join the old cluster, while the others bootstrap a new one.
+ * Throws ClusterError E_CONFIG if members were added or removed after the first boot. Such a
+ * cluster cannot be reset to its initial data: the original members would bootstrap a new cluster,
+ * while an added one would try to join the old one.
  */
 export function requireOriginalMembers(plan: ClusterPlan): void {
   const { name, size, nodes } = plan;

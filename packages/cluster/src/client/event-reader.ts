@@ -27,7 +27,8 @@ export async function* watchDaemon(
   let wake: () => void = () => undefined;
   let failure: { readonly error: unknown } | undefined;
   const onEvent = (update: ClusterUpdate): void => {
-    // A slow reader needs only the latest update of each kind. Events are never dropped.
+    // Replace a queued update of the same kind, because a slow reader needs only the latest. Events
+    // are never dropped.
     const staleIndex =
       update.kind === 'event' ? -1 : queue.findIndex(({ kind }) => kind === update.kind);
     if (staleIndex >= 0) queue.splice(staleIndex, 1);
@@ -81,7 +82,7 @@ export class EventReader {
    * first looks for elections that it has not recorded yet.
    */
   async syncTimeline(elections: boolean): Promise<void> {
-    // A daemon that an older version started does not support the `events` call.
+    // Ignore errors, because an older daemon does not support the `events` call.
     const params = { after: highestEventId(this.#events), elections };
     const history = await this.#daemon.callIfHeld('events', params).catch(() => undefined);
     // A concurrent call may already have added some of these events.
@@ -93,8 +94,8 @@ export class EventReader {
 }
 
 /**
- * Converts the daemon's events to timeline events. Their wall times are converted to the monotonic
- * clock that a history's operations use.
+ * Converts the daemon's events to timeline events. Timestamps are converted from wall time to the
+ * monotonic clock, so that they line up with a workload's operations.
  */
 function toTimelineEvents(
   events: readonly ClusterEvent[],

@@ -19,6 +19,7 @@ export type PendingRequestFault = {
    */
   hit(options?: { readonly within?: Duration }): Promise<{
     readonly request: string;
+    /** The member's response to the request, or null if there was none. */
     readonly answer: string | null;
   }>;
 };
@@ -26,7 +27,7 @@ export type PendingRequestFault = {
 export class LazyFaultProxy {
   readonly #killLeader: (url: string) => Promise<unknown>;
   #proxy: Promise<FaultProxy> | undefined;
-  /** The latest attempt to kill the leader. It is pending while the kill is in progress. */
+  /** The most recent call of `killLeader`, which `reset` waits for. */
   #leaderKill: Promise<unknown> = Promise.resolve();
 
   /** `killLeader` receives the URL of the member that the application is connected to. */
@@ -34,7 +35,10 @@ export class LazyFaultProxy {
     this.#killLeader = (url) => (this.#leaderKill = killLeader(url));
   }
 
-  /** Starts the proxy on first use, and returns its URLs. `getMemberUrls` is only called to start it. */
+  /**
+   * Returns the proxy's URLs. The first call starts the proxy, in front of the members that
+   * `getMemberUrls` returns.
+   */
   async urls(getMemberUrls: () => Promise<readonly string[]>): Promise<readonly string[]> {
     this.#proxy ??= getMemberUrls().then(async (urls) => {
       const { FaultProxy } = await import('@corral/witness');
@@ -56,7 +60,7 @@ export class LazyFaultProxy {
    */
   async reset(): Promise<void> {
     (await this.#proxy)?.begin();
-    // A failed kill is already reported on the request that triggered it.
+    // Ignore a failed kill here. It is already reported on the request that triggered it.
     await this.#leaderKill.catch(() => undefined);
   }
 
@@ -66,8 +70,8 @@ export class LazyFaultProxy {
   }
 
   /**
-   * Throws ClusterError E_CONFIG if `urls` has not started the proxy, since no application can be
-   * using it then.
+   * Registers a request fault. Throws ClusterError E_CONFIG if the proxy has not been started by a
+   * call of `urls`.
    */
   async failNext(request: string, kind: RequestFaultKind, count = 1): Promise<PendingRequestFault> {
     if (this.#proxy === undefined) {

@@ -58,7 +58,7 @@ export abstract class FaultShorthands {
     return this.inject({ kind: 'slow', links, delayMs, jitterMs, bytesPerSecond }, options);
   }
 
-  /** Resets the connections between two nodes or groups, and refuses new ones. */
+  /** Resets the connections from `from` to `to`, and refuses new ones. */
   async refuse(
     from: string | readonly string[],
     to: string | readonly string[],
@@ -67,7 +67,7 @@ export abstract class FaultShorthands {
     return this.inject({ kind: 'refuse', links: await this.#resolveLinks(from, to) }, options);
   }
 
-  /** Resets the connections between two nodes or groups, once. */
+  /** Resets the current connections from `from` to `to`. New connections are not affected. */
   async resetConnections(
     from: string | readonly string[],
     to: string | readonly string[],

@@ -1,6 +1,8 @@
-// Cleans up after clusters that no daemon manages. A killed daemon leaves processes behind and, if
-// the first boot never completed, a directory and containers. A deleted cluster directory leaves
-// containers behind, and a killed test leaves entire clusters.
+// Cleans up after clusters whose daemon is gone:
+// - A killed daemon leaves processes behind. During a first boot, it also leaves a directory and
+//   containers.
+// - A deleted cluster directory leaves containers behind.
+// - A killed test leaves entire clusters behind.
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { findEngine } from '@corral/images/engine';
@@ -27,18 +29,18 @@ export type Garbage = {
   /** The number of Docker containers, networks and volumes. */
   readonly onEngine: number;
   readonly clusters: readonly string[];
-  /** Clusters that were skipped because their daemon is already rolling back a boot whose command has exited. */
+  /** Clusters that were skipped because their daemon is still rolling back an interrupted boot. */
   readonly undoing: readonly string[];
   /** The temporary directories of killed commands and tests. */
   readonly folders: readonly string[];
 };
 
 /**
- * Removes what killed daemons left under `home`: the processes of clusters without a daemon, even
- * if their directory is gone, and the directories and Docker resources of clusters that never
- * finished booting. Also removes the temporary directories of killed commands and tests, and kills
- * the programs that those started. Keeps the data of a cluster that has run, so that `start` can
- * restart it.
+ * Removes:
+ * - the processes of clusters under `home` that have no daemon, even if their directory is gone
+ * - the directories and Docker resources of clusters that never finished booting
+ * - the temporary directories of killed commands and tests, and the processes that use them
+ * Keeps the data of a cluster that has run, so that `start` can restart it.
  */
 export async function collectGarbage(
   home: string,
@@ -52,8 +54,8 @@ export async function collectGarbage(
     const state = new ClusterState(home, name);
     if (await isDaemonListening(state)) {
       managedDirs.add(state.dir);
-      // If another program holds this cluster's socket, the call fails. That blocks this cluster
-      // from starting, but must not block the cleanup of the others.
+      // The call fails if an unrelated program is listening on this cluster's socket. Ignore that,
+      // so that the other clusters are still cleaned up.
       if (await isShuttingDown(state).catch(() => false)) undoing.push(name);
     } else if (!wasBooted(state) && !isAlive(state.creatorPid)) unbooted.push(state);
   }
@@ -93,8 +95,8 @@ export async function collectGarbage(
 }
 
 /**
- * Finds the processes that belong to a cluster in `dir` or that use `dir`. A process may match
- * both, so the list is deduplicated.
+ * Finds the processes that belong to a cluster in `dir` or use `dir` as their temporary directory.
+ * Each is listed once.
  */
 function findProcessesUsing(dir: string): readonly { readonly pid: number }[] {
   const processes = [...findLeftovers(canonicalPath(dir)), ...findProcessesByTmpDir(dir)];
@@ -115,9 +117,9 @@ async function removeAbandonedTempDir(dir: string): Promise<void> {
 }
 
 /**
- * Whether the cluster got past its first boot, or was kept after a failed one. A Docker cluster has
- * a plan before it has booted, so it needs the `proven` marker. For process nodes, the boot creates
- * the `nodes` directory.
+ * Whether the cluster completed its first boot, or was kept after a failed one. A Docker cluster is
+ * marked as verified when it has booted. A process cluster counts as booted once its `nodes`
+ * directory exists.
  */
 function wasBooted(state: ClusterState): boolean {
   if (state.isKept) return true;
@@ -133,8 +135,8 @@ function isDocker(state: ClusterState): boolean {
 }
 
 /**
- * Returns the number of Docker resources that the cluster had, or undefined if its Docker daemon
- * does not respond.
+ * Removes the Docker resources of a cluster that never booted, and returns their number. Returns
+ * undefined if the Docker daemon does not respond.
  */
 async function sweepUnbooted(state: ClusterState, dryRun: boolean): Promise<number | undefined> {
   const { engine } = await findEngine(engineVariables(state.readPlan()) ?? {});
@@ -144,8 +146,8 @@ async function sweepUnbooted(state: ClusterState, dryRun: boolean): Promise<numb
 }
 
 /**
- * Sweeps the Docker resources of clusters that have no directory and are too incomplete to be
- * recovered. Returns their number.
+ * Removes the Docker resources of clusters that have lost their directory and cannot be recovered.
+ * Returns the number of resources.
  */
 async function sweepOrphans(
   home: string,
@@ -181,9 +183,9 @@ async function sweepDockerResources(
 }
 
 /**
- * Recreates the lost state directories of Docker clusters from the plans that the Docker daemon
- * has, so that commands can manage these clusters again. Returns their names, or an empty list if
- * no Docker daemon responds.
+ * Recreates the lost state directories of Docker clusters from the plans stored in Docker, so that
+ * commands can manage these clusters again. Returns their names, or an empty list if the Docker
+ * daemon does not respond.
  */
 export async function recoverClusters(
   home: string,

@@ -15,8 +15,8 @@ export class RequestFaultClient {
   }
 
   /**
-   * Makes connections that are opened from now on eligible for request faults, if the host supports
-   * that. The first `fail` does this implicitly.
+   * Starts watching new client connections, so that faults can be injected into their requests.
+   * Does nothing if the host does not support that. The first call of `fail` also starts watching.
    */
   async watch(): Promise<void> {
     try {
@@ -26,10 +26,7 @@ export class RequestFaultClient {
     }
   }
 
-  /**
-   * Registers a request fault, and resolves once arriving requests count toward it. Throws
-   * ClusterError E_FAULT_UNAVAILABLE.
-   */
+  /** Registers a request fault, and resolves when it is armed. Throws ClusterError E_FAULT_UNAVAILABLE. */
   fail(spec: RequestFaultSpec): Promise<RequestFaultStatus> {
     return this.#daemon.call('failNext', spec);
   }
@@ -46,8 +43,8 @@ export class RequestFaultClient {
   }
 
   /**
-   * Whether, since the cluster started, a client has sent data to its `endpoints` or another
-   * process has queried its addresses. Also true if that cannot be determined.
+   * Whether the cluster has been used since it started: a client has sent data to its `endpoints`,
+   * or another process has queried its addresses. Also true if that cannot be determined.
    */
   hasClients(): Promise<boolean> {
     return this.#daemon.call('hasClients', { caller: process.pid });

@@ -1,6 +1,6 @@
-// The client side of rollouts, which deploy code from a working tree or a new system to one node
-// after another. A new system is found or built here. The daemon performs the rollout, and the
-// client waits for it even if the caller aborts.
+// The client side of rollouts, which deploy new code or a new system (a node's image or programs)
+// to one node at a time. The client finds or builds the new system, and the daemon performs the
+// rollout.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterError, systemClock } from '@corral/kit';
@@ -21,7 +21,7 @@ import type { CodeRolloutReport } from '../daemon/dev/code-rollout.js';
 
 export type DevOptions = {
   readonly component: ComponentName;
-  /** The code, as returned by `buildComponent`. Undefined removes the code that was deployed earlier. */
+  /** The bundled code from `buildComponent`. Pass undefined to remove code that was deployed earlier. */
   readonly text: string | undefined;
   /** The names of the nodes to update. Defaults to all nodes that run the component. */
   readonly nodes?: readonly string[] | undefined;
@@ -33,7 +33,7 @@ export type DevOptions = {
 
 /**
  * Deploys the code, and resolves when every selected node runs it and is as healthy as before. If
- * aborted, it waits for the current node to get there. Throws ClusterError E_FAILED or E_NO_QUORUM
+ * `signal` aborts, the current node is finished first. Throws ClusterError E_FAILED or E_NO_QUORUM
  * if no node was changed, and E_DEV_WORSE if a step degraded the cluster and was rolled back.
  */
 export function deployCode(daemon: DaemonClient, options: DevOptions): Promise<CodeRolloutReport> {
@@ -43,8 +43,8 @@ export function deployCode(daemon: DaemonClient, options: DevOptions): Promise<C
 }
 
 /**
- * Awaits a rollout. After an abort, also waits for the daemon to finish the current node, which is
- * only then in its final state.
+ * Awaits a rollout. After an abort, waits for the daemon to finish the current node, so that the
+ * caller sees that node's final state.
  */
 async function awaitRollout<T>(
   daemon: DaemonClient,
@@ -85,7 +85,8 @@ export async function runUpgrade(
   await daemon.holds();
   const system = await findSystem(state, provider, options, true);
   const isNamed = options.to !== undefined || options.from !== undefined;
-  // The daemon deletes the system's directory, because the upgrade may outlive this process.
+  // Leave the deletion of the new system's directory to the daemon, because the upgrade may outlive
+  // this process.
   const upgrade = daemon.call('upgrade', { system, isNamed }, { onEvent: onProgress, signal });
   return awaitRollout(daemon, upgrade, signal);
 }

@@ -9,8 +9,8 @@ import { servesV3 } from '../model/store-settings/v3-setting.js';
 
 export type ClientOptions = {
   /**
-   * Connects only to nodes with this role. Defaults to both roles. A worker's proxy forwards
-   * requests of both APIs.
+   * Connects only to nodes with this role. Defaults to both, since workers proxy v2 and v3 requests
+   * to the members.
    */
   readonly role?: Role;
   /** Connects only to the node with this name. */
@@ -64,8 +64,8 @@ export function connectV3(
 const requestTimeoutMs = 2_000;
 
 /**
- * Whether the key exists in the v2 or the v3 keyspace, which are separate. `path` starts with a
- * slash, and the v3 key is also looked up without it. Returns false while no member responds.
+ * Whether `path` exists as a v2 or a v3 key. The leading slash of `path` is optional in the v3 key.
+ * Returns false if no member responds.
  */
 export async function hasKey(
   plan: Pick<ClusterPlan, 'etcd' | 'nodes'>,

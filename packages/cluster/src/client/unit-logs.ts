@@ -9,18 +9,15 @@ import type { LogLine } from '../nodes/access/log-lines.js';
 
 export type UnitLogsOptions = {
   /**
-   * A name such as `etcd2` or `etcd2.service`. `etcd` means etcd2, unless a unit named etcd has run
-   * on the node.
+   * A unit name such as `etcd2` or `etcd2.service`. `etcd` is an alias for etcd2, unless a unit
+   * named etcd has run on the node.
    */
   readonly unit: string;
   /** Defaults to all nodes, including those that are added later. */
   readonly nodes?: readonly string[] | undefined;
   /** An ISO 8601 time. Older lines may be omitted. */
   readonly since?: string | undefined;
-  /**
-   * Of the lines that exist at the first call, only the last ones of each node are needed. Earlier
-   * ones may be omitted.
-   */
+  /** Lets the first read skip all but the last lines of each node's log, like `tail`. */
   readonly last?: TailOptions | undefined;
   /** Whether the caller will call `more` again to follow the logs. */
   readonly follow: boolean;
@@ -35,7 +32,7 @@ type OpenLog = {
   readonly source: LogSource;
   /** Lines that were read, but are held back because other nodes may still have older ones. */
   buffered: readonly LogLine[];
-  /** The source has returned all its current lines. It is read again once all other sources are drained too. */
+  /** Whether the source had no more lines. It is not read again until all other sources are drained too. */
   isDrained: boolean;
 };
 
@@ -109,8 +106,8 @@ export class UnitLogs {
     const last = this.#hasOpened ? undefined : this.#options.last;
     this.#hasOpened = true;
     for (const [name, access] of this.#accesses) {
-      // Reopen `etcd` until it has a log, because it is only clear whether it means etcd or etcd2
-      // once one of them has run.
+      // The name `etcd` can mean etcd.service or etcd2.service, depending on which one runs. Keep
+      // reopening the log until one of them has logged something.
       const source = this.#logs.get(name)?.source;
       if (source !== undefined && (source.seen || !/^etcd(\.service)?$/.test(unit))) continue;
       source?.close();

@@ -36,8 +36,8 @@ export function unknownClusterError(home: string, name: string): ClusterError {
 }
 
 /**
- * Whether `name` looks like a typo of `existing`. Names of up to two characters, and names that
- * differ only in their digits, are taken to mean a different cluster.
+ * Whether `name` looks like a typo of `existing`. Names of up to two characters never do, and
+ * neither do names that differ only in digits, such as `test1` and `test2`.
  */
 function isMistyped(name: string, existing: string): boolean {
   const [typedLetters, existingLetters] = [name, existing].map((candidate) =>

@@ -1,7 +1,7 @@
-// Listens on the dashboard's port. The dashboard server is a separate process, so that it cannot
-// stall the daemon, which relays the links between nodes. The server is started on the first
-// connection, is handed each socket, and may exit when idle. The dashboard's src/main.ts is the
-// other side.
+// Listens on the dashboard's port, and hands each connection to the dashboard server (src/main.ts
+// in the dashboard package). That server is a separate process, so that it cannot stall the
+// daemon's relaying of traffic between nodes. It is started on the first connection and may exit
+// when idle.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { createServer } from 'node:net';
@@ -38,9 +38,9 @@ type DashboardServer = {
 };
 
 /**
- * Starts listening, and returns a function that stops it. The previous port is reused unless it is
- * taken. The token is always new, because browsers and scripts may have sent the old one to another
- * process that used the port in the meantime.
+ * Starts listening, and returns a function that closes the listener. Reuses the previous port if it
+ * is free. Generates a new token each time, because clients may have leaked the old one to another
+ * process that listened on the port in the meantime.
  */
 export async function listenForDashboard(options: DashboardListenerOptions): Promise<() => void> {
   const { dir, command, environment, logger } = options;
@@ -64,8 +64,7 @@ export async function listenForDashboard(options: DashboardListenerOptions): Pro
       release();
     });
     child.on('exit', release);
-    // If the counts differ, a connection is still in transit to the server, so the server must keep
-    // running.
+    // Let the idle server exit, unless a connection that was sent to it has not arrived yet.
     child.on('message', (message: DashboardIdleMessage) => {
       if (message.idleAfter !== started.sentCount) return;
       release();
@@ -78,7 +77,8 @@ export async function listenForDashboard(options: DashboardListenerOptions): Pro
     const { process, inTransit } = current;
     current.sentCount += 1;
     inTransit.add(socket);
-    // The spawn failed because the host is out of file descriptors. An `error` event follows.
+    // Not connected means that the spawn failed, because the host is out of file descriptors. An
+    // `error` event follows.
     if (!process.connected) return;
     // Keep the socket open until it has been sent. If the server exits first, Node loses track of
     // the sockets that were queued for it.

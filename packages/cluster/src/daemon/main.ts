@@ -1,6 +1,7 @@
-// The entry point of the daemon, which is started detached with the state directory as its first
-// argument. It binds the control socket, which is the cluster's lock, and boots the cluster on
-// request. If the caller disconnects before the boot has been verified, it rolls the boot back.
+// The entry point of the daemon, a detached process whose first argument is the cluster's state
+// directory. It binds the control socket, which also serves as the cluster's lock, and boots the
+// cluster on request. If the caller disconnects before the boot has been verified, the boot is
+// rolled back.
 import { basename, dirname } from 'node:path';
 import {
   ClusterError,
@@ -57,8 +58,8 @@ let shutdownPromise: Promise<void> | undefined;
 /** The abort signal of the command whose boot is in progress. */
 let bootCallerSignal: AbortSignal | undefined;
 /**
- * Calls wait for `ready`, which resolves after the daemon has adopted any nodes that a previous
- * daemon left running.
+ * Resolves `ready`, which incoming calls wait for. Called after the daemon has adopted any nodes
+ * that a previous daemon left running.
  */
 let markReady: () => void = () => undefined;
 const ready = new Promise<void>((resolve) => {
@@ -72,7 +73,7 @@ const boot = new SharedBoot(async (context) => {
     state.markVerified();
     bootCallerSignal = undefined;
   } catch (error) {
-    // Adopted nodes were running before this daemon started, so it must not stop them.
+    // Do not shut down adopted nodes, which were running before this daemon started.
     if (mode === 'adopt') throw error;
     if (keepOnFailure && isNew) state.markKept();
     await shutDown(!keepOnFailure, false);
@@ -83,8 +84,8 @@ const boot = new SharedBoot(async (context) => {
 async function createProcessRuntime(): Promise<NodeRuntime> {
   const { ProcessRuntime } = await import('../nodes/process/runtime.js');
   const { lockClusterNumber } = await import('../nodes/process/number-lock.js');
-  // If another cluster has taken the number since the last start, the nodes fail to start and
-  // report whose ports conflict.
+  // Reserve the cluster number, which determines the nodes' ports. If another cluster has taken it
+  // since the last start, the nodes fail to start and report the port conflict.
   await lockClusterNumber(plan.number, 'keeper');
   const installation = findInstallation();
   const { commands, programs } = installation;
@@ -120,8 +121,8 @@ async function createDockerRuntime(): Promise<NodeRuntime> {
  * the cluster is also deleted.
  */
 function shutDown(remove: boolean, orderly: boolean, warn?: Warn): Promise<void> {
-  // A forced shutdown does not wait for a graceful one in progress, since a cluster that is being
-  // deleted has nothing to save.
+  // A forced shutdown interrupts a graceful one by killing all nodes. A cluster that is being
+  // deleted has no data to save.
   if (shutdownPromise !== undefined && !orderly) void controller.killAll().catch(() => undefined);
   shutdownPromise ??= (async () => {
     await controller.shutdown({ orderly, remove }, warn);
@@ -151,8 +152,9 @@ function tryReadSecret(): string | undefined {
 }
 
 /**
- * The first two PIDs that requested the status. The status contains the members' direct URLs, so
- * these processes can bypass the client proxies.
+ * The PIDs of processes that requested the status, which reveals the members' direct URLs.
+ * `hasClients` counts them as possible clients. Two entries are enough to find one other than the
+ * caller.
  */
 const statusCallers = new Set<number | undefined>();
 
@@ -230,8 +232,8 @@ function warningEmitter({ emit }: CallContext): Warn {
 }
 
 /**
- * Records a rollout event when the rollout first reports progress. A rejected rollout reports none,
- * so it is not recorded.
+ * Wraps `context` so that the first progress report also records a rollout event. A rejected
+ * rollout reports no progress, and so leaves no event.
  */
 function withRolloutEvent(text: string, context: CallContext): CallContext {
   let isRecorded = false;
@@ -258,7 +260,10 @@ async function handleCall({ method, params }: Call, context: CallContext): Promi
   return dispatchCall(handlers, call, params, context);
 }
 
-/** The cluster works without its dashboard, so an error is only logged. */
+/**
+ * Starts listening on the dashboard's port. Errors are only logged, because the cluster works
+ * without a dashboard.
+ */
 async function openDashboard(): Promise<void> {
   const home = dirname(dirname(stateDir));
   const command = [process.execPath, findInstallation().page, home, state.name] as const;
@@ -293,15 +298,15 @@ async function main(): Promise<void> {
     process.stderr.write(`${errorMessage(error)}\n`);
     process.exit(1);
   }
-  // Exit if the state directory was removed, was recreated, or now belongs to another cluster. This
-  // daemon then has nothing left to manage.
+  // Exit if the state directory is deleted or replaced, since this daemon then has no cluster to
+  // manage.
   const secret = tryReadSecret();
   systemClock.every(500, () => {
     if (shutdownPromise === undefined && !(state.matchesPlan(plan) && tryReadSecret() === secret))
       exitDaemon(false);
   });
-  // Shut down if no boot is ever requested, which means that the command that started this daemon
-  // was killed early.
+  // Shut down if no boot request arrives in time. That happens if the command that started this
+  // daemon was killed early.
   systemClock.setTimer(Number(bootRequestTimeoutMs), () => {
     if (!boot.isRequested && mode !== 'adopt') void shutDown(isNew, false);
   });

@@ -9,7 +9,7 @@ import { bootTimeoutMs } from '../model/runtime/boot-timeout.js';
 import { isDaemonListening } from './rpc/control-socket.js';
 
 /**
- * `up` creates a new cluster, `start` starts a stopped one, and `adopt` takes over nodes that are
+ * `up` creates a new cluster, `start` starts a stopped one, and `adopt` attaches to nodes that are
  * running without a daemon.
  */
 type DaemonMode = 'up' | 'start' | 'adopt';
@@ -33,7 +33,7 @@ export async function startDaemon(state: ClusterState, mode: DaemonMode): Promis
   });
   await poll(
     async () => {
-      // Another command's daemon may have won the race, which is just as good.
+      // Any listening daemon will do, including one that a concurrent command started.
       if (await isDaemonListening(state)) return true;
       if (exitMessage !== undefined) throw new ClusterError('E_FAILED', exitMessage);
       return undefined;

@@ -1,4 +1,4 @@
-// `ClusterError` as the public API types it. Users read and pass remedies as plain strings.
+// The public type of `ClusterError`. Unlike the internal one, it types remedies as plain strings.
 import { ClusterError as KitClusterError } from '@corral/kit';
 import type { ClusterErrorCode, CodedErrorOptions } from '@corral/kit';
 

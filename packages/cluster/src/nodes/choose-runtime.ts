@@ -63,7 +63,10 @@ export function createProvider(
   return new DockerProvider(engineVariables(cluster) ?? environment);
 }
 
-/** The provider for a cluster whose plan cannot be read. The runtime is unknown, so it cleans up after both. */
+/**
+ * Used when a cluster's plan cannot be read. Its runtime is then unknown, so this cleans up both
+ * processes and containers.
+ */
 class FallbackProvider extends ProcessProvider {
   override async sweep(state: ClusterState, options?: { readonly remove: boolean }): Promise<void> {
     await super.sweep(state);

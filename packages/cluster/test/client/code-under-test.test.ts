@@ -1,5 +1,5 @@
-// Tests that a cluster check refuses to run against code older than the working tree's sources, and
-// reports which code it checked.
+// Tests that checking a cluster fails if its nodes run code that is older than the sources in the
+// working tree, and that the check reports the hash of the code that it tested.
 import { mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-// Tests the check that a cluster can be reset to the data that it imported.
+// Tests the precondition for resetting a cluster to its imported data: its members must be unchanged.
 import { expect, it } from 'vitest';
 import { requireOriginalMembers } from '../../src/client/data-import.js';
 import { withInitialData } from '../../src/model/plan/initial-data.js';

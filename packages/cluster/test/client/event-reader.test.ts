@@ -45,7 +45,8 @@ it('matches each heal to its fault when fault IDs repeat after a restart', async
   expect(durationsMs).toEqual([1_000, undefined, 1_000]);
 });
 
-// The checkers must not treat any part of a membership change as a fault-free period.
+// The timeline mark must span the whole change, or the checkers would treat part of it as a
+// fault-free period.
 it('marks the full duration of a membership change', async () => {
   const timeline = new Timeline();
   const added = { kind: 'member', node: 'n2', role: 'central', change: 'added' } as const;

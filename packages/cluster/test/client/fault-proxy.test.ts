@@ -27,7 +27,7 @@ it('waits for a pending leader kill before the next test starts', async () => {
   await killRequested;
 
   const started = proxy.reset().then(() => steps.push('started'));
-  // Starting the next test closes the previous test's connections, which settles the request.
+  // `reset()` closes the open connections, so the put settles even though the kill is still pending.
   await putSettled;
   finishKill();
   await started;

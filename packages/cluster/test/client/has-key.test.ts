@@ -1,4 +1,4 @@
-// Tests the lookup behind waiting for a key, which must also find keys written with the v3 API.
+// Tests `hasKey`, which is used to wait for a key and must also find keys written with the v3 API.
 import { expect, it } from 'vitest';
 import { stoppedStatus } from '../../src/model/status/status.js';
 import { hasKey } from '../../src/client/store-clients.js';

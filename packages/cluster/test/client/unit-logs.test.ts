@@ -8,8 +8,8 @@ import type { NodeStatus } from '../../src/model/status/status.js';
 type ChunksByNode = Readonly<Record<string, readonly (readonly number[])[]>>;
 
 /**
- * Creates `UnitLogs` over fake log sources. Each number in a chunk is both the text and the
- * timestamp of a line.
+ * Creates `UnitLogs` over fake per-node logs, which return one chunk of lines per read. Each line
+ * is given as a number, which serves as both its text and its timestamp.
  */
 function createUnitLogs(chunks: ChunksByNode, queries: LogQuery[] = []): UnitLogs {
   const names = Object.keys(chunks);

@@ -1,5 +1,5 @@
-// Tests the dashboard listener, which owns the address and starts the server process on the first
-// connection.
+// Tests the dashboard listener, which holds the dashboard's port open and starts the server process
+// only when the first connection arrives.
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';

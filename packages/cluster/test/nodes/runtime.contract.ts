@@ -12,8 +12,8 @@ export type RuntimeUnderTest = AsyncDisposable & {
   /** Two central nodes that have not been started. */
   readonly nodes: readonly [NodeHandle, NodeHandle];
   /**
-   * The result of probing a node that is down. It is 'silent' where a node behaves like a machine
-   * that is powered off.
+   * The expected result of probing a node that is down. It is 'silent' for runtimes whose nodes
+   * then behave like a powered-off machine.
    */
   readonly probeResultWhenDown: 'refused' | 'silent';
 };
@@ -215,7 +215,10 @@ export function describeRuntime(
   });
 }
 
-/** The results of `probeAfterEachRule`: initially, cut, healed, reverse direction cut, healed, refused, healed. */
+/**
+ * The expected results of `probeAfterEachRule`, in order: initially, cut, healed, reverse direction
+ * cut, healed, refused, healed.
+ */
 const expectedProbeResults = [
   'passes',
   'silent',

@@ -1,7 +1,7 @@
 // Captures the ClusterError that an action is expected to throw.
 import { ClusterError } from '../../src/model/errors.js';
 
-/** Fails the test if `action` does not throw, or throws another kind of error. */
+/** Returns the ClusterError that `action` throws. Fails the test if it throws nothing, or another kind of error. */
 export function catchClusterError(action: () => unknown): ClusterError {
   try {
     action();

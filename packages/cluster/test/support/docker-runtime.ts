@@ -1,4 +1,4 @@
-// Starts a Docker runtime without a daemon, with its own CORRAL_HOME and network.
+// Starts a Docker runtime inside the test's process, with its own CORRAL_HOME and network.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ export type StartedDockerRuntime = AsyncDisposable & {
   readonly state: ClusterState;
 };
 
-/** Also starts the discovery service, but no nodes. */
+/** Starts the runtime and its discovery service, but no nodes. */
 export async function startDockerRuntime(
   engine: Engine,
   spec: ClusterSpec,

@@ -29,7 +29,7 @@ export class MemoryNode implements NodeHandle {
   readonly peerUrls: readonly string[] = [];
   readonly doorUrls: readonly string[] = [];
   state: NodeState = 'stopped';
-  /** Set to make the next start fail. */
+  /** If set, `start` rejects with this error. */
   startError: Error | undefined;
   /** Units that are slow to stop. If there are any, `stop` blocks until the test calls `finishStop`. */
   slowUnits: readonly string[] = [];
@@ -180,7 +180,6 @@ export class MemoryRuntime implements NodeRuntime {
   readonly discovery: DiscoveryHandle;
   readonly #devRoot: string;
 
-  /** The nodes' dev directories are under `devRoot`. */
   constructor(devRoot = '') {
     this.#devRoot = devRoot;
     const isUp = (): boolean => this.#discoveryUp;

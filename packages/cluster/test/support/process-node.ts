@@ -1,5 +1,4 @@
-// Starts one process node that runs the test's units. It has no etcd, and the test takes the place
-// of the daemon.
+// Starts a single process node with units that the test defines, and without etcd or a daemon.
 import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -39,8 +38,8 @@ export type StartNode = typeof startNode;
 const network = `127.9.${1 + (await uniqueProcessNumber())}.`;
 
 /**
- * Starts a node and all its `units`. A key without a unit type maps to the lines of a [Service]
- * section. A key with a type maps to a complete unit file.
+ * Starts a node and all its `units`. For a plain name such as `web`, the value is the body of a
+ * [Service] section. For a name with a type, such as `web.socket`, it is a complete unit file.
  */
 export async function startNode(
   units: Readonly<Record<string, string>>,
@@ -164,7 +163,8 @@ export function findProcessesMounting(dir: string): readonly string[] {
     .filter((name) => /^\d+$/.test(name))
     .filter((pid) => {
       try {
-        // Match the directory's unique name, because its full path differs in other mount namespaces.
+        // Match only the directory's base name, which is unique. Its full path differs in other
+        // mount namespaces.
         return readFileSync(`/proc/${pid}/mountinfo`, 'utf8').includes(basename(dir));
       } catch {
         return false;

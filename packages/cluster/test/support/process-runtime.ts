@@ -16,7 +16,7 @@ let count = 0;
 export type StartedRuntime = {
   readonly runtime: ProcessRuntime;
   readonly plan: ClusterPlan;
-  /** Stop all nodes before calling this. */
+  /** Closes the runtime and removes its home. Stop all nodes first. */
   readonly close: () => Promise<void>;
 };
 

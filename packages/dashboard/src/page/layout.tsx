@@ -1,4 +1,5 @@
-// The layout around every view: the cluster's name, the navigation bar and the verdict banner.
+// The layout around every view: the cluster's name, the navigation bar and the banner with the
+// cluster's health verdict.
 import { signal } from '@preact/signals';
 import type { ComponentType } from 'preact';
 import { useEffect } from 'preact/hooks';

@@ -15,8 +15,8 @@ let pendingUpdates: ClusterUpdate[] = [];
 /** Updates are collected for this long before they are rendered. The delay is too short to notice. */
 const batchDelayMs = 40;
 /**
- * A reload delivers thousands of updates at once. While they keep arriving, a batch is extended to
- * at most this many delays, which saves renders.
+ * After a page reload, thousands of updates arrive at once. To save renders, the batch delay
+ * repeats while they keep arriving, up to this many rounds.
  */
 const batchRoundsMax = 10;
 
@@ -41,7 +41,10 @@ subscribe(() => `api/v1/events?after=${events.value.at(-1)?.id ?? 0}`, {
   onDisconnect: (reason) => (connectionError.value = reason),
 });
 
-/** A hidden tab polls the status at this interval, so that its title keeps showing the verdict. */
+/**
+ * A hidden tab has no event stream, so it polls the status to keep the cluster's health in the tab
+ * title current.
+ */
 const hiddenPollIntervalMs = 10_000;
 
 const isHidden = (): boolean => document.hidden;

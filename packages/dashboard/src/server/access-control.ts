@@ -1,6 +1,6 @@
 // Access control. Requests must carry the token, and must not come from another origin. Any website
-// can make the browser send requests to the host, so a write must come from the dashboard itself or
-// from a non-browser client.
+// can make a browser send requests to localhost, so writes are accepted only from the dashboard
+// itself or from non-browser clients.
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { checkHostAndOrigin } from '@corral/kit';
 import { securityHeaders } from '@corral/validator';
@@ -17,8 +17,8 @@ export function addAccessControl(
   }: { readonly token: string; readonly hasAnyName?: boolean },
 ): void {
   const expectedDigest = digest(token);
-  // The command that prints the URL with the token. The all-in-one container has the dashboard but
-  // no CLI.
+  // The command that prints the URL with the token. `allowsAnyHost` means that this is the
+  // all-in-one container, which has no `corral` CLI.
   const remedy = allowsAnyHost ? 'docker logs CONTAINER' : 'corral open';
   const staleUrlMessage = `this URL does not contain the cluster's current token: run ${remedy} to get the correct URL`;
   const getAdvice = (): string => `use the URL that ${remedy} prints`;

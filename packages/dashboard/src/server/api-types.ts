@@ -48,12 +48,11 @@ export type ErrorResponse = {
 export type Locks = readonly {
   readonly group: string;
   readonly max: number;
-  /**
-   * The machines that hold the lock. `id` is the machine ID, and `node` is the node's name if the
-   * machine belongs to this cluster.
-   */
+  /** The machines that hold the lock. */
   readonly holders: readonly {
+    /** The machine ID. */
     readonly id: string;
+    /** The node's name, or null if the machine is not part of this cluster. */
     readonly node: string | null;
     /** When the lock was acquired, in ISO 8601. Null if the program that acquired it did not record the time. */
     readonly since: string | null;

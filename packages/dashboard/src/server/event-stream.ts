@@ -10,20 +10,23 @@ export type StreamMessage = {
   readonly data: unknown;
   /** The event ID, which a client uses to resume after a reconnection. */
   readonly id?: number;
-  /** A coalescing key. This message replaces an unsent message with the same key. */
+  /** A key for updates in which only the latest matters. This message replaces an unsent one with the same key. */
   readonly replaces?: string;
 };
 
 export type StreamOptions = {
   readonly clock: Clock;
   /**
-   * What to do when the client is too slow: `wait` pauses the source, and `end` closes the stream,
-   * for a source that cannot be paused.
+   * What to do when a slow client lets the queue fill up. `wait` pauses the source. `end` closes
+   * the stream, for sources that cannot be paused.
    */
   readonly whenFull: 'wait' | 'end';
 };
 
-/** A periodic comment line keeps the connection open, and detects clients that have gone away. */
+/**
+ * The interval between SSE keep-alive comments, which keep the connection open and detect clients
+ * that have gone away.
+ */
 const keepAliveIntervalMs = 15_000;
 const retryMs = 1_000;
 const queuedMessagesMax = 20_000;
@@ -31,7 +34,8 @@ const queuedLengthMax = 4 * 1024 * 1024;
 
 /**
  * Streams the messages from `subscribe` until the client disconnects. An error is sent as a final
- * message of type `refusal`, because browsers do not reconnect after a status other than 200.
+ * event of type `refusal` instead of as an HTTP status, because browsers do not reconnect after a
+ * status other than 200.
  */
 export function sendEvents(
   reply: FastifyReply,
@@ -72,8 +76,8 @@ async function fillQueue(
 
 class SendQueue {
   /**
-   * The unsent chunks, in order. A replaceable message is stored under its coalescing key, and any
-   * other under a sequence number.
+   * The unsent chunks, in order. The map key is the message's `coalesceKey` if it has one, or else
+   * a sequence number.
    */
   readonly #chunks = new Map<string | number, string>();
   #lastKey = 0;

@@ -1,5 +1,6 @@
-// Serves a cluster's HTTP API on a second port. The `fail-next` routes go to a different fault
-// proxy than the members' one, and all other requests are forwarded to the dashboard.
+// Serves a cluster's HTTP API on a second port, for use with a separate fault proxy. The
+// `fail-next` routes control that proxy instead of the one in front of the members. All other
+// requests are forwarded to the dashboard.
 import { request as httpRequest } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream';
@@ -12,9 +13,11 @@ import { addAccessControl, allowEmptyBodies } from './access-control.js';
 import { bodyBytesMax } from './errors.js';
 import type { ClusterSource } from './cluster-source.js';
 
-/** Starts the server, and returns a URL to use instead of `page`, which is the URL of the cluster's dashboard. */
+/** Starts the server, and returns the URL that clients should use instead of the dashboard's. */
 export async function startFailNextServer(options: {
+  /** The URL of the cluster's dashboard, including the token. */
   readonly page: string;
+  /** The client for the fault proxy that the `fail-next` routes control. */
   readonly requests: ClusterSource['requests'];
   readonly kinds: readonly RequestFaultSpec['kind'][];
 }): Promise<{ readonly url: string; close(): Promise<void> }> {

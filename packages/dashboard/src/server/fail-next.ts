@@ -1,5 +1,5 @@
-// The `fail-next` routes, which inject a fault into an application's next matching request and
-// report when it was hit. Tests in any language can call them.
+// The `fail-next` routes. They inject a fault into an application's next matching request, and
+// report whether that has happened. Tests in any language can call them.
 import { supportedRequestFaultKinds } from '@corral/cluster';
 import type { RequestFaultSpec } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
@@ -40,7 +40,6 @@ export function failNextRoutes(
   });
 }
 
-/** Validates the body of a POST. Throws a `ClusterError` with code E_CONFIG if it is invalid. */
 function parseFaultRequest(body: unknown, kinds: FaultKinds): RequestFaultSpec {
   const { name, kind: requestedKind, count: rawCount = 1 } = requireObject(body, example);
   if (typeof name !== 'string' || name === '') {
@@ -55,7 +54,6 @@ function parseFaultRequest(body: unknown, kinds: FaultKinds): RequestFaultSpec {
   throw new ClusterError('E_CONFIG', '"count" must be 1 or more: 1 is the next request');
 }
 
-/** Parses the `waitMs` query parameter. Throws a `ClusterError` with code E_USAGE if it is invalid. */
 function parseWaitMs(value: unknown = '0'): number {
   const waitMs = typeof value === 'string' && /^\d{1,15}$/.test(value) ? Number(value) : Infinity;
   if (waitMs <= waitMsMax) return waitMs;

@@ -5,7 +5,7 @@ import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { ClusterSource } from './cluster-source.js';
 
-/** The only request headers that a member needs. */
+/** The request headers that are forwarded to the member. It needs no others. */
 const forwardedHeaders = [
   'accept',
   'authorization',
@@ -13,7 +13,7 @@ const forwardedHeaders = [
   'content-type',
   'transfer-encoding',
 ];
-/** Hop-by-hop headers, which apply to a single connection and are not forwarded. */
+/** These headers apply to a single connection, so they are not copied from the member's response. */
 const hopByHopHeaders = ['connection', 'keep-alive', 'transfer-encoding'];
 
 export function keyRoutes(app: FastifyInstance, source: ClusterSource): void {
@@ -64,8 +64,8 @@ async function forward(
 }
 
 /**
- * Returns the client URLs of the running nodes. The leader comes first, because it needs no other
- * member to respond, and the workers' proxies come last.
+ * Returns the client URLs of the running nodes, best first: the leader (which need not forward
+ * requests), then the other members, then the workers' proxies.
  */
 async function listEndpoints(source: ClusterSource): Promise<readonly string[]> {
   const { nodes, leader } = await source.status({ units: false });

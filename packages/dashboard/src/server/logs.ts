@@ -52,7 +52,7 @@ async function* streamLines(
   }
 }
 
-/** Picks the public fields. Journal lines have further fields that only the journal reader uses. */
+/** Sends only the public fields. Lines from the journal have extra fields for internal use. */
 function toMessage({ node, text, time }: LogLine): StreamMessage {
   return { data: { node, text, time } };
 }

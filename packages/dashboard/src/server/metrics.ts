@@ -44,7 +44,7 @@ async function scrapeNode({
   }
 }
 
-/** A histogram of the time without a leader, for each leader change in the daemon's event history. */
+/** A histogram of how long the cluster had no leader during each failover that the daemon has recorded. */
 class FailoverHistogram {
   readonly #source: ClusterSource;
   readonly #durations = new DurationHistogram(
@@ -91,7 +91,8 @@ export function mergeMetrics(members: readonly NodeMetrics[]): readonly string[]
     return family;
   };
   for (const { node, text } of members) {
-    // A histogram's samples follow its TYPE line, and their names have suffixes such as `_bucket`.
+    // The metric family named by the last HELP or TYPE line. A histogram's samples belong to it
+    // although their names have suffixes such as `_bucket`.
     let currentFamily = '';
     for (const line of text.split('\n')) {
       const [, kind, familyName] = /^# (HELP|TYPE) ([\w:]+) /.exec(line) ?? [];

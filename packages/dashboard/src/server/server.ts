@@ -24,13 +24,13 @@ export type DashboardOptions = {
   /** The access token, which may contain letters, digits, `-` and `_`. */
   readonly token: string;
   /**
-   * Accept any Host header, so that the token is the only check. A container needs this, because
-   * its networks choose its hostnames.
+   * Accept any Host header, so that the token is the only check. A container needs this, because it
+   * can be reached under any hostname that its networks assign.
    */
   readonly hasAnyName?: boolean;
   readonly clock?: Clock;
   /**
-   * The environment for the programs that read a node's logs. Pass the environment of the user who
+   * The environment variables for the subprocesses that read node logs. Pass those of the user who
    * opens the dashboard.
    */
   readonly environment?: Readonly<Record<string, string | undefined>>;
@@ -46,8 +46,8 @@ export type RunningDashboard = {
 const contentSecurityPolicy = buildContentSecurityPolicy(page, ["frame-src 'self'"]);
 
 /**
- * Starts the dashboard on its own listening socket. The daemon's child process in main.ts receives
- * its connections over IPC instead.
+ * Starts the dashboard on its own listening socket. main.ts does not use this, because it gets its
+ * connections from the daemon over IPC.
  */
 export async function startDashboard(
   options: DashboardOptions & { readonly host?: string; readonly port?: number },
@@ -77,8 +77,8 @@ export function createDashboardServer(
     bodyLimit: bodyBytesMax,
     exposeHeadRoutes: false,
   }) as unknown as FastifyInstance;
-  // Reject text/plain bodies. A page of another origin can send them without a CORS preflight,
-  // which JSON requires.
+  // Reject text/plain bodies, because another origin can send them without a CORS preflight. JSON
+  // bodies always need one.
   app.removeContentTypeParser('text/plain');
   app.addHook('onRoute', onRoute);
   addAccessControl(app, options);

@@ -1,4 +1,5 @@
-// Tests the CLI command that is shown for each dashboard action, and that the real CLI parses it.
+// Tests the CLI command that is shown for each dashboard action, including that the real CLI
+// accepts it.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -74,8 +75,8 @@ describe('formatCommand', () => {
         streams: { stdout: appendOutput, stderr: appendOutput },
         terminal: { colour: {}, width: 80 },
       });
-      // The CLI parses all arguments before it looks up the cluster, so "no such cluster" shows
-      // that they were valid.
+      // The CLI parses all arguments before it looks up the cluster. Failing on the unknown cluster
+      // "none" therefore proves that they were valid.
       expect({ code, said: output }).toEqual({
         code: 3,
         said: expect.stringContaining('"none"') as string,

@@ -60,7 +60,7 @@ describe('buildLanes', () => {
   });
 
   it("shows each fault's span, with overlapping faults in separate rows", () => {
-    // The third fault is no longer active and has no recorded end.
+    // The second "n1 killed" fault is no longer active and has no recorded end, so its span is empty.
     expect(spans(1)).toEqual(['n1 killed 100-200', 'n1 killed 300-300']);
     expect(spans(2)).toEqual(['n3 killed 150-Infinity']);
     expect(spans(3)).toEqual(['w1 was restarted 310-310']);

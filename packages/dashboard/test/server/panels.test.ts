@@ -73,8 +73,8 @@ describe('keys proxy', () => {
         timeoutMs: 10_000,
       });
     const controller = new AbortController();
-    // Keep a reference to the response and read it below. Node cancels a response that is garbage
-    // collected.
+    // Node cancels a response that is garbage collected, so keep a reference to this one and read
+    // it below.
     const watchResponse = await fetch(apiUrl('keys/never?wait=true'), {
       signal: controller.signal,
     });

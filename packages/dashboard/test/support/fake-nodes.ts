@@ -30,8 +30,8 @@ export function fakeNode(name: string, role: NodeStatus['role'], index: number):
 }
 
 /**
- * The leader stays as long as it can reach a majority. Otherwise the first node that can reach a
- * majority takes over.
+ * Returns the cluster's health under `faults`. The leader stays as long as it can reach a majority.
+ * Otherwise the first node that can reach a majority becomes the leader.
  */
 export function applyFaults(
   previous: Pick<ClusterStatus, 'nodes' | 'leader'>,
@@ -85,7 +85,7 @@ function withFaults(node: NodeStatus, faults: readonly FaultRecord[]): NodeStatu
   return { ...node, state, faults: [...new Set(labels)] };
 }
 
-/** Returns the labels under which a node's status lists the fault. */
+/** Returns the entries that a fault adds to a node's `faults` list, such as `kill` or `cut:n1>n2`. */
 function toFaultLabels(spec: Fault, node: string): readonly string[] {
   if ('node' in spec) return spec.node === node ? [spec.kind] : [];
   if (!('links' in spec)) return [];

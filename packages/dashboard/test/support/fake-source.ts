@@ -80,7 +80,6 @@ export class FakeSource implements ClusterSource {
     };
   }
 
-  /** The number of active `watch` calls. */
   get watchers(): number {
     return this.#listeners.size;
   }

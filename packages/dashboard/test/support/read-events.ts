@@ -7,8 +7,8 @@ export type StreamEvent = {
 };
 
 /**
- * Yields the events of a stream, reading only on demand. `return()` ends the request. Comment lines
- * have the type `comment`.
+ * Yields the events of a stream, reading only on demand. Calling `return()` closes the request. SSE
+ * comment lines are yielded with the type `comment`.
  */
 export async function* readEvents(
   url: string,

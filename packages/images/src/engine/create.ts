@@ -1,6 +1,6 @@
-// Creates containers and networks. By default dockerode also copies all options into the request
-// URL. The keys and passwords of a cloud-config would then appear in proxy logs, and a large one
-// would exceed the URL length limit.
+// Creates containers and networks without putting their options in the request URL, as dockerode
+// does by default. The keys and passwords of a cloud-config would appear in proxy logs, and a large
+// cloud-config would exceed the URL length limit.
 import type Docker from 'dockerode';
 
 export function createContainer(
@@ -17,7 +17,10 @@ export function createNetwork(
   return docker.createNetwork(splitQueryAndBody({}, body));
 }
 
-/** Builds dockerode's form for separate query and body parameters, which its types do not declare. */
+/**
+ * Returns dockerode options that keep query parameters separate from the request body. Its type
+ * declarations lack this form.
+ */
 function splitQueryAndBody<T extends object>(
   query: Readonly<Record<string, string>>,
   body: Partial<T>,

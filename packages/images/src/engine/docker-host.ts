@@ -4,12 +4,15 @@
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * The variable in which `corral env NODE` stores a copy of the DOCKER_HOST that it sets. While the
- * two are equal, DOCKER_HOST points into a node.
+ * `corral env NODE` sets this variable and DOCKER_HOST to the same value. As long as they are
+ * equal, DOCKER_HOST is known to point to the Docker daemon inside a node.
  */
 export const nodeEngineVariable = 'CORRAL_NODE_ENGINE';
 
-/** The variable in which `corral env NODE` saves the previous DOCKER_HOST, which is where nodes are created. */
+/**
+ * `corral env NODE` saves the previous DOCKER_HOST in this variable, so that new nodes are still
+ * created on that Docker daemon.
+ */
 export const outerEngineVariable = 'CORRAL_OUTER_ENGINE';
 
 /** Whether DOCKER_HOST points to the Docker daemon inside a node, where no nodes should be created. */

@@ -1,6 +1,6 @@
-// Finds the endpoints at which to look for a Docker daemon, following the rules of the Docker CLI.
-// An endpoint that the user selected is the only one tried. The default sockets are tried only if
-// none was selected.
+// Lists the endpoints at which to look for a Docker daemon, following the rules of the Docker CLI.
+// If the user selected a host or context, only that one is tried. Otherwise the default sockets are
+// tried.
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -14,7 +14,6 @@ export type EngineEndpoint = {
   /** Where the address came from, such as "DOCKER_HOST", `context "x"` or "rootless socket". */
   readonly source: string;
   readonly address: string;
-  /** The connection settings, as Docker environment variables. */
   readonly settings?: EngineSettings | undefined;
 };
 
@@ -135,13 +134,16 @@ function readContextEndpoint(file: string, reject: (reason: string) => never): C
   }
 }
 
-/** Returns the context selected in config.json. Like Docker, it treats an unreadable file as no configuration. */
+/**
+ * Returns the name of the context selected in config.json. Like Docker, it ignores a file that it
+ * cannot read or parse.
+ */
 function readCurrentContext(configDir: string): string | undefined {
   try {
     const text = readDockerCliFile(join(configDir, 'config.json'));
     return (JSON.parse(text) as { readonly currentContext?: string }).currentContext;
   } catch (error) {
-    // Do not ignore an oversized file, which may be valid and select another daemon.
+    // An oversized file is an error, though. It may be valid and select a different daemon.
     if (error instanceof ClusterError) throw error;
     return undefined;
   }

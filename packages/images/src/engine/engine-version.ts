@@ -18,8 +18,9 @@ type Modem = {
 };
 
 /**
- * Docker reports both versions in the headers of the cheap `/_ping` response. `/version` makes the
- * daemon run programs, so it is only the fallback for other engines.
+ * Queries the versions of a container engine. Docker reports both in the headers of the cheap
+ * `/_ping` response. `/version` is slower, because the daemon runs other programs to serve it, so
+ * it is only the fallback for other engines.
  */
 export async function queryVersions(docker: Docker): Promise<EngineVersions> {
   const { server, 'api-version': apiVersion } = await fetchPingHeaders(docker.modem as Modem);

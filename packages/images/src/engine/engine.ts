@@ -22,7 +22,7 @@ export type Engine = {
   readonly docker: Docker;
   /** The address that was connected to, such as unix:///var/run/docker.sock or tcp://HOST:PORT. */
   readonly address: string;
-  /** The other settings needed to reconnect, or `undefined` if there are none. */
+  /** The TLS and API version settings needed to reconnect to `address`, or `undefined` if there are none. */
   readonly settings?: EngineSettings | undefined;
   readonly version: string;
   readonly apiVersion: string;
@@ -41,7 +41,7 @@ type FailedAttempt = EngineEndpoint & { readonly error: Error };
 /** The remedy suggested to users who have no usable Docker daemon. */
 export const processRuntimeRemedy = 'corral up --runtime process  # does not need Docker';
 
-/** The first API version with private cgroup namespaces (Docker 20.10). */
+/** The oldest API version that Corral supports. It is the first with private cgroup namespaces (Docker 20.10). */
 const apiVersionMin = '1.41';
 const connectTimeoutMs = 5_000;
 
@@ -91,7 +91,8 @@ export function engineStatusCode(error: unknown): number | undefined {
 /** Returns the Docker daemon's error message without dockerode's prefix. */
 export function engineErrorMessage(error: unknown): string {
   const { json } = (error ?? {}) as { readonly json?: { readonly message?: string } };
-  // For streamed responses there is no `json`, and dockerode puts its own prefix before the message.
+  // The error of a streamed response has no `json`, so strip dockerode's "(HTTP code ...)" prefix
+  // from its message.
   return (
     json?.message ??
     errorMessage(error)
@@ -107,7 +108,7 @@ async function connectTo({ address, settings }: EngineEndpoint): Promise<Engine>
   }
   const { loadDockerode } = await import('./load-dockerode.js');
   const DockerClient = loadDockerode();
-  // Only the first request has a timeout. Later ones may take as long as they need.
+  // Only the initial version check has a timeout. Later requests may take as long as they need.
   const connection = connectionOptions(address, settings);
   const probeClient = new DockerClient({ ...connection, timeout: connectTimeoutMs });
   const versions = await queryVersions(probeClient);
@@ -142,8 +143,8 @@ function checkMinVersion(address: string, { version, apiVersion }: EngineVersion
 }
 
 /**
- * Validates DOCKER_API_VERSION. Otherwise the daemon would reject every later request, with a
- * message that does not mention the variable.
+ * Checks that the daemon and Corral support the version in DOCKER_API_VERSION. Without this check,
+ * the daemon would reject every later request with a message that does not mention the variable.
  */
 function checkRequestedApiVersion(
   requested: string,
@@ -164,12 +165,11 @@ function checkRequestedApiVersion(
     reject(`Docker ${version} supports ${daemonMin} or later`);
   if (compareVersions(requested, apiVersionMin) < 0)
     reject(`Corral needs ${apiVersionMin} or later`);
-  // Podman is not known to reject a newer API version.
+  // Skip this check for Podman, which is not known to reject a newer API version.
   if (!isPodman && compareVersions(requested, apiVersion) > 0)
     reject(`Docker ${version} supports ${apiVersion} at most`);
 }
 
-/** Whether `address` is a Unix socket or a loopback address. */
 function isLocalAddress(address: string): boolean {
   if (address.startsWith('unix:')) return true;
   return /^(127\.\d+\.\d+\.\d+|localhost|\[::1\])$/.test(new URL(address).hostname);

@@ -5,7 +5,10 @@ import { systemClock } from '@corral/kit';
 import type { ObjectChange } from '@corral/witness/kubernetes';
 import { Recording } from './recording.js';
 
-/** Once the watch has seen a write to this key, it has seen all earlier writes. */
+/**
+ * A key that is written to synchronize with the watch. Once the watch has delivered that write, it
+ * has delivered all earlier ones.
+ */
 const markerKey = '/corral-marker';
 
 export class ChangeLog {
@@ -18,7 +21,7 @@ export class ChangeLog {
     this.#store = store;
   }
 
-  /** Starts recording the server whose keys have `prefix`. */
+  /** Starts a new recording of the API server whose etcd keys start with `prefix`. */
   async start(prefix: string): Promise<void> {
     this.close();
     const { revision } = await this.#store.list(markerKey);
@@ -30,7 +33,7 @@ export class ChangeLog {
       .finally(() => run.stopped.abort());
   }
 
-  /** Also records one of envtest's servers, from now on. */
+  /** Adds an API server that envtest started to the current recording. Its earlier changes are not recorded. */
   async include(prefix: string): Promise<void> {
     (await this.#catchUp())?.include(prefix, { skipsFirstCrds: true });
   }

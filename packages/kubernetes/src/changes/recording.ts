@@ -19,7 +19,10 @@ const allocationKeys = /^(ranges|ipaddresses)\//;
 export class Recording {
   #changes: ObjectChange[] | undefined = [];
   #byteCount = 0;
-  /** The recorded servers by key prefix. A server is in setup for as long as it has received only CRDs. */
+  /**
+   * The API servers being recorded, by key prefix. `isInSetup` is true until a server stores
+   * something other than a CRD.
+   */
   readonly #servers = new Map<string, { isInSetup: boolean }>();
 
   /** Undefined if the recording is incomplete. */
@@ -28,8 +31,8 @@ export class Recording {
   }
 
   /**
-   * Adds a server. `skipsFirstCrds` ignores the CRDs that envtest installs, because they are
-   * created in one run and already exist in the next.
+   * Starts recording the API server with this key prefix. `skipsFirstCrds` ignores the CRDs that
+   * envtest installs at startup, because they are created in one run but already exist in the next.
    */
   include(prefix: string, { skipsFirstCrds }: { readonly skipsFirstCrds: boolean }): void {
     if (!this.#servers.has(prefix)) this.#servers.set(prefix, { isInSetup: skipsFirstCrds });
@@ -73,7 +76,10 @@ function getChangeType({ type, kv }: WatchEvent): ObjectChange['type'] {
   return kv.version === 1 ? 'created' : 'changed';
 }
 
-/** Used to ignore updates of a CRD's status, which the server makes itself. */
+/**
+ * Whether a CRD update left the spec unchanged. Such status-only updates come from the API server
+ * itself, and are ignored.
+ */
 function hasSameSpec({ metadata }: StoredObject, { previous }: WatchEvent): boolean {
   return tryParseObject(previous?.value ?? '')?.metadata.generation === metadata.generation;
 }
@@ -82,7 +88,8 @@ function trimObject(stored: StoredObject, isCrd: boolean): ObjectChange['object'
   const { managedFields: _, ...metadata } = stored.metadata;
   const { apiVersion, kind } = stored;
   if (!isCrd) return { ...stored, metadata };
-  // Omit a CRD's annotations too, because one of them may contain the whole body.
+  // For a CRD, keep only its identity. Even its annotations are dropped, because one of them may
+  // contain the whole manifest.
   return {
     apiVersion,
     kind,

@@ -11,7 +11,7 @@ export type StoredObject = ObjectChange['object'] & {
 };
 
 export const jsonStorageFlags = { 'storage-media-type': 'application/json' };
-/** Like all keys in this package, this is relative to the prefix of its server. */
+/** The etcd key prefix of CRDs. Like other keys in this package, it is relative to the API server's own prefix. */
 export const crdKeyPrefix = 'apiextensions.k8s.io/customresourcedefinitions/';
 /** The key prefix of the API server that KUBECONFIG points to. */
 export const mainServerPrefix = '/registry/';

@@ -26,7 +26,7 @@ export type ApiWatchEvent = {
 };
 type Method = 'GET' | 'POST' | 'PATCH' | 'DELETE';
 
-/** The user name that Corral uses when it has no token. */
+/** The user that this client acts as when it authenticates with the front proxy certificate instead of a token. */
 export const testbedUser = 'corral-testbed';
 
 /** An error response from the API server, with its HTTP status. */
@@ -45,8 +45,8 @@ export class KubernetesApi {
   readonly #agent: Agent;
 
   /**
-   * Authenticates with a token or with `front`, the fault proxy's certificate. With `front`, the
-   * client is an administrator on every server that trusts the proxy.
+   * Authenticates with either `token` or `front`, the fault proxy's client certificate. With
+   * `front`, the client is an administrator on any API server that trusts the proxy.
    */
   constructor(
     options: { readonly url: string; readonly ca: string } & (
@@ -153,7 +153,8 @@ export class KubernetesApi {
   ): Promise<IncomingMessage> {
     const type = method === 'PATCH' ? 'application/strategic-merge-patch+json' : 'application/json';
     const text = body === undefined ? '' : JSON.stringify(body);
-    // Node sets no Content-Length for a DELETE, so the server would read the body as the next request.
+    // Set Content-Length explicitly. Node omits it for DELETE, and the server would then read the
+    // body as the next request.
     const length = Buffer.byteLength(text);
     const outgoing = request(`${this.url}${path}`, {
       method,

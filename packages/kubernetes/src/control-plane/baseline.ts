@@ -7,12 +7,15 @@ import { ClusterError } from '@corral/kit';
 import { isHeartbeatLease, mainServerPrefix } from '../changes/stored-objects.js';
 
 /**
- * The limits for one batch: etcd's maximum number of operations per transaction, and far less than
- * its maximum request size.
+ * The size limits of one restore transaction. 128 is etcd's maximum number of operations, and 512
+ * KiB is well below its maximum request size.
  */
 const [operationsMax, bytesMax] = [128, 512 * 1024];
 
-/** Restoring takes several rounds, because controllers recreate a deleted object until its owner is gone too. */
+/**
+ * The maximum number of restore rounds. One is not enough, because a controller recreates a deleted
+ * object until its owner is deleted too.
+ */
 const roundsMax = 25;
 const reportedKeysMax = 5;
 
@@ -44,8 +47,8 @@ export class Baseline {
   }
 
   /**
-   * Captures the baseline once nothing has changed during a `pause`. Use this if the server's
-   * controllers have only just started.
+   * Captures the baseline once the store has stayed unchanged for one `pause`. Use this when the
+   * controllers have just started, and may still be writing.
    */
   static async captureWhenQuiet(store: Etcd3Client, pause: () => Promise<void>): Promise<Baseline> {
     let values = await readValues(store, mainServerPrefix);
@@ -59,8 +62,8 @@ export class Baseline {
   }
 
   /**
-   * Restores the baseline repeatedly until nothing differs, calling `pause` between rounds. Throws
-   * `ClusterError` if objects keep changing.
+   * Writes the baseline back in rounds until nothing differs, calling `pause` between rounds.
+   * Throws `ClusterError` if objects keep changing.
    */
   async restore(
     pause: (round: number) => Promise<void>,

@@ -18,7 +18,10 @@ const condaRemedy =
 const envtestRemedy =
   'install it with Go: go install sigs.k8s.io/controller-runtime/tools/setup-envtest@latest, then export KUBEBUILDER_ASSETS="$(setup-envtest use -p path)"';
 
-/** Searches envtest's locations first, then PATH. Throws `ClusterError` E_PROGRAM_MISSING. */
+/**
+ * Finds the binaries in envtest's locations first, then on PATH. Throws `ClusterError`
+ * E_PROGRAM_MISSING if a required one is missing.
+ */
 export function findBinaries(
   environment: Environment,
   { hasControllers }: { readonly hasControllers: boolean },

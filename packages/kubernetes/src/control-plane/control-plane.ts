@@ -1,5 +1,5 @@
-// Runs a Kubernetes API server on a store as a host process, optionally with the controller
-// manager, the scheduler and fake nodes.
+// Runs a Kubernetes API server as a host process, backed by etcd. Optionally also runs the
+// controller manager, the scheduler and fake nodes.
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
@@ -120,7 +120,7 @@ export class ControlPlane implements AsyncDisposable {
       ...this.secrets.servingFlags,
       'etcd-servers': etcdServers.join(),
       'secure-port': String(this.port),
-      // Otherwise the server needs a network address, which the host may not have.
+      // Without this flag, the server looks for a non-loopback address, which the host may not have.
       'advertise-address': '127.0.0.1',
       'endpoint-reconciler-type': 'none',
       'token-auth-file': this.secrets.writeTokens(),
@@ -130,7 +130,8 @@ export class ControlPlane implements AsyncDisposable {
       'service-account-signing-key-file': accountsKey,
       'service-account-key-file': accountsKey,
       'service-cluster-ip-range': '10.96.0.0/16',
-      // As in envtest: without controllers, nothing creates the service accounts that pods would need.
+      // Without controllers, nothing creates the service accounts that this plugin requires for
+      // pods. envtest disables it too.
       ...(binaries.controllers === undefined && { 'disable-admission-plugins': 'ServiceAccount' }),
       ...this.#options.flags,
     });
@@ -150,8 +151,8 @@ export class ControlPlane implements AsyncDisposable {
       ...commonFlags,
       'service-account-private-key-file': accountsKey,
       'root-ca-file': this.secrets.caFile,
-      // The controller manager creates this directory, and the default is a system directory on the
-      // host.
+      // The controller manager creates this directory at startup. Override the default, which is a
+      // system path.
       'flex-volume-plugin-dir': join(this.#options.folder, 'volume-plugins'),
     });
     this.#spawn(controllers.scheduler, commonFlags);

@@ -1,6 +1,6 @@
-// Checks whether a new control plane's controllers have finished their initial work. Anything that
-// they write later is missing from the baseline, so every reset would undo it and they would write
-// it again, endlessly.
+// Checks whether a new control plane's controllers have created their initial objects. The baseline
+// snapshot must wait for that. Otherwise every reset would delete these objects, and the
+// controllers would recreate them endlessly.
 import { isDeepStrictEqual } from 'node:util';
 import type { KubernetesObject } from './api.js';
 
@@ -14,7 +14,7 @@ export type ListedObject = KubernetesObject & {
   };
 };
 
-/** The objects that controllers create in every namespace, by resource. */
+/** The name of the object that controllers create in every namespace, for each resource type. */
 const perNamespaceObjects = { serviceaccounts: 'default', configmaps: 'kube-root-ca.crt' };
 
 export async function areControllersReady(
@@ -34,8 +34,8 @@ export async function areControllersReady(
 }
 
 /**
- * Whether a role has all the rules that it aggregates. This takes several steps: `view` is
- * aggregated into `edit`, and then `edit` into `admin`.
+ * Whether an aggregated ClusterRole has all the rules of the roles that it selects. Aggregation
+ * takes several steps: `view` into `edit`, then `edit` into `admin`.
  */
 function isAggregated(
   { aggregationRule, rules }: ListedObject,

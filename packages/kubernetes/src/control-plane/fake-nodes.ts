@@ -58,7 +58,7 @@ async function markRunning(
   await api.ask('PATCH', `${getPodPath(pod)}/status`, { status });
 }
 
-/** A pod's node is responsible for completing its deletion. */
+/** Completes the deletion of a terminating pod, as its kubelet would. */
 async function finishDeletion(api: KubernetesApi, pod: KubernetesObject): Promise<void> {
   await api.ask('DELETE', getPodPath(pod), { gracePeriodSeconds: 0 });
 }

@@ -6,7 +6,10 @@ import { issueCertificates, systemClock } from '@corral/kit';
 import type { Certificate } from '@corral/kit';
 import { frontProxyFlags } from '@corral/witness/kubernetes';
 
-/** All users are administrators. Their names identify the sender in an audit log. */
+/**
+ * The users that get tokens. All are administrators, and separate names only show who sent a
+ * request in the audit log.
+ */
 const users = ['admin', 'operator', 'test'] as const;
 type User = (typeof users)[number];
 
@@ -61,7 +64,10 @@ export class Secrets {
     );
   }
 
-  /** The file is JSON, which is valid YAML and which every language can read without a library. */
+  /**
+   * Writes a kubeconfig for `user`, and returns its path. The file is JSON, which is valid YAML and
+   * can be parsed without a YAML library.
+   */
   writeKubeconfig(user: User, url: string): string {
     const authority = Buffer.from(this.ca).toString('base64');
     const config = {

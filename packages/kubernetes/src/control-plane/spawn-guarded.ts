@@ -3,12 +3,15 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 
 /**
- * A background shell waits for the pipe from this process to close, and then kills its process
- * group, which includes the program.
+ * Runs the command next to a background watchdog shell. When the pipe from this process (fd 3)
+ * closes, the watchdog kills its process group, which includes the command.
  */
 const guardScript = '(read -r end <&3; kill -KILL 0) >/dev/null 2>&1 & exec "$@" 3<&-';
 
-/** The child gets its own process group, so that it receives signals only from this process. */
+/**
+ * Spawns a command that is killed when this process exits. It gets its own process group, so that
+ * it receives signals only from this process.
+ */
 export function spawnGuarded(args: readonly string[], output: 'inherit' | number): ChildProcess {
   const child = spawn('/bin/sh', ['-c', guardScript, 'sh', ...args], {
     detached: true,

@@ -1,5 +1,5 @@
-// Listens on the port of envtest's etcd. The API server uses Corral's store, so usually only a
-// health check arrives there. The real etcd is started only for the first other request.
+// Starts envtest's etcd lazily. The API server uses Corral's store instead, so this port usually
+// gets only a health check, which is answered here. Any other request starts the real etcd.
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import type { OnDemandPorts } from './messages.js';
@@ -33,11 +33,14 @@ export function serveOnDemand({ host, port, realPort }: OnDemandPorts, start: ()
   return server.listen({ host, port });
 }
 
-/** Retries until etcd is listening. If etcd fails to start, this process exits with it. */
+/**
+ * Pipes `client` to etcd, retrying the connection until etcd is listening. If etcd fails to start,
+ * this process exits too.
+ */
 function forward(client: Socket, port: number): void {
   if (client.destroyed) return;
   const upstream = connect({ host: '127.0.0.1', port, noDelay: true, allowHalfOpen: true });
-  // Imported lazily, because every run waits for this shim to start.
+  // Import lazily to keep the shim's startup fast, because every test run waits for it.
   const retry = (): void =>
     void import('@corral/kit').then(({ systemClock }) =>
       systemClock.setTimer(retryMs, () => forward(client, port)),

@@ -1,6 +1,6 @@
-// Decides what to run when envtest starts etcd or an API server. The API server is a real one,
-// pooled or new, that listens on another port and stores its data in the Corral cluster. The fault
-// proxy takes the port and the certificate that envtest chose.
+// Decides what to run when envtest starts etcd or an API server. The real API server (pooled or
+// new) listens on another port, and stores its data in the Corral cluster. The fault proxy serves
+// the port and certificate that envtest chose.
 import { once } from 'node:events';
 import { join, resolve } from 'node:path';
 import { findFreePort } from '@corral/witness/kubernetes';
@@ -19,7 +19,7 @@ import { toServerSpec } from './server-spec.js';
 
 /** The scripts that Node runs in place of envtest's binaries. */
 export type ShimFiles = {
-  /** The built form of shim-main.ts. */
+  /** The path of the compiled shim-main.ts. */
   readonly standIn: string;
   readonly etcd: string;
 };
@@ -35,14 +35,14 @@ export type LauncherOptions = {
 };
 
 /**
- * An etcd that envtest has started. Objects last as long as this etcd would keep them, including
- * across restarts of its API server.
+ * An etcd that envtest has started. Its Kubernetes objects live in Corral's store, but for the
+ * lifetime of this etcd, so they survive API server restarts.
  */
 type EtcdInstance = {
   readonly urls: readonly string[];
   /** The key prefix for an API server that is not pooled. */
   readonly prefix: string;
-  /** The exit signals of this etcd's shim and of its API servers' shims. */
+  /** Signals that abort when a shim exits: one for this etcd, and one for each of its API servers. */
   readonly shimExits: AbortSignal[];
   /** The pooled server, if any. This is decided when the first API server starts. */
   pooled?: Promise<PooledServer | undefined>;
@@ -56,7 +56,7 @@ export class EnvtestLauncher {
   readonly #options: LauncherOptions;
   readonly #etcds = new Set<EtcdInstance>();
   #etcdCount = 0;
-  /** Undefined outside of a search. */
+  /** The current run of a fault search. Undefined outside of a search. */
   #run: { readonly reusesServers: boolean; hasReusedServer: boolean } | undefined;
 
   constructor(options: LauncherOptions) {
@@ -142,8 +142,8 @@ export class EnvtestLauncher {
       await this.#openProxyPort(request, exited, pooled.port);
       return { isServed: true };
     }
-    // A server with different flags is about to use the pooled server's objects, so that server
-    // must not be reused.
+    // A new server with different flags is about to write under the pooled server's key prefix, so
+    // the pooled server must not be reused.
     pooled?.retire();
     const hasMediaType = getFlagValue(request.words, 'storage-media-type') !== undefined;
     // Replace envtest's etcd with the Corral cluster, so that cluster faults affect this API server.
@@ -174,7 +174,7 @@ export class EnvtestLauncher {
       ...(allowedNames !== '' && { 'requestheader-allowed-names': `${allowedNames},witness` }),
       ...storageFlags,
     };
-    // The header name lists are additive. For all other flags, Corral's value replaces envtest's.
+    // Corral's flags replace envtest's, except for the `*-headers` flags, whose values accumulate.
     const replaced = Object.keys(flags).filter((name) => !name.endsWith('-headers'));
     return {
       words: [binaries.apiServer, ...removeFlags(request.words, replaced), ...formatFlags(flags)],
@@ -210,7 +210,10 @@ function readFlagText(
   return file === undefined ? undefined : readFlagFile(flag, resolve(cwd, file)).toString();
 }
 
-/** An etcd with any other flag may have peers or additional ports, so it cannot be started on demand. */
+/**
+ * Whether this etcd flag allows a lazy start. With other flags, etcd may have peers or additional
+ * ports, so it must start immediately.
+ */
 function isStandardEtcdFlag(arg: string): boolean {
   return /^--((listen|advertise)-(client|peer)-urls|data-dir|unsafe-no-fsync)=/.test(arg);
 }

@@ -19,6 +19,6 @@ export type OnDemandPorts = {
 export type ShimResponse =
   /** The command to start. With `onDemand`, it starts only when a client needs it. */
   | { readonly words: readonly string[]; readonly onDemand?: OnDemandPorts }
-  /** A pooled server serves this start, so the shim only waits for a signal. */
+  /** A pooled API server handles the requests. The shim starts nothing, and just waits to be stopped. */
   | { readonly isServed: true }
   | { readonly problem: string };

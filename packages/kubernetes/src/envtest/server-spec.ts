@@ -1,4 +1,5 @@
-// Decides whether a pooled API server can serve an envtest start, and which starts can share a server.
+// Decides from an API server's command line whether a pooled server can be used instead, and which
+// command lines can share one.
 import { dirname, resolve } from 'node:path';
 import type { ServerSpec } from '../pool/pooled-server.js';
 import { readFlagFile } from './flag-files.js';
@@ -7,8 +8,8 @@ import type { Flag } from './flags.js';
 import type { ShimRequest } from './messages.js';
 
 /**
- * Flags that rule out reuse. They make the server write files that the test reads, depend on the
- * test's servers or files, or store data differently.
+ * Flags that rule out a pooled server. With them, the API server writes files that the test reads,
+ * depends on the test's own servers or files, or stores its data differently.
  */
 const unpoolableFlagPatterns = [
   /^(audit|requestheader|proxy-client|encryption|oidc|peer|tracing|egress)-/,
@@ -22,7 +23,7 @@ const replacedFlagPattern =
 const inputFileFlagPattern =
   /-file$|-manifest$|^kubelet-(certificate-authority|client-(certificate|key))$/;
 
-/** Returns undefined if this start needs a new server. */
+/** Returns the spec of a pooled server that can satisfy this request, or undefined if it needs a new server. */
 export function toServerSpec({ words: args, cwd, variables }: ShimRequest): ServerSpec | undefined {
   const allFlags = parseFlags(args);
   if (allFlags === undefined || allFlags.some(rulesOutReuse)) return undefined;

@@ -32,7 +32,7 @@ function start(command: readonly string[]): void {
 
 const corral = connect(Number(port), '127.0.0.1');
 corral.on('error', () => fail('the corral process that started these tests has exited'));
-// When this process exits, the child's guard kills the child.
+// Exit when Corral disconnects. The watchdog from `spawnGuarded` then kills the child.
 corral.on('close', () => process.exit(1));
 const variables = Object.entries(process.env).filter(([name]) => name.startsWith('KUBE_'));
 const request: ShimRequest = {

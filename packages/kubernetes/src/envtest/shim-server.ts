@@ -43,8 +43,9 @@ export class ShimServer {
   }
 
   /**
-   * Also sets the TEST_ASSET variables, which take precedence, because kubebuilder's `make test`
-   * overrides KUBEBUILDER_ASSETS.
+   * The environment variables that point envtest at the shims. The TEST_ASSET_* variables are
+   * needed because kubebuilder's `make test` overrides KUBEBUILDER_ASSETS, and they take precedence
+   * over it.
    */
   get variables(): Readonly<Record<string, string>> {
     const { dir } = this.#options;

@@ -1,4 +1,4 @@
-// Reads the requests made during a lease from the API server's audit log.
+// Reads a pooled API server's audit log, to find out which requests its last user sent.
 import { truncateSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ type AuditLine = {
 const policy = {
   apiVersion: 'audit.k8s.io/v1',
   kind: 'Policy',
-  // Log only the RequestReceived stage, whose order is the order of arrival.
+  // Log only the RequestReceived stage, so that entries are in arrival order.
   omitStages: ['ResponseStarted', 'ResponseComplete', 'Panic'],
   rules: [
     { level: 'None', users: ['system:apiserver', 'system:kube-aggregator', testbedUser] },

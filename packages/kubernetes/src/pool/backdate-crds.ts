@@ -1,6 +1,6 @@
-// Backdates envtest's CRDs. An API server delays every create of a custom resource by 2 s until its
-// CRD has been established for 5 s. That delay would affect the first runs on a pooled server, but
-// not later ones.
+// Makes envtest's CRDs look older than they are. While a CRD has been established for less than 5
+// s, an API server delays every create of its resources by 2 s. That would slow down only the first
+// runs on a pooled server, and make their timing differ from later runs.
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { systemClock } from '@corral/kit';
 import { crdKeyPrefix } from '../changes/stored-objects.js';
@@ -14,7 +14,10 @@ type Crd = {
 
 const [recentMs, backdatedMs] = [5_000, 60_000];
 
-/** Runs until `signal` aborts. */
+/**
+ * Watches the CRDs under `prefix`, and backdates each newly established one that `shouldBackdate`
+ * accepts. Runs until `signal` aborts.
+ */
 export async function backdateCrds(
   store: Etcd3Client,
   prefix: string,

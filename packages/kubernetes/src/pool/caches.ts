@@ -44,8 +44,8 @@ export async function waitForCaches(
         (candidate) => candidate.kind === kind && !candidate.name.includes('/'),
       );
       if (resource === undefined) return;
-      // The watch cache serves this list as soon as it has reached the revision. The server's
-      // informers watch that cache.
+      // This list returns once the watch cache has reached `revision`. The server's own informers
+      // are fed from that cache.
       const query = `resourceVersion=${revision}&fieldSelector=metadata.name=none`;
       await api.askForText('GET', `${getApiPath(apiVersion)}/${resource.name}?${query}`);
     }),
@@ -53,8 +53,8 @@ export async function waitForCaches(
 }
 
 /**
- * Call this after `waitForCaches`. Rejects if admission controllers may still act on objects that
- * `requests` created.
+ * Waits until admission controllers have dropped the policies that `requests` wrote. Rejects if
+ * they wrote a quota or limit range, which stays cached too long. Call this after `waitForCaches`.
  */
 export async function waitForAdmission(
   requests: readonly AuditedRequest[],
@@ -70,8 +70,8 @@ export async function waitForAdmission(
 }
 
 /**
- * Tests that define a kind again wait for it to appear in discovery, so the old definition must be
- * gone from there.
+ * Waits until a deleted CRD has left API discovery. Otherwise a test that reinstalls the CRD would
+ * mistake the stale entry for its own.
  */
 async function waitForCrdRemoval(
   api: KubernetesApi,

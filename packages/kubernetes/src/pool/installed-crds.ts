@@ -1,14 +1,14 @@
-// Finds the CRDs that envtest installed at startup. They can stay for the next lease, because
-// envtest updates existing CRDs. Only the request pattern distinguishes them from CRDs that a test
-// creates as its first step.
+// Finds the CRDs that envtest installed at startup. A pooled server can keep them for its next
+// user, because envtest updates existing CRDs. They are recognized by their request pattern, since
+// nothing else distinguishes them from CRDs that a test creates first.
 import type { AuditedRequest } from './audit-log.js';
 
 const crdResource = 'customresourcedefinitions';
 
 /**
- * Recognizes envtest's pattern: it waits for the default namespace, reads and writes each CRD in
- * turn, and then polls discovery for their groups. A CRD that is written again later is excluded,
- * because envtest's update would not undo every change.
+ * Returns the names of the CRDs that envtest installed. envtest waits for the default namespace,
+ * reads and writes each CRD in turn, and then polls discovery. A CRD that is modified later is
+ * excluded, because envtest's next update might not undo the change.
  */
 export function findInstalledCrds(requests: readonly AuditedRequest[]): ReadonlySet<string> {
   const { names, rest } = findInitialCrdWrites(requests);
@@ -22,8 +22,8 @@ export function findInstalledCrds(requests: readonly AuditedRequest[]): Readonly
 }
 
 /**
- * Returns the CRDs that were read and written before any other work, and the requests after the
- * last of those writes.
+ * Finds the CRDs that were read and then written at the very start of `requests`. Returns their
+ * names, and the requests that follow the last such write.
  */
 export function findInitialCrdWrites(requests: readonly AuditedRequest[]): {
   readonly names: Set<string>;

@@ -1,4 +1,5 @@
-// A reusable API server with a test suite's flags. Corral owns it, and resets it for each lease.
+// A reusable API server that runs with a test suite's flags. Corral owns it, and resets it before
+// and after each use.
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, rmSync, writeFileSync } from 'node:fs';
@@ -25,7 +26,7 @@ import { backdateCrds } from './backdate-crds.js';
 import { findInitialCrdWrites, findInstalledCrds } from './installed-crds.js';
 
 export type ServerSpec = {
-  /** Starts that have the same key can share a server. */
+  /** Identifies the server's configuration. Test runs with the same key can share a server. */
   readonly key: string;
   /** If a flag names an input file, `content` holds that file's data. */
   readonly flags: readonly {
@@ -58,7 +59,7 @@ export class PooledServer {
   readonly prefix: string;
   /** The server's port on 127.0.0.1. It is set during `boot`. */
   port = 0;
-  /** The working directory of the most recent lease. */
+  /** The working directory of the tests that used this server last. */
   cwd: string | undefined;
   readonly #options: PooledServerOptions;
   readonly #spec: ServerSpec;
@@ -102,15 +103,16 @@ export class PooledServer {
     };
     await poll(() => isReady().catch(() => undefined), pollOptions);
     this.#baseline = await Baseline.capture(store, this.prefix);
-    // Do not wait for envtest's discovery poll, because a CRD may be established before it.
+    // Use `findInitialCrdWrites` and not `findInstalledCrds`, which requires envtest's discovery
+    // poll. A CRD may be established before that poll.
     const shouldBackdate = async (name: string): Promise<boolean> =>
       findInitialCrdWrites(await this.#audit.read()).names.has(name);
     backdateCrds(store, this.prefix, { shouldBackdate, signal }).catch(() => this.retire());
   }
 
   /**
-   * Resets the server before a lease. This also removes any write of the previous lease that was
-   * stored after `cleanUp`.
+   * Resets the server for tests that run in `cwd`. This also undoes any late write by the previous
+   * user that arrived after `cleanUp`.
    */
   async prepareFor(cwd: string): Promise<void> {
     if (cwd !== this.cwd) this.#keptCrds = new Set();
@@ -119,7 +121,7 @@ export class PooledServer {
     this.#audit.clear();
   }
 
-  /** Resets the server after a lease. Rejects if the server cannot be reused. */
+  /** Resets the server after use. Rejects if the server cannot be reused. */
   async cleanUp(): Promise<void> {
     const requests = await this.#audit.read();
     if (requests.length > 0) this.#keptCrds = findInstalledCrds(requests);
@@ -127,7 +129,7 @@ export class PooledServer {
     await waitForAdmission(requests, this.#stopped.signal);
   }
 
-  /** Makes the current lease the server's last. */
+  /** Prevents the server from being reused once it is released. */
   retire(): void {
     this.#isRetired = true;
   }
@@ -193,7 +195,8 @@ export class PooledServer {
     const object = tryParseObject(value);
     if (object === undefined) return false;
     if (isAutoRegistered(object)) return true;
-    // The server writes a few objects, and the status of a few others, only after it is ready.
+    // Keep the objects that the API server itself creates or updates after it reports ready. The
+    // baseline may have missed them.
     const mayBeLateWrite = isNew
       ? !key.startsWith('ipaddresses/')
       : /^(flowschemas|servicecidrs)\//.test(key);

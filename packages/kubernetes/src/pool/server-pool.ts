@@ -1,23 +1,26 @@
-// A pool of API servers that outlive a run. Each is leased to one envtest start at a time, and is
-// reset between leases.
+// A pool of API servers that outlive a test run. Each has one user at a time, and is reset between
+// uses.
 import { once } from 'node:events';
 import type { ChangeLog } from '../changes/change-log.js';
 import { PooledServer } from './pooled-server.js';
 import type { PooledServerOptions, ServerSpec } from './pooled-server.js';
 
-/** Each server uses about 300 MB of memory. */
+/** The maximum number of idle servers. Each uses about 300 MB of memory. */
 const idleMax = 2;
-/** A single failure may be caused by a busy host. */
+/**
+ * How many consecutive boot failures make the pool give up on a spec. A single failure may just
+ * mean that the host was busy.
+ */
 const failuresMax = 2;
 
 export class ServerPool {
   readonly #options: PooledServerOptions & { readonly log: ChangeLog };
-  /** In order of creation, so that a suite with several servers gets the same ones in every run. */
+  /** All servers in order of creation, so that a test suite that uses several gets the same ones in every run. */
   readonly #servers = new Set<PooledServer>();
   /** Idle servers, longest idle first. Each has the promise of its boot or reset, which never rejects. */
   readonly #idle = new Map<PooledServer, Promise<void>>();
   readonly #stopping = new Set<Promise<unknown>>();
-  /** For each spec key, how many new servers in a row have failed to start. */
+  /** For each `ServerSpec.key`, the number of consecutive new servers that failed to start. */
   readonly #failureCounts = new Map<string, number>();
   #nextIndex = 0;
   #isClosed = false;
@@ -27,8 +30,9 @@ export class ServerPool {
   }
 
   /**
-   * Returns a server in its post-boot state, except for the CRDs installed by tests in `cwd`.
-   * Returns undefined if no server starts, or if `signal` aborts. Never rejects.
+   * Returns a server that has been reset to its initial state, except that it keeps CRDs installed
+   * by earlier tests in `cwd`. Returns undefined if no server starts, or if `signal` aborts. Never
+   * rejects.
    */
   async lease(
     spec: ServerSpec,

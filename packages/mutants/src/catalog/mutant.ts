@@ -10,9 +10,11 @@ export type Edit = {
 };
 
 /**
- * The checker that must catch a mutant. `cluster` runs complete servers in @corral/sim. `core` runs
- * only the Raft core in packages/raft/test/simulation, which reaches rare schedules sooner. `tests`
- * runs a test file, for bugs that no simulation reaches.
+ * The checker that must catch a mutant:
+ * - `cluster` simulates complete servers with @corral/sim.
+ * - `core` simulates only the Raft core (packages/raft/test/simulation), which finds rare
+ *   interleavings sooner.
+ * - `tests` runs a test file, for bugs that no simulation reaches.
  */
 export type CheckerName = 'cluster' | 'core' | 'tests';
 
@@ -24,21 +26,24 @@ export type Mutant = Edit & {
    * and V1-V5 for the v3 API.
    */
   readonly rule: string;
-  /** A short description of the bug, phrased to follow "The server". */
+  /** What the buggy server does, as a phrase that completes "The server ...". */
   readonly does: string;
   /** A real system that had this bug or a similar one. */
   readonly seenIn?: string;
-  /** Additional edits. */
+  /** Further edits that the bug needs, applied along with the main one. */
   readonly also?: readonly Edit[];
   /** The checker that must catch the bug. Default: `cluster`. */
   readonly judge?: CheckerName;
   /**
-   * Named settings for the checker. For `core` they make a rare schedule more likely, and for
-   * `cluster` this is a profile.
+   * The name of the simulation settings to use. For the `core` checker, they make the interleaving
+   * that triggers the bug more likely. For `cluster`, this is the name of a profile.
    */
   readonly aim?: string;
   /** The test file for the `tests` checker, relative to packages/. */
   readonly tests?: string;
-  /** Matches the expected failure, which is an invariant of a simulation or the title of a test. */
+  /**
+   * Matches the expected failure: the name of the invariant that a simulation must report, or the
+   * title of the test that must fail.
+   */
   readonly violates: RegExp;
 };

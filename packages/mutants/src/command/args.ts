@@ -6,7 +6,7 @@ import type { Mutant } from '../catalog/mutant.js';
 export type Command = {
   readonly selected: readonly Mutant[];
   readonly jobs: number;
-  /** The CPU time limit for each mutant, in seconds. */
+  /** The CPU time limit for each mutant. */
   readonly budgetS: number;
   readonly update: boolean;
   readonly output: 'text' | 'json';

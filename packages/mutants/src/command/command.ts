@@ -19,7 +19,6 @@ export type CommandContext = {
 
 export const exitCode = { caught: 0, survived: 1, notPlanted: 8, violation: 9 } as const;
 
-/** Runs the command and returns the exit code. */
 export async function runCommand(command: Command, context: CommandContext): Promise<number> {
   const { selected, output, update } = command;
   const { out, err, signal } = context;
@@ -67,8 +66,8 @@ async function runMutants(
 }
 
 /**
- * The control experiment. Reruns the seeds and tests that caught the bugs on the unmodified code,
- * where they must pass. Returns one line for each failure.
+ * Reruns the seeds and tests that caught the bugs, this time on the unmodified code. They must pass
+ * there, or the catches prove nothing. Returns one line for each failure.
  */
 async function checkUnmodifiedCode(
   verdicts: readonly Verdict[],

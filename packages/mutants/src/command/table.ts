@@ -1,4 +1,4 @@
-// Maintains the table of results in the README. The rows of mutants that were not run stay unchanged.
+// Updates the table of results in the README. Rows of mutants that were not run this time are kept.
 import { format } from 'oxfmt';
 import type { Mutant } from '../catalog/mutant.js';
 import type { Verdict } from '../trial/run-mutant.js';

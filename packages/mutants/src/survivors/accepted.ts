@@ -11,7 +11,7 @@
 import { readFileSync } from 'node:fs';
 import type { FileMutation } from './run-mutation-tests.js';
 
-/** Identifies a mutation independently of its ID and line number. */
+/** The fields that identify a mutation across source edits, which change its ID and line number. */
 export type MutationIdentity = Pick<FileMutation, 'file' | 'lineText' | 'from' | 'to'>;
 
 export type AcceptedSurvivor = {
@@ -20,7 +20,7 @@ export type AcceptedSurvivor = {
   readonly reason: string;
 };
 
-/** Parses the file. Throws if a line has invalid indentation. */
+/** Parses the file of accepted survivors. Throws if a line has invalid indentation. */
 export function readAccepted(path: string): readonly AcceptedSurvivor[] {
   const accepted: { key: string; file: string; reason: string }[] = [];
   let [file, line] = ['', ''];

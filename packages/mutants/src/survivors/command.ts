@@ -1,5 +1,5 @@
-// The mutation testing command. It mutates source files, compares the survivors with the accepted
-// ones, and prints the differences.
+// The mutation testing command. It mutates source files, and compares the survivors (mutations that
+// no test detects) with the list of accepted ones.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -30,7 +30,6 @@ For each survivor, add a test, or explain in ${acceptedFile} why it is harmless.
 Exit codes: 0 every mutant was killed or is accepted, 1 new survivors or outdated entries, 2 invalid arguments.
 `;
 
-/** Runs the command and returns the exit code. */
 export async function runMutationCommand(
   args: readonly string[],
   print: (text: string) => void,
@@ -77,9 +76,9 @@ export async function runMutationCommand(
 }
 
 /**
- * Tests all files together, and then retests separately each file that has new survivors or
- * outdated entries. When many files count their steps, long tests reach the step limit before they
- * finish.
+ * Mutation-tests all files in one run. Each file that has new survivors or outdated accepted
+ * entries is then retested on its own. This is needed because with many files instrumented, long
+ * tests hit the step limit before they finish.
  */
 async function testAllFiles(
   files: readonly string[],
@@ -129,7 +128,8 @@ function printReport(
     const key = mutationKey(mutation);
     unaccepted.set(key, [...(unaccepted.get(key) ?? []), mutation]);
   }
-  // An accepted entry covers only one source line, and the same text may occur on several.
+  // The same line of code can occur several times in a file. A mutation counts as accepted only if
+  // each line on which it survives has its own entry.
   for (const [key, mutations] of unaccepted) {
     const reasonCount = accepted.filter((entry) => entry.key === key).length;
     if (new Set(mutations.map(({ line }) => line)).size <= reasonCount) unaccepted.delete(key);

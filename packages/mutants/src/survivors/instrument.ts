@@ -1,18 +1,16 @@
 // Finds the small mutations that can be applied to a source file, and instruments the source with
-// all of them at once. Each has an ID and is inactive until mutation-switch.ts activates it, so one process
-// can test hundreds without reloading any code.
+// all of them at once. Each mutation has an ID, and has no effect until `MutationSwitch` activates
+// it. One process can therefore test hundreds without reloading any code.
 import { parseSync } from 'vite';
 
-/** One mutation at one location. */
 export type Mutation = {
   readonly id: number;
   readonly line: number;
-  /** The text of the source line. */
   readonly lineText: string;
-  /** The original text. `to` is its replacement. */
+  /** The original text, which the mutation replaces with `to`. */
   readonly from: string;
   readonly to: string;
-  /** The concrete replacement, for a group of mutations that are reported as one. */
+  /** The actual replacement, if `to` only describes a group of similar mutations that are reported as one. */
   readonly example: string | undefined;
 };
 
@@ -23,10 +21,12 @@ type AstNode = { readonly type: string; readonly start: number; readonly end: nu
 >;
 
 /**
- * How a node is used, which determines its mutations. A `condition` is replaced with true and with
- * false. Within a condition, an `and-operand` is replaced only with true, and an `or-operand` only
- * with false. A `value` is passed on to other code. A `chain-link` is part of an optional chain
- * such as `a?.b.c`, and cannot be wrapped on its own.
+ * How an AST node is used, which determines how it is mutated:
+ * - `condition` is replaced with true and with false.
+ * - `and-operand`, inside a condition, is replaced only with true.
+ * - `or-operand`, inside a condition, is replaced only with false.
+ * - `value` is passed on to other code, and is mutated if it is a number or a boolean.
+ * - `chain-link` is part of an optional chain such as `a?.b.c`, and cannot be mutated on its own.
  */
 type NodeContext = 'condition' | 'and-operand' | 'or-operand' | 'value' | 'chain-link' | 'other';
 
@@ -64,7 +64,10 @@ const valueNodeTypes = new Set([
   'UnaryExpression',
 ]);
 const comparisonPattern = /^([<>]=?|[!=]==?|in|instanceof)$/;
-/** TypeScript-only nodes that wrap runtime code. All other TypeScript nodes are types. */
+/**
+ * Matches the TypeScript-only AST nodes that contain runtime code. All other TypeScript nodes are
+ * types, and are skipped.
+ */
 const tsExpressionPattern =
   /^TS(AsExpression|NonNullExpression|SatisfiesExpression|ParameterProperty)$/;
 const functionPattern = /Function|^MethodDefinition$|^PropertyDefinition$/;
@@ -75,8 +78,8 @@ const loopPattern = /^(While|DoWhile|For|ForOf)Statement$/;
 const logMethodPattern = /^(debug|info|warn|error|log)$/;
 
 /**
- * Returns the mutations of a source and its instrumented code. `firstId` must be positive, because
- * ID 0 means no mutation.
+ * Returns the mutations of a source file and its instrumented code. IDs are assigned from
+ * `firstId`, which must be positive, because ID 0 means no mutation.
  */
 export function instrument(text: string, firstId: number): InstrumentedSource {
   const { program, errors } = parseSync('source.ts', text);
@@ -119,8 +122,9 @@ class Instrumenter {
   readonly #before = new Map<number, string>();
   readonly #after = new Map<number, string>();
   /**
-   * Property paths such as `core.log.lastIndex`, grouped by their root object. Paths on `this` are
-   * also grouped by class.
+   * The property paths in the file, such as `core.log.lastIndex`, grouped by their root object. A
+   * mutation can replace one path with another from its group. Paths on `this` are grouped per
+   * class.
    */
   readonly #paths = new Map<string, Set<string>>();
   #classStart = 0;
@@ -159,8 +163,8 @@ class Instrumenter {
   }
 
   /**
-   * Tracks the enclosing class, since each class has its own private fields. Returns a function to
-   * call when leaving the node.
+   * Tracks the class that encloses `node`, because each class has its own private fields. Returns a
+   * function to call when leaving the node.
    */
   #enter(node: AstNode): () => void {
     const outer = this.#classStart;
@@ -202,7 +206,10 @@ class Instrumenter {
     leave();
   }
 
-  /** Whether `child` only produces a message, as part of a log call or as the text of an invariant. */
+  /**
+   * Whether `child` is only used for a message, in a log call or an `invariant()` call. Such code
+   * is not mutated.
+   */
   #isMessage(node: AstNode, child: AstNode): boolean {
     if (node.type !== 'CallExpression') return false;
     if (isInvariant(node)) return asNodes(node['arguments']).indexOf(child) > 0;
@@ -288,8 +295,8 @@ class Instrumenter {
   }
 
   /**
-   * Whether the node may be a number or a boolean. A number is mutated by ±1 and a boolean is
-   * negated, and only a run shows which of the two it is.
+   * Numbers are mutated by ±1 and booleans are negated. The type is often unknown until run time,
+   * so this accepts any expression that could be either.
    */
   #isValue(node: AstNode): boolean {
     if (node.type === 'Literal') return typeof node['value'] === 'boolean';
@@ -370,7 +377,7 @@ class Instrumenter {
   }
 }
 
-/** Returns the context of each child for which the context matters. */
+/** Returns the `NodeContext` of each child of `node`. Children that are not listed have the context `other`. */
 function getChildContexts(
   node: AstNode,
   context: NodeContext,
@@ -435,7 +442,6 @@ function getOperandContexts(
   return operator === '&&' ? ['and-operand', 'and-operand'] : ['or-operand', 'or-operand'];
 }
 
-/** Returns a node's direct children, in order. */
 function getChildren(node: AstNode): readonly AstNode[] {
   return Object.values(node)
     .flat()

@@ -4,15 +4,17 @@
 /** Thrown from instrumented code when a test exceeds its step limit. */
 export class StepLimitError extends Error {}
 
-/** Instrumented code accesses the instance through the global `$mutation`. */
+/** Decides which mutation is active. Instrumented code reaches the instance through the global `$mutation`. */
 export class MutationSwitch {
-  /** The ID of the active mutation. 0 records coverage without a mutation, and -1 does neither. */
+  /**
+   * The ID of the active mutation. With 0, no mutation is active and coverage is recorded. With -1,
+   * none is active and nothing is recorded.
+   */
   #activeId = -1;
-  /** Whether the test was stopped for exceeding its step limit. */
   hitStepLimit = false;
   /**
-   * The mutations that would have had an effect since `start`. The value is true for those that
-   * negate a boolean.
+   * The IDs of the mutations that would have had an effect since `start()`. Each maps to whether it
+   * negates a boolean.
    */
   readonly reached = new Map<number, boolean>();
   /** The number of loop iterations and mutation checks since `start`. */
@@ -42,13 +44,18 @@ export class MutationSwitch {
     return this.#activeId === id;
   };
 
-  /** How often the test evaluated each value, regardless of its type. */
+  /**
+   * How often the test evaluated each instrumented value, whatever its type. Keyed by the value's
+   * `incrementId`.
+   */
   readonly visited = new Map<number, number>();
 
   /**
-   * Returns `value`, mutated if one of its mutations is active. `incrementId` and `decrementId`
-   * change a number by 1, and `incrementId` also negates a boolean. The `siblingCount` IDs from
-   * `firstSiblingId` on each replace the number with another property of the same object.
+   * Returns `value`, mutated if one of its mutations is active:
+   * - `incrementId` adds 1 to a number, or negates a boolean.
+   * - `decrementId` subtracts 1 from a number.
+   * - The `siblingCount` IDs that start at `firstSiblingId` each replace a number with a sibling,
+   *   which is another property of the same object.
    */
   readonly value = (
     incrementId: number,
@@ -67,8 +74,8 @@ export class MutationSwitch {
     if (activeId === 0) {
       this.reached.set(incrementId, isBoolean);
       if (!isBoolean) this.reached.set(decrementId, false);
-      // The first few evaluations are enough to show which siblings differ. Checking all of them
-      // would be slow.
+      // Find the sibling properties that have a different value, because only those mutations have
+      // an effect. Checking on every evaluation would be slow, so stop after the first 20.
       if (!isBoolean && siblingCount > 0 && (this.visited.get(incrementId) ?? 0) <= 20) {
         for (const [index, sibling] of this.#readUnmutated(readSiblings).entries()) {
           if (typeof sibling === typeof value && sibling !== value) {
@@ -88,8 +95,8 @@ export class MutationSwitch {
   };
 
   /**
-   * Reads the siblings with all mutations disabled, because getters among them have their own
-   * mutations. Returns an empty list if they cannot all be read at this location.
+   * Reads the sibling properties of a value. Mutations are disabled meanwhile, because a sibling
+   * may be a getter with mutations of its own. Returns an empty list if reading any of them throws.
    */
   #readUnmutated(readSiblings: () => readonly unknown[]): readonly unknown[] {
     this.#isReading = true;

@@ -1,31 +1,41 @@
 // The data that the mutation command and its vitest runner exchange through files.
 
-/** The instructions for one vitest run, stored in the file that CORRAL_SURVIVORS names. */
+/**
+ * The instructions for one vitest run. They are stored as JSON in the file that the
+ * CORRAL_SURVIVORS environment variable points to.
+ */
 export type RunPlan = {
   /**
-   * The file for the run's results, one per line: `TestCoverage` in the coverage run, and `Kill` in
-   * a mutation run.
+   * The path of the file to which the run appends its results as JSON lines: `TestCoverage` in the
+   * coverage run, and `Kill` in a mutation run.
    */
   readonly results: string;
   /**
-   * The file that holds a provisional `Kill` for the active mutation while a test runs. It counts
-   * if the test process exits.
+   * The path of a file that holds a provisional `Kill` for the active mutation while a test runs.
+   * If the mutation crashes the test process, the record remains and counts as a kill.
    */
   readonly awake: string;
-  /** The step limit for one test. A test that exceeds it is stopped, and does not kill the mutation. */
+  /**
+   * The step limit for a test in the coverage run. A test that hits it there has the same limit in
+   * mutation runs, where hitting it does not count as a kill.
+   */
   readonly steps: number;
   /** The plan for each test, by test ID. Absent in the coverage run. */
   readonly tests?: Readonly<Record<string, TestPlan>>;
 };
 
-/** A test with more steps than this counts as long. */
+/**
+ * A test with more steps than this is long. It is not repeated in the coverage run, and runs with
+ * the slow tests.
+ */
 export const longTestSteps = 40_000;
 
 export type TestPlan = {
   /** The IDs of the mutations to run the test with. */
   readonly changes: readonly number[];
-  /** The test's duration on the unmodified sources. `steps` is its step count there. */
+  /** The test's duration on the unmodified sources. */
   readonly ms: number;
+  /** The test's step count on the unmodified sources. */
   readonly steps: number;
   /** Whether the test hit the step limit on the unmodified sources. */
   readonly isOver: boolean;
@@ -33,20 +43,27 @@ export type TestPlan = {
 
 /** The mutations that one test reaches on the unmodified sources. */
 export type TestCoverage = {
-  /** The test's ID. Its name is no stable key, because a randomized test may have a different name on each run. */
+  /**
+   * The test's vitest ID. Results are keyed by ID, because the name of a randomized test may change
+   * between runs.
+   */
   readonly test: string;
   readonly name: string;
   readonly file: string;
-  /** Whether the test passes, including when it is repeated. */
+  /**
+   * Whether the test is reliable enough to use: it passes twice in a row, and is not marked `fails`
+   * or `concurrent`.
+   */
   readonly isFit: boolean;
   readonly ms: number;
   readonly steps: number;
   /** Whether the test hit the step limit. */
   readonly isOver: boolean;
+  /** The IDs of the mutations that would have had an effect during the test. */
   readonly reached: readonly number[];
   /**
-   * The mutations of all values that the test evaluated, including values that are neither numbers
-   * nor booleans.
+   * One mutation ID for each instrumented value that the test evaluated, even if the value was
+   * neither a number nor a boolean. Used to tell which lines ran.
    */
   readonly visited: readonly number[];
   /** The mutations in `reached` that negate a boolean. */

@@ -15,7 +15,7 @@ export type FileMutation = Mutation & { readonly file: string };
 
 export type MutationReport = {
   readonly testedCount: number;
-  /** The mutations with which no test fails. This includes one entry for each line that no test reaches. */
+  /** The mutations that no test detects. Each line that no test reaches also has one placeholder entry here. */
   readonly survivors: readonly FileMutation[];
   /** Tests that were ignored because they fail on the unmodified sources, or when they are repeated. */
   readonly unreliableTests: readonly string[];
@@ -31,7 +31,7 @@ export type MutationOptions = {
   readonly print: (text: string) => void;
 };
 
-/** Slower tests run last. */
+/** Tests that take longer than this run in a second pass, after the fast ones. */
 const fastTestMaxMs = 3_000;
 
 export async function runMutationTests(
@@ -78,8 +78,8 @@ export async function runMutationTests(
       const needed = selected.filter(({ test }) => (tests[test]?.changes.length ?? 0) > 0);
       const paths = new Set(needed.map(({ file }) => relative(repository, file)));
       if (paths.size === 0) continue;
-      // A mutation can crash the process before the remaining tests run. That counts as a kill, and
-      // the run is repeated without it.
+      // A mutation can crash the test process before the remaining tests have run. That counts as a
+      // kill, so repeat the run without the killed mutations until it completes.
       for (let isComplete = false; !isComplete;) {
         const lines = await run<Kill>([...paths], { tests: omitKilled(tests, killed) });
         for (const line of lines) killed.set(line.change, line);
@@ -123,7 +123,7 @@ function omitKilled(
   );
 }
 
-/** Merges the two results of each test, which is reliable only if it passed both times. */
+/** Merges the results of the two coverage runs of each test. A test is reliable only if it passed both times. */
 function mergeRepetitions(lines: readonly TestCoverage[]): readonly TestCoverage[] {
   const tests = new Map<string, TestCoverage>();
   for (const line of lines) {

@@ -1,5 +1,6 @@
-// A custom vitest runner. The coverage run records which mutations each test reaches. A mutation
-// run then repeats each test once for each of those mutations that no test has killed yet.
+// A custom vitest runner for mutation testing. The coverage run records which mutations each test
+// reaches. A mutation run then repeats each test once per reached mutation, skipping those that are
+// already killed.
 import { setMaxListeners } from 'node:events';
 import fs from 'node:fs';
 import fc from 'fast-check';
@@ -16,11 +17,14 @@ const mutationSwitch = new MutationSwitch();
 Object.assign(globalThis, { $mutation: mutationSwitch });
 // Make property tests deterministic, and skip shrinking.
 fc.configureGlobal({ seed: 1, endOnFailure: true });
-// A test can add event listeners on every repetition.
+// Disable the listener leak warning, because a test may add event listeners on every repetition.
 setMaxListeners(0);
 /** The IDs of the killed mutations. All test files of a run share this set, because they run in one process. */
 const killed = new Set<number>();
-/** An error outside any test, which a mutation can cause. It counts as a failure of the current test. */
+/**
+ * An uncaught exception or unhandled rejection, which a mutation can cause. It counts as a failure
+ * of the current test.
+ */
 let uncaughtError: unknown;
 for (const event of ['uncaughtException', 'unhandledRejection'] as const) {
   process.on(event, (error: unknown) => (uncaughtError ??= error));
@@ -46,7 +50,8 @@ export default class MutationRunner extends TestRunner {
     super.onBeforeTryTask(test);
     this.#startedAt = performance.now();
     uncaughtError = undefined;
-    // In the coverage run, cut the repetition of a long test short.
+    // The coverage run executes each test twice. For a long test, abort the second execution with a
+    // step limit of 0.
     if (plan.tests === undefined && round?.repeats === 1 && mutationSwitch.steps > longTestSteps) {
       mutationSwitch.start(-1, 0);
       return;

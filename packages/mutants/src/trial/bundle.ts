@@ -5,7 +5,7 @@ import { rolldown } from 'rolldown';
 import type { Edit } from '../catalog/mutant.js';
 import { applyEdits, repository } from './plant.js';
 
-/** The entry module of each checker. Each exports `findFailure` (see run-seeds.ts). */
+/** The entry module of each checker. It must export `findFailure`, a `SeedRunner` (see run-seeds.ts). */
 const checkerModules = {
   cluster: 'packages/sim/test/mutant-checker.ts',
   core: 'packages/raft/test/simulation/mutant-checker.ts',

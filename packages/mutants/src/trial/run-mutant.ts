@@ -13,19 +13,26 @@ import type { TestResult } from './tests-main.js';
 
 export type Verdict = {
   readonly mutant: Mutant;
-  /** `otherwise` means that something failed, but not what this bug is expected to violate. */
+  /**
+   * `caught` means that the expected invariant or test failed, `otherwise` that a different one
+   * did, and `survived` that nothing failed.
+   */
   readonly outcome: 'caught' | 'otherwise' | 'survived';
-  /** The violated invariant, the title of the failed test, or the reason why there is neither. */
+  /**
+   * The name of the violated invariant or the title of the failed test. It is "the checker
+   * finishes" if the checker hung or crashed, and empty if nothing failed.
+   */
   readonly found: string;
   readonly message: string;
-  /** The failing seed, and in `seeds` the number of seeds run. Only the simulation-based checkers set them. */
+  /** The failing seed. Set only by the simulation-based checkers. */
   readonly seed: number | undefined;
+  /** The number of seeds that were run. Set only by the simulation-based checkers. */
   readonly seeds: number | undefined;
   readonly cpuMs: number;
 };
 
 export type RunOptions = {
-  /** The checker's CPU time limit, in seconds. */
+  /** The checker's CPU time limit. */
   readonly budgetS: number;
   readonly signal: AbortSignal;
 };
@@ -36,8 +43,8 @@ export async function runMutant(mutant: Mutant, options: RunOptions): Promise<Ve
   const check = mutant.judge === 'tests' ? checkWithTests : checkWithSeeds;
   const result = await check(mutant, options).catch(toUnfinishedResult);
   const { invariant, ...rest } = result;
-  // Match the message too. An error that the Raft core throws has no invariant name that says what
-  // is wrong.
+  // Match against the message too. An error thrown by the Raft core is not a named invariant, so
+  // only its message says what went wrong.
   const isExpected =
     invariant !== undefined && mutant.violates.test(`${invariant} ${result.message}`);
   const outcome = invariant === undefined ? 'survived' : isExpected ? 'caught' : 'otherwise';
@@ -92,7 +99,7 @@ export async function runSeeds(
 }
 
 async function checkWithTests(mutant: Mutant, options: RunOptions): Promise<CheckerResult> {
-  // Run only the expected tests, because others might fail first.
+  // Run only the tests that are expected to fail. Another test might fail first and end the run.
   const tests = { file: mutant.tests ?? '', names: mutant.violates.source };
   const { failed, cpuMs } = await runTests(tests, listEdits(mutant), options);
   const [invariant] = failed;

@@ -1,7 +1,9 @@
-// Runs seeds for the simulation-based checkers. bundle.ts combines this module with a checker.
+// The main loop of the simulation-based checkers, which runs one simulation per seed. bundle.ts
+// combines this module with a checker.
 //
-// Usage: `node checker.mjs AIM CPU_SECONDS SEED...`. A final seed such as "1-" means 1 and all
-// later seeds. Prints a `SeedResult` as one line of JSON.
+// Usage: `node checker.mjs AIM CPU_SECONDS SEED...`. AIM names the simulation settings
+// (`Mutant.aim`). A last seed such as "1-" means 1 and all later seeds. Prints a `SeedResult` as
+// one line of JSON.
 
 export type Failure = { readonly invariant: string; readonly message: string };
 
@@ -12,7 +14,7 @@ export type SeedRunner = (
 ) => Failure | undefined | Promise<Failure | undefined>;
 
 export type SeedResult = {
-  /** The first failing seed, whose failure is in `failure`. Both are undefined if no seed failed. */
+  /** The first seed that failed, or undefined if none did. */
   readonly seed?: number;
   readonly failure?: Failure;
   /** The number of seeds that were run. */

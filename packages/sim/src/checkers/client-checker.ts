@@ -1,6 +1,6 @@
-// Checks the responses that v2 clients receive against the applied events. Responses carry store
-// indexes, which place each one directly in the order of all changes, so no linearizability search
-// is needed during the run.
+// Checks the responses that v2 clients receive against the events that the store applied. Each
+// response carries a store index, which fixes its position in the history, so this needs no
+// linearizability search.
 import type { Action, Outcome, KeyVersion } from '@corral/checker';
 import type { CheckResults } from '@corral/raft/testing';
 import type { StoreChecker } from './store-checker.js';

@@ -48,7 +48,10 @@ export class DurabilityTracker implements DurableLog {
     return index <= this.lastIndex && this.#terms[index] === term;
   }
 
-  /** Returns every tail that a crash could leave now: the durable one, and the one after each in-flight batch. */
+  /**
+   * Returns every log tail that a crash could leave behind now: the durable tail, plus the tail
+   * after each batch that is still being saved.
+   */
   possibleTails(): readonly LogTail[] {
     const { term, vote } = this.hardState;
     const lastTerm = this.#terms[this.lastIndex] ?? 0;

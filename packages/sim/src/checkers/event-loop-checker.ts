@@ -5,7 +5,10 @@ import { countVisits } from '@corral/mvcc/testing';
 import type { CheckResults } from '@corral/raft/testing';
 import type { SimProcess } from '../time/process.js';
 
-/** Long operations yield after 5,000 steps. The margin is for short operations in the same iteration. */
+/**
+ * The most key versions that a member may process in one event-loop iteration. Long operations
+ * yield after 5,000, and the rest is a margin for short ones.
+ */
 const stepsMax = 12_000;
 /** The limit on response bytes per iteration. Long responses are sent in chunks. */
 const responseBytesMax = 1024 * 1024;
@@ -20,12 +23,15 @@ export class EventLoopChecker implements Disposable {
     this.#stopCounting = countVisits(() => (this.#steps += 1));
   }
 
-  /** Resets the step count. Call it before an iteration, and after other code has read the stores. */
+  /**
+   * Resets the step count. Call it before each iteration, and after a checker has read the stores,
+   * so that those reads do not count.
+   */
   reset(): void {
     this.#steps = 0;
   }
 
-  /** Checks the iteration that a member has just finished. */
+  /** Checks the work done in the event-loop iteration that a member has just finished. */
   checkIteration(host: string, process: SimProcess): void {
     const steps = this.#steps;
     const bytes = process.responseBytes;

@@ -7,13 +7,15 @@ import type { Event, Store } from '@corral/store';
 export class StoreChecker {
   readonly #verdicts: CheckResults;
   readonly #wallTimeMax: () => number;
-  /** The events by store index. TTL refreshes and hidden keys leave holes. */
+  /**
+   * The events by store index. The array is sparse, because TTL refreshes and changes to hidden
+   * keys produce no watch event.
+   */
   readonly #events: (Event | undefined)[] = [];
   /** For each key, the indexes at which it changed, in ascending order. */
   readonly #changes = new Map<string, number[]>();
-  /** The index at which each client value was written. */
+  /** The store index at which each value was written. Clients never write the same value twice. */
   readonly #indexByValue = new Map<string, number>();
-  /** Hashes of the whole store, by store index. */
   readonly #hashes = new Map<number, string>();
 
   /** `wallTimeMax` returns the latest time that any member's clock has shown. */
@@ -62,8 +64,8 @@ export class StoreChecker {
   }
 
   /**
-   * Returns the index at which a write's value was applied, `never` if it was not, or undefined if
-   * the operation has no value.
+   * Returns the store index at which an operation's value was written, or `'never'` if it was not.
+   * Returns undefined if the operation writes no value.
    */
   findWriteIndex({ action }: Operation): number | 'never' | undefined {
     return 'value' in action ? (this.#indexByValue.get(action.value) ?? 'never') : undefined;
@@ -73,7 +75,7 @@ export class StoreChecker {
     return this.#events[index];
   }
 
-  /** Returns the index of the first event on a client key at or after `index`. */
+  /** Returns the index of the first event at or after `index` that changed a client's key (under `/1/`). */
   nextUserEvent(index: number): number | undefined {
     for (let current = index; current < this.#events.length; current += 1) {
       if (this.#events[current]?.node.key.startsWith('/1/') === true) return current;
@@ -108,7 +110,7 @@ export class StoreChecker {
       this.#events[index] = event;
       const { key, value } = event.node;
       if (event.action === 'expire') this.#checkExpiry(event);
-      // fleet's keys are excluded, because its machines write the same value repeatedly.
+      // Skip fleet's keys, because fleet machines legitimately write the same value repeatedly.
       if (value !== undefined && key.startsWith('/1/') && !key.startsWith('/1/fleet/')) {
         // Client values are unique, so a repeated value means that a request was applied twice.
         const firstIndex = this.#indexByValue.get(value);

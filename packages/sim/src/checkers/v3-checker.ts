@@ -7,13 +7,19 @@ import type { Event, KeyValue, MvccStore } from '@corral/mvcc';
 import { NaiveStore } from '@corral/mvcc/testing';
 import type { CheckResults } from '@corral/raft/testing';
 
-/** The calls that are checked. `NaiveStore` has a method with the same name for each. */
+/**
+ * The v3 RPCs whose responses are checked. The reference model, `NaiveStore`, has a method of the
+ * same name for each.
+ */
 export type CheckedCall = 'put' | 'deleteRange' | 'range' | 'txn';
 type RequestOf<Name extends CheckedCall> = ReturnType<(typeof rpcs)[Name]['request']['decode']>;
 export type AnyRequest = { [Name in CheckedCall]: readonly [Name, RequestOf<Name>] }[CheckedCall];
 export type AnyResponse = { readonly header: { readonly revision: number } | undefined };
 
-/** The key range of the large requests. Their client checks them itself, because the model is too slow for them. */
+/**
+ * The keys that the large-request client uses. That client checks them itself, because the
+ * reference model is too slow for so many keys.
+ */
 export const largeKeyRange = { key: 'large/', rangeEnd: 'large0' };
 const watchAllRequest = { key: '\0', rangeEnd: '\0', startRevision: 0, prevKv: false, filters: [] };
 
@@ -32,9 +38,9 @@ export class V3Checker {
   observedRevision = 1;
 
   /**
-   * `onChange` is called once per change, when the first member applies it. `defer` must run a
-   * function after the member's current event-loop iteration, but before any client sees the
-   * result.
+   * `onChange` is called once per change, when the first member applies it. `defer` must run its
+   * callback after the member's current event-loop iteration, but before any client receives a
+   * response.
    */
   constructor(
     verdicts: CheckResults,
@@ -68,7 +74,8 @@ export class V3Checker {
     const catchUp = (): void => {
       while (watcher.isBehind) {
         const result = watcher.read(Infinity);
-        // A snapshot has moved the store past its retained history, so start a new watch.
+        // The member has installed a snapshot, and no longer has the missed revisions. Start a new
+        // watch.
         if (result.kind === 'compacted') {
           watcher.close();
           this.follow(host, store);
@@ -77,7 +84,8 @@ export class V3Checker {
         onEvents(result.events);
       }
     };
-    // Defer the read, so that the checker's work does not count toward the member's event-loop limit.
+    // Defer the catch-up, so that the checker's reads do not count toward the member's work limit
+    // per event-loop iteration.
     const onBehind = (): void => this.#defer(catchUp);
     const watcher = store.watch(watchAllRequest, { onEvents, onBehind });
   }
@@ -118,8 +126,8 @@ export class V3Checker {
       });
       this.observedRevision = Math.max(this.observedRevision, revision);
     }
-    // A call that changes nothing returns the current revision. Any other call must have run on the
-    // revision before the one it returns.
+    // If the model gives the same response at `revision`, the call changed nothing. Otherwise it
+    // must be a write that was applied on top of `revision - 1`.
     const isWrite = actual !== this.#runModel(request, revision);
     const expected = isWrite ? this.#runModel(request, revision - 1) : actual;
     const isCorrect = actual === expected && (!isWrite || revision > observedRevision);

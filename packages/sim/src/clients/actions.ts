@@ -1,5 +1,5 @@
-// Translates a client's action into a v2 HTTP request or a store command, and the response into an
-// `Outcome` for the history checker.
+// Translates a client's action into a v2 HTTP request or a store command. Also translates the
+// response into an `Outcome` for the linearizability checker.
 import type { Action, Outcome, KeyVersion } from '@corral/checker';
 import type { WriteOutcome } from '@corral/kv-raft/parts';
 import type { Command, Event } from '@corral/store';

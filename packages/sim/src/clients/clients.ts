@@ -116,8 +116,8 @@ export class Clients {
       action,
       observedIndex: this.#checker.observedIndex,
     };
-    // Non-quorum reads from one member never go back in time within a `readEpoch`, so each epoch
-    // counts as a separate node.
+    // Non-quorum reads from one member must not go back in time, except when its `readEpoch`
+    // changes. So the history checker sees each epoch as a separate node.
     const node = machine === undefined ? 'none' : `${machine.host} ${machine.readEpoch}`;
     this.#pending += 1;
     roundTrip<Outcome>(

@@ -7,8 +7,8 @@ import type { SimProcess } from '../time/process.js';
 export type RequestTarget = { readonly app: App | undefined; readonly process: SimProcess };
 
 /**
- * Why there was no response. `nobody` means that no member was there to receive the request. `lost`
- * means that the request may have been applied.
+ * Why there was no response. `nobody`: the member was down, so the request was not applied. `lost`:
+ * the member died or the request timed out, so it may have been applied.
  */
 export type NoResponse = 'nobody' | 'lost';
 

@@ -14,7 +14,10 @@ export class TtlClient {
     this.#prng = sim.prng.fork('leases');
   }
 
-  /** Returns the path of a key that the leader should already have expired by its own clock, if there is one. */
+  /**
+   * Returns the path of a key that still exists on the leader although the leader's clock says that
+   * it has expired.
+   */
   findOverdueKey({ process, backend }: Machine): string | undefined {
     for (let i = 0; i < keyCount; i += 1) {
       const path = keyPath(i);

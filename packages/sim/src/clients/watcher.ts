@@ -1,5 +1,5 @@
-// A v2 client that watches all keys, reconnecting to any member as needed. It must receive every
-// event once and in order, which is checked against the event sequence that all members share.
+// A v2 client that watches all keys, and reconnects to a random member when a watch ends. It checks
+// that it receives every event exactly once and in order.
 import type { Prng } from '@corral/kit';
 import type { StoreChecker } from '../checkers/store-checker.js';
 import type { SimContext } from '../machine/machine.js';
@@ -11,7 +11,7 @@ type WatchEvent = {
   readonly node: { readonly key: string; readonly modifiedIndex: number };
 };
 
-/** The number of events that a member keeps for watchers that resume. */
+/** The number of past events that a member keeps for watches that resume at an earlier index. */
 const historyMax = 1_000;
 
 export class Watcher {
@@ -71,8 +71,8 @@ export class Watcher {
   }
 
   /**
-   * Handles a response without an event. A 200 means that there was no event up to the index in its
-   * `X-Etcd-Index` header.
+   * Checks a watch response that contained no event. Status 200 means that nothing changed up to
+   * the index in its `X-Etcd-Index` header.
    */
   #checkEmptyResponse({ status, headers }: HttpResponseHead): void {
     // A member that is shutting down rejects all requests.

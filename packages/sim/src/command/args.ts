@@ -1,5 +1,5 @@
-// Parses the command line into a `Command`. An option that does not apply is an error, never
-// silently ignored.
+// Parses the command line into a `Command`. Passing an option that does not apply to the command is
+// an error.
 import { parseArgs } from 'node:util';
 import { parseArgsErrorMessage, errorMessage } from '@corral/kit';
 import { faultKinds } from '../options/options.js';
@@ -12,17 +12,18 @@ export type Command = {
   readonly from: number;
   /** The last seed. Infinity means that seeds run until the time limit. */
   readonly to: number;
-  /** The time limit. Undefined means that all seeds are run. */
+  /** The time limit. If undefined, the whole range of seeds runs. */
   readonly minutes: number | undefined;
   readonly jobs: number;
   readonly profile: ProfileName;
-  /** Overrides for the settings that a seed chooses. */
+  /** Overrides for the simulation options that the seed would otherwise choose. */
   readonly settings: Partial<SimOptions>;
   readonly trace: boolean;
   readonly shrink: boolean;
   readonly output: 'text' | 'json';
-  /** `workers` and `members` apply only to the `scale` command. */
+  /** The number of fleet workers, for the `scale` command only. */
   readonly workers: number;
+  /** The number of members, for the `scale` command only. */
   readonly members: number;
 };
 

@@ -16,7 +16,7 @@ export type CommandContext = {
   readonly clock: Clock;
   readonly out: (text: string) => void;
   readonly err: (text: string) => void;
-  /** Identifies the code under test, by its commit and any modified files. */
+  /** The version of the code under test: its commit and any modified files. */
   readonly code: string;
 };
 
@@ -41,7 +41,7 @@ export async function runCommand(command: Command, context: CommandContext): Pro
   return isSimulatorBug ? exitCode.simulatorBug : exitCode.violation;
 }
 
-/** Prints the result together with the version of the code, since a verdict applies only to that version. */
+/** Prints the result along with the version of the code that it applies to. */
 function printResult(
   result: object,
   text: string,

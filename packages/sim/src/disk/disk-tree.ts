@@ -19,13 +19,13 @@ export class FileNode {
   /** Undo records for the writes since the last sync, oldest first. */
   #unsynced: UndoRecord[] = [];
   /**
-   * The on-disk content of pages whose sync failed. The page cache still shows the new data and
-   * considers it written. A later write to such a page gives the whole page another chance to be
-   * persisted.
+   * The real on-disk content of each page whose sync failed. The page cache still shows the new
+   * data and considers the page clean. Writing to the page marks it dirty again, so that all of it
+   * may still be persisted.
    */
   #failedPages = new Map<number, Buffer>();
   #durableSize: number;
-  /** The offset of the last durable write. */
+  /** The file offset at which the last synced write started. */
   #lastWriteAt = 0;
 
   constructor(bytes: Buffer = Buffer.alloc(0)) {
@@ -118,10 +118,11 @@ export class FileNode {
   }
 
   /**
-   * Corrupts data at rest, with immediate effect on disk: a bit flips, a sector is zeroed,
-   * overwritten or swapped with another, or the file is truncated. Returns a description. The
-   * corruption starts before the last write, because no program could tell damage to a log's last
-   * record from a write torn by a crash.
+   * Corrupts data that is already on disk, and returns a description. It flips a bit, truncates the
+   * file, or zeroes, overwrites or swaps a sector.
+   *
+   * The damage always starts before the last write, because damage to a log's last record is
+   * indistinguishable from a write torn by a crash.
    */
   damage(prng: Prng, requestedKind?: DamageKind): string {
     const kind = requestedKind ?? damageKinds[prng.below(damageKinds.length)] ?? 'flip';
@@ -178,7 +179,7 @@ function listPages(position: number, length: number): number[] {
 
 export type DiskNode = FileNode | DirectoryNode;
 
-/** An undo record for one unsynced directory change, which holds each affected name with its previous node. */
+/** Undoes one unsynced directory change. It lists each affected name with the node that it referred to before. */
 type DirectoryUndoRecord = readonly (readonly [string, DiskNode | undefined])[];
 
 export class DirectoryNode {

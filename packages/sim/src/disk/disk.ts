@@ -1,5 +1,5 @@
-// A machine's simulated disk, which each process mounts as the `DiskFs` of the storage code.
-// Operations take virtual time and can fail, and unsynced data may be lost in a crash.
+// A machine's simulated disk. Each process mounts it to get the `DiskFs` that the storage code
+// uses. Operations take virtual time and can fail, and unsynced data may be lost in a crash.
 import { basename, dirname } from 'node:path';
 import type { Prng } from '@corral/kit';
 import { toFileContent } from '@corral/kv-raft/parts';
@@ -23,8 +23,8 @@ export type DiskTimes = {
   readonly writeMs: number;
   readonly syncMs: number;
   /**
-   * Copy-on-write, as in Btrfs or ZFS. Overwriting data also needs free space, and the old blocks
-   * are freed by the next sync.
+   * Simulates a copy-on-write file system, such as Btrfs or ZFS. Overwriting data also needs free
+   * space, and the next sync frees the old blocks.
    */
   readonly copiesOnWrite?: boolean;
 };
@@ -43,11 +43,14 @@ export class SimDisk {
   fault: (operation: Operation) => string | undefined = () => undefined;
   /** Called before each modifying operation takes effect. */
   onOperation: (operation: Operation) => void = () => undefined;
-  /** Whether an operation has failed since the process started. The process may legitimately exit in that case. */
+  /**
+   * Whether an injected I/O error has occurred since the process started. If so, the process is
+   * allowed to exit.
+   */
   hadIoError = false;
   /**
-   * Whether a write has hit ENOSPC. That may keep a process from starting, but a running process
-   * must survive it.
+   * Whether a write has failed with ENOSPC. A process may then fail to start, but a running process
+   * must not exit.
    */
   ranOutOfSpace = false;
   /** The number of modifying operations so far. */
@@ -58,7 +61,7 @@ export class SimDisk {
     this.#times = times;
   }
 
-  /** Makes the next operation of this kind fail with EIO, and lose the data that it should have saved. */
+  /** Makes the next operation of this kind fail with EIO. Its data is lost. */
   failOnce(kind: 'sync' | 'write'): void {
     this.fault = (operation) => {
       if (operation.kind !== kind) return undefined;
@@ -182,8 +185,8 @@ export class SimDisk {
   }
 
   /**
-   * Opens a file for synchronous writes. The data reaches the page cache immediately, and the disk
-   * after the duration of a sync. A crash in between can keep any part of it.
+   * Opens a file for synchronous writes, like O_DSYNC. A write reaches the page cache immediately,
+   * but is durable only after the sync delay. A crash in between can keep any part of it.
    */
   #openDurableFile(process: SimProcess, path: string, file: FileNode): DiskFile {
     const handle = this.#openFile(process, path, file);
@@ -213,7 +216,6 @@ export class SimDisk {
     });
   }
 
-  /** Throws if `fault` makes the operation fail. */
   #throwIfFaulty(operation: Operation): void {
     const errno = this.fault(operation);
     if (errno === undefined) return;
@@ -226,8 +228,8 @@ export class SimDisk {
   }
 
   /**
-   * Takes the space for a write of `writtenBytes` that extends the file by `addedBytes`. Throws
-   * ENOSPC if there is not enough.
+   * Deducts a write from the free space, or throws ENOSPC. `writtenBytes` is the length of the
+   * write, and `addedBytes` is how much the file grows.
    */
   #allocate(path: string, addedBytes: number, writtenBytes: number): void {
     if (this.freeBytes === undefined) return;

@@ -1,5 +1,5 @@
-// The fault injector. Each kind of fault has its own random stream, from which each single fault
-// forks another. Skipping one fault therefore leaves the others unchanged.
+// The fault injector, named as in Jepsen. Every single fault gets its own random number generator,
+// so skipping one fault does not change the others.
 import type { Prng } from '@corral/kit';
 import type { SimContext, Machine } from '../machine/machine.js';
 import { faultKinds } from '../options/options.js';
@@ -44,8 +44,8 @@ export class Nemesis {
   }
 
   /**
-   * Calls `inject` at random intervals that average `meanMs`, until `heal` is called. Each fault
-   * gets its own random stream.
+   * Calls `inject` at random intervals that average `meanMs`, until `heal` is called. Each call
+   * gets its own random number generator.
    */
   repeat(kind: string, prng: Prng, meanMs: number, inject: (faultPrng: Prng) => void): void {
     let faultNumber = 0;
@@ -157,8 +157,8 @@ export class Nemesis {
   }
 
   /**
-   * Corrupts or wipes a disk. It is always the first machine's disk, so the other members still
-   * have whatever it loses.
+   * Corrupts or wipes a disk. Only the first machine is ever damaged, so the other members always
+   * have the data that it loses.
    */
   #damage(prng: Prng, durationMs: number): boolean {
     const [machine] = this.#sim.machines;
@@ -169,7 +169,8 @@ export class Nemesis {
     this.#sim.log(`${machine.host}: ${wiped ? 'disk wiped' : machine.disk.damage(prng)}`);
     if (wiped) machine.disk.wipe();
     machine.damaged = true;
-    // A wiped member restarts under its old ID only if the other members know it, and so can reject it.
+    // If its peers know a wiped member, it restarts under its old ID and they should reject it.
+    // Otherwise nobody could detect the data loss, so the operator replaces it.
     machine.lostData ||= wiped && isKnownToPeers;
     machine.needsReplacement = wiped && !machine.lostData;
     return true;

@@ -60,8 +60,8 @@ export class Operator {
     const isVoter = machine.memberSpec?.id !== learner?.id;
     if (learner !== undefined && prng.next() < 0.5) this.#promote(learner, via);
     else if (machine.memberSpec === undefined) this.#add(machine, via, prng.next() < 0.5);
-    // Never remove one of only two voters. The last voter might need the other one, which already
-    // knows that it was removed (see the README).
+    // Never remove one of only two voters. The remaining voter might still need the vote of the
+    // removed one, which would no longer take part (see the README).
     else if (!isVoter || members.filter(({ isLearner }) => !isLearner).length > 2) {
       this.#remove(machine, via);
     } else return false;
@@ -125,8 +125,8 @@ export class Operator {
   }
 
   /**
-   * Replaces members that cannot start again. Also starts members that were added but never
-   * started, which happens when the response to the request is lost.
+   * Replaces members that cannot restart. Also starts members that were added to the cluster but
+   * never started, because the response to the add request was lost.
    */
   repair(): void {
     const { machines } = this.#sim;
@@ -140,7 +140,8 @@ export class Operator {
         this.#remove(machine, mostCurrent);
         return;
       }
-      // A lagging member's list may not include the broken member yet, so wait until it has caught up.
+      // A lagging member may not know of the broken member yet. Wait until it has caught up before
+      // concluding that the removal is done.
       if (appliedIndex(mostCurrent) < this.#checker.committed.length - 1) return;
       machine.retire();
       this.#add(machine, mostCurrent);

@@ -16,7 +16,7 @@ export type ResponseRecord = {
   readonly size: number;
 };
 
-/** The simulation as seen by etcd clients on other machines. */
+/** The parts of the simulation that an etcd client on another machine needs. */
 export interface ClientContext extends SimContext {
   /** Called for each response that a member sends to such a client. */
   recordResponse(response: ResponseRecord): void;
@@ -98,7 +98,7 @@ export class SimExchange implements Transport {
 class PendingRequest {
   /** Whether a member may have received the request. */
   isSent = false;
-  /** Called when the request finishes, to cancel the dial timeout or the listener for the member's death. */
+  /** Called when the request finishes. Cancels the dial timer, or stops listening for the member's exit. */
   cleanUp = (): void => undefined;
   hangUp = (): void => undefined;
   readonly #process: SimProcess;

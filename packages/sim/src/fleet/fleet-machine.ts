@@ -34,7 +34,10 @@ export class FleetMachine {
   /** Undefined while the machine is down. */
   #units: FakeUnits | undefined;
   #running = new Set<string>();
-  /** fleetd's fencing timestamp. Like everything under /run, it is lost when the machine goes down. */
+  /**
+   * When fleetd last reset its fencing countdown. This survives a restart of fleetd, but is lost
+   * when the machine goes down, like everything under /run.
+   */
   #fencedFromMs: number | undefined;
   #process: SimProcess | undefined;
   #fleetd: Fleetd | undefined;
@@ -90,7 +93,7 @@ export class FleetMachine {
         pageLimit: 100,
       },
       etcd: {
-        // Rotate the endpoints, so that the machines start with different members.
+        // Rotate the endpoints, so that each machine tries a different member first.
         endpoints: [
           ...endpoints.slice(machineNumber % 3),
           ...endpoints.slice(0, machineNumber % 3),
@@ -160,7 +163,7 @@ function bindUnitsToProcess(
     enable: (unit) => delayed(() => units.enable(unit)),
     command: (command, unit) =>
       delayed(async () => {
-        // The fake can start a unit only if it is stopped, so a restart is a stop and a start.
+        // `FakeUnits` only starts a unit that is stopped, so implement a restart as a stop and a start.
         if (command === 'restart') await units.stop(unit);
         return units.command(command === 'restart' ? 'start' : command, unit);
       }),

@@ -22,7 +22,7 @@ const unitsMax = 12;
 const retryMs = 500;
 
 export class FleetUser {
-  /** The desired state of each unit, as far as the registry has accepted it. */
+  /** The desired state of each unit. A change appears here once the registry has accepted it. */
   readonly desiredUnits = new Map<string, DesiredUnit>();
   readonly #sim: ClientContext;
   readonly #prng: Prng;

@@ -1,6 +1,6 @@
-// Runs fleet on the simulated cluster, with machines that run the real fleetd, a user and faults.
-// It checks that no unit runs on two machines, and that every unit reaches its desired state after
-// the faults end.
+// The fleet workload. It runs real fleetd instances and a simulated user against the cluster, while
+// injecting faults. It checks that no unit runs on two machines, and that every unit reaches its
+// desired state after the faults end.
 import type { Nemesis } from '../faults/nemesis.js';
 import type { FleetOptions } from '../options/options.js';
 import type { ClientContext } from './exchange.js';

@@ -20,10 +20,7 @@ export class ElectionLog {
   readonly #log: (text: string) => void;
   /** Each candidate's latest request, separately for pre-votes and votes. */
   readonly #requests = new Map<string, ReceivedRequest>();
-  /**
-   * The last line logged about each candidate. It suppresses the duplicates that retries and
-   * duplicated messages would cause.
-   */
+  /** The last line logged about each candidate, used to skip repeats from retries and duplicated messages. */
   readonly #lastLines = new Map<NodeId, string>();
 
   constructor(id: NodeId, log: (text: string) => void) {

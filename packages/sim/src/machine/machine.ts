@@ -59,7 +59,7 @@ export interface SimContext {
   machine(host: string): Machine;
   schedule(delayMs: number, run: () => void): void;
   sleep(ms: number): Promise<void>;
-  /** Starts a process on a machine with the given clock. */
+  /** Starts a simulated process that uses the given machine clock. */
   spawn(clocks: ClockState): SimProcess;
   /** Returns a number that is unique within the simulation. */
   nextId(): number;
@@ -68,8 +68,8 @@ export interface SimContext {
 }
 
 /**
- * What a `Machine` needs from the simulation: the checkers, and handlers for the ways in which its
- * member can exit.
+ * What a `Machine` needs from the simulation: the invariant checkers, and callbacks for when its
+ * member fails or is removed.
  */
 export interface MachineSupervisor extends SimContext {
   readonly checkers: { readonly raft: RaftChecker; readonly store: StoreChecker };
@@ -81,7 +81,6 @@ export interface MachineSupervisor extends SimContext {
   onRemoved(machine: Machine, process: SimProcess): void;
 }
 
-/** The member that a machine is assigned to run. */
 export type MemberSpec = {
   readonly id: NodeId;
   readonly initialState: NewMember;
@@ -98,7 +97,7 @@ type CoreObservers = {
   readonly log: (text: string) => void;
 };
 
-/** The real Raft core, which also passes every `Ready` to the checker. */
+/** The real `RaftNode`, extended to log elections and pass every `Ready` to the invariant checker. */
 class CheckedRaftNode extends RaftNode {
   readonly #checker: RaftChecker;
   readonly #view: MemberView;
@@ -150,24 +149,28 @@ export class Machine {
   /** Whether the member cannot start again, so that the operator has to replace it. */
   needsReplacement = false;
   /**
-   * Incremented whenever non-quorum reads from this machine may go back in time. That happens after
-   * a power failure, when a new member takes over the machine, and when the member starts serving
-   * without knowing whether its last entries are committed, because no leader told it within an
-   * election timeout.
+   * Incremented whenever non-quorum reads from this machine may return older data than before:
+   * - after a power failure
+   * - when a new member replaces the old one
+   * - when the member starts serving before applying its whole log, because no leader confirmed the
+   *   last entries within an election timeout
    */
   readEpoch = 0;
   /** Whether the last fault powered the machine off. Connections to it then time out instead of being refused. */
   isOff = false;
   /** Whether a graceful shutdown is in progress. */
   stopping = false;
-  /** The time of the last message from each other member. */
+  /** When a message was last received from each other member. */
   readonly lastHeardAt = new Map<NodeId, number>();
   readonly #sim: MachineSupervisor;
   readonly #prng: Prng;
   #transport: SimTransport | undefined;
   #lifecycle: MemberLifecycle | undefined;
   #durability = new DurabilityTracker();
-  /** The log tails that the previous process may have left on disk. */
+  /**
+   * The possible ends of the log that the previous process left on disk. The next process must
+   * recover one of them.
+   */
   #expectedTails: readonly LogTail[] | undefined;
   #startCount = 0;
 
@@ -188,8 +191,8 @@ export class Machine {
   }
 
   /**
-   * Whether every machine has stored the entry in which this member published its URLs, and so
-   * knows that it has run before.
+   * Whether all peers know that this member has run before. They do once they have stored the log
+   * entry in which it published its URLs.
    */
   get isKnownToPeers(): boolean {
     const { index = Infinity, term = 0 } =
@@ -206,8 +209,8 @@ export class Machine {
   }
 
   /**
-   * What a connection attempt finds: the member's transport, `nobody` (connection refused) or
-   * `silent` (timeout).
+   * The result of connecting to this machine: the member's transport, `nobody` (connection refused)
+   * or `silent` (timeout).
    */
   get listener(): SimTransport | 'nobody' | 'silent' {
     const { process } = this;
@@ -230,8 +233,8 @@ export class Machine {
   }
 
   /**
-   * Stops the member gracefully, as with SIGTERM. It transfers leadership, finishes in-flight
-   * requests and exits, and then `onStopped` is called.
+   * Stops the member gracefully, as with SIGTERM. The member transfers leadership and finishes
+   * in-flight requests. Calls `onStopped` once it has exited.
    */
   stop(onStopped: () => void): void {
     const { process } = this;
@@ -366,14 +369,18 @@ export class Machine {
     return openMember(dir, () => undefined);
   }
 
-  /** Checks the recovered state against what was durable, and returns the checker's view of the new process. */
+  /**
+   * Checks that the member recovered everything that was durable, and registers the new process
+   * with the Raft checker.
+   */
   #checkRecovery(id: NodeId, recovered: RecoveredState): MemberView {
     const { checkers, verdicts } = this.#sim;
     this.#durability.reset(recovered);
     const recoveredLog = { ...recovered, snapshot: recovered.snapshot?.meta };
     if (this.#expectedTails !== undefined)
       checkRecoveredTail(verdicts, id, recoveredLog, this.#expectedTails);
-    // A leader may still rely on entries that the member acknowledged before its disk was wiped.
+    // After a disk wipe, do not reset the checker's record of this member (`wouldStart`). A leader
+    // may still rely on the entries that it acknowledged before.
     this.view = checkers.raft[this.lostData ? 'wouldStart' : 'started'](
       id,
       this.#durability,
@@ -383,8 +390,8 @@ export class Machine {
   }
 
   /**
-   * Creates the v3 components if they are needed. Membership faults need them too, because learners
-   * are added through the v3 API.
+   * Creates the v3 components if the run uses the v3 API. Membership faults also need them, because
+   * learners are added through that API.
    */
   #prepareV3(process: SimProcess): ReturnType<typeof createV3Components> | undefined {
     const { options } = this.#sim;

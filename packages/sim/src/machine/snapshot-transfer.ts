@@ -11,8 +11,8 @@ const emptyPayload = Buffer.alloc(0);
 type SnapshotPeer = Pick<Endpoint, 'host' | 'process'> & { readonly snapshots: SnapshotFiles };
 
 /**
- * Sends a snapshot. `onDone` tells the sender whether the follower has stored it, and `onStored` is
- * called on the follower's side.
+ * Sends a snapshot to a follower. Once the file is durable, `onStored` is called in the follower's
+ * process. `onDone` tells the sender whether the transfer succeeded.
  */
 export function sendSnapshot(
   options: {
@@ -75,7 +75,10 @@ export function sendSnapshot(
   sendChunks().catch(() => finish(false));
 }
 
-/** Opens the follower's snapshot file. Steps run one after another, and a failed step cancels the later ones. */
+/**
+ * Opens the follower's snapshot file, and returns a queue that runs operations on it in order.
+ * After one fails, the rest are skipped.
+ */
 function createSnapshotSink(
   snapshots: SnapshotFiles,
   meta: SnapshotMeta,

@@ -1,6 +1,6 @@
-// Implements the peer `Transport` on the simulated network. It mirrors kv-raft's peer/ directory in
-// who dials whom, what a lost connection implies, and separate connections for snapshots. Messages
-// use the real wire encoding.
+// Implements the peer `Transport` on the simulated network. It follows the real one (kv-raft's
+// peer/ directory) in how it dials, handles lost connections, and sends snapshots on separate
+// connections. Messages use the real wire encoding.
 import type { Message, NodeId } from '@corral/raft';
 import {
   decodeHostMessage,
@@ -30,8 +30,8 @@ export type TransportOptions = {
   readonly events: TransportEvents;
   readonly snapshots: SnapshotFiles;
   /**
-   * Returns what a connection to `host` finds: a member's transport, `nobody` if the process is
-   * gone, or `silent` if the machine does not respond.
+   * Returns the result of connecting to `host`: a member's transport, `nobody` (connection refused)
+   * or `silent` (timeout).
    */
   readonly listener: (host: string) => SimTransport | 'nobody' | 'silent';
   /** The timeout for a connection attempt. */
@@ -45,7 +45,10 @@ export type TransportOptions = {
 type Peer = {
   readonly id: NodeId;
   host: string | undefined;
-  /** Whether the peer is known to have run before. The peer is told so when it connects. */
+  /**
+   * Whether this peer is known to have run before. The handshake tells the peer so, which lets it
+   * detect that it has lost its data.
+   */
   hasStarted: boolean;
   socket: Socket | undefined;
   isDialing: boolean;
@@ -180,7 +183,7 @@ export class SimTransport implements Transport {
         ...remote.#createSocketHandlers(self),
       },
     );
-    // The remote side gets the connection first, because it accepted it.
+    // The accepting side sees the connection before the dialing side does.
     const { hasStarted } = peer;
     remote.#options.process.after(0, () => remote.#accept(self, remoteSocket, hasStarted));
     peer.isDialing = false;

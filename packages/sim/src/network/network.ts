@@ -1,6 +1,6 @@
-// Simulates TCP connections over links that can be slow, cut or clogged. Within a connection, data
-// arrives in order or not at all, and a reset loses the data in flight. As in TCP, a lost packet
-// shows up as a delay.
+// Simulates TCP connections over links that can be slow, cut or temporarily stalled ("clogged").
+// Within a connection, data arrives in order or not at all, and a reset loses the data in flight.
+// As in TCP, a lost packet shows up as a delay.
 import { crc32 } from 'node:zlib';
 import type { Prng } from '@corral/kit';
 import type { EventLoop } from '../time/event-loop.js';
@@ -15,7 +15,7 @@ export type LinkTimes = {
   readonly resendMs: number;
 };
 
-/** Temporary faults that affect single frames. Real TCP allows none of them within a connection. */
+/** Temporary faults that affect individual frames. They go beyond what a real TCP connection can do. */
 export type FrameFault = 'drop' | 'duplicate' | 'reorder';
 
 /** The fraction of frames that an active frame fault affects. */
@@ -23,8 +23,8 @@ const frameFaultRatio = 0.2;
 /** The maximum extra delay of a duplicated or reordered frame. */
 const extraDelayMaxMs = 300;
 /**
- * Frame types from this one up carry snapshots. Frame faults skip them, because losing a chunk
- * would mean losing the connection.
+ * Frame types from this value up carry snapshots. They are exempt from frame faults, because a lost
+ * snapshot chunk would really be a lost connection.
  */
 const firstSnapshotFrameType = 30;
 
@@ -33,7 +33,7 @@ export type Endpoint = {
   readonly host: string;
   readonly process: SimProcess;
   readonly onFrame: (type: number, payload: Buffer) => void;
-  /** Called when the connection closes. `closedByPeer` is false if this side gave up on it. */
+  /** Called when the connection closes. `closedByPeer` is false if this side timed out. */
   readonly onClose: (closedByPeer: boolean) => void;
 };
 
@@ -83,9 +83,9 @@ export class Network {
   #isHealed = false;
 
   /**
-   * A socket closes after `silenceMs` without incoming data. After `noticeMs`, which defaults to
-   * `silenceMs`, it has sent something, and so learns from the remote OS whether the connection
-   * still exists.
+   * A socket closes after `silenceMs` without incoming data. After `noticeMs` (default:
+   * `silenceMs`) it is assumed to have sent a ping, so it closes earlier if the remote OS would
+   * respond with a reset.
    */
   constructor(
     loop: EventLoop,
@@ -173,7 +173,7 @@ export class Network {
     }
   }
 
-  /** Handles a paused process, whose peers may time out their connections to it. */
+  /** Starts the timeouts on connections to a process that has been paused. */
   onProcessPause(process: SimProcess): void {
     this.#monitorMatching((socket) => socket.peer.endpoint.process === process);
   }
@@ -271,8 +271,8 @@ export class Network {
   }
 
   /**
-   * Starts monitoring a socket for a timeout. Healthy sockets need no monitoring, because their
-   * pings would get through.
+   * Starts checking a socket for a timeout. Pings are not simulated: on a healthy connection they
+   * would always get through, so only sockets hit by a fault are checked.
    */
   #monitor(socket: Socket): void {
     if (socket.isMonitored || socket.closed) return;

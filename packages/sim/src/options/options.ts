@@ -1,6 +1,6 @@
 // The settings that a seed chooses: the cluster's size and configuration, and which faults are
-// enabled at what rate. This is swarm testing. If all faults were always enabled, they would mask
-// most bugs.
+// enabled at what rate. Each seed enables only some faults (swarm testing), because having all of
+// them active at once hides most bugs.
 import type { Prng } from '@corral/kit';
 import { defaultConfig } from '@corral/raft';
 import type { RaftConfig } from '@corral/raft';
@@ -33,8 +33,8 @@ export type FaultKind = keyof typeof meanIntervalMs;
 export const faultKinds = Object.keys(meanIntervalMs) as readonly FaultKind[];
 
 /**
- * Faults of the fleet profile. They hit the machines that run units, or make the store unavailable
- * for longer than the machines' TTL.
+ * Faults of the fleet profile. They hit the machines that run units, or make etcd unavailable for
+ * longer than the machines' TTL.
  */
 export const fleetFaultKinds = [
   'machine lost',
@@ -94,13 +94,13 @@ export type SimOptions = {
   readonly patienceMs: number;
   /** The mean time between two faults, for each enabled kind. */
   readonly everyMs: Readonly<Partial<Record<FaultKind, number>>>;
-  /** Adds machines that run fleet units. A seed never enables this by itself. */
+  /** Adds machines that run fleet units. Set only by a profile or `--settings`, never at random. */
   readonly fleet?: FleetOptions;
-  /** Enables the v3 API and its clients. A seed never enables this by itself. */
+  /** Enables the v3 API and its clients. Set only by a profile or `--settings`, never at random. */
   readonly v3?: boolean;
   /** The number of keys in the large v3 requests. 0 disables them. Set by profiles. */
   readonly largeKeys?: number;
-  /** Whether the keys of large requests are also attached to leases, and removed with them. */
+  /** Whether the large v3 requests also attach their keys to leases. */
   readonly largeLeases?: boolean;
   /** Faults to skip, by kind and number, such as "kill 3". */
   readonly skip: readonly string[];
@@ -118,7 +118,8 @@ export function drawOptions(prng: Prng): SimOptions {
   };
   const members = pick(3, 3, 3, 3, 5, 5, 1, 2, 4, 7);
   const enabled = new Set<FaultKind>(faultKinds.filter(() => chance(0.3)));
-  // The cluster survives a damaged disk only if the other members are a majority and stay one.
+  // Disk damage is survivable only if the undamaged members form a majority, which a membership
+  // change could break.
   if (members < 3 || enabled.has('membership')) enabled.delete('damage');
   const everyMs = Object.fromEntries(
     [...enabled].map((kind) => [kind, meanIntervalMs[kind] * (0.5 + prng.next())]),
@@ -162,7 +163,8 @@ export function drawOptions(prng: Prng): SimOptions {
     everyMs,
     skip: [],
   };
-  // These settings are drawn last, so that seeds from before they were added keep their other settings.
+  // These two settings were added later. Choosing them last keeps the other settings of existing
+  // seeds unchanged.
   const disk = { ...options.disk, copiesOnWrite: chance(0.3) };
   return { ...options, disk, failover: chance(0.5) ? 'etcd' : 'quick' };
 }

@@ -19,7 +19,7 @@ const profiles = {
     everyMs: {},
     v3: true,
     largeKeys: 15_000,
-    // Limit snapshots, because each one costs as much as the rest of the run.
+    // Take few snapshots, because each one takes as much CPU time as the rest of the run.
     snapshotCount: Math.max(500, base.snapshotCount),
   }),
   fleet: withFleet,
@@ -66,8 +66,8 @@ function onlyFaults(...kinds: readonly FaultKind[]): (base: SimOptions) => SimOp
 }
 
 /**
- * Enables the v3 workload. Only a fifth of the runs get large requests, because such a run costs as
- * much as several others.
+ * Enables the v3 workload. Only one run in five includes large requests, because they make a run
+ * several times slower.
  */
 function withV3(base: SimOptions, prng: Prng): SimOptions {
   const settings = { ...base, v3: true, largeLeases: true };
@@ -96,7 +96,8 @@ function withFleet(base: SimOptions): SimOptions {
     thinkMs: 1_000,
     watchers: 0,
     leaseMs: 0,
-    // Snapshot just often enough that members get snapshots, since they take most of the run time.
+    // Take snapshots rarely, because they dominate the run time, but often enough that some are
+    // sent to members.
     snapshotCount: Math.max(200, base.snapshotCount),
     // fleet relies on clocks that run at nearly the same rate.
     clockSpread: Math.min(base.clockSpread, 0.01),

@@ -1,7 +1,8 @@
-// Two checks of a member's on-disk state. The crash-point check crashes the machine at each disk
-// operation of a run, and the restarted member must recover everything that it acknowledged. The
-// corruption check damages files at random, which the member must either detect or be unaffected
-// by.
+// Two checks of how a member recovers from its disk:
+// - Crash points: crash the machine at each disk operation of a run. The restarted member must
+//   recover everything that it acknowledged.
+// - Corruption: damage its files at random. The member must detect the damage or be unaffected by
+//   it.
 import { seededPrng, silentLogger } from '@corral/kit';
 import { DiskError, openMember } from '@corral/kv-raft/parts';
 import { damageKinds } from '../disk/disk-tree.js';
@@ -54,8 +55,8 @@ function createSimulation(seed: number): Simulation {
 }
 
 /**
- * Crashes member n2 at each of its disk operations during a run of `operations` requests. Each
- * crash is tried with `variants` different torn writes.
+ * Runs `operations` client requests, and tests a crash of member n2 at each of its disk operations.
+ * Each crash is repeated `variants` times, losing different parts of the unsynced data.
  */
 export async function checkCrashPoints(options: {
   readonly seed: number;
@@ -70,7 +71,8 @@ export async function checkCrashPoints(options: {
   const copies: DiskCopy[] = [];
   const result = emptyResult();
   machine.disk.onOperation = ({ kind, path }) => {
-    // The member has acknowledged nothing before its log is open.
+    // Skip operations before the member has opened its log, since it cannot have acknowledged
+    // anything yet.
     if (machine.view === undefined) return;
     const operationNumber = machine.disk.operationCount;
     const description = `crashed at disk operation ${operationNumber} (${kind} ${path})`;
@@ -127,8 +129,8 @@ export async function checkCorruption(options: {
 }
 
 /**
- * Starts a member from a copy of its disk, and returns the error code if it fails to start.
- * Recovering any state other than one of `tails` is a violation.
+ * Opens a copy of a member's disk, and returns the error code if that fails. Records a violation
+ * unless the recovered log ends in one of `tails`.
  */
 async function recover(
   sim: Simulation,

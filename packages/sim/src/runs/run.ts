@@ -38,7 +38,7 @@ export type RunOptions = {
 };
 
 const recentEventsMax = 40;
-/** The invariant under which bugs in the simulator itself are reported. */
+/** The pseudo-invariant that a failure names when the simulator itself has a bug. */
 export const simulatorInvariant = 'the simulation itself works';
 
 export async function runSeed(seed: number, options: RunOptions = {}): Promise<Outcome> {
@@ -51,7 +51,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<O
   };
   const sim = new Simulation({ seed, change: options.change, onLog });
   let failure: Failure | undefined;
-  // An unhandled rejection would terminate a real process.
+  // Treat an unhandled rejection as a violation, because it would terminate a real process.
   const onRejection = (error: unknown): void => {
     sim.verdicts.expect(false, 'no error is forgotten', () => String((error as Error).stack));
   };

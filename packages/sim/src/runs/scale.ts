@@ -1,5 +1,6 @@
-// Measures the load that fleet workers put on a cluster. It runs more copies of the real fleetd
-// than one host could, on virtual time. The only fault is the death of the leader near the end.
+// Measures the load that fleet workers put on a cluster. Virtual time lets it run far more
+// instances of the real fleetd than a host could. The only fault is that the leader is killed near
+// the end.
 import { defaultConfig } from '@corral/raft';
 import type { ResponseRecord } from '../fleet/exchange.js';
 import type { FleetOptions, SimOptions } from '../options/options.js';

@@ -1,5 +1,5 @@
-// Shrinks a failing seed to the smallest settings that still violate the same invariant, with fewer
-// faults, machines and clients, and less time. Each component has its own random stream, so
+// Shrinks a failing run: finds settings with fewer faults, machines and clients, and less time,
+// that still violate the same invariant. Each component has its own random number generator, so
 // removing one barely affects the others.
 import type { SimOptions } from '../options/options.js';
 import { profile } from '../options/profiles.js';

@@ -1,5 +1,5 @@
-// Verifies check-quorum from the outside. A leader that does not hear from a majority must step
-// down, or its clients would wait forever (Raft thesis, section 6.2).
+// Checks Raft's CheckQuorum rule. A leader that does not hear from a majority must step down, or
+// its clients would wait forever (Raft thesis, section 6.2).
 import type { SimContext, Machine } from '../machine/machine.js';
 import { electionTimeoutMs } from '../options/options.js';
 
@@ -17,8 +17,8 @@ export class LeaderQuorumChecker {
   check(): void {
     const { machines, loop, options, verdicts } = this.#sim;
     const timeoutMs = electionTimeoutMs(options);
-    // The window reaches back to the previous check, so a leader that heard from a majority between
-    // two checks does not count as isolated.
+    // Look back at least to the previous check, so that no contact with a majority between two
+    // checks is missed.
     const windowStart = Math.min(loop.now - timeoutMs, this.#lastCheckAt);
     this.#lastCheckAt = loop.now;
     for (const machine of machines) {

@@ -232,15 +232,15 @@ export class Simulation implements MachineSupervisor {
   }
 
   /**
-   * Whether this member was removed from a two-voter cluster, and the remaining voter has not
-   * durably learned of it. If the removed member exits now, only manual intervention can help (see
-   * raft's README). The simulation has none, so the member stays up longer.
+   * Whether this member was removed from a two-voter cluster before the other voter durably
+   * recorded the removal. If it exited now, the cluster would need manual repair (see raft's
+   * README). The simulation cannot do that, so it keeps the member running longer.
    */
   #isRemovalUnknownToLastVoter({ core, memberSpec }: Machine): boolean {
     const [lastVoter, ...others] = core?.voters ?? [];
     if (lastVoter === undefined || memberSpec === undefined || others.length > 0) return false;
     const lastVoterMachine = this.machines.find((machine) => machine.memberSpec?.id === lastVoter);
-    // The server's member list changes only once the change is durable, whereas the Raft core's
+    // Use the server's member list, which reflects only durable changes. The Raft core's list
     // changes earlier.
     const members = lastVoterMachine?.server?.backend.members();
     return (
@@ -286,8 +286,8 @@ export class Simulation implements MachineSupervisor {
     for (const workload of this.#workloads) workload.stop?.();
     const isAcknowledged = this.clients.probe();
     let reason = this.#findRecoveryProblem(isAcknowledged);
-    // Poll out of phase with the members. Otherwise a proposal that recurs every half second could
-    // be pending at every poll.
+    // Use an uneven poll interval. Otherwise a proposal that recurs every half second could be
+    // pending at every poll.
     const pollIntervalMs = 0.93 * timeoutMs;
     while (reason !== undefined && this.loop.now < deadline) {
       await this.loop.runUntil(this.loop.now + pollIntervalMs);
@@ -297,7 +297,8 @@ export class Simulation implements MachineSupervisor {
     const { core, memberSpec } = this.leader ?? {};
     const term = core?.term;
     await this.loop.runUntil(this.loop.now + 3 * timeoutMs);
-    // The leader may change if an earlier request to remove it has only just been committed.
+    // A leader change is allowed if the old leader was removed, by an earlier request that was
+    // committed only now.
     const isVoter =
       memberSpec === undefined || this.leader?.core?.voters.has(memberSpec.id) !== false;
     if (this.leader?.core?.term !== term && isVoter) {

@@ -1,10 +1,9 @@
-// The simulation's event loop. It runs one event at a time, followed by all promise callbacks that
-// the event triggers. No callback is pending between two events, so the event heap alone determines
-// the order of execution.
+// The simulation's event loop. It runs one event at a time, and then all promise callbacks that the
+// event triggered. So the event queue alone determines the order of execution.
 import { EventHeap, mixHash } from '@corral/raft/testing';
 import type { TimedEvent } from '@corral/raft/testing';
 
-/** The kind of an event, which determines the delivery order when a paused process resumes. Timers come first. */
+/** The kind of an event. When a paused process resumes, it receives its held events in this order. */
 export type EventKind = 'timer' | 'input' | 'deferred';
 
 /**
@@ -25,7 +24,7 @@ const resolvedPromise = Promise.resolve();
 export class EventLoop {
   /** Virtual milliseconds since the start of the run. */
   now = 0;
-  /** A hash of all events so far, in order. */
+  /** A running hash of all events so far, used to check that runs are deterministic. */
   trace = 0;
   events = 0;
   /** Called after each event and its promise callbacks. */
@@ -64,8 +63,8 @@ export class EventLoop {
   runUntil(time: number): Promise<void> {
     return new Promise((resolve, reject) => {
       let current: SimEvent | undefined;
-      // A `nextTick` that is queued from a promise callback runs after all other promise callbacks.
-      // That is the cheapest way to wait for them (0.2 µs, against 1.3 µs for setImmediate).
+      // Wait for all pending promise callbacks by calling `nextTick` from within one of them. That
+      // is cheaper than setImmediate (0.2 µs instead of 1.3 µs).
       const next = (): void => process.nextTick(step);
       const step = (): void => {
         try {

@@ -11,7 +11,7 @@ export type ClockState = {
   offsetMs: number;
 };
 
-/** Returns a clock with a random rate that differs from true time by at most `spread`. */
+/** Returns a clock whose rate is chosen at random between `1 - spread` and `1 + spread`. */
 export function randomClock(prng: Prng, spread: number): ClockState {
   return { rate: 1 + spread * (2 * prng.next() - 1), offsetMs: 0 };
 }

@@ -53,7 +53,7 @@ export class LargeV3Client {
     return granted === undefined ? {} : { lease: granted.id };
   }
 
-  /** Removes all keys at once, by deleting the range or ending their lease. */
+  /** Removes all keys at once, by deleting the range, revoking their lease or letting it expire. */
   async #removeKeys({ lease }: LeaseField): Promise<void> {
     if (lease === undefined) await this.#delete();
     // Revoke half of the leases, and let the others expire.

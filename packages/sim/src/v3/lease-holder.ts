@@ -1,5 +1,5 @@
 // A v3 client that attaches a key to a lease, renews the lease for a while, and then lets it
-// expire. The key must not be deleted before that, or much later.
+// expire. It checks that the key is deleted neither before the lease expires nor long after.
 import { rpcs } from '@corral/etcd3';
 import type { Prng } from '@corral/kit';
 import type { SimContext } from '../machine/machine.js';
@@ -10,7 +10,7 @@ type HeldLease = {
   readonly ttlMs: number;
   /** The time at which the last successful renewal was sent. */
   renewedAt: number;
-  /** The time at which the last renewal attempt finished. Infinity while the client is still renewing. */
+  /** When the client stopped renewing the lease, or Infinity if it has not yet. */
   abandonedAt: number;
 };
 

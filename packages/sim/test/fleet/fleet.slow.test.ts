@@ -24,7 +24,8 @@ it('produces the same run twice from one seed', async () => {
 
 it('stops units in time when fleetd restarts during a partition', async () => {
   const faults = ['fleetd killed while cut off'] as const;
-  // With this seed, a unit would run twice if the new fleetd waited a full TTL.
+  // With this seed, a unit would run on two machines if the restarted fleetd waited another full
+  // TTL before stopping it.
   const { failure, counts } = await runSeed(10, {
     change: profile('fleet', { ...noStoreFaults, faultyMs: 20_000, fleet: { ...fleet, faults } }),
   });
@@ -45,7 +46,8 @@ it("reschedules a lost machine's units within 5 seconds after its TTL", async ()
 
 it('keeps units running while the store has no quorum', async () => {
   const faults = ['store without majority'] as const;
-  // With this seed, the outage is long enough that units would stop if fleetd did not recognize it.
+  // With this seed, the outage is long enough that units would stop if fleetd did not recognize the
+  // loss of quorum.
   const { failure, counts } = await runSeed(9, {
     change: profile('fleet', { ...noStoreFaults, fleet: { ...fleet, faults } }),
   });

@@ -1,13 +1,13 @@
-// Generates a check's faults from a seed. The same seed gives the same faults in the same order, on
-// nodes with the same roles. Roles are resolved to nodes only at injection time.
+// Generates a check's faults from a seed. The same seed gives the same sequence of faults. Targets
+// are chosen by role (leader or follower), and mapped to node names only when a fault is injected.
 import type { Prng } from '@corral/kit';
 import { isNodeKind, linkFaultKinds, linksBetween, nodeFaultKinds } from '../faults.js';
 import type { FaultSpec, LinkFaultKind, DirectedLink, NodeFaultKind } from '../faults.js';
 
 /**
- * The kinds of `corral fault`, with two variants of `cut`. `partition` cuts the targets off from
- * all other nodes, and `one-way` does so in one direction. If all central nodes are targets, each
- * is cut off from every other.
+ * The fault kinds that a check can inject: those of `corral fault`, with `cut` split in two.
+ * `partition` isolates the target nodes from all others, and `one-way` does so in one direction
+ * only. If all central nodes are targets, each is isolated from the rest.
  */
 export type CheckFaultKind =
   | NodeFaultKind
@@ -27,28 +27,40 @@ export const checkFaultKinds: readonly CheckFaultKind[] = [
 
 export type PlannedFault = {
   readonly kind: CheckFaultKind;
-  /** The target nodes, as indexes into the central nodes. The leader is first, and the others follow by name. */
+  /**
+   * The target nodes, as indexes into the list of central nodes. Index 0 is the leader, and the
+   * others are sorted by name.
+   */
   readonly victims: readonly number[];
   /** How long the cluster stays healthy before the fault. */
   readonly restMs: number;
   readonly holdMs: number;
-  /** A number from 0 to 1 that determines the direction of a one-way cut, the delay or the packet loss. */
+  /**
+   * A number from 0 to 1 that sets the fault's parameter: the amount of delay or packet loss, or
+   * the direction of a one-way cut.
+   */
   readonly degree: number;
 };
 
-/** Election timeouts are 1 to 2 s, so some faults end before an election and others outlast one. */
+/**
+ * The minimum duration of a fault. Election timeouts are 1 to 2 s, so durations between this and
+ * `holdMsMax` may or may not trigger an election.
+ */
 export const holdMsMin = 300;
 const holdMsMax = 4_000;
 const [restMsMin, restMsMax] = [300, 1_500];
 
-/** Long enough for an unresponsive leader to be replaced. */
+/** The duration of each initial fault: long enough for an unresponsive leader to be replaced. */
 const initialHoldMs = 2_200;
-/** The time budget for an initial fault, including its rest period and recovery. Container nodes take longer. */
+/**
+ * The estimated total time for one initial fault, including the pause before it and the recovery.
+ * Container nodes take longer.
+ */
 const initialFaultMs = 3_000;
 
 /**
- * Returns the faults that a check of `timeMs` starts with, and never skips: each of `kinds` in
- * order, against the leader. If time is short, only the first kinds are included, but at least one.
+ * Returns the faults that every check starts with: one of each kind in `kinds`, in order, aimed at
+ * the leader. If `timeMs` is too short for all of them, returns as many as fit, but at least one.
  */
 export function planInitialFaults(
   kinds: readonly CheckFaultKind[],
@@ -65,7 +77,10 @@ export function durationForAllKindsMs(kinds: readonly CheckFaultKind[]): number 
   return kinds.length * initialFaultMs;
 }
 
-/** Generates an endless sequence of faults, each on at most `victimsMax` of the `central` nodes. */
+/**
+ * Generates an endless sequence of random faults. Each targets at most `options.victimsMax` of the
+ * cluster's `options.central` central nodes.
+ */
 export function* generateRandomFaults(
   prng: Prng,
   options: {

@@ -15,9 +15,9 @@ export type NemesisPlan = {
   /** Returns the name under which a fault is counted and displayed. */
   readonly nameOf: (fault: PlannedFault) => string;
   /**
-   * Injects a fault into a healthy cluster, heals it, and waits for recovery. Returns a description
-   * of what happened. `end` is the check's deadline, and `hold` sleeps until its time is up or the
-   * check is aborted.
+   * Runs one fault cycle: injects the fault, heals it, and waits for recovery. Returns a
+   * description of what happened. `context.end` is the check's deadline. `context.hold(ms)` is a
+   * sleep that ends early if the check is aborted.
    */
   readonly strike: (
     fault: PlannedFault,

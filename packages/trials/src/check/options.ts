@@ -20,8 +20,8 @@ export type CheckOptions = {
   /** Default: the API that the cluster's store is configured for. */
   readonly api?: ApiName | undefined;
   /**
-   * Lets faults affect more nodes than the cluster can tolerate. The cluster then only has to
-   * recover afterward.
+   * Allows faults on so many nodes that the cluster loses quorum. The check then only requires that
+   * it recovers afterward.
    */
   readonly loseQuorum?: boolean;
   readonly onProgress?: (step: Step) => void;
@@ -29,7 +29,7 @@ export type CheckOptions = {
   readonly signal?: AbortSignal;
 };
 
-/** The limit exists because all operations stay in memory until they are checked. */
+/** The maximum number of operations in a check. They all stay in memory until the history is checked. */
 const operationsMax = 5_000_000;
 const timeMsMin = 1_000;
 

@@ -1,5 +1,5 @@
-// Reads and writes a check's results directory: the HTML report, the history for checking again,
-// the cluster events, and a script that reproduces the check.
+// Reads and writes a check's results directory. It contains the HTML report, the history (which can
+// be checked again), the cluster events, and a script that reproduces the check.
 import {
   closeSync,
   existsSync,
@@ -20,10 +20,12 @@ import type { CheckResult } from './verdict.js';
 const reportFileName = 'timeline.html';
 const historyFileName = 'history.ndjson';
 
-/** The entire history is checked in memory. One line can contain two of etcd's largest values. */
+/**
+ * Size limits for a history file, which is checked entirely in memory. The line limit fits two of
+ * etcd's largest values.
+ */
 const historyLimits = { bytesMax: 2 * 1024 ** 3, lineBytesMax: 16 * 1024 ** 2 };
 
-/** The number of lines per write call. */
 const linesPerWrite = 5_000;
 
 /**
@@ -34,8 +36,8 @@ export function assertEmptyDir(dir: string): void {
   let names: readonly string[];
   try {
     const missing = findTopmostMissingDir(resolve(dir));
-    // Create the topmost directory without `recursive`, because Node's recursive mkdir never
-    // returns under a directory such as /proc.
+    // Create the first missing directory without `recursive`, so that this fails fast. Node's
+    // recursive mkdir hangs under paths such as /proc.
     if (missing !== undefined) mkdirSync(missing);
     mkdirSync(dir, { recursive: true });
     names = readdirSync(dir);

@@ -1,6 +1,6 @@
 // Runs a check on a live cluster. Clients send requests while faults are injected one at a time,
-// with time to recover in between. However the check ends, it heals the cluster and returns the
-// complete history.
+// with time to recover in between. Even after an error or abort, it heals the cluster and returns
+// the complete history.
 import type { History } from '@corral/checker';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import type { CheckedCluster } from './checked-cluster.js';
@@ -14,11 +14,11 @@ import type { WorkloadName } from './workloads.js';
 import type { CheckOptions } from './options.js';
 import type { Workload } from '../workload/workload.js';
 
-/** The timeout for the final reads if the cluster has not recovered. It may still have a quorum. */
+/** The timeout for the final reads after recovery has timed out. They may still succeed if a quorum is up. */
 const finalReadsTimeoutMs = 10_000;
 
 export type CheckRun = {
-  /** The history, with times relative to its first request. */
+  /** The history, with times relative to its first request or event. */
   readonly history: History;
   /** The store directory that holds the first workload's keys. */
   readonly directory: string;
@@ -54,13 +54,14 @@ export async function runCheck(
   // Keep the clients running briefly, because damage from the last fault only shows when the
   // cluster is used.
   if (failure === undefined) {
-    // After an error, no recovery step starts, so the fault's step stays last and is shown as failed.
+    // Report the recovery step only if nothing has failed. Otherwise the failed fault step must
+    // stay last in the progress output.
     onProgress({ kind: 'step', name: 'recovery', state: 'started' });
     await group
       .forEach((workload) => workload.progress(clients, recoveryTimeoutMs))
       .catch(recordFailure);
   }
-  // A cluster that has already timed out does not get the full recovery time again.
+  // If recovery has already timed out, do not wait the full recovery timeout a second time.
   const hasTimedOut = hasErrorCode(failure, 'E_TIMEOUT');
   await group
     .forEach((workload) => workload.stop(hasTimedOut ? finalReadsTimeoutMs : recoveryTimeoutMs))
@@ -68,7 +69,7 @@ export async function runCheck(
   if (!hasTimedOut)
     await cluster.waitFor.converged({ within: recoveryTimeoutMs, api }).catch(recordFailure);
   const ms = Math.round(systemClock.now() - healedAt);
-  // A step that is never reported as done is shown as failed.
+  // On failure, leave the step unfinished, which the progress output shows as failed.
   if (failure === undefined) {
     const text = 'all members have the same data';
     onProgress({ kind: 'step', name: 'recovery', state: 'done', ms, text });

@@ -1,4 +1,5 @@
-// Evaluates a history. `corral check`, its report and the test matchers all use this one result.
+// Checks a history for violations. `corral check`, its report and the test matchers all share this
+// result.
 import {
   acknowledgedChanges,
   checkHistory,
@@ -18,13 +19,14 @@ import type {
 } from '@corral/checker';
 
 export type CheckResult = {
-  /** `undecided` proves nothing, and counts as a failure. */
+  /** `undecided` means that the history proves neither correctness nor a violation. It counts as a failure. */
   readonly verdict: 'passed' | 'violation' | 'undecided';
   readonly linearizable: Verdict;
   /** Undefined if the history has no watchers. */
   readonly watch?: WatchVerdict;
   /** Undefined if no client took locks. */
   readonly locks?: LockVerdict;
+  /** The acknowledged writes that the final reads did not find. */
   readonly lost: readonly Operation[];
   readonly acknowledged: number;
   /** The number of acknowledged writes whose keys were not read afterward. These may have been lost. */

@@ -35,7 +35,7 @@ function createMatcher(
   findProblem: (result: CheckResult, history: History) => string | undefined,
 ): (this: MatcherContext, received: History) => MatcherResult {
   return function (received) {
-    // Test runners do not check types, so validate the argument.
+    // Validate the argument at run time, because test runners do not type-check.
     if (!Array.isArray((received as Partial<History> | undefined)?.operations)) {
       throw new TypeError('this matcher expects a history, as returned by stop() of a workload');
     }
@@ -57,8 +57,8 @@ function saveResults(context: MatcherContext, result: CheckResult, history: Hist
   const file = relative(process.cwd(), testPath);
   const toFileName = (text: string): string => text.replace(/[^\w.]+/g, '-').slice(0, 80);
   const dir = join('test-results', toFileName(file), toFileName(currentTestName));
-  // Replace special characters, because vitest treats the name as a pattern and the shell must see
-  // one argument.
+  // Replace special characters with `.`, because vitest treats the name as a regular expression,
+  // and it must be safe to quote for the shell.
   const name = currentTestName.replaceAll(' > ', ' ').replace(/[^\w\s,:;-]/g, '.');
   const reproduceCommand = `CORRAL_SEED=${seed} npx vitest run ${file} -t '${name}'`;
   rmSync(dir, { recursive: true, force: true });
@@ -96,11 +96,14 @@ expect.extend({
 
 declare module 'vitest' {
   interface Matchers<T> {
-    /** One order of all operations, consistent with real time, explains every response. */
+    /** Asserts that some sequential order of the operations, consistent with real time, explains every response. */
     toBeLinearizable: () => T;
-    /** The final reads found every acknowledged write, or a later write to the same key. */
+    /** Asserts that the final reads found every acknowledged write, or a later write to the same key. */
     toHaveLostNoAcknowledgedWrite: () => T;
-    /** While clients were trying to write, the time without an acknowledged write stayed below `limit`. */
+    /**
+     * Asserts that clients that were trying to write never went `limit` or longer without an
+     * acknowledged write.
+     */
     toHaveWriteGapBelow: (limit: Duration) => T;
   }
 }

@@ -33,7 +33,7 @@ export const workloadNames = Object.keys(workloads) as readonly WorkloadName[];
 /** The workloads that require the v3 API. */
 export const v3Workloads: readonly WorkloadName[] = ['watch', 'lock'];
 
-/** The v3 defaults run concurrently, so they take no longer than a single workload. */
+/** Returns the workloads to run by default. The two for v3 run concurrently, so they take no longer than one. */
 export function defaultWorkloads(api: ApiName): readonly WorkloadName[] {
   return api === 'v3' ? v3Workloads : ['register'];
 }

@@ -28,7 +28,7 @@ export type ExternalCheckOptions = Omit<
   readonly nemesis?: CommandOptions | undefined;
 };
 
-/** What is known about a check before its first write. */
+/** Information about a check that is available before its first write. */
 export type ExternalCheckInfo = ClusterInfo & {
   /** The prefix of all keys that the check writes. */
   readonly folder: string;

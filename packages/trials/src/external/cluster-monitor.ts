@@ -50,7 +50,7 @@ export class ClusterMonitor {
     this.#events.push(event);
   }
 
-  /** An endpoint at which a different member responds than before, as happens behind a load balancer. */
+  /** The first endpoint whose member ID has changed since the check connected, which indicates a load balancer. */
   get loadBalancedMember(): ExternalMember | undefined {
     return this.#members.find(
       ({ member, status }) => status !== undefined && status.memberId !== member.id,
@@ -99,7 +99,8 @@ export class ClusterMonitor {
   #recordEvents(state: MemberState, status: MemberStatus | undefined, startedAt: number): void {
     if (status === undefined) {
       if (state.outage !== undefined) return;
-      // During an injected fault, an unresponsive member is part of that fault and not a separate one.
+      // If an injected fault is active, record the outage as a note, since it is an effect of that
+      // fault.
       const isDuringFault = this.#events.some(
         ({ kind, until }) => kind === 'fault' && until === undefined,
       );
@@ -133,7 +134,7 @@ function toClusterView(states: readonly MemberState[]): ClusterView {
   const leader = states.find(({ member }) => member.id === leaderId)?.member.name;
   return {
     state: isHealthy ? 'healthy' : leaderId === undefined ? 'no-quorum' : 'degraded',
-    // The leader may be a member that is not among the endpoints.
+    // Fall back to the ID, because the leader may not be among the endpoints.
     leader: leader ?? leaderId ?? null,
     nodes: states.map(({ member: { name, url, id }, status }): NodeView => {
       const role =

@@ -14,18 +14,18 @@ import type { ExternalMember } from './resolve-cluster.js';
 import { runCommand } from './command.js';
 import type { Action, CommandOptions, CommandResult } from './command.js';
 
-/** The minimum time that `start` gets to run, however short the check is. */
+/** The minimum timeout for the nemesis command's `start` action, even if the check is about to end. */
 const startTimeoutMsMin = 1_000;
 
 export type NemesisEnvironment = {
   readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'healthy'>;
   readonly fetchStatus: () => Promise<ClusterView>;
-  /** In the order in which the user listed them. */
+  /** The members, in the order of the user's endpoints. */
   readonly members: readonly ExternalMember[];
   readonly addEvent: (event: TimelineEvent) => void;
 };
 
-/** A fault that `start` may have injected. */
+/** A fault for which the command's `start` action has run, and its `stop` action has not. */
 type ActiveFault = {
   readonly variables: Readonly<Record<string, string>>;
   readonly event: { -readonly [Key in keyof TimelineEvent]: TimelineEvent[Key] };
@@ -68,8 +68,8 @@ export class CommandNemesis {
   }
 
   /**
-   * Runs `stop` if a fault may be active. Throws `ClusterError` if that fails, in which case the
-   * fault may still be active.
+   * Runs the command's `stop` action if a fault may be active. Throws `ClusterError` if that fails,
+   * in which case the fault may still be active.
    */
   async heal(): Promise<void> {
     const fault = this.#activeFault;
@@ -84,8 +84,8 @@ export class CommandNemesis {
   }
 
   /**
-   * Runs `start`, and returns its output. If the command hangs, it is terminated when the check's
-   * time is up, and `timedOut` is set.
+   * Runs the command's `start` action, and returns its output. If it is still running at the
+   * check's deadline, it is terminated and `timedOut` is true.
    */
   async #start(
     targetIndex: number,

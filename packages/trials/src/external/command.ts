@@ -34,8 +34,9 @@ const graceMs = 3_000;
 const outputLengthMax = 200;
 
 /**
- * Resolves when the command exits, or when `signal` has terminated it with its whole process group.
- * After a normal exit, its background processes keep running, and may keep writing to the log.
+ * Runs the command, and resolves when it exits. If `signal` aborts, its whole process group is
+ * terminated. After a normal exit, its background processes keep running, and may keep writing to
+ * the log.
  */
 export async function runCommand(
   { command, log, folder: cwd, environment }: CommandOptions,

@@ -24,7 +24,7 @@ const requestTimeoutMs = 5_000;
 const removalTimeoutMs = 15_000;
 
 export type ExternalClusterOptions = StoreAccess & {
-  /** Each endpoint must lead to a different member. */
+  /** The client URLs, one per member. No two may reach the same member. */
   readonly endpoints: readonly string[];
   /** Default: v3 if all members serve it. */
   readonly api?: ApiName | undefined;
@@ -145,8 +145,8 @@ export class ExternalCluster implements CheckedCluster, AsyncDisposable {
   }
 
   /**
-   * Sends an update for a key that does not exist. It needs the same permission and quorum as a
-   * real write, but changes nothing.
+   * Verifies that writes are possible, by updating a key that does not exist. This needs the same
+   * permission and quorum as a real write, but changes nothing.
    */
   async #checkWritePermission(): Promise<void> {
     const client = this.#connect();
@@ -172,7 +172,10 @@ export class ExternalCluster implements CheckedCluster, AsyncDisposable {
     );
   }
 
-  /** Compares only the keys under `keyPrefix`, because other clients may be writing all the time. */
+  /**
+   * Waits until all members hold the same data under `keyPrefix`. Other keys are ignored, because
+   * other clients may keep changing them.
+   */
   async #waitForConvergence(
     waiter: ClusterWaiter<ClusterView>,
     options: WaitOptions = {},
@@ -187,7 +190,8 @@ export class ExternalCluster implements CheckedCluster, AsyncDisposable {
           .get(url)
           ?.content(this.keyPrefix)
           .catch(() => undefined);
-        // Cap the index, because later changes come from other clients.
+        // Cap the index at that of the read above. Later changes come from other clients, and must
+        // not make members look out of sync.
         return memberContent && { ...memberContent, index: Math.min(memberContent.index, index) };
       };
       const comparison = await compareMembers(view, { content });

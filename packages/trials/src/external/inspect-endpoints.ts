@@ -9,7 +9,7 @@ import type { Member } from './probe.js';
 
 const requestTimeoutMs = 3_000;
 
-/** An endpoint's identity as one of its APIs reports it. IDs are hexadecimal. */
+/** The cluster ID, member ID and member list that an endpoint reports. IDs are hexadecimal. */
 export type MemberIdentity = {
   readonly clusterId: string;
   readonly memberId: string;
@@ -40,7 +40,7 @@ export async function inspectEndpoints(
   });
 }
 
-/** Returns the reason as a string if no etcd responds. */
+/** Returns information about the endpoint, or an error message if no etcd responds there. */
 async function inspectEndpoint(url: string, access: StoreAccess): Promise<EndpointInfo | string> {
   const transport = new HttpTransport({ ...access, dialTimeoutMs: requestTimeoutMs });
   try {

@@ -22,7 +22,7 @@ export type Member = {
   readonly clientUrls: readonly string[];
 };
 
-/** Both queries reject with the reason if the member does not respond. */
+/** Queries one member. The fetch methods reject if it does not respond. */
 export interface Probe {
   fetchStatus(): Promise<MemberStatus>;
   fetchCluster(): Promise<{ readonly id: string; readonly members: readonly Member[] }>;

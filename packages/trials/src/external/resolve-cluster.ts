@@ -16,7 +16,7 @@ export type ClusterInfo = {
   readonly version: string;
   readonly clusterId: string;
   readonly members: readonly ExternalMember[];
-  /** The names of the members that none of the endpoints leads to. */
+  /** The names of the cluster members that are not among the endpoints. */
   readonly unasked: readonly string[];
 };
 
@@ -74,7 +74,8 @@ export function resolveCluster(
 }
 
 function chooseApi(endpoints: readonly EndpointInfo[], requestedApi: ApiName | undefined): ApiName {
-  // Fall back to v2 only if v3 is missing. A rejection by one member says nothing about the others.
+  // Fall back to v2 only if an endpoint does not serve v3 at all. Other errors may be specific to
+  // one member, and are reported below.
   const lacksV3 = endpoints.some(
     ({ apis }) => typeof apis.v3 === 'string' && isNotFoundError(apis.v3),
   );

@@ -7,7 +7,10 @@ import { ClusterError, shellQuote } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { CommandOptions } from './command.js';
 
-/** Matches a first word that is unquoted or entirely quoted. Anything more complex is left to the shell. */
+/**
+ * Matches the command's executable if it is a plain or fully quoted word. Commands that start with
+ * other shell syntax are not validated.
+ */
 const executablePattern = /^(?:([\w./+-]+)|'([^']+)'|"([^"$`\\]+)")(?=\s|$)/;
 
 type Problem = { readonly reason: string; readonly remedy: Remedy };

@@ -4,8 +4,8 @@ import { CodedError, errorMessage } from '@corral/kit';
 import type { OperationResult } from './store-api.js';
 
 /**
- * `isNotTaken` means that the request changes nothing, or that the cluster rejected it. Any other
- * request that was sent may have taken effect.
+ * Classifies a failed request as `not-taken` (it certainly had no effect) or `unknown`. Set
+ * `isNotTaken` for a read, or for a request that the cluster rejected.
  */
 export function toFailedResult(error: unknown, isNotTaken: boolean): OperationResult {
   const errorEndpoint = error instanceof CodedError ? error.details['endpoint'] : undefined;

@@ -1,14 +1,15 @@
 // Suggests quick failover to users whose time limits are shorter than an etcd election.
 import type { History } from '@corral/checker';
 
-/** Twice etcd's default election timeout. By then another member is the leader. */
+/** The longest that an election should take: twice etcd's default election timeout. */
 const electionMsMax = 2_000;
-/** By then, clients have learned that a write was lost with the leader. */
+/** The longest that a client waits for a write that it sent to a failed leader to time out. */
 export const lostWriteMsMax = 5_000 + electionMsMax;
 
 /**
- * Returns advice to append to an error message, or '' if the limit is at least `neededMs`.
- * `supportsQuickFailover` means that the store fails over like etcd now, but has a quicker mode.
+ * Returns advice to enable quick failover, for appending to a timeout error. Returns '' if
+ * `limitMs` is at least `neededMs`, or if `supportsQuickFailover` is false (the mode is unavailable
+ * or already on).
  */
 export function suggestQuickFailover(
   limitMs: number,
@@ -23,5 +24,5 @@ export function suggestQuickFailover(
   );
 }
 
-/** A history. `couldBeQuicker` is set if its store could use quick failover, but does not. */
+/** A history, plus `couldBeQuicker` if the cluster supports quick failover but does not have it enabled. */
 export type WorkloadHistory = History & { readonly couldBeQuicker?: true };

@@ -42,7 +42,7 @@ export interface StoreClient {
   perform(key: string, action: Action): Promise<OperationResult>;
   /**
    * Creates a key that is ordered after all others in the directory. Never rejects. `key` is
-   * undefined if no response revealed it.
+   * undefined if the server chooses the name and the request failed.
    */
   enqueue(
     dir: string,

@@ -1,4 +1,5 @@
-// The store APIs by the names that users know. Each can connect a client, and hash a member's data.
+// The etcd API versions that a workload can use, by name. Each can connect a client, and hash a
+// member's data.
 import { EtcdClient } from '@corral/etcd-client';
 import { Etcd3Client } from '@corral/etcd-client/v3';
 import type { ContentDigest, StoreApi } from './store-api.js';
@@ -46,7 +47,7 @@ async function readV2Content({ keys }: EtcdClient): Promise<ContentDigest> {
   return { hash: hashTree(node, String(etcdIndex)), index: etcdIndex };
 }
 
-/** Uses the hash that etcd itself compares, which covers all keys up to the revision in the response. */
+/** Hashes a member's v3 data with etcd's HashKV call, which covers all keys up to the revision in the response. */
 async function readV3Content(client: Etcd3Client): Promise<ContentDigest> {
   const { hash, compactRevision, header } = await client.call('hashKv', {});
   const index = header?.revision ?? 0;

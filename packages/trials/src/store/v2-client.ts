@@ -1,6 +1,6 @@
-// The workload client for the v2 API. A request ends in one of four outcomes: success, a rejection
-// that reveals the key's state, not accepted, or unknown. The history must never claim more than
-// the outcome proves.
+// The workload client for the v2 API. Each request ends as `ok`, `refused` (which reveals the key's
+// state), `not-taken` or `unknown`. The recorded outcome must never claim more than the response
+// proves.
 import type { Action, KeyVersion } from '@corral/checker';
 import { EtcdApiError, EtcdClient, isEtcdError } from '@corral/etcd-client';
 import type { EtcdNode, KeyResponse } from '@corral/etcd-client';
@@ -20,7 +20,7 @@ export class V2Client implements StoreClient {
   readonly #client: EtcdClient;
 
   constructor(options: StoreClientOptions) {
-    // Do not retry, because a request that no member accepts is part of the history too.
+    // Do not retry: the history must also record requests that no member accepted.
     this.#client = new EtcdClient({ ...options, rounds: 1 });
   }
 
@@ -93,7 +93,7 @@ export class V2Client implements StoreClient {
 }
 
 /**
- * Calls `sendRequest`, which performs `action`, and returns the outcome that this proves. Never
+ * Calls `sendRequest`, and converts its response or error into the outcome of `action`. Never
  * rejects. The client may try several endpoints during the call.
  */
 async function toResult(

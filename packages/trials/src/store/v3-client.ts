@@ -19,7 +19,7 @@ export class V3Client implements StoreClient {
 
   constructor({ writesPairs = false, ...options }: StoreClientOptions) {
     this.#writesPairs = writesPairs;
-    // Do not retry, because a request that no member accepts is part of the history too.
+    // Do not retry: the history must also record requests that no member accepted.
     this.etcd3 = new Etcd3Client({ ...options, rounds: 1 });
   }
 
@@ -33,7 +33,10 @@ export class V3Client implements StoreClient {
     }
   }
 
-  /** The name can be random, because the queue is ordered by create revision. */
+  /**
+   * Enqueues under a random key name. The name does not matter, because the queue is ordered by
+   * create revision.
+   */
   async enqueue(dir: string, value: string): Promise<OperationResult & { readonly key: string }> {
     const key = `${dir}/${randomUUID()}`;
     return { key, ...(await this.perform(key, { kind: 'create', value })) };
@@ -73,7 +76,10 @@ export class V3Client implements StoreClient {
     await this.etcd3.delete({ prefix: `${dir}/` });
   }
 
-  /** The second key is nested under the first, so that listings of the directory omit it. */
+  /**
+   * Writes `key` and a second key in one transaction. The second key is nested under the first, so
+   * that `list` omits it.
+   */
   async #setPair(key: string, value: string): Promise<OperationResult> {
     const response = await this.etcd3.txn({
       then: [

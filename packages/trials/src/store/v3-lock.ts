@@ -28,8 +28,8 @@ export async function createLockKey(
 }
 
 /**
- * Returns the create revision of the key that holds the lock at `revision`. It is undefined if the
- * lock is free.
+ * Returns the create revision of the key that currently holds the lock (undefined if the lock is
+ * free), and the store revision of this read.
  */
 export async function findLockHolder(
   etcd3: Etcd3Client,
@@ -40,7 +40,10 @@ export async function findLockHolder(
   return { createRevision: kvs[0]?.createRevision, revision };
 }
 
-/** The key is gone at the returned `revision`. `wasDeleted` says whether this call deleted it. */
+/**
+ * Deletes the lock key if it still exists. `wasDeleted` says whether it did. Either way, the key is
+ * gone at the returned `revision`.
+ */
 export async function deleteLockKey(
   etcd3: Etcd3Client,
   { key, createRevision }: LockKey,

@@ -7,7 +7,10 @@ import type { OperationResult } from './store-api.js';
 type RejectionReason = Extract<Outcome, { kind: 'refused' }>['reason'];
 type VersionedValue = Pick<KeyValue, 'value' | 'modRevision'>;
 
-/** `after` is the key's state after the action, or the reason why the action did not take place. */
+/**
+ * Builds the result of an action. `after` is the key's state afterward (undefined if deleted), or
+ * the reason why the action was rejected.
+ */
 export function toResult(
   { revision: index, endpoint }: { readonly revision: number; readonly endpoint: string },
   after: VersionedValue | RejectionReason | undefined,

@@ -1,6 +1,6 @@
-// The final reads of every key that a workload touched. Without them, a write that is never read
-// again could be lost unnoticed. Each linearizable listing counts as one read of each of its keys,
-// including keys that no client is known to have written.
+// Reads back every key that a workload touched, so that a lost write cannot go unnoticed. It lists
+// each directory linearizably, and records that as one read per key. Keys that no client is known
+// to have written are recorded too.
 import type { Operation, KeyVersion } from '@corral/checker';
 import { systemClock } from '@corral/kit';
 import type { StoreClient } from '../store/store-api.js';

@@ -22,15 +22,17 @@ export interface Worker {
 }
 
 export interface Job {
-  /** Creates the worker for one client. `prng` belongs to that client alone. */
   createWorker(prng: Prng): Worker;
-  /** Called after the last response. Returns the operations, completed with what is known only now. */
+  /**
+   * Called after the last response. Returns the operations with details filled in that were unknown
+   * earlier, such as a queue entry's key.
+   */
   finalize(operations: readonly Operation[]): readonly Operation[];
   /** Returns all keys that were touched, grouped by directory. */
   listKeys(operations: readonly Operation[]): Iterable<KeyLocation>;
   /** The clients' lock attempts, as far as the clients know. */
   readonly lockAttempts?: readonly LockAttempt[];
-  /** Called after the last response. Waits for anything that expires by itself. Never rejects. */
+  /** Called after the last response. Waits for leftover state, such as leases, to expire. Never rejects. */
   drain?(client: StoreClient, withinMs: number): Promise<void>;
 }
 

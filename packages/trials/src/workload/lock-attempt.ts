@@ -7,7 +7,10 @@ export class LockAttemptTracker {
   readonly lockKey: LockKey;
   readonly session: Session;
   readonly #client: number;
-  /** Whether the client itself asked to delete its key. If so, the key's removal says nothing about the lease. */
+  /**
+   * Whether the client released the lock itself. If so, the deletion of its key is no evidence that
+   * the lease expired.
+   */
   isReleased = false;
   #heldFrom: number | undefined;
   #lastWrite: number | undefined;
@@ -15,8 +18,8 @@ export class LockAttemptTracker {
   #goneAt: number | undefined;
   #seenAt: number;
   /**
-   * The session's renewal times when the key was gone. They are copied, because the session may
-   * continue with other keys.
+   * A copy of the session's renewal times from when the key disappeared. The session itself may be
+   * renewed further for other lock attempts.
    */
   #finalRenewal: Pick<LockAttempt, 'renewedAt' | 'leftAt'> | undefined;
 
@@ -35,7 +38,7 @@ export class LockAttemptTracker {
     return this.#goneFrom !== undefined;
   }
 
-  /** Records that the key still existed after `sentAt`, according to a response. */
+  /** Records that a request sent at `sentAt` found the lock key still present. */
   markPresent(sentAt: number): void {
     this.#seenAt = Math.max(this.#seenAt, sentAt);
   }
@@ -48,7 +51,7 @@ export class LockAttemptTracker {
     this.#lastWrite = revision;
   }
 
-  /** Records that the client learned at `reportedAt` that the key is gone at `revision`. */
+  /** Records that the lock key no longer existed at `revision`. `reportedAt` is when the client found out. */
   markGone(revision: number, reportedAt: number): void {
     if (this.isGone) return;
     const { lostAt = reportedAt, renewedAt, leftAt } = this.session;

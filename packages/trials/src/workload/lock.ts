@@ -1,6 +1,6 @@
-// A job whose clients take lease-based locks, and make writes that the lock guards. Now and then a
-// client stops renewing its lease but keeps writing. Its writes may succeed until the lease
-// expires, but never once another client holds the lock.
+// A job whose clients take lease-based locks, and write to keys that the locks guard. Occasionally
+// a client stops renewing its lease but keeps writing. Those writes may succeed until the lease
+// expires, but must fail once another client holds the lock.
 import type { LockAttempt } from '@corral/checker';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { ClusterError, poll, systemClock } from '@corral/kit';
@@ -23,9 +23,12 @@ const lockCount = 2;
 /** The shortest TTL that etcd grants with its default election timeout. */
 const ttlSeconds = 2;
 const writesMax = 5;
-/** The maximum number of guarded writes after a client's lock key is gone. The store must reject them. */
+/**
+ * The maximum number of guarded writes that a client attempts after losing or releasing its lock.
+ * The store must reject them.
+ */
 const lateWritesMax = 2;
-/** The longest time after which a client stops renewing its lease. */
+/** Each client abandons its lease after a random delay of up to this long, to test lease expiry. */
 const renewalPeriodMsMax = 16_000;
 
 export class LockJob implements Job {
@@ -108,7 +111,7 @@ class LockClient implements Worker {
     this.#stopRenewingAt = this.#pickStopTime();
   }
 
-  /** Writes the guarded key or, while the client is waiting for the lock, reads it. */
+  /** Writes the guarded key. While the client is still waiting for the lock, reads the key instead. */
   async performNext(client: StoreClient, clientNumber: number): Promise<CompletedOperation> {
     const { etcd3 } = client;
     if (etcd3 === undefined) throw new ClusterError('E_CONFIG', 'locks need the v3 API');
@@ -170,7 +173,8 @@ class LockClient implements Worker {
       if (lockKey !== undefined)
         this.#attempt = new LockAttemptTracker(clientNumber, lockKey, session, sentAt);
     } finally {
-      // The key may have been created, so let the lease expire, which deletes it.
+      // If the request failed, the lock key may still have been created. Stop renewing, so that the
+      // lease expires and deletes it.
       if (this.#attempt === undefined) session.stop();
       else this.#attempts.push(this.#attempt);
     }

@@ -20,12 +20,12 @@ export type WorkloadOptions = {
   readonly mix?: OperationMix;
   /** Operations per second, across all clients. Default: as fast as the store responds. */
   readonly rate?: number | undefined;
-  /** Determines the requests of each client. */
+  /** The seed for the random sequence of requests that each client sends. */
   readonly seed?: number | undefined;
   /**
-   * Node names that are assigned to the clients round-robin. Each client then uses only its node.
-   * By default, every client knows all central nodes, and tries the next one if a node does not
-   * accept its request.
+   * The nodes to connect to, by name. They are assigned to clients round-robin, and each client
+   * uses only its own. By default, every client knows all central nodes, and tries the next if one
+   * does not accept a request.
    */
   readonly through?: readonly string[];
   /** The directory in which each workload creates its own subdirectory. Default: /corral-check. */
@@ -46,7 +46,7 @@ export type WorkloadEnvironment = {
   readonly stores: () => Promise<readonly StoreAddress[]>;
   /** The API to use if the options name none. Default: `v2`. */
   readonly api?: ApiName;
-  /** Whether the store fails over like etcd now, but has a quicker mode. Default: false. */
+  /** Whether the cluster supports quick failover but does not have it enabled. Default: false. */
   readonly couldBeQuicker?: boolean;
   /** Certificates and credentials, if the cluster requires them. */
   readonly access?: StoreAccess;

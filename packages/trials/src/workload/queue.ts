@@ -1,5 +1,5 @@
-// A queue as etcd 2 applications build it: in-order keys, each dequeued by the first client that
-// removes it with compare-and-delete. In the history, an enqueue is the creation of the key that
+// A queue as etcd 2 applications build it. Entries are in-order keys, and a client dequeues one by
+// removing it with compare-and-delete. The history records an enqueue as a create of the key that
 // the store chose.
 import type { Operation } from '@corral/checker';
 import { systemClock } from '@corral/kit';
@@ -9,7 +9,10 @@ import type { KeyLocation } from './task-generator.js';
 import type { Job, CompletedOperation, Worker } from './job.js';
 import { performOperation } from './job.js';
 
-/** Starts the placeholder key of an enqueue whose real key is unknown. No real key starts with it. */
+/**
+ * The prefix of the placeholder key that is recorded when an enqueue's real key is unknown. No real
+ * key starts with it.
+ */
 const unknownKeyMark = '?';
 
 export class QueueJob implements Job {
@@ -35,7 +38,10 @@ export class QueueJob implements Job {
     return { performNext };
   }
 
-  /** Assigns each enqueue that got no response to the key under which its value was observed, if any. */
+  /**
+   * Replaces the placeholder keys of enqueues that got no response. If another operation saw the
+   * enqueued value, that reveals the real key.
+   */
   finalize(operations: readonly Operation[]): readonly Operation[] {
     const hasUnknownKey = ({ key }: Operation): boolean =>
       key.startsWith(`${this.#directory}/${unknownKeyMark}`);

@@ -1,6 +1,6 @@
-// Records a running workload's operations and counts, and notifies those who wait for progress. It
-// keeps only what a history needs, so that a million operations fit in memory. A version that
-// several clients saw is stored as one shared object.
+// Records a running workload's operations and counts, and notifies callers that wait for progress.
+// To fit a million operations in memory, it keeps only what the history needs, and shares equal key
+// versions between operations.
 import type { Operation, KeyVersion } from '@corral/checker';
 
 /** The number of recent error messages that are kept for display. */
@@ -27,7 +27,7 @@ export class Recorder {
   #notTaken = 0;
   #unknown = 0;
 
-  /** Set `tracksLatest` to false for keys that are written only once. `latest` then returns nothing. */
+  /** `tracksLatest` enables `latest`. Disable it for keys that are written only once. */
   constructor(options: { readonly tracksLatest: boolean }) {
     this.#tracksLatest = options.tracksLatest;
   }
@@ -78,7 +78,6 @@ export class Recorder {
     }
   }
 
-  /** Replaces the recorded operations with the result of `transform`. */
   revise(transform: (operations: readonly Operation[]) => readonly Operation[]): void {
     const revised = transform(this.#operations);
     if (revised !== this.#operations) this.#operations = [...revised];
@@ -112,7 +111,10 @@ export class Recorder {
   }
 }
 
-/** Compares all three fields, so that if two members report different values for one index, both are recorded. */
+/**
+ * Compares the values as well as the indexes. If two members report different values for one index,
+ * both must stay in the history.
+ */
 function isSameVersion(a: KeyVersion | undefined, b: KeyVersion | undefined): boolean {
   return (
     a?.modifiedIndex === b?.modifiedIndex &&

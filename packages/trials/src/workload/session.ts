@@ -8,7 +8,7 @@ export class Session {
   readonly ttl: number;
   /** When the last successful renewal was sent. */
   renewedAt: number;
-  /** When the last renewal attempt finished. */
+  /** When the last renewal attempt finished, whether or not it succeeded. */
   leftAt: number;
   /** When the cluster reported that the lease had expired. */
   lostAt: number | undefined;
@@ -50,8 +50,8 @@ export class Session {
       await systemClock.sleep(this.ttl / 3, { signal }).catch(() => undefined);
       if (signal.aborted) return;
       const sentAt = systemClock.now();
-      // Ignore errors: a cluster without a leader renews nothing, but the next attempt may still be
-      // in time.
+      // Ignore errors: renewal fails while there is no leader, but the next attempt may still be in
+      // time.
       const response = await etcd3
         .call('leaseKeepAlive', { id: this.id }, { timeoutMs: this.ttl / 2 })
         .catch(() => undefined);

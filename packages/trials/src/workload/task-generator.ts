@@ -1,5 +1,6 @@
 // Generates each client's requests from a seed. The same seed gives the same requests, regardless
-// of timing. Only the expected value of a compare depends on earlier responses.
+// of timing. The exception is a compare-and-swap or compare-and-delete, whose expected value
+// depends on earlier responses.
 import type { Action, KeyVersion } from '@corral/checker';
 import type { Prng } from '@corral/kit';
 import { ClusterError } from '@corral/kit';
@@ -24,7 +25,7 @@ export type OperationKind = (typeof operationKinds)[number];
 /** The relative weight of each operation. */
 export type OperationMix = Readonly<Partial<Record<OperationKind, number>>>;
 
-/** The number of shared keys, or `fresh` to write each key only once and read earlier ones. */
+/** The number of keys that clients share, or `fresh` to write a new key each time and read earlier ones. */
 export type KeyCount = number | 'fresh';
 
 export type Task = { readonly key: string; readonly action: Action };

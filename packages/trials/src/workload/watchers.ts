@@ -1,6 +1,5 @@
-// Watchers of everything that a workload writes. Each switches to another member now and then, in
-// addition to the disconnects that faults cause. It always resumes right after the last revision
-// that it has seen.
+// Runs watchers on everything that a workload writes. Each watcher switches to another member at
+// random times, as well as after faults. It resumes right after the last revision that it has seen.
 import type { Change, IndexCleared, Watcher } from '@corral/checker';
 import { Etcd3ApiError } from '@corral/etcd-client/v3';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
@@ -40,9 +39,9 @@ export class WatcherGroup {
   }
 
   /**
-   * Resolves when all watchers have seen the change at `revision`, or after `withinMs`. The checker
-   * reports what is missing. An extra watcher replays the entire history, to find changes that no
-   * watcher saw live.
+   * Waits up to `withinMs` for all watchers to reach `revision`, then stops them. Missed changes
+   * are left for the checker to report. Also adds a watcher that replays the whole history, to find
+   * changes that no watcher saw live.
    */
   async finish(revision: number, withinMs: number): Promise<void> {
     const replayWatcher = new ResumingWatcher(
@@ -141,7 +140,10 @@ class ResumingWatcher {
     }
   }
 
-  /** Watches until it is time to switch members. All changes of one revision are consumed together. */
+  /**
+   * Watches one member for a random time, and records its events. It never stops in the middle of a
+   * revision's changes.
+   */
   async #watch(etcd3: Etcd3Client): Promise<void> {
     const switchMember = new AbortController();
     const signal = AbortSignal.any([this.#stopped.signal, switchMember.signal]);
@@ -163,7 +165,7 @@ class ResumingWatcher {
     }
   }
 
-  /** Resumes after a compaction, like a client that has listed the keys again. */
+  /** Skips ahead to the current revision after a compaction, as a client does after listing the keys again. */
   async #skipCompacted(etcd3: Etcd3Client): Promise<void> {
     const range = { prefix: `${this.#options.directory}/` };
     const isKept = await etcd3.list(range, { revision: this.lastRevision + 1, limit: 1 }).then(

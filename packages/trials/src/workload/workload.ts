@@ -1,6 +1,6 @@
-// Runs clients against a live cluster, and records an accurate history of their requests and
-// responses. Each client has one request in flight at a time. A client whose request got no
-// response continues as a new client, because that request may still take effect.
+// Runs clients against a live cluster, and records the history of their requests and responses.
+// Each client has one request in flight at a time. After a request with no response, a client
+// continues under a new client number, because that request may still take effect.
 import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import type { Operation } from '@corral/checker';
@@ -33,7 +33,7 @@ const readTimeoutMs = 10_000;
 /** The backoff after a failed request. */
 const retryBackoff = { firstMs: 5, maxMs: 50 };
 
-/** How far a delayed client may lag behind its schedule. It does not make up for longer delays. */
+/** How far behind its rate schedule a client may fall and still catch up. Longer delays are not made up for. */
 const catchUpMs = 50;
 
 export class Workload {
@@ -140,8 +140,8 @@ export class Workload {
   }
 
   /**
-   * Adds newly joined nodes to the endpoints of clients that use all central nodes. Nodes that have
-   * left are not removed.
+   * Refreshes the list of nodes, so that clients can use newly joined ones. Nodes that have left
+   * are not removed. Clients that are pinned by `through` are unaffected.
    */
   async learn(): Promise<void> {
     const addresses = await this.#environment.stores();
@@ -173,7 +173,7 @@ export class Workload {
     await this.#environment.catchUp?.();
     if (this.#hasFinalReads) return this.history;
     const endpoints = [...this.#nodeNamesByUrl.keys()];
-    // The reads below are retried, and `cause` keeps the last error for the timeout message.
+    // `poll` retries the reads below. `cause` keeps their last error for the timeout message.
     const reader = this.#api.connect({ endpoints });
     let cause: unknown;
     const recordError = (error: unknown): undefined => void (cause = error);
@@ -223,8 +223,8 @@ export class Workload {
   }
 
   /**
-   * Makes a final write that the watchers must catch up to, and returns its revision. Returns 0 if
-   * there are no watchers, and undefined if the write fails.
+   * Makes a final write, and returns its revision as the target that the watchers must reach.
+   * Returns 0 if there are no watchers, and undefined if the write fails.
    */
   async #writeEndMarker(writer: StoreClient): Promise<number | undefined> {
     if (this.#watchers === undefined) return 0;
@@ -245,8 +245,8 @@ export class Workload {
 
   async #runClient(i: number, endpoints: readonly string[], worker: Worker): Promise<void> {
     const { clients = 4, rate, timeoutMs = 3_000 } = this.#options;
-    // A reconnect starts a new client, because a restarted member may return older data than it did
-    // before.
+    // After a reconnect, continue under a new client number, because a restarted member may return
+    // older data than it did before.
     const connection = { isNew: false };
     const onConnect = (): void => void (connection.isNew = true);
     const writesPairs = this.#watchers !== undefined;

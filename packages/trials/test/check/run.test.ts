@@ -1,4 +1,5 @@
-// Tests that the end of a check does not wait again for a cluster that failed to recover from a fault.
+// Tests how a check ends after a fault has failed. If recovery has already timed out, it must not
+// wait for the cluster again.
 import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import { expect, it } from 'vitest';
@@ -37,6 +38,6 @@ it.each([
 
   expect(run.trouble).toBe(error);
   expect(waits).toEqual(expected);
-  // A step that is never reported as done is shown as failed.
+  // The step never reaches 'done', so the progress output shows it as failed.
   expect(steps).toEqual(['nemesis started']);
 });

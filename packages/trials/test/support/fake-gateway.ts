@@ -142,7 +142,10 @@ export class FakeGateway {
     return { succeeded, steps: (succeeded ? success : failure).flatMap(Object.entries<Message>) };
   }
 
-  /** Such a request must be rejected, or its key would never expire. */
+  /**
+   * Whether the request refers to a lease that no longer exists. It must be rejected, or its key
+   * would never expire.
+   */
   #usesExpiredLease(message: Message): boolean {
     const requests = [message, ...this.#selectBranch(message).steps.map(([, request]) => request)];
     return requests.some(({ lease }) => lease !== undefined && !this.#leases.has(lease));

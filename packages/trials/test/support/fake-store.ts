@@ -13,8 +13,11 @@ type StoredKey = {
 };
 
 /**
- * How the store treats writes. It serves them normally, drops the connection after or before
- * applying them, rejects them for lack of a leader, or acknowledges and then loses them.
+ * How the store treats writes:
+ * - `healthy`: serves them normally.
+ * - `drop-response`, `drop-request`: closes the connection after or before applying them.
+ * - `leaderless`: rejects them.
+ * - `lose-writes`: acknowledges them, but does not keep them.
  */
 export type StoreMode = 'healthy' | 'drop-response' | 'drop-request' | 'leaderless' | 'lose-writes';
 

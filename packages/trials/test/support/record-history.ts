@@ -1,10 +1,10 @@
-// Records the history of a short workload on a fake store that is correct, or that loses some
-// acknowledged writes.
+// Records the history of a short workload on a fake store. The store either behaves correctly or
+// loses some acknowledged writes.
 import type { History } from '@corral/checker';
 import { Workload } from '../../src/workload/workload.js';
 import { FakeStore } from './fake-store.js';
 
-/** Generous, so that writes complete even on a busy host. */
+/** A generous timeout, so that writes complete even on a busy host. */
 export const progressTimeoutMs = 50_000;
 
 export async function recordHistory(mode: 'healthy' | 'lose-writes'): Promise<History> {

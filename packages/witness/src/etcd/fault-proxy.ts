@@ -74,8 +74,9 @@ export class FaultProxy {
   }
 
   /**
-   * The outage caused by `late-start` or `unavailable`. `from` is in milliseconds since `begin`.
-   * Undefined until an outage starts, which for `late-start` is at the first connection attempt.
+   * The outage that a `late-start` or `unavailable` fault caused, or undefined if none has started.
+   * For `late-start`, `from` is the time of the first connection attempt, in milliseconds since
+   * `begin`.
    */
   get outage(): { readonly from: number } | undefined {
     const startedAtMs = this.#outage?.startedAtMs;
@@ -91,8 +92,8 @@ export class FaultProxy {
   }
 
   /**
-   * Forwards connections from `listener` to the first of `members` that is up (default: all
-   * members). The caller still owns the listener and must close it.
+   * Forwards connections from `listener` to the first running member in `members` (default: all).
+   * The caller still owns the listener and must close it.
    */
   serve(listener: Listener, members = this.#members): void {
     const proxies = members.flatMap((url) => this.#proxies[this.#members.indexOf(url)] ?? []);
@@ -105,9 +106,9 @@ export class FaultProxy {
   }
 
   /**
-   * Forwards connections from `listener` to an etcd server that the application started itself.
-   * Requests to that server are part of the current run, like all others. Returns a function that
-   * unregisters the server. The caller must close the listener.
+   * Puts the proxy in front of `server`, an etcd server that the application started itself.
+   * Connections from `listener` are forwarded to it, and their requests count toward the current
+   * run. Returns a function that unregisters the server. The caller must close the listener.
    */
   standBefore(server: string, listener: Listener): () => void {
     const { host, port } = parseMemberAddress(server);
@@ -150,8 +151,8 @@ export class FaultProxy {
       : undefined;
     this.#run.restartOutage.onStart(() => {
       this.#outage?.stop();
-      // The `unavailable` fault closes the ports like `late-start`, but without waiting for a
-      // connection.
+      // An `unavailable` fault closes the ports immediately. It reuses the `late-start` outage, and
+      // calls `admitConnection` to start it.
       this.#outage = new LateStartOutage(this.#clock, (isClosed) => this.#setPortsClosed(isClosed));
       this.#outage.admitConnection();
     });
@@ -170,8 +171,8 @@ export class FaultProxy {
   }
 
   /**
-   * Injects a fault into the `count`th request from now on in this run that matches `name`, in
-   * which `*` matches any text.
+   * Injects a fault into the `count`th upcoming request of this run that matches `name`. A `*` in
+   * `name` matches any text.
    */
   failNext(name: string, kind: RequestFaultKind, count = 1): PendingFault {
     return this.#run.failNext(name, kind, count);
@@ -217,7 +218,8 @@ export class FaultProxy {
     for (const proxy of this.#proxies) proxy.setPortClosed(isClosed);
     for (const listener of this.#listeners) {
       if (isClosed) listener.shut();
-      // If another process has taken the port, the listener's owner finds out before the next run.
+      // Reopening fails if another process has taken the port. The listener's owner detects that
+      // before the next run.
       else listener.reopen().catch(() => undefined);
     }
   }

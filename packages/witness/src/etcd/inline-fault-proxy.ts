@@ -27,14 +27,14 @@ export class InlineFaultProxy {
     this.#run = new EtcdRun(clock, new StoreAdmin(members, killLeader), { isNoted: false });
   }
 
-  /** Injects a fault into the `count`th request from now on that matches `name`, in which `*` matches any text. */
+  /** Injects a fault into the `count`th upcoming request that matches `name`. A `*` in `name` matches any text. */
   failNext(name: string, kind: RequestFaultKind, count: number): PendingFault {
     return this.#run.failNext(name, kind, count);
   }
 
   /**
-   * Wraps `member`, a connection to the member at `url`, and returns the socket that the client
-   * should use instead.
+   * Puts the proxy in front of `member`, a socket connected to the member at `url`. Returns the
+   * socket that the client should use instead.
    */
   before(member: Socket, url: string): InMemorySocket {
     const [outer, inner] = InMemorySocket.pair();
@@ -52,7 +52,7 @@ export class InlineFaultProxy {
   }
 }
 
-/** A connection of any HTTP version starts with an uppercase letter, whereas TLS starts with byte 22. */
+/** Distinguishes HTTP from TLS. Every HTTP version starts with an uppercase letter, and TLS starts with byte 22. */
 function looksLikeHttp([firstByte = 0]: Buffer): boolean {
   return firstByte >= 65 && firstByte <= 90;
 }

@@ -9,13 +9,12 @@ export class LateStartOutage {
   readonly #setPortsClosed: (isClosed: boolean) => void;
   #timer: Timer | undefined;
   /**
-   * When the outage started, in milliseconds since the start of the run. Undefined until the first
-   * connection attempt.
+   * When the outage started, in milliseconds since this object was created. Undefined until the
+   * first connection attempt.
    */
   startedAtMs: number | undefined;
   isActive = false;
 
-  /** `setPortsClosed` closes or reopens all of the proxy's ports. */
   constructor(clock: Clock, setPortsClosed: (isClosed: boolean) => void) {
     this.#clock = clock;
     this.#runStartedAt = clock.now();

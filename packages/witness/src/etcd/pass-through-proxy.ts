@@ -35,7 +35,6 @@ export class PassThroughProxy {
     return this.#proxy?.url ?? '';
   }
 
-  /** Whether any client has connected. */
   get isUsed(): boolean {
     return this.connections > 0;
   }

@@ -1,9 +1,13 @@
-// Allocates ports that nothing else takes while a proxy has temporarily closed them.
+// Allocates ports from a reserved block, so that no other process takes a port while a proxy has
+// temporarily closed it.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { blockPortsMax, reservePortBlock } from '@corral/kit';
 
-/** Below the ports that clusters pick long before they bind them (20000 and up), and below the ephemeral range. */
+/**
+ * The start of the proxy's port range. It is below the ephemeral range, and below the range for
+ * clusters (20000 and up), which pick their ports long before binding them.
+ */
 const firstPort = 10_000;
 
 let allocatedCount = 0;

@@ -74,7 +74,7 @@ function readDescriptorLinks(pid: number): readonly (string | undefined)[] {
 
 function findSocketOwner(socket: string): number | undefined {
   const pids = tryRead(() => readdirSync('/proc')) ?? [];
-  // Search the highest PIDs first, because the command's processes are the newest.
+  // Search the highest PIDs first, because the test command's processes were started most recently.
   const newestFirst = pids
     .map(Number)
     .filter(Number.isInteger)

@@ -1,5 +1,5 @@
-// Identifies the clients of a run. Each gets a letter, and the processes to kill for
-// `killed-before` and `killed-after`.
+// Identifies the clients of a run. Each client gets a letter as its ID, and a list of the processes
+// that `killed-before` and `killed-after` would kill.
 import { basename } from 'node:path';
 import { findProcessChain } from '../host/processes.js';
 import type { ConnectionPorts, ProcessInfo } from '../host/processes.js';
@@ -10,7 +10,6 @@ export interface Connection {
   /** The client URL of the member. */
   readonly url: string;
   readonly ports: ConnectionPorts;
-  /** Calls `callback` when the client closes the connection. */
   onClientClose(callback: () => void): void;
 }
 
@@ -24,8 +23,8 @@ export type Client = {
   /** Whether the process is a test runner, or the test command itself. */
   readonly isTest?: boolean;
   /**
-   * The PIDs to kill for a kill fault. Parents come first, because they would otherwise continue
-   * after their child has died.
+   * The PIDs that a `killed-before` or `killed-after` fault kills. Parents come first, so that they
+   * cannot react to the death of their child.
    */
   readonly killablePids?: readonly number[];
 };
@@ -43,13 +42,16 @@ export class ClientRegistry {
   readonly #killText: string | undefined;
   readonly #looksUpProcesses: boolean;
   readonly #clients = new Map<Connection, Client>();
-  /** The open connections from each process to each member. Each slot stands for a different client. */
+  /**
+   * The open connections, keyed by PID and member URL. Each array index represents one client
+   * within that process, and is reused after its connection closes.
+   */
   readonly #slots = new Map<string, (Connection | undefined)[]>();
   readonly #letters = new Map<string, string>();
 
   /**
-   * `cliToolPattern` matches the tool that a shell script runs for each request. Such requests are
-   * attributed to the script.
+   * `cliToolPattern` matches a command-line client such as etcdctl. Its requests are attributed to
+   * the script that ran it.
    */
   constructor(cliToolPattern: RegExp, { kill, isNamed = false }: ClientOptions) {
     this.#cliToolPattern = cliToolPattern;
@@ -106,7 +108,7 @@ function describeProcess(
   };
 }
 
-/** Returns A, B, ..., Z, AA, AB and so on. */
+/** Converts 0, 1, ..., 25, 26, 27 to A, B, ..., Z, AA, AB. */
 export function indexToLetters(index: number): string {
   const last = String.fromCharCode(65 + (index % 26));
   return index < 26 ? last : indexToLetters(Math.floor(index / 26) - 1) + last;

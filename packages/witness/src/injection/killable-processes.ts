@@ -19,13 +19,13 @@ const cargoTest = /((?:^|\/)deps\/[\w-]+)-[\da-f]{16}$/;
 const testBinary = /\.test$|\/rustdoctest\w+\/rust_out$/;
 /** The script that a pytest-xdist worker runs with `python -c`. */
 const xdistWorker = 'import sys;exec(eval(sys.stdin.readline()))';
-/** JavaScript test runners start workers with arbitrary file names, and some set a process title. */
+/** Recognizes JavaScript test workers by their package directory or process title, since their file names vary. */
 const runnerModulePattern =
   /\/node_modules\/(vitest|tinypool|jest[\w-]*|mocha|ava|tap)\/|^node \(vitest/;
 
 /**
- * Returns the PIDs from the nearest process whose command line contains `killText` down to the
- * client, parents first. `processes` is the client followed by its ancestors.
+ * Returns the PIDs to kill, parents first. `processes` lists the client and then its ancestors. The
+ * result covers that list up to the first process whose command line contains `killText`.
  */
 export function findKillablePids(
   processes: readonly ProcessInfo[],
@@ -49,8 +49,8 @@ function filterStartedByCommand(processes: readonly ProcessInfo[]): readonly Pro
     const descendants = processes.slice(0, selfIndex);
     return descendants.filter(({ pid }, i) => i < selfIndex - 1 || isAdopted(pid));
   }
-  // A process that went into the background has lost its parents, but is still in the session that
-  // the command leads.
+  // A background process was reparented, so this process is not among its ancestors. Recognize it
+  // by its session, which the test command leads.
   const outsiderIndex = processes.findIndex(({ pid }) => {
     const leader = getSessionId(pid);
     return leader === undefined || getParentPid(leader) !== process.pid;
@@ -59,8 +59,8 @@ function filterStartedByCommand(processes: readonly ProcessInfo[]): readonly Pro
 }
 
 /**
- * Whether `child` is an orphan from a session that the command leads. If Corral is PID 1, it
- * becomes the parent of every such background process.
+ * Whether `child` is a background process from the test command's session. When Corral runs as PID
+ * 1, it adopts such orphans, so they look like its direct children.
  */
 export function isAdopted(child: number): boolean {
   const leader = getSessionId(child);
@@ -68,8 +68,8 @@ export function isAdopted(child: number): boolean {
 }
 
 /**
- * Test runners must not be killed: tests whose clients run in the runner's process would die with
- * it, and report nothing.
+ * Whether the process is a test runner. A runner must not be killed even if it is the client,
+ * because its tests would then report no result.
  */
 export function isTestRunner({ args }: ProcessInfo, parent: ProcessInfo | undefined): boolean {
   const [file = ''] = args;
@@ -98,8 +98,8 @@ export function getProgramName([file = '', ...args]: readonly string[]): string 
 }
 
 /**
- * Strips the timestamps and random numbers that build tools put in the names of generated jars and
- * argument files.
+ * Returns the jar, main class or argument file of a `java` command. Strips the timestamps and
+ * random numbers that build tools put in generated file names.
  */
 function getJavaProgramName(args: readonly string[]): string | undefined {
   const operands = args.flatMap((arg, i) => {

@@ -6,7 +6,7 @@ import type { RequestFault, RequestFaultKind, RecordedRequest } from '../request
 export interface PendingFault {
   /**
    * Resolves with the target request, including its response if it gets one. If the fault was
-   * injected, the request's `fault` is set. Otherwise `problem` gives the reason.
+   * injected, `request.failure` is its kind. Otherwise `request.problem` says why it was not.
    */
   readonly came: Promise<RecordedRequest>;
   /** Cancels the fault. Returns false if its request has already arrived. */
@@ -35,7 +35,7 @@ export class PendingFaults {
     return this.#triggers.size === 0;
   }
 
-  /** Adds a fault for the `count`th request from now on that matches `name`, in which `*` matches any text. */
+  /** Adds a fault for the `count`th upcoming request that matches `name`. A `*` in `name` matches any text. */
   add(name: string, kind: RequestFaultKind, count: number): PendingFault {
     const pattern = globToRegExp(name);
     let remaining = count;
@@ -51,8 +51,8 @@ export class PendingFaults {
 
   /** Returns the fault to inject into this request. If several match, the oldest wins. */
   take(request: RecordedRequest): Omit<FaultTrigger, 'matches'> | undefined {
-    // Every trigger must count the request. A matching trigger that is not chosen fires on its next
-    // match.
+    // Call `matches` on every trigger, because each one counts the request. A trigger that matches
+    // but is not chosen fires on its next match.
     const [first] = [...this.#triggers].filter((trigger) =>
       trigger.matches(request.name, request.count),
     );

@@ -6,7 +6,10 @@ import type { KeyRange } from '../requests/key-ranges.js';
 
 type DelayedRequest = {
   readonly keys: readonly KeyRange[];
-  /** If set, a read over any connection other than this one also releases the request. */
+  /**
+   * The delayed request's connection. It is set only if a read on another connection should also
+   * release the request.
+   */
   readonly ownConnection: object | undefined;
   readonly release: (isOvertaken: boolean) => void;
 };

@@ -15,7 +15,10 @@ export type InterceptedRequest = {
   readonly sort: RequestType;
   readonly source: RequestSource;
   readonly keys?: readonly KeyRange[];
-  /** The parts to build the name from, if they mask more than a vocabulary does. Default: the parts of `label`. */
+  /**
+   * The label parts to build the request's name from, if the caller has already masked some of them
+   * (such as lease IDs). Default: `label.parts`.
+   */
   readonly parts?: LabelParts;
   /** Protocol-specific fields to add to the record. */
   readonly extraFields?: object;

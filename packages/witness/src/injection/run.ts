@@ -20,7 +20,10 @@ import { WitnessError } from './witness-error.js';
 export const outageMs = 2_000;
 const defaultOvertakenWithinMs = 2_000;
 
-/** The fault to apply to a message instead of simply forwarding it. It takes effect once `ready` has resolved. */
+/**
+ * Tells a relay to inject a fault instead of forwarding a message. If `ready` is set, the relay
+ * waits for it first.
+ */
 export type FaultAction = {
   readonly kind: RequestFaultKind;
   readonly ready?: Promise<unknown>;
@@ -79,7 +82,7 @@ export abstract class Run {
     return this.#requests;
   }
 
-  /** The time since the start of the run, as used in recorded requests. */
+  /** Milliseconds since the start of the run. Recorded requests use the same time base. */
   protected get elapsedMs(): number {
     return this.clock.now() - this.#startedAt;
   }
@@ -102,7 +105,6 @@ export abstract class Run {
     );
   }
 
-  /** See `PendingFaults.add`. */
   failNext(name: string, kind: RequestFaultKind, count: number): PendingFault {
     return this.#pendingFaults.add(name, kind, count);
   }
@@ -204,8 +206,8 @@ export abstract class Run {
   }
 
   /**
-   * Holds the request. The fault counts as injected only if a competing request arrives in time,
-   * and before the application gives up.
+   * Delays the request until a competing request overtakes it. The fault counts as injected only if
+   * that happens within `withinMs`, and before the application gives up.
    */
   async #delayUntilOvertaken(
     entry: RequestEntry,
@@ -248,8 +250,9 @@ export abstract class Run {
   protected abstract getOngoingFault(request: InterceptedRequest): RequestFaultKind | undefined;
 
   /**
-   * Describes the precondition of the fault that this request lacks, if any. Such a request is
-   * forwarded normally. This can happen because users combine faults and requests by hand.
+   * If this kind of fault cannot apply to the request, returns a description of what is missing,
+   * and the request is forwarded normally. This happens when a user pairs a fault with an
+   * unsuitable request.
    */
   protected abstract findMissingPrecondition(
     kind: RequestFaultKind,

@@ -2,7 +2,10 @@
 // of Corral's API servers.
 import type { Remedy } from '@corral/kit';
 
-/** The text in `said` follows a sentence stating that no request arrived. An error shows at most three remedies. */
+/**
+ * `said` is the explanation, printed after the statement that no request arrived. Keep `remedies`
+ * to three, because an error shows no more.
+ */
 export const bypassHelp: { readonly said: string; readonly remedies: readonly Remedy[] } = {
   said: 'The tests use another API server or a fake client, or did not run. Corral only intercepts the server in KUBECONFIG and the servers that envtest starts from KUBEBUILDER_ASSETS.',
   remedies: [

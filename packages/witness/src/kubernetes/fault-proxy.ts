@@ -42,7 +42,7 @@ export class KubernetesFaultProxy {
   }
 
   /**
-   * The requests recorded since `begin`, except for the test's reads. The array keeps growing, and
+   * The requests recorded since `begin`, excluding reads by the test. The array keeps growing, and
    * responses are filled in as they arrive. Throws `WitnessError` after an internal error.
    */
   get seen(): readonly RecordedRequest[] {
@@ -59,7 +59,7 @@ export class KubernetesFaultProxy {
     return this.#run.usesDirect;
   }
 
-  /** See `KubernetesRun.fixedPorts`. */
+  /** The non-ephemeral ports that the operator listens on. They are collected only in runs without a fault. */
   get fixedPorts(): readonly number[] {
     return [...this.#run.fixedPorts];
   }
@@ -77,8 +77,8 @@ export class KubernetesFaultProxy {
   }
 
   /**
-   * Injects a fault into the `count`th request from now on in this run that matches `name`, in
-   * which `*` matches any text.
+   * Injects a fault into the `count`th upcoming request of this run that matches `name`. A `*` in
+   * `name` matches any text.
    */
   failNext(name: string, kind: RequestFaultKind, count = 1): PendingFault {
     return this.#run.failNext(name, kind, count);

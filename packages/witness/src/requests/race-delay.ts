@@ -1,10 +1,13 @@
 // Decides how long the `overtaken` fault holds a request.
 
-/** The delay is kept short, so that it does not trigger the application's own timeouts. */
+/**
+ * Extra time to wait for the competing request. It and the maximum delay are kept short, so that
+ * the application's own timeouts do not fire.
+ */
 const marginMs = 300;
 const delayMsMax = 3_000;
 
-/** Whether a request can be held until a competing request that came `distanceMs` later. */
+/** Whether a request can be delayed long enough for a competing request that arrived `distanceMs` after it. */
 export function canDelayFor(distanceMs: number): boolean {
   return distanceMs < delayMsMax;
 }

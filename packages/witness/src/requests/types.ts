@@ -38,8 +38,8 @@ export type RequestFaultKind<Name extends ProtocolName = ProtocolName> =
   (typeof requestFaultKinds)[Name][number];
 
 /**
- * A fault of `kind` for the `count`th request named `name`. `late-start` targets no request, so its
- * name is '' and its count is 1.
+ * A fault of `kind` for the `count`th request named `name`. `late-start` targets no request, so it
+ * uses an empty name and a count of 1.
  */
 export type RequestFault = {
   readonly name: string;
@@ -57,8 +57,8 @@ export type RequestFault = {
 };
 
 /**
- * Included in every injected error whose text clients do not interpret. A test that prints it has
- * observed the fault.
+ * A marker in the message of injected errors, except where clients depend on the exact text. If it
+ * appears in a test's output, the test has seen the fault.
  */
 export const injectedMark = 'injected by corral';
 
@@ -86,8 +86,8 @@ export type RecordedRequest = {
   /** Why the planned fault could not be injected. */
   readonly problem?: string;
   /**
-   * Like `text`, but with the parts that vary between runs masked, as far as the run's vocabulary
-   * identifies them.
+   * Like `text`, but the parts of keys that vary between runs are replaced with `*`, according to
+   * the run's `KeyVocabulary`.
    */
   readonly name: string;
   /** The position among the requests with this name, starting at 1. */

@@ -67,8 +67,8 @@ const wordPattern = /\{lease\}|[\p{L}\p{N}]+/gu;
 const digitPattern = /\p{N}/u;
 
 /**
- * Adds the key prefixes that all runs share to `paths`. The leading segments have been removed from
- * the keys, and are in `prefix`.
+ * Recursively adds the key prefixes that all runs share to `paths`. `runs` holds the remaining
+ * segments of the keys under `prefix`.
  */
 function collectCommonPaths(
   runs: KeysByRun,
@@ -79,8 +79,8 @@ function collectCommonPaths(
   const segmentsByRun = runs.map((keys) => new Set(keys.flatMap(([segment]) => segment ?? [])));
   const isNumbered = (segment: string): boolean => digitPattern.test(segment);
   const numbered = segmentsByRun.map((run) => [...run].filter(isNumbered).sort().join('/'));
-  // Random numbers may coincide by chance, so numbered segments count only if all runs have exactly
-  // the same ones.
+  // Random numbers can match across runs by chance. So keep segments with digits only if every run
+  // has exactly the same set of them.
   const hasStableNumbers = numbered.every((run) => run === numbered[0]);
   const common = intersect(segmentsByRun).filter(
     (segment) => hasStableNumbers || !isNumbered(segment),

@@ -23,7 +23,7 @@ const settingsFrame = buildFrame(frameType.settings, 0, 0, Buffer.alloc(0));
 
 /**
  * Starts a relay whose client sends `Get a` without waiting for the member's SETTINGS. `toClient`
- * collects the types of the frames sent to the client, and `end` when the connection is closed.
+ * records the type of each frame sent to the client, and 'end' when the connection closes.
  */
 function sendEarlyRequest(kind: RequestFaultKind, metadata: readonly [string, string][] = []) {
   const [client, member] = [new EventEmitter(), new EventEmitter()];

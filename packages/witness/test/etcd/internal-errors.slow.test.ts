@@ -1,5 +1,5 @@
-// Tests exceptions in the proxy. They close a connection, which must not be mistaken for a fault or
-// for an error in the application.
+// Tests exceptions thrown inside the proxy. Such an exception closes the connection, and must not
+// be mistaken for an injected fault or an application error.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { clientPreface, buildFrame, frameType } from '@corral/grpc/http2';

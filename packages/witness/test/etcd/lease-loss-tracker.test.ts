@@ -1,4 +1,4 @@
-// Tests puts with a lease whose responses race with the injected expiry.
+// Tests lease-loss tracking when the response to a leased put races with the injected lease expiry.
 import { expect, it } from 'vitest';
 import { LeaseLossTracker } from '../../src/etcd/injection/lease-loss-tracker.js';
 import type { EtcdRequestRecord } from '../../src/index.js';

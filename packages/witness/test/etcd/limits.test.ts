@@ -28,7 +28,7 @@ function createRun(path: string): { run: EtcdRun; head: RequestHead } {
   return { run: new EtcdRun(new ManualClock(), storeAdmin, {}), head: head as RequestHead };
 }
 
-/** Pairs of a message size in MiB, below and above the limit, and the number of messages that get inspected. */
+/** Test cases as [message size in MiB, number of messages inspected]: one below the limit and one above. */
 const sizes = [
   [1, 1],
   [65, 0],

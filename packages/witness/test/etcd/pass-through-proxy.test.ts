@@ -1,4 +1,4 @@
-// Tests the proxy that can hold requests back instead of letting them fail.
+// Tests `PassThroughProxy`, which can buffer requests and forward them later.
 import { systemClock } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
 import { PassThroughProxy } from '../../src/index.js';

@@ -236,7 +236,7 @@ it("selects a race with another client's later read of the written key", () => {
   const race = { name: 'Put owner', count: 1, kind: 'overtaken', withinMs: 600, until: 'read' };
 
   expect(findRaces(...checkThenAct, request('Get `owner`', 'B', 2, 300))).toEqual([race]);
-  // A new client reuses the letter of one that has disconnected.
+  // A new client can reuse the ID ('A') of a client that has disconnected.
   expect(findRaces(...checkThenAct, request('Get `owner`', 'A', 2, 300))).toEqual([race]);
   expect(findRaces(...checkThenAct, request('Get all below `o`', 'A', 2, 300))).toEqual([]);
   expect(findRaces(...checkThenAct, request('Get `owner`', 'A', 1, 300))).toEqual([]);

@@ -1,4 +1,4 @@
-// Tests applications that use TLS to the proxy, in front of members that do not use TLS.
+// Tests TLS between the application and the proxy. The members behind the proxy do not use TLS.
 import { once } from 'node:events';
 import { request } from 'node:https';
 import type { RequestOptions } from 'node:https';
@@ -86,7 +86,8 @@ describe.each(stores)('TLS in front of %s', (name, start) => {
     await expect(put()).rejects.toMatchObject({ code: 'ECONNRESET' });
   });
 
-  // Corral's store runs in this process, so it can only shut down gracefully.
+  // Only real etcd can be killed. Corral's store runs in this process, so it can only shut down
+  // gracefully.
   it.runIf(name === 'etcd')(
     'closes connections and refuses new ones when the member is killed',
     async () => {
@@ -101,7 +102,7 @@ describe.each(stores)('TLS in front of %s', (name, start) => {
   );
 });
 
-/** A connection that arrives before the proxy notices that the member is dead gets reset. */
+/** Whether the connection was reset, which happens until the proxy notices that the member is dead. */
 function isReset(error: unknown): boolean {
   return (error as { readonly code?: string }).code === 'ECONNRESET';
 }

@@ -6,7 +6,7 @@ import { SenderDetector } from '../../src/kubernetes/injection/sender-detector.j
 
 const podRequest = (method: string) => parseRequest(method, '/api/v1/namespaces/default/pods/a')!;
 
-/** Returns the stack of a goroutine that waits for a response in this client method. */
+/** Returns the stack trace of a goroutine that is waiting for a response inside `method`. */
 function stackWaitingIn(method: string): readonly string[] {
   return [
     'net/http.(*Client).do',
@@ -20,7 +20,7 @@ function stackWaitingIn(method: string): readonly string[] {
 const typedClientStack = (name: string): readonly string[] =>
   stackWaitingIn(`sigs.k8s.io/controller-runtime/pkg/client.(*typedClient).${name}`);
 
-/** Each inspection returns the next of `stacks`. The last one is repeated. */
+/** Creates a detector whose inspections return `stacks` one after another, and then keep returning the last one. */
 function createDetector(...stacks: readonly (readonly string[])[]) {
   const inspections = { count: 0 };
   const detector = new SenderDetector(systemClock, () => {

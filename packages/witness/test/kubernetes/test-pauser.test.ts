@@ -14,7 +14,7 @@ const stacks = ['Get', 'Update', 'Delete'].map((method) => [
   `client.${method}`,
 ]);
 
-/** Starts a run whose operator has an open watch, and runs in the test's process. */
+/** Starts a run in which the operator shares the test's process and has an open watch. */
 async function startRun(options: { pause?: Pause; failure?: RequestFault } = {}) {
   const clock = new ManualClock();
   const test: { phase: Phase; isSending: boolean } = { phase: 'body', isSending: false };

@@ -136,7 +136,8 @@ describe('WebSocket watch', () => {
     await expect.poll(() => messages).toEqual([added]);
     expect(proxy.seen[1]?.text).toBe(`${watchName}: added a`);
 
-    // A version of this length makes the error message as long as the recorded one.
+    // A 24-digit resource version makes the error message as long as the one in
+    // `recordedEvents.expired`, so the protobuf length prefixes match.
     const version = '9'.repeat(24);
     proxy.failNext('*: added b', 'watch-expired');
     serverSockets[0]!.send(encodeEvent('b', version));

@@ -25,7 +25,6 @@ export type BidiCall<Name extends RpcName> = {
 export class GrpcClient {
   readonly #client: Client;
 
-  /** Uses TLS if `tls` is given (in PEM format). */
   constructor(
     url: string,
     tls?: { readonly ca: string; readonly cert?: string; readonly key?: string },

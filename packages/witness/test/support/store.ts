@@ -64,8 +64,8 @@ async function startEtcd(): Promise<TestStore> {
 }
 
 /**
- * Waits until the member list has the member's client URL. A member starts serving before it
- * publishes that URL, which may have port 0.
+ * Waits until the member list includes the member's client URL. A member starts serving before it
+ * publishes that URL. The URL's value is not checked, since its port may be 0.
  */
 async function waitUntilPublished(url: string): Promise<void> {
   const isUp = async (): Promise<true | undefined> => {

@@ -13,7 +13,7 @@ export async function readConnectionOptions(
   context: Context,
 ): Promise<Omit<ExternalClusterOptions, 'api'>> {
   const { environment } = context;
-  // Hide the command line, so that the password is only briefly visible in the process list.
+  // Overwrite the process title, so that the password is only briefly visible in the process list.
   if (flags.password !== undefined || flags.user?.includes(':') === true) context.hideWords?.();
   const etcdctlVariable = (...names: readonly string[]): string | undefined =>
     names

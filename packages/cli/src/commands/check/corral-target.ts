@@ -32,7 +32,7 @@ type FaultCheckParams = CheckParams & {
 
 const externalOnlyOptions = ['nemesis', 'prefix', 'cacert', 'cert', 'key', 'user'] as const;
 
-/** Returns the check target for a Corral cluster. Boots a cluster if none exists or if `--fresh` is given. */
+/** Returns the check target for a Corral cluster, and boots the cluster if necessary. */
 export async function createCorralTarget(
   commonParams: CheckParams,
   flags: CheckFlags,

@@ -59,7 +59,8 @@ export async function runCheckRun(
       : await createExternalTarget(params, flags, context, { progress, dir });
   try {
     const outcome = await target.run();
-    // Close the progress display first, because it may report a recovery step that never finished.
+    // Close the progress display before printing the verdict, because closing it reports a recovery
+    // that never finished.
     progress.close();
     const { history, reproduceCommand } = outcome;
     const result = evaluateHistory(history);
@@ -133,7 +134,7 @@ function toCheckMetadata(outcome: CheckOutcome, seed: number): CheckMetadata {
   };
 }
 
-/** Parses `--workload` and `--api`. Without `--workload`, the API later determines the default workloads. */
+/** Parses `--workload` and `--api`. A workload that needs the v3 API implies `--api v3`. */
 function readWorkloads({
   workload: list,
   api: name,

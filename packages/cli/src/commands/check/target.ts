@@ -58,11 +58,10 @@ export interface CheckTarget {
   run(): Promise<CheckOutcome>;
   /** Writes the members' logs from the time of the check to `dir`. */
   writeLogs?(dir: string): Promise<void>;
-  /** Removes anything that was created for the check. */
   close?(): Promise<void>;
 }
 
-/** Formats the options that the reproduce commands of both kinds of target have in common. */
+/** Formats the options that every reproduce command includes, for both Corral and external clusters. */
 export function formatSharedOptions(
   { seed, clients, rate }: Pick<CheckParams, 'seed' | 'clients' | 'rate'>,
   time: string,

@@ -67,7 +67,7 @@ function parseRelease(text = '1.9.3'): Release {
 type FileCheckOptions = {
   readonly strict: boolean;
   readonly rules: Release;
-  /** If true, a read error is thrown instead of reported as a finding, because no other files remain to check. */
+  /** True if no other file is being checked. A read error is then thrown instead of reported as a finding. */
   readonly isOnlyFile: boolean;
 };
 

@@ -94,7 +94,7 @@ function formatChangeTitle({ kind, subject, change, facts: properties }: PlanCha
   return `${changeMarkers[change]} ${name}${details === '' ? '' : `: ${details}`}`;
 }
 
-/** Matches properties that are not worth showing, such as the default mode and owner of a file. */
+/** True for properties that are not worth showing, such as a file's default mode and owner. */
 function isDefaultValue({ name, before, after }: PropertyChange): boolean {
   return name === 'folder' || ['0644', 'root'].includes(after ?? before ?? '');
 }

@@ -112,8 +112,8 @@ function printErrors({ file, text }: UserFile, context: Context): void {
 }
 
 /**
- * Returns `CORRAL_RUNTIME`, but treats "auto" as "process", because probing for a Docker daemon is
- * not worth the time here.
+ * Returns the runtime from `CORRAL_RUNTIME`. Treats "auto" as "process", because probing for a
+ * Docker daemon is not worth the time here.
  */
 function defaultRuntime({ environment }: Context): string {
   const configured = environment['CORRAL_RUNTIME'] ?? '';
@@ -128,7 +128,7 @@ function oneOf<T extends string>(option: string, value: string, choices: readonl
 
 type PlannedStep = FilePlan['steps'][number];
 
-/** Longer lines are hard to read, even on a wide terminal. */
+/** The maximum line width. Longer lines are hard to read, even on a wide terminal. */
 const widthMax = 110;
 const margin = ' '.repeat(6);
 
@@ -200,8 +200,8 @@ function notesByStepIndex({ steps, units }: FilePlan): ReadonlyMap<number, reado
 }
 
 /**
- * Returns the notes about units that no step mentions. Skips a unit that another unit's note
- * already names as a dependency.
+ * Returns the notes about units that start only as dependencies, and so have no step. Skips a unit
+ * if another note already says "needs UNIT".
  */
 function dependencyNotes({ steps, units }: FilePlan): readonly string[] {
   const lastStepIndexes = lastStepIndexByUnit(steps);

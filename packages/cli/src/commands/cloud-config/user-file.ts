@@ -70,7 +70,7 @@ async function readBytes(name: string, { ends: stdio, folder: cwd }: Context): P
   if (name !== '-') return readLimited(resolve(cwd, name), userDataBytesMax);
   if (stdio.stdin === undefined) throw new UsageError('-: stdin is not available');
   try {
-    // The default iterator would destroy stdin with an error, which crashes the process.
+    // Keep the iterator from destroying stdin with an error, which would crash the process.
     return await collectLimited(stdio.stdin.iterator({ destroyOnReturn: false }), userDataBytesMax);
   } finally {
     stdio.stdin.destroy();

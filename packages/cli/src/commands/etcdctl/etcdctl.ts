@@ -37,8 +37,8 @@ export async function runEtcdctl(
 ): Promise<number> {
   const apiVariable = context.environment['ETCDCTL_API'] || undefined;
   const api = selectApi(args, apiVariable);
-  // If `ETCDCTL_API` is set, etcdctl rejects the other API's commands, so override it with the API
-  // that this command needs.
+  // If `ETCDCTL_API` is set, etcdctl rejects commands of the other API. Override the variable with
+  // the API that this command needs.
   const baseEnvironment = {
     ...context.environment,
     ...(apiVariable === undefined ? {} : { ETCDCTL_API: api }),
@@ -130,9 +130,10 @@ const dockerPort = 2375;
 const dockerVariables = ['DOCKER_HOST', nodeEngineVariable, outerEngineVariable] as const;
 
 /**
- * Prints shell commands that configure etcd clients. If a node is named, its address comes first.
- * If that node runs a reachable Docker daemon, `DOCKER_HOST` points to it, while Corral keeps using
- * the daemon that runs the nodes. `--unset` restores the previous `DOCKER_HOST`.
+ * Prints shell commands that point etcd clients at the cluster. If a node is named, its address is
+ * listed first.
+ * If that node runs a reachable Docker daemon, `DOCKER_HOST` is set to it. Corral itself keeps
+ * using the daemon that hosts the nodes. `--unset` restores the previous `DOCKER_HOST`.
  */
 export async function runEnv(
   arg: string | undefined,
@@ -142,8 +143,8 @@ export async function runEnv(
   try {
     await printEnv(arg, rawFlags, context);
   } catch (error) {
-    // `eval "$(corral env)"` returns the status of the last printed command. Without `false`, a
-    // script would continue against another cluster.
+    // Print `false`, so that `eval "$(corral env)"` fails too. Otherwise a script would continue
+    // against another cluster.
     if (!context.terminal.screen) context.streams.stdout('false\n');
     throw error;
   }
@@ -177,8 +178,8 @@ async function printEnv(
   const nodes = [...(node === undefined ? [] : [node]), ...members];
   const [url] = nodes.flatMap(firstClientUrl);
   if (url === undefined) throw stoppedError(cluster.name);
-  // Corral's etcdctl infers the API from the command, and etcd 3.6 has only one API, so neither
-  // needs `ETCDCTL_API`.
+  // Only etcd 3.0 to 3.5 needs `ETCDCTL_API`. Corral's etcdctl infers the API from the command, and
+  // etcd 3.6 has only one API.
   const supportsApiVariable = /^3\.[0-5]\./.test(cluster.plan.etcd?.version ?? '');
   const api = requestedApi ?? (supportsApiVariable ? 'v3' : undefined);
   const [directUrl = url] = nodes.flatMap(({ clientUrls }) => clientUrls);
@@ -186,8 +187,8 @@ async function printEnv(
   const endpoints = [...new Set(nodes.flatMap(firstClientUrl))];
   const urls = endpoints.join(',');
   const values = [urls, api?.slice(1), cluster.name, url, urls, urls, urls];
-  // Unset a variable instead of clearing it, because etcdctl 3.6 warns even about an empty
-  // `ETCDCTL_API`.
+  // Unset variables that have no value, because etcdctl 3.6 warns about `ETCDCTL_API` even if it is
+  // empty.
   const lines = clientVariables.map((name, i) => {
     const value = values[i];
     return value === undefined ? `unset ${name}\n` : formatExport(name, value);

@@ -1,4 +1,4 @@
-// Prints a hint after etcdctl's output if it looked up a key in one API that exists only in the other.
+// Prints a hint if etcdctl looked for a key in the v2 API that exists only in v3, or the reverse.
 import { nameFlag, servesV3 } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import type { Remedy } from '@corral/kit';
@@ -27,15 +27,16 @@ export async function suggestOtherApi(
       if (command !== undefined)
         printErr(context, `corral: that key exists in the v3 API: ${command}\n`);
     }
-    // An empty v3 result is not an error, so look for a hint only on a terminal, and do not slow
-    // scripts down.
+    // In v3 a missing key is not an error, so every successful read needs the extra lookup. Do it
+    // only on a terminal, so that scripts are not slowed down.
     if (api === '3' && code === 0 && context.terminal.live) {
       const command = await findV2Command(cluster, read);
       if (command !== undefined)
         printErr(context, `corral: that key exists in the v2 API: ${command}\n`);
     }
   } catch {
-    // The server requires authentication or does not respond. etcdctl has already reported that.
+    // Skip the hint if the lookup fails, for example because it needs authentication or gets no
+    // response.
   }
 }
 
@@ -46,7 +47,7 @@ function parseReadCommand(args: readonly string[]): ReadCommand | undefined {
   return { verb, key, isPrefix: verb === 'ls' || args.includes('--prefix') };
 }
 
-/** Returns the v3 command that reads a key that is missing in v2. The v3 key may lack the leading slash. */
+/** Returns the equivalent v3 command if the key exists in v3, with or without its leading slash. */
 async function findV3Command(
   cluster: Cluster,
   { verb, key, isPrefix }: ReadCommand,
@@ -67,7 +68,7 @@ async function findV3Command(
   return undefined;
 }
 
-/** Returns the v2 command that reads a key, if the key does not exist in v3. */
+/** Returns the equivalent v2 command if the key is missing in v3. Throws if it is missing in v2 as well. */
 async function findV2Command(
   cluster: Cluster,
   { key, isPrefix }: ReadCommand,

@@ -10,8 +10,8 @@ import {
 import { hasErrorCode, systemClock } from '@corral/kit';
 
 /**
- * An event as a log line. `node` is the marker `--`, and `text` is JSON, like the log lines of
- * Corral's programs.
+ * A cluster event in the form of a log line. `node` is the marker `--` and `text` is JSON, as in
+ * Corral's own logs. `displayText` replaces them on a terminal.
  */
 export type EventLine = LogLine & { readonly displayText: string };
 
@@ -22,7 +22,6 @@ export class LogEvents {
   readonly #cluster: Cluster;
   readonly #abortController = new AbortController();
   #pending: ClusterEvent[] = [];
-  /** The highest event ID received so far. */
   #lastId = 0;
 
   constructor(cluster: Cluster) {
@@ -61,8 +60,8 @@ export class LogEvents {
           this.#lastId = Math.max(this.#lastId, update.event.id);
         }
       } catch (error) {
-        // Retry only if the daemon is gone, because another may start. A daemon of an older version
-        // has no event stream.
+        // Retry if the daemon is gone, because a new one may start. Give up on other errors: an
+        // older daemon has no event stream.
         if (!hasErrorCode(error, 'E_KEEPER_GONE')) return;
       }
       await systemClock.sleep(retryMs, { signal }).catch(() => undefined);

@@ -25,9 +25,12 @@ export type LogFlags = CommonOptions & {
   readonly unit: string;
   readonly grep?: string;
   readonly since?: string;
-  /** The number of most recent lines, or `all`. Defaults to all lines, or to a few when following on a terminal. */
+  /**
+   * How many recent lines to print, or `all`. Defaults to all, or to `followTailLines` with
+   * `--follow` on a terminal.
+   */
   readonly tail?: string;
-  /** Defaults to true when following on a terminal, so that scripts get only log lines. */
+  /** Whether to show cluster events between the log lines. On by default only with `--follow` on a terminal. */
   readonly events?: boolean;
 };
 
@@ -107,7 +110,10 @@ export async function runLogs(
   }
 }
 
-/** A daemon of an older version has no events. That is an error only if the user passed `--events`. */
+/**
+ * Reads the cluster's past events. Older daemons do not record events, so errors are ignored unless
+ * the user passed `--events`.
+ */
 async function readPastEvents(
   events: LogEvents | undefined,
   flags: LogFlags,
@@ -128,8 +134,8 @@ function readTail({ tail, follow, since }: LogFlags, { terminal }: Context): num
 }
 
 /**
- * With the default tail, requests one extra line to detect truncation. Otherwise requests at least
- * one line, to detect an empty log.
+ * Decides how many lines to fetch. Without `--tail`, fetches one extra line to detect that earlier
+ * lines were omitted. With `--tail 0`, still fetches one line to detect an empty log.
  */
 function toLastLinesOption(
   tail: number,
@@ -140,7 +146,7 @@ function toLastLinesOption(
   return { count, fits: flags.grep === undefined ? undefined : matches };
 }
 
-/** Catches `-n 10`, which means a line count in journalctl and tail, but a cluster name here. */
+/** Rejects `-n 10` unless a cluster has that name. In journalctl and tail, `-n` takes a line count. */
 function rejectNumericName(name: string | undefined, { home }: Context): void {
   if (name === undefined || !/^\d+$/.test(name) || Cluster.list(home).includes(name)) return;
   throw new UsageError(
@@ -163,7 +169,7 @@ function createSinceFilter(flags: LogFlags): (line: LineContent) => boolean {
 
 function readSince({ since }: LogFlags): string | undefined {
   if (since === undefined) return undefined;
-  // Date cannot represent a time arbitrarily far back.
+  // Clamp to the epoch, because a huge duration would produce an invalid Date.
   const time = Math.max(0, systemClock.wallTime() - readDuration('--since', since));
   return new Date(time).toISOString();
 }

@@ -8,7 +8,7 @@ import { UsageError } from '../../render/error.js';
 export type PlannedFault = {
   /** The arguments for `corral fault`. */
   readonly args: readonly string[];
-  /** The delay after the command starts. If undefined, a random time is chosen. */
+  /** The delay between the start of the command and the fault. Undefined means a random time. */
   readonly atMs: number | undefined;
 };
 
@@ -49,8 +49,8 @@ export function readPlannedFault(text: string): PlannedFault {
 }
 
 /**
- * Sorts the faults by time. A fault without a time gets a random one in the first half of
- * `runDurationMs`, because the next run may be faster.
+ * Gives every fault a time, and sorts them by it. Random times fall in the first half of
+ * `runDurationMs`, because the next run may be faster than the measured one.
  */
 export function scheduleFaults(
   faults: readonly PlannedFault[],

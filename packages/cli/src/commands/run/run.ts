@@ -33,7 +33,7 @@ export type RunFlags = BootFlags & {
   readonly repeat?: string;
 };
 
-/** Runs a `runCli` command line in this process and returns its exit code. */
+/** Runs a `corral` command line in this process and returns its exit code. */
 export type RunCli = (args: readonly string[], context: Context) => Promise<number>;
 
 type RunSession = {
@@ -48,11 +48,14 @@ type RunSession = {
 
 /** The exit code of a command that the user interrupted with Ctrl-C. It needs no failure report. */
 const interruptedExitCode = 130;
-/** The limit is high, because an event may have occurred long before the end of the output. */
+/**
+ * How many output lines to keep for the timeline. It is generous because an event may occur long
+ * before the command exits.
+ */
 const outputLinesMax = 2_000;
 /**
- * Extra runs allowed with random fault times. Runs that end before their fault refine the estimate
- * of the run's duration.
+ * With random fault times, this many additional runs may finish before their fault is injected.
+ * Each one improves the estimate of how long a run takes.
  */
 const extraRandomRuns = 3;
 
@@ -116,7 +119,7 @@ async function runRepeatedly(
     }
   }
   let passed = 0;
-  // Runs that ended before any fault was injected prove nothing, and do not count.
+  // Counts the runs that finished before any fault was injected. They do not count as passed.
   let faultFreeRuns = 0;
   while (passed < repeat && !context.signal.aborted) {
     if (passed + faultFreeRuns > 0 || hasRandomTimes) await harness.reset();
@@ -128,7 +131,7 @@ async function runRepeatedly(
     if (faults.length > 0) requireReached(harness);
     if (faults.length > 0 && !wasFaultInjected(run)) {
       faultFreeRuns += 1;
-      // Lower the estimate, because the first run is the slowest if it compiles the tests.
+      // Lower the estimated duration. The first run may have been slower because it compiled the tests.
       durationMs = Math.min(durationMs, run.durationMs);
       if (faultFreeRuns < repeat + (hasRandomTimes ? extraRandomRuns : 0)) continue;
       throw faultTooLateError(session, faults, {

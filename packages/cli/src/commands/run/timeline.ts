@@ -12,16 +12,20 @@ export type RunRecord = {
 };
 
 /**
- * A few lines suffice, because the full output is printed above the timeline. Many test runners
- * print all their output at the end.
+ * How many output lines to show before and after each event. Few are needed, because the full
+ * output is printed above the timeline.
  */
 const contextLines = 2;
+/** Lines further than this from an event are left out. Many test runners print all their output at the end. */
 const contextMs = 1_000;
 
-/** Marks the command's lines with `|`. Returns an empty string if there are no events. */
+/**
+ * Renders the events with the nearby output lines, which are marked with `|`. Returns an empty
+ * string if there are no events.
+ */
 export function renderTimeline({ startWallTime, events, output }: RunRecord): string {
   const lines = output.toSorted((a, b) => a.at - b.at);
-  // A fault that takes a while to inject can affect the command at its start or at its end.
+  // Injecting a fault takes time, so show the output around both the start and the end of each event.
   const times = events.flatMap((event) => [event.at, eventEndTime(event)]);
   const nearbyLines = new Set(times.flatMap((time) => findLinesNear(time, lines)));
   const entries = [

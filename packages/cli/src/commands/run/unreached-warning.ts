@@ -5,7 +5,7 @@ import { printErr } from '../../context/context.js';
 import type { Context } from '../../context/context.js';
 import type { ClusterUsage, RunHarness } from '../../temporary-cluster/run-harness.js';
 
-/** Warn after this long without a request, because tests that hang would otherwise never get the warning. */
+/** Warn after this long without a request. Hanging tests would never reach the warning at the end. */
 const earlyWarningMs = 5_000;
 
 const otherAddressAdvice = `  Unless the tests failed to start or a fault blocked their first connection, they do not use ETCD_ENDPOINTS.
@@ -19,8 +19,8 @@ const separateEtcdAdvice = `  The tests started their own etcd, but --fault only
 `;
 
 /**
- * Warns if the command sent no request. A failed command may not have started its tests, so this is
- * not an error.
+ * Warns if the command sent no request to the cluster. This is only a warning, because a failed
+ * command may not have got as far as its tests.
  */
 export function warnOfBypass(harness: RunHarness, context: Context): void {
   const error = harness.bypassError?.();
@@ -59,7 +59,10 @@ export class UnreachedWarning {
     return result;
   }
 
-  /** Call this after each run, because a reset may clear the cluster's record of requests. */
+  /**
+   * Checks whether any request has reached the cluster. Call it after each run, because a reset may
+   * erase the evidence.
+   */
   async check(): Promise<ClusterUsage> {
     // Do not warn if the cluster cannot be queried.
     const usage = this.#isReached

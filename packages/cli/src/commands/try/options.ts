@@ -46,13 +46,14 @@ export type TryOptions = {
   readonly jobs: number;
   readonly only: readonly RequestFault[];
   readonly timeMs: number;
+  /** The timeout for each test run (`--run-timeout`). */
   readonly limitMs: number | undefined;
   readonly accepted: ReadonlySet<string>;
   readonly junitPath: string | undefined;
   readonly htmlPath: string | undefined;
 };
 
-/** Validates the flags up front, so that mistakes are reported before a cluster boots. Throws UsageError. */
+/** Parses and validates the flags. Throws UsageError. */
 export function readTryOptions(flags: TryFlags, context: Context): TryOptions {
   checkBootFlags(flags);
   // Use half the CPUs, because each job runs both a cluster and the test command.
@@ -86,8 +87,8 @@ export function readTryOptions(flags: TryFlags, context: Context): TryOptions {
 }
 
 /**
- * With `--only`, neither timeout applies by default, because users often step through a single
- * fault in a debugger.
+ * Parses `--time` and `--run-timeout`. With `--only`, both default to unlimited, because users
+ * often step through a single fault in a debugger.
  */
 function readTimeouts(flags: TryFlags): {
   readonly timeMs: number;
@@ -105,8 +106,8 @@ function readTimeouts(flags: TryFlags): {
 }
 
 /**
- * Checks now that a report can be written, because failing at the end would waste the whole search.
- * Throws UsageError.
+ * Resolves a report's path and creates its directory. Throws UsageError if it is not writable,
+ * because finding that out at the end would waste the whole search.
  */
 function prepareReportPath(
   option: string,

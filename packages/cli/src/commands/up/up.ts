@@ -94,8 +94,8 @@ export async function runUp(
   if (replaced !== undefined) await confirmAndRemove(replaced, spec, flags, context);
   const startedAt = performance.now();
   const { cluster, was: previousState } = await boot(spec, keptPlan !== undefined, flags, context);
-  // Nodes report their units while they start. Querying the units later requires running a program
-  // in each container.
+  // Nodes report their units as they boot, so that status is free. In a cluster that was already
+  // running, it requires an exec in each container.
   const hasCheapUnitStatus = previousState !== 'running' || runtime === 'process';
   const needsUnits =
     format !== 'table' || flags.verbose === true || flags.strict === true || hasCheapUnitStatus;
@@ -279,7 +279,7 @@ function describeHealth(status: ClusterStatus): string {
     : `State: ${status.state}${failureSuffix}.`;
 }
 
-/** Lists the parts of the cloud-configs that failed, each with its node and the reason. */
+/** Lists the failed units and warnings of the running nodes, each with its node and reason. */
 function failedParts({ nodes }: ClusterStatus): readonly string[] {
   return nodes
     .filter(({ state }) => state === 'running')
@@ -304,7 +304,7 @@ function requireNoFailedParts(status: ClusterStatus): void {
   });
 }
 
-/** Gives only the number of failed parts, because the reasons are printed below the headline. */
+/** Formats the number of cloud-config failures for the headline. Their reasons are printed below it. */
 function formatFailureCount(status: ClusterStatus): string {
   const failed = failedParts(status);
   return failed.length === 0

@@ -5,7 +5,7 @@ import type { PassThroughProxy } from '@corral/witness';
 
 const electionTimeoutMs = 30_000;
 const recoveryTimeoutMs = 60_000;
-/** With fewer members, the survivors have no quorum to elect a new leader. */
+/** The smallest cluster that still has a quorum after its leader is killed. */
 export const failoverMembersMin = 3;
 
 export class LeaderKiller {
@@ -23,8 +23,9 @@ export class LeaderKiller {
   }
 
   /**
-   * Makes the member at `url`, which the application is connected to, the leader and kills it. The
-   * last member must survive, so the first one is killed in its place.
+   * Makes the member at `url`, which the application is connected to, the leader and then kills it.
+   * The last member serves the direct proxy and must survive, so if `url` is that member, the first
+   * one is killed instead.
    */
   readonly kill = async (url: string): Promise<void> => {
     const [first = url] = this.#members;

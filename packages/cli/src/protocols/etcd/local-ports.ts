@@ -5,8 +5,8 @@ import type { Listener } from '@corral/kit';
 import type { FaultProxy } from '@corral/witness';
 
 /**
- * Replaces the default remedy, which also explains how to move a stopped cluster. `run` and `try`
- * never have one.
+ * Rethrows a port error with a simpler remedy. The default one explains how to move a stopped
+ * cluster to another port, which does not apply to `run` and `try`.
  */
 export function rethrowPortError(error: unknown): never {
   if (!(error instanceof ClusterError)) throw error;
@@ -55,8 +55,8 @@ export class LocalPorts {
   }
 
   /**
-   * Reports whether the port is free or held by this object. It probes by briefly binding the port,
-   * and sends nothing to it.
+   * Returns true if the port is free or already held by this object. Probes by binding it briefly,
+   * and never connects to it.
    */
   isFree(port: number): Promise<boolean> {
     const probed = this.#queue
@@ -71,7 +71,7 @@ export class LocalPorts {
     return probed;
   }
 
-  /** Releases the port, unless a client has connected to it. Returns false in that case. */
+  /** Releases the port and returns true. If a client has connected to it, keeps it and returns false. */
   releaseIfUnused(port: number): boolean {
     if (this.#listeners.get(port)?.isUsed === true) return false;
     this.suspend(port);
@@ -80,8 +80,8 @@ export class LocalPorts {
   }
 
   /**
-   * Releases the port until `reopen`. The listener is closed permanently, because the end of an
-   * outage would otherwise bind the port again.
+   * Releases the port until `reopen` is called. Closes the listener for good, or it would bind the
+   * port again when an injected outage ends.
    */
   suspend(port: number): void {
     this.#listeners.get(port)?.close();
@@ -89,8 +89,8 @@ export class LocalPorts {
   }
 
   /**
-   * Binds the ports again that `suspend` or an outage released. Throws ClusterError E_PORT_TAKEN if
-   * another program took one, because the next run must not start without it.
+   * Rebinds the ports that `suspend` or an injected outage released. Throws ClusterError
+   * E_PORT_TAKEN if another program took one, because the next run must not start without it.
    */
   async reopen(): Promise<void> {
     for (const port of this.#suspended) await this.#add(port);

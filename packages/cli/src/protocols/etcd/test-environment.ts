@@ -1,5 +1,5 @@
-// The test environment for etcd clients: a cluster behind a fault proxy, on which the test command
-// runs repeatedly, each time with a clean store.
+// The test environment for etcd clients: a cluster behind a fault proxy. The test command runs
+// against it repeatedly, and the store is cleared between runs.
 import { clearStore } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
@@ -50,7 +50,10 @@ export class EtcdTestEnvironment implements TestEnvironment {
   #resources: Resources;
   #isUsed = false;
   #isClosed = false;
-  /** True while the proxies still hold the previous run's counts. */
+  /**
+   * True between the start of `run` and the start of the command, while the proxies' counts are
+   * still those of the previous run.
+   */
   #isPreparing = false;
 
   private constructor(
@@ -134,7 +137,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
     return Math.max(faultProxy.connections, shim.proxiedCount) + directProxy.connections;
   }
 
-  /** Restores the state right after the boot, except for the hidden keys and the users of the v2 API. */
+  /** Restores the cluster to its state right after the boot. The v2 API's hidden keys and users are not cleared. */
   async #reset(): Promise<void> {
     const { cluster, faultProxy, leaderKiller, members, memberIds } = this.#resources;
     const wasLeaderKilled = await leaderKiller.restore();

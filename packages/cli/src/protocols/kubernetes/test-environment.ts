@@ -1,5 +1,5 @@
-// The test environment for Kubernetes clients: an API server behind a fault proxy, on which an
-// operator's tests run repeatedly, each time without leftover objects.
+// The test environment for Kubernetes clients: an API server behind a fault proxy. An operator's
+// tests run against it repeatedly, and its objects are cleared between runs.
 import type { Cluster } from '@corral/cluster';
 import type { KubernetesBinaries, Testbed } from '@corral/kubernetes';
 import type { Attempt, RunOptions } from '@corral/search';
@@ -51,8 +51,8 @@ export class KubernetesTestEnvironment implements TestEnvironment {
     const { failure: fault, vocabulary, spares, pause, inspector } = runOptions;
     const { witness: faultProxy, variables } = this.#testbed;
     const clients = { kill: this.#options.kill, isNamed: true };
-    // Test code that requests a fault does nothing if `CORRAL_DIRECT_ENDPOINTS` differs from
-    // `ETCD_ENDPOINTS`.
+    // Set `CORRAL_DIRECT_ENDPOINTS` to something other than `ETCD_ENDPOINTS`. Tests take that as
+    // the sign to skip their own fault injection.
     const [member] = await directMemberUrls(this.#cluster);
     const result = await runUnderTest(this.#options, runOptions, {
       cluster: this.#cluster,

@@ -11,8 +11,8 @@ import { directMemberUrls } from '../../temporary-cluster/boot.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 
 /**
- * Call this before the boot, so that missing binaries are reported without delay. Throws
- * ClusterError E_PROGRAM_MISSING.
+ * Locates the control plane binaries. Throws ClusterError E_PROGRAM_MISSING. Call it before booting
+ * the cluster, so that the user does not wait for that error.
  */
 export function findControlPlanePrograms(
   { controllers }: BootFlags,
@@ -22,8 +22,8 @@ export function findControlPlanePrograms(
 }
 
 /**
- * The API server uses the cluster's client endpoints, so faults on the `client` link affect it.
- * Throws ClusterError.
+ * Starts the control plane. The API server connects through the cluster's client endpoints, so
+ * faults on the `client` link affect it. Throws ClusterError.
  */
 export async function startTestbed(
   cluster: Cluster,

@@ -1,5 +1,5 @@
-// Identifies the code that a check is about to test. In a working tree that code must match the
-// sources, or a verdict on a stale build would be mistaken for a verdict on the sources.
+// Identifies the code that a check is about to test. In a working tree, it also rejects stale
+// builds, whose verdict would say nothing about the current sources.
 import { join } from 'node:path';
 import { ClusterError, shellQuote } from '@corral/kit';
 import { findInstallation } from '../../model/installation/installation.js';
@@ -84,8 +84,8 @@ async function currentNodeImageHash(): Promise<string> {
 }
 
 /**
- * A working tree contains two builds: the npm package and the compiled files. A command from one
- * build may check a cluster that the other one started.
+ * Lists the builds in a working tree: the npm package and the compiled files. Both count, because a
+ * command from one build may check a cluster that the other one started.
  */
 function listInstallations(tree: string, current: Installation): readonly Installation[] {
   const buildDirs = ['dist', 'packages/cluster/dist/model/installation'];

@@ -39,7 +39,10 @@ export async function runCheck(
   return runGenericCheck(cluster, options, createNemesisPlan(cluster, options, faultyNodesMax));
 }
 
-/** The probe fault heals automatically after this time, in case this process dies before healing it. */
+/**
+ * The duration of the test fault that `checkFaultSupported` injects. It matters only if this
+ * process dies before healing the fault.
+ */
 const probeFaultMs = 10_000;
 
 /**
@@ -61,7 +64,7 @@ async function preflight(cluster: Cluster, options: CheckOptions): Promise<numbe
   return options.loseQuorum === true ? central : Math.max(1, status.tolerates);
 }
 
-/** Returns the status once no member is slow to respond. After a timeout, returns the status regardless. */
+/** Waits until no member is slow to respond, and returns the status. On a timeout, returns the current status. */
 async function waitForResponsiveMembers(cluster: Cluster): Promise<ClusterStatus> {
   const ifAllRespond = (status: ClusterStatus): ClusterStatus | undefined =>
     status.nodes.some((node) => node.slowToAnswer === true) ? undefined : status;
@@ -148,8 +151,8 @@ async function checkHealth(cluster: Cluster, status: ClusterStatus): Promise<voi
 }
 
 /**
- * Checks that the runtime supports a `slow` or `drop` fault. A runtime only reports that on
- * injection, so this injects a harmless fault on one link and heals it.
+ * Checks that the runtime supports `slow` or `drop` faults. The only way to find out is to try, so
+ * this injects a harmless fault on one link and heals it.
  */
 async function checkAvailable(
   cluster: Cluster,

@@ -12,7 +12,7 @@ import type { Component } from '../../daemon/dev/components.js';
 
 export type BuiltCode = {
   readonly component: Component;
-  /** The stamped code, as it is written to a node. */
+  /** The bundled code with a header that holds its hash, as it is written to a node. */
   readonly text: string;
   readonly hash: string;
   readonly modules: number;
@@ -30,13 +30,13 @@ export type BuildProblem = {
 
 const treeMarkerFile = 'packages/kv-raft/src/main.ts';
 const entryName = 'corral:entry';
-/** The same target as in tsconfig.base.json. The oldest supported Node version has no newer syntax. */
+/** The same target as in tsconfig.base.json, which is the newest that the oldest supported Node version can run. */
 const target = 'es2023';
 const manifestBytesMax = 1024 * 1024;
 
 /**
- * Returns the root of the Corral working tree that contains `from`, which is a directory or a file
- * of this installation. Throws ClusterError E_DEV_TREE if no sources are found.
+ * Returns the root of the Corral working tree that contains the file or directory `from`. Throws
+ * ClusterError E_DEV_TREE if there is none.
  */
 export function findWorkingTree(from: string): string {
   const start = resolve(from);
@@ -191,7 +191,7 @@ function buildError(
   );
 }
 
-/** For example: `packages/raft/src/core.ts:275:11: Unexpected token` */
+/** Formats a problem like `packages/raft/src/core.ts:275:11: Unexpected token`. */
 export function formatBuildProblem({ file, line, column, message }: BuildProblem): string {
   return file === '' ? message : `${file}:${line}:${column}: ${message}`;
 }

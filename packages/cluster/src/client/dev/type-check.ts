@@ -15,6 +15,7 @@ export type TypeReport =
   | { readonly state: 'checked'; readonly problems: readonly BuildProblem[] }
   /** A later check replaced this one. */
   | { readonly state: 'canceled' }
+  // tsc could not check the sources. `why` is the error message.
   | { readonly state: 'failed'; readonly why: string };
 
 const linePattern = /^(.+?)\((\d+),(\d+)\): error (TS\d+: .*)$/;
@@ -45,7 +46,6 @@ export class TypeChecker {
     }
   }
 
-  /** Cancels the running check, if there is one. */
   cancel(): void {
     this.#running?.kill();
   }

@@ -57,12 +57,15 @@ export function watchSources(
   };
 }
 
-/** Excludes the temporary files that editors create while saving. */
+/**
+ * Whether `file` is a TypeScript or JSON source. Editors' temporary files start with `.` or `#` and
+ * do not count.
+ */
 function isSource(file: string): boolean {
   return /^[^.#].*\.(ts|json)$/.test(file);
 }
 
-/** Calls `run` once `quietMs` have passed since the last `poke`. Runs never overlap. */
+/** Debounces `run`: calls it once `quietMs` have passed since the last `poke`. Runs never overlap. */
 export class Coalescer {
   readonly #clock: Clock;
   readonly #quietMs: number;
@@ -102,7 +105,7 @@ export class Coalescer {
     this.#pending = false;
     this.#running = this.#run().finally(() => {
       this.#running = undefined;
-      // The timer of a `poke` during the run may already have fired, so start a new one.
+      // `poke` was called during the run. Its timer may have fired without effect, so start a new one.
       if (this.#pending) this.poke();
     });
   }

@@ -17,7 +17,7 @@ export type ExportDataOptions = {
   readonly folder: string;
   /** The etcd implementation that the new cluster runs. */
   readonly store: StoreKind;
-  /** The data is exported without a deployment file, as a data directory that a real etcd can use directly. */
+  /** Exports only a data directory that a real etcd can start from, without a deployment file. */
   readonly isAlone?: boolean | undefined;
   /** Aborts the export, leaving no files behind. */
   readonly signal?: AbortSignal | undefined;
@@ -25,8 +25,8 @@ export type ExportDataOptions = {
 
 export type ExportedData = {
   /**
-   * The new cluster's token. It keeps members with older data from joining the new cluster, and
-   * they keep their volumes.
+   * A fresh initial cluster token. Exported volumes are named after it, so the new cluster never
+   * reuses or overwrites the volumes of an earlier export.
    */
   readonly token: string;
   readonly data: InitialData;
@@ -80,7 +80,10 @@ export async function exportData(
 
 const dependencies = { clock: systemClock, logger: silentLogger };
 
-/** Backs up the cluster's data into `to`. Returns the data that could not be read from a real etcd. */
+/**
+ * Backs up the cluster's data into `to`. Returns a list of what could not be backed up, which is
+ * empty unless the members are real etcd servers.
+ */
 async function backUp(
   source: DataSource,
   workDir: string,

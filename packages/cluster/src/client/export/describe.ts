@@ -60,7 +60,7 @@ export function describeForExport(
   };
 }
 
-/** Lists the active faults as omissions, because they exist only on this host. */
+/** Adds the active faults to the export's omissions, since faults cannot be exported. */
 export function withFaults(
   cluster: ExportedCluster,
   faults: readonly FaultRecord[],
@@ -132,7 +132,10 @@ function describeOmittedPorts(nodes: readonly NodePlan[]): readonly Omission[] {
 
 const parsePort = (url: string): number => Number(new URL(url).port);
 
-/** If some URLs use TLS, only their ports count. The plaintext URLs are then assumed to be for local programs. */
+/**
+ * Returns whether any URL uses TLS, and the ports to export. If some URLs use TLS, the plaintext
+ * ones are assumed to be for local use, and their ports are skipped.
+ */
 function summarizeUrls(urls: readonly string[]): {
   readonly isSecure: boolean;
   readonly ports: readonly number[];

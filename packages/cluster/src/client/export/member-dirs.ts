@@ -19,7 +19,7 @@ export type DataSource = {
   readonly state: ClusterState;
   readonly plan: ClusterPlan;
   readonly nodes: readonly NodeStatus[];
-  /** Specifies how to reach the Docker daemon of container nodes. */
+  /** The environment variables for connecting to the Docker daemon of container nodes. */
   readonly environment: Environment;
   readonly signal?: AbortSignal | undefined;
 };
@@ -27,8 +27,8 @@ export type DataSource = {
 export type MemberDirs = { readonly dataDir: string; readonly walDir: string | undefined };
 
 /**
- * Returns the directories of all members that can be read. At least a majority is required, because
- * only a majority is certain to contain every acknowledged write.
+ * Returns the data directories of all members that can be read. Throws unless that is a majority,
+ * because fewer members might miss an acknowledged write.
  */
 export async function collectMemberDirs(
   { state, plan, nodes, environment, signal }: DataSource,

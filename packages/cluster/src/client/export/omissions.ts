@@ -60,7 +60,10 @@ const configParts: readonly ConfigPart[] = [
   },
 ];
 
-/** Lists the parts of the cloud-configs other than the store. They are omitted when only the store is exported. */
+/**
+ * Lists what the cloud-configs set up besides etcd, such as fleet, units and files. An export of
+ * etcd alone omits these parts.
+ */
 export function listMachineParts(nodes: readonly NodePlan[]): readonly Omission[] {
   return configParts.flatMap(({ names, ...reason }) => {
     const groups = groupByNodes(nodes, (node) => {
@@ -72,8 +75,8 @@ export function listMachineParts(nodes: readonly NodePlan[]): readonly Omission[
 }
 
 /**
- * Returns each item with a description of the nodes that have it, such as
- * `['fleet', 'fleet on n1 n2']`, in order of first occurrence.
+ * Pairs each distinct item with a text that names the nodes that have it, such as
+ * `['fleet', 'fleet on n1 n2']`. Items are in order of first occurrence.
  */
 export function groupByNodes<Item>(
   nodes: readonly NodePlan[],
@@ -114,8 +117,8 @@ export function selectPortableSettings(
 }
 
 /**
- * Returns the settings that come from the node's `environment`, such as `--set` options, and are
- * therefore in no cloud-config.
+ * Returns the settings to export from the node's `environment`. These come from options such as
+ * `--set`, and are not in the cloud-config.
  */
 export function selectRequestedSettings(
   { environment }: NodePlan,

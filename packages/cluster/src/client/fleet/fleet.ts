@@ -44,7 +44,10 @@ export type FleetCluster = {
 const storeTimeoutMs = 5_000;
 const noResponseMessage = 'the store is not responding';
 
-/** A unit name without a type is a service, so `web` means `web.service`. All methods throw ClusterError. */
+/**
+ * A client for a cluster's fleet units. Unit names default to the `.service` suffix. All methods
+ * throw ClusterError.
+ */
 export class Fleet {
   readonly #cluster: FleetCluster;
 
@@ -61,7 +64,10 @@ export class Fleet {
     return findUnit(await this.status(), withUnitType(name));
   }
 
-  /** Returns the running node that has the unit, or the first one if there are several. */
+  /**
+   * Returns the name of the running node that the unit is scheduled on. For a global unit, returns
+   * the first such node.
+   */
   async nodeOf(name: string): Promise<string | undefined> {
     return (await this.unit(name))?.places[0]?.node;
   }
@@ -81,8 +87,9 @@ export class Fleet {
   }
 
   /**
-   * Requests that a unit run. It is a new unit with the given `text`, a submitted unit, or an
-   * instance of a submitted template. Use `waitFor` to wait until it is running.
+   * Tells fleet to start a unit. With `text`, the unit is submitted first. Without it, the name
+   * must be a submitted unit or an instance of a submitted template. Use `waitFor` to wait until it
+   * is running.
    */
   start(unitName: string, text?: string): Promise<void> {
     const name = withUnitType(unitName);
@@ -111,8 +118,8 @@ export class Fleet {
 
   /**
    * Waits until the unit has a systemd state, such as `running`, `active` or `failed`, on every
-   * running node that has it. Throws ClusterError E_TIMEOUT with the unit's location, or with the
-   * reason why no node has it.
+   * running node that it is scheduled on. Throws ClusterError E_TIMEOUT, whose message says where
+   * the unit is or why it is not scheduled.
    */
   waitFor(unitName: string, state: string, options: FleetWaitOptions = {}): Promise<FleetUnit> {
     const name = withUnitType(unitName);
@@ -126,7 +133,7 @@ export class Fleet {
           const unit = findUnit(status, name);
           return unit !== undefined && isInState(unit, state) ? unit : undefined;
         } catch (error) {
-          // Keep polling, because etcd may only be unavailable until a leader is elected.
+          // Keep polling after an etcd error, which may be temporary, as during an election.
           if (!isEtcdError(error)) throw error;
           lastObserved = `${noResponseMessage}: ${error.message}`;
           return undefined;
@@ -227,7 +234,10 @@ function findUnit({ units }: FleetStatus, name: string): FleetUnit | undefined {
   return units.find((unit) => unit.name === name);
 }
 
-/** Returns the template's options for an instance that has not been submitted itself. */
+/**
+ * If `name` is an instance such as `web@1.service` that has not been submitted, returns the options
+ * of its template.
+ */
 async function findTemplateOptions(
   registry: Registry,
   name: string,

@@ -17,9 +17,12 @@ export type FleetUnit = {
    * (started there).
    */
   readonly wanted: TargetState;
-  /** The running nodes that have the unit. Only a global unit can have more than one. */
+  /**
+   * The running nodes that the unit is loaded on, with its state there. Only a global unit can have
+   * more than one.
+   */
   readonly places: readonly FleetPlacement[];
-  /** The reason why no running node has the unit, although its target state requires one. */
+  /** Why the unit is not on any running node. Set only if its target state is `loaded` or `launched`. */
   readonly why?: string;
 };
 
@@ -37,7 +40,10 @@ export type FleetNode = {
   readonly state: 'running' | 'killed' | 'paused' | 'stopped';
 };
 
-/** The registry keeps a lost machine for a while, so unit states from nodes that are not running are ignored. */
+/**
+ * Builds the status from a registry snapshot. Nodes that are not running are ignored, because the
+ * registry still has their stale unit states for a while.
+ */
 export function toFleetStatus(snapshot: Snapshot, nodes: readonly FleetNode[]): FleetStatus {
   const running = nodes.filter(({ state }) => state === 'running');
   return {
@@ -76,13 +82,13 @@ export const unitStates: readonly string[] = [
   'mounted',
 ];
 
-/** A global unit must be in the state on every node that has it. */
+/** Whether the unit has the systemd state `state` on every node that it is loaded on. */
 export function isInState({ wanted, places }: FleetUnit, state: string): boolean {
   if (places.length === 0) return state === 'inactive' && wanted === 'inactive';
   return places.every(({ active, sub }) => active === state || sub === state);
 }
 
-/** For example "web.service is active (running) on w1", or "web.service is not on any node: ...". */
+/** Returns a text such as "web.service is active (running) on w1" or "web.service is not on any node: ...". */
 export function describeUnit({ name, wanted, places, why }: FleetUnit): string {
   if (places.length === 0) {
     return why === undefined ? `${name} is ${wanted}` : `${name} is not on any node: ${why}`;

@@ -39,10 +39,9 @@ export async function bootCluster(context: BootContext): Promise<number> {
     starting.catch(() => undefined);
     return starting;
   };
-  // Workers that are configured as proxies start with the central nodes, and wait for them on their
-  // own. Other workers start later: one that registers with the discovery service could take a
-  // central node's slot, and etcd's gateway ignores a member for a minute if it was down when first
-  // tried.
+  // Workers that are configured as proxies can start together with the central nodes. Other workers
+  // must wait. One that registers with the discovery service could take a central node's slot. And
+  // a real etcd's gateway ignores a member for a minute after failing to reach it.
   const earlyWorkers = plan.etcd === undefined ? workers.filter(isProxy) : [];
   const startAll = (): void => {
     for (const node of [...central, ...earlyWorkers]) void start(node);
@@ -158,9 +157,9 @@ export async function verifyCluster(context: Omit<BootContext, 'steps' | 'emit'>
 }
 
 /**
- * Whether the member's name and client URLs, which clients look up, are in the member list. A
- * member that started alone may publish them late. A node that is missing from the list passes,
- * because it is a proxy, such as a node that found its discovery token full.
+ * Whether the node has published its name and client URLs to the member list, where clients look
+ * them up. A member that started alone may do that late. Returns true for a node that is not in the
+ * list: it runs as a proxy, for example because its discovery token was full.
  */
 async function hasPublishedName(
   store: StoreAdapter,

@@ -123,7 +123,7 @@ export class Controller {
     }
     const total = await bootCluster({ ...this.#bootContext(signal), steps, emit });
     this.#timings = { total, steps };
-    // If releasing the locks fails, the next upgrade releases them.
+    // Ignore errors here, because the next upgrade also releases the locks.
     const rolloutEnv = this.#rolloutEnvironment({ emit, signal });
     await this.upgrades.releaseLocks(this.#plan, rolloutEnv).catch(() => undefined);
   }
@@ -190,11 +190,12 @@ export class Controller {
     emit({ ...step, state: 'done', ms, text: nodesToStart.map(({ name }) => name).join(' ') });
   }
 
-  /** Takes over a cluster that is already running. */
+  /** Attaches to nodes that a previous daemon left running. */
   async adopt(): Promise<void> {
     await this.#options.runtime.setPlan(this.#plan);
     await this.#options.runtime.adopt();
-    // The running nodes need a daemon even if another process has taken a port, so only log the error.
+    // Only log the error if another process has taken a port, because the running nodes still need
+    // a daemon.
     await this.#servePorts().catch((error: unknown) => {
       this.#options.logger.error('cannot listen on a port', { error: errorMessage(error) });
     });
@@ -210,7 +211,7 @@ export class Controller {
   ): Promise<void> {
     this.faults.close();
     const handles = [...this.#handles.values()];
-    // A forced shutdown skips this, because no node remains to hand anything over to.
+    // Only a graceful shutdown stops the nodes in order. A forced one kills them all at once.
     if (options.orderly) await this.#stopAll(warn);
     const { runtime } = this.#options;
     const isRemoved = options.remove && runtime.removesRunning === true;
@@ -219,8 +220,8 @@ export class Controller {
   }
 
   /**
-   * Nodes send final requests to etcd while they stop. So the workers stop first, then the
-   * followers, and last the leader, which can respond as long as it has a quorum.
+   * Stops the workers, then the followers, then the leader. Nodes send final requests to etcd while
+   * they stop, so etcd must stay available for as long as possible.
    */
   async #stopAll(warn: Warn): Promise<void> {
     const { nodes, leader } = await this.status({ units: false });
@@ -255,7 +256,8 @@ export class Controller {
       inspections.map(async ({ handle, facts: info }) => {
         const view = views.get(handle.plan.name);
         if (view?.slowToAnswer !== true) return this.#nodeStatus(handle, info, view);
-        // The node may have been paused or killed during the request.
+        // The node may be unresponsive because it was paused or killed during the request, so
+        // inspect it again.
         const { state } = await handle.inspect({ units: false });
         return this.#nodeStatus(handle, { ...info, state }, state === 'running' ? view : emptyView);
       }),
@@ -308,7 +310,7 @@ export class Controller {
     if (action !== 'stop') await this.#start(name);
   }
 
-  /** Returns undefined for a one-shot fault, which needs no healing. Throws ClusterError. */
+  /** Injects a fault. Returns undefined for a one-shot fault, which needs no healing. Throws ClusterError. */
   inject(spec: FaultSpec, forMs: number): Promise<FaultRecord | undefined> {
     if ('node' in spec) this.#countAction(spec.node);
     return this.faults.inject(spec, forMs);
@@ -424,8 +426,8 @@ export class Controller {
     const serves = async ({ clientUrls: [url] }: NodeHandle): Promise<boolean> =>
       url !== undefined && (await this.#store.serves(url));
     const inspect = async (node: NodeHandle): Promise<NodeInfo> => {
-      // If etcd responds, it is running, and cached unit states will do. Querying the units would
-      // run a command in each container.
+      // If etcd responds, the node is running and cached unit states are good enough. Fresh ones
+      // would require running a command in each container.
       const info = await node.inspect({ units: true, asTold: await serves(node) });
       lastInfo.set(node, info);
       return info;
@@ -443,8 +445,8 @@ export class Controller {
   }
 
   /**
-   * Returns the status on which to base a membership change. It first waits for a running election
-   * or a slow leader, since both resolve on their own.
+   * Returns the cluster state for deciding on a membership change. First waits for an ongoing
+   * election or a slow leader, since both are temporary.
    */
   async #membershipView(user: string | undefined): Promise<MembershipView> {
     const { clock } = this.#options;
@@ -461,14 +463,13 @@ export class Controller {
     return stopWithProgress(handle, () => handle.stop(), { clock: this.#options.clock, warn });
   }
 
-  /** The boot timeout only starts once the node has stopped completely. */
+  /** Reboots a node. The boot timeout does not include the time that the node takes to stop. */
   async #reboot(handle: NodeHandle, warn: Warn): Promise<void> {
     const { clock } = this.#options;
     let booted = Promise.resolve();
     const stopped = new Promise<NodeStopResult>((resolve) => {
       booted = handle.reboot(resolve);
-      // If the reboot fails before the node has stopped, stop waiting, so that its error is thrown
-      // below.
+      // Also resolve `stopped` if the reboot fails early. `#waitForBoot` then throws the error.
       booted.finally(() => resolve(cleanStop)).catch(() => undefined);
     });
     await stopWithProgress(handle, () => stopped, { clock, warn });

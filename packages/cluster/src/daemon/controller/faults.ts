@@ -10,7 +10,7 @@ import type { RuntimeKind } from '../../model/plan/cluster-plan.js';
 import { passRule } from '../../model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
 
-/** `at` is the wall time of the fault's event. */
+/** `at` is the wall time at which the fault's injection was recorded in the event log. */
 type ActiveFault = { record: FaultRecord; readonly at: number; timer: Timer | undefined };
 
 export type FaultManagerOptions = {
@@ -62,16 +62,16 @@ export class FaultManager {
   }
 
   /**
-   * Resolves when the fault is active and verified. Returns undefined for a one-shot fault. A
-   * positive `forMs` heals the fault that long after it took effect, but not before it has been
-   * verified. Throws ClusterError E_FAULT_UNAVAILABLE or E_UNKNOWN_NODE.
+   * Injects a fault, and resolves after verifying its effect. Returns undefined for a one-shot
+   * fault. If `forMs` is positive, the fault heals that long after it took effect, but not before
+   * the verification ends. Throws ClusterError E_FAULT_UNAVAILABLE or E_UNKNOWN_NODE.
    */
   async inject(spec: FaultSpec, forMs: number): Promise<FaultRecord | undefined> {
     const { runtime, clock } = this.#options;
     checkAvailable(spec, runtime.kind);
     for (const node of getAffectedNodes(spec)) this.#options.handle(node);
-    // Take the time first, because applications notice a node's death before all its processes have
-    // exited.
+    // Take the event's timestamp before injecting, because applications notice that a node is dying
+    // before all its processes have exited.
     const at = clock.wallTime();
     if (spec.kind === 'reset') {
       for (const link of spec.links) await runtime.resetLink(link);
@@ -128,7 +128,8 @@ export class FaultManager {
     for (const [id, { record }] of [...this.#active]) {
       const { spec } = record;
       if ('node' in spec && spec.node === node) await this.heal(id);
-      // Reconnecting even one node may allow an election, so heal the entire fault.
+      // A `no-leader` fault cannot be healed partially, because reconnecting even one node may
+      // allow an election.
       if (spec.kind === 'no-leader' && this.#affectedLinks(spec).some(touches(node)))
         await this.heal(id);
       if (!('links' in spec)) continue;
@@ -256,8 +257,8 @@ export class FaultManager {
     if (fault === undefined) return;
     fault.timer?.cancel();
     this.#active.delete(id);
-    // The replacing fault may have started earlier than this one. Do not date the healing before
-    // the injection.
+    // Clamp the timestamp, so that a fault is never recorded as healed before it was injected. The
+    // fault that replaces it may have started first.
     const at = replacedAt === undefined ? undefined : Math.max(replacedAt, fault.at);
     this.#options.recordEvent?.({ kind: 'healed', fault: id, spec: fault.record.spec }, at);
   }

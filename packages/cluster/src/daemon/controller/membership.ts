@@ -1,6 +1,6 @@
 // Adds and removes members through the members API of the running cluster (etcd 2.3, "Runtime
-// Reconfiguration"). The cluster is told first, and the member's process is started or stopped
-// afterwards.
+// Reconfiguration"). The membership is changed first, and the member's process is started or
+// stopped afterwards.
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { isAuthError } from '../../model/store-adapters/http-probe.js';
@@ -32,9 +32,9 @@ export type MembershipView = QuorumView & {
 };
 
 /**
- * Registers a new member with the cluster, and returns the environment that the member must be
- * started with. If a later step fails, the member is removed again, or else the error explains how
- * to remove it. Throws ClusterError E_NO_QUORUM or E_FAILED.
+ * Registers a new member with the cluster, and returns the environment to start it with. If
+ * registration fails halfway, tries to remove the member again. Throws ClusterError E_NO_QUORUM or
+ * E_FAILED.
  */
 export async function registerMember(
   newNode: NodePlan,
@@ -80,7 +80,10 @@ export async function registerMember(
   }
 }
 
-/** Returns the listen URL for `peerUrl`. Its host may be a name, so it is replaced with the node's address. */
+/**
+ * Returns the URL to listen on: `peerUrl` with its host, which may be a DNS name, replaced by the
+ * node's IP address.
+ */
 function toListenUrl({ address }: NodePlan, peerUrl: string): string {
   const { protocol, port } = new URL(peerUrl);
   return `${protocol}//${address}:${port}`;
@@ -95,7 +98,7 @@ export async function unregisterMember(
   await removeMember(node, view, { urls: listMemberUrls(view, node.name), store });
 }
 
-/** Without an `id`, the member is looked up by the node's address. */
+/** Removes the member with the ID `options.id`, or else the one with the node's address. */
 async function removeMember(
   node: NodePlan,
   view: MembershipView,
@@ -113,8 +116,8 @@ async function removeMember(
 }
 
 /**
- * Builds an error from etcd's own message. The remedy is to pass a password, or to bring back the
- * missing members other than `leaving`.
+ * Builds the error for a request that etcd rejected with `reason`. It suggests passing a password,
+ * or bringing back the missing members, except for the one being removed.
  */
 function rejectionError(
   summary: string,
@@ -139,7 +142,7 @@ async function findMember(
   return members.find((member) => isMemberOf(node, member, store))?.id;
 }
 
-/** `failedAction` starts the error message if the list cannot be fetched. */
+/** Fetches the member list. On failure, throws an error whose message starts with `errorPrefix`. */
 async function listMembers(
   urls: Urls,
   view: MembershipView,
@@ -170,9 +173,9 @@ function orphanedMemberError(
 }
 
 /**
- * Retries a membership change, which etcd rejects until its members have been connected for five
- * seconds. Does not retry if too few members are up to form a majority after the change. `leaving`
- * is undefined when a member is added.
+ * Retries a membership change while etcd reports an unhealthy cluster, as it does until its members
+ * have been connected for five seconds. Gives up at once if too few members are up to form a
+ * majority after the change. `nodeToRemove` is undefined when adding a member.
  */
 async function retryWhileUnhealthy<T>(
   view: MembershipView,
@@ -197,7 +200,10 @@ async function retryWhileUnhealthy<T>(
 
 type Urls = readonly [string, ...string[]];
 
-/** Tries each member until one succeeds or rejects the request for good. The request must be safe to repeat. */
+/**
+ * Sends the request to one member after another, until it succeeds or is rejected permanently. The
+ * request must be safe to repeat.
+ */
 async function tryEachMember<T>(
   urls: Urls,
   send: (url: string) => Promise<MemberResponse<T> | undefined>,

@@ -4,9 +4,9 @@ import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { urlsForClients } from '../../model/status/targets.js';
 
 /**
- * Returns the members' URLs, best first. Members with faults come last, because a paused or
- * isolated member still accepts connections. Among equals the leader comes first, so that a fault
- * on the leader affects the client.
+ * Returns the members' URLs in order of preference. Members with faults come last, because a paused
+ * or isolated member still accepts connections. Ties go to the leader, so that a later fault on the
+ * leader affects the client.
  */
 export function rankEndpoints(
   nodes: readonly Pick<NodeHandle, 'plan' | 'clientUrls' | 'doorUrls'>[],

@@ -1,5 +1,5 @@
-// Tracks request faults by ID: those that are waiting for a matching request, and the outcomes of
-// the others.
+// Tracks request faults by ID, both while they wait for a matching request and after they have an
+// outcome.
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type {
@@ -37,17 +37,14 @@ export class RequestFaultTracker {
   }
 
   /**
-   * Makes new connections eligible for request faults. Throws ClusterError E_FAULT_UNAVAILABLE if
-   * request faults are not supported.
+   * Starts watching new client connections, so that faults can be injected into their requests.
+   * Throws ClusterError E_FAULT_UNAVAILABLE if that is not supported.
    */
   watch(): Promise<void> {
     return this.#options.requests.watch(this.#options.killLeader);
   }
 
-  /**
-   * Registers a fault, and resolves once arriving requests count toward it. Throws ClusterError as
-   * `watch` does.
-   */
+  /** Registers a fault, and resolves when it is armed. Throws ClusterError as `watch` does. */
   async add(spec: RequestFaultSpec): Promise<RequestFaultStatus> {
     await this.watch();
     this.#makeRoom();
@@ -76,7 +73,6 @@ export class RequestFaultTracker {
     return this.#toStatus(fault);
   }
 
-  /** Cancels all pending faults. */
   cancelPending(): Promise<void> {
     return this.#options.requests.forget();
   }

@@ -12,11 +12,11 @@ import {
 import { runsOn } from './components.js';
 import type { Component } from './components.js';
 
-/** How long etcd must stay healthy after a restart. This catches code that crashes on its first heartbeats. */
+/** How long etcd must stay healthy after a restart, to catch code that crashes on its first heartbeats. */
 const storeSteadyMs = 100;
 /**
- * How long other programs must keep running. It is longer, because nothing else shows that they
- * started properly.
+ * How long a program other than etcd must keep running after a restart. It gets more time than
+ * etcd, because staying alive is its only health check.
  */
 const otherSteadyMs = 1_000;
 

@@ -12,10 +12,11 @@ export type Component = {
   readonly program: string;
   /** The main file, relative to the working tree. */
   readonly entry: string;
-  /** The file that provides the bundle's exports, for callers that import the bundle instead of running it. */
+  /** A module whose exports the bundle re-exports, so that the bundle can also be imported as a library. */
   readonly library: string | undefined;
   /** Other names for the component: its program, and packages that only run as part of it. */
   readonly aliases: readonly string[];
+  /** How a node starts running new code: for example by restarting a unit, or by rebooting. */
   readonly renewal: ReloadStrategy;
 };
 

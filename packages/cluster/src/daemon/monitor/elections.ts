@@ -8,11 +8,14 @@ export type Election = Extract<ClusterEventData, { readonly kind: 'election' }> 
 };
 
 type TermStep = ElectionStep & { readonly term: number };
-/** A member logged that it follows a leader, which may be a new one or the same one again. */
+/** A log line in which a member recognizes a leader, either a new one or the same one again. */
 type FollowStep = Omit<TermStep, 'did'> & { readonly did: 'follows'; readonly about: string };
 type LogRecord = TermStep | FollowStep;
 
-/** Maps a hex member ID to its node name. Only members that have responded to a status request are known. */
+/**
+ * Maps a hex member ID to its node name. Returns undefined for a member that has never responded to
+ * a status request.
+ */
 type ResolveName = (id: string) => string | undefined;
 
 export function parseElectionLog(
@@ -98,9 +101,9 @@ export function findElections(
 }
 
 /**
- * Returns the wins in order of their terms. The log of a winner that is down is not read, so its
- * win is inferred from its followers. The latest win is never inferred, because the winner's own
- * line may arrive slightly after theirs.
+ * Returns the election wins, sorted by term. The logs of stopped nodes are not read, so their wins
+ * are inferred from their followers' logs. The latest win is never inferred, because the winner's
+ * own log line may simply be late.
  */
 function findWins(records: readonly LogRecord[]): readonly TermStep[] {
   const loggedWins = records.filter((line): line is TermStep => line.did === 'won');
@@ -119,8 +122,8 @@ function isCandidacyOrVote(line: LogRecord): line is TermStep {
 }
 
 /**
- * Returns the step in which `node` lost its leader before the election `win`. An earlier loss does
- * not count if the node found its leader again.
+ * Finds the log record in which `node` lost its leader before the election `win`. Returns undefined
+ * if the node followed a leader again in between.
  */
 function findLeaderLoss(
   node: string,
@@ -141,9 +144,9 @@ function withoutTerm({ at, node, did, about }: TermStep): ElectionStep {
 }
 
 /**
- * Returns the time at which writes became impossible before an election. That is the time of the
- * fault that disabled the previous leader, or else the time at which it lost its majority. Returns
- * undefined if there is no evidence.
+ * Returns the time at which writes stopped before an election. If a fault disabled the previous
+ * leader, that is the time of the fault. Otherwise it is when that leader lost its majority.
+ * Returns undefined if neither is known.
  */
 export function findOutageStart(
   { before, steps, at }: Pick<Election, 'before' | 'steps' | 'at'>,

@@ -45,7 +45,8 @@ export class EventLog {
    */
   after(id: number): EventHistory {
     const oldestId = this.#events[0]?.id ?? this.#nextId;
-    // The ID comes from an earlier log, and the clock has been set back since.
+    // An ID that this log has not issued yet must come from an earlier log, before the system clock
+    // was set back.
     if (id >= this.#nextId) return { events: this.#events, isWhole: false };
     return {
       events: this.#events.filter((event) => event.id > id),
@@ -65,8 +66,8 @@ export class EventLog {
 }
 
 /**
- * Converts events to updates, sorted by time. IDs may then be out of order, so `resume` gives the
- * ID from which a reader that disconnects can continue without missing an event.
+ * Converts events to updates, sorted by time. That can put IDs out of order. In that case an update
+ * also has a `resume` ID, from which a disconnected reader can continue without missing an event.
  */
 export function toEventUpdates(events: readonly ClusterEvent[]): readonly ClusterUpdate[] {
   let lowestLaterId = Infinity;

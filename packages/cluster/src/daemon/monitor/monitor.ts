@@ -36,11 +36,11 @@ const ratesIntervalMs = 2_000;
 /** Unit states are refreshed on every tenth poll. The other polls may use cached states. */
 const pollsPerUnitRefresh = 10;
 /**
- * More lines than a member logs over several elections. The limit matters because a member may run
- * for weeks before anyone watches.
+ * How many log lines to search for elections: enough to cover several. A limit is needed because a
+ * member may have been logging for weeks.
  */
 const logLinesMax = 2_000;
-/** How long log lines may lag behind the status. */
+/** How long to wait for an election to appear in the logs after the status shows a new leader. */
 const logDelayMaxMs = 1_000;
 const fastPollingMs = 3_000;
 /** How long a node may take to complete a requested action. */
@@ -66,15 +66,15 @@ export class ClusterMonitor {
   #fastPollingUntil = 0;
   /** The last election that was recorded. */
   #lastElection: { readonly at: number; readonly leader: string | null; readonly term: number };
-  /** The monotonic time since which the status has shown a leader whose election is in no log. */
+  /** When the status first showed a leader whose election has not been found in the logs yet (monotonic time). */
   #unexplainedSince: number | undefined;
   #lastCounters:
     | { readonly at: number; readonly members: ReadonlyMap<string, Counters> }
     | undefined;
 
   /**
-   * Elections before `since` (milliseconds since the epoch) are not recorded. This excludes those
-   * from before the cluster was last stopped.
+   * Elections before `since` (milliseconds since the epoch) are ignored, so that those from an
+   * earlier run of the cluster are not reported.
    */
   constructor(options: { source: MonitorSource; clock: Clock; logger: Logger; since: number }) {
     this.#source = options.source;
@@ -97,8 +97,8 @@ export class ClusterMonitor {
   }
 
   /**
-   * Returns the events after the ID `after`. With `elections`, it first polls for elections that
-   * have finished by now.
+   * Returns the events after the ID `after`. With `elections`, first polls the cluster, so that the
+   * latest elections are included.
    */
   async history(after: number, elections: boolean): Promise<EventHistory> {
     if (elections) await this.#poll();
@@ -168,7 +168,10 @@ export class ClusterMonitor {
     });
   }
 
-  /** Serializes polls. Of two concurrent polls, the older could finish last and report a stale status. */
+  /**
+   * Polls once, after any poll in progress. If polls overlapped, the older one could finish last
+   * and report a stale status.
+   */
   #poll(): Promise<void> {
     const result = this.#lastPoll.then(() => this.#pollNow());
     this.#lastPoll = result.catch(() => undefined);
@@ -200,7 +203,8 @@ export class ClusterMonitor {
     const before = new Map(this.#lastStatus?.status.nodes.map((node) => [node.name, node]));
     const at = this.#clock.wallTime();
     const isChanging = this.#source.isChanging();
-    // A change that was in progress at the last poll may have affected nodes before it finished.
+    // Also check the previous poll: a change that has finished since then may have started or
+    // stopped nodes.
     const areChangesExpected = isChanging || this.#wasChanging;
     this.#wasChanging = isChanging;
     for (const { name, state, faults } of areChangesExpected ? [] : nodes) {
@@ -280,7 +284,7 @@ export class ClusterMonitor {
   }
 }
 
-/** Whether a recent fault, healing or action explains why the node is in this state. */
+/** Whether the node is in `state` because of a recent fault, healed fault or action such as `stop`. */
 function isExpectedState(
   events: readonly ClusterEvent[],
   { node, state, since }: { node: string; state: string; since: number },

@@ -31,18 +31,24 @@ export function parseCounters(text: string): Counters {
   return { isLeader: totals.get('etcd_server_is_leader') === 1, writes, proposals };
 }
 
-/** `at` is monotonic, so that adjusting the system clock does not affect the rates. */
+/**
+ * The counters of all members at the monotonic time `at`. A wall time would let clock adjustments
+ * distort the rates.
+ */
 type Sample = { readonly at: number; readonly members: ReadonlyMap<string, Counters> };
 
-/** Ignores a member that restarted between the two samples, or that is missing from either. */
+/**
+ * Computes the write rate and latency between two samples. Ignores members that restarted in
+ * between, or that are missing from either sample.
+ */
 export function computeRates(before: Sample, after: Sample): Omit<WriteRates, 'at'> {
   const seconds = Math.max(0.001, (after.at - before.at) / 1_000);
   const pairs = [...after.members].flatMap(([name, next]) => {
     const last = before.members.get(name);
     return last === undefined || next.writes < last.writes ? [] : [{ last, next }];
   });
-  // Every member applies every write, and the leader does so first. Use one member's counter,
-  // because the counters of different members are sampled at different moments.
+  // Every member applies every write, so one member's counter is enough. Prefer the leader, which
+  // applies writes first. Mixing members would compare values from different moments.
   const { last, next } = pairs.find((pair) => pair.next.isLeader) ?? pairs[0] ?? {};
   const writes = (next?.writes ?? 0) - (last?.writes ?? 0);
   const proposals = new Map<number, number>();
@@ -64,7 +70,10 @@ function computeLatency(buckets: readonly (readonly [number, number])[]): WriteR
   return { p50: quantile(buckets, total * 0.5), p99: quantile(buckets, total * 0.99) };
 }
 
-/** Interpolates linearly within the bucket, as Prometheus's histogram_quantile does. */
+/**
+ * Returns the latency in milliseconds at `rank`. Interpolates linearly within the bucket, like
+ * Prometheus's histogram_quantile.
+ */
 function quantile(buckets: readonly (readonly [number, number])[], rank: number): number {
   const index = buckets.findIndex(([, count]) => count >= rank);
   const [bound = 0, count = 0] = buckets[index] ?? [];

@@ -20,8 +20,8 @@ export type RolloutEnvironment = {
    */
   readonly serves: (node: NodeHandle) => Promise<boolean>;
   /**
-   * How often others have deliberately started or stopped the node. Such a restart must not be
-   * blamed on the change.
+   * How often the node has been started or stopped by something other than the rollout, such as a
+   * fault. Those restarts do not count against the change.
    */
   readonly actionCount: (node: string) => number;
   readonly emit: (event: RolloutEvent) => void;

@@ -18,7 +18,7 @@ export function isAsHealthy(before: ClusterStatus, now: ClusterStatus): boolean 
   );
 }
 
-/** A member that has applied this index counts as caught up. */
+/** Returns the highest commit index of any member. A member that has applied it counts as caught up. */
 export function highestCommitIndex(status: ClusterStatus): number {
   return Math.max(0, ...status.nodes.map((node) => node.raft?.commit ?? 0));
 }
@@ -49,7 +49,10 @@ export function describeLag(
     : `has applied the log only up to index ${raft.applied} of ${targetIndex}`;
 }
 
-/** If another member is slow to respond too, the cause is the load on the host and not the change to `name`. */
+/**
+ * Whether a member other than `name` is slow to respond. That points to load on the host, not to a
+ * problem with the change.
+ */
 export function isHostBusy({ nodes }: ClusterStatus, name: string): boolean {
   return nodes.some((node) => node.name !== name && node.slowToAnswer === true);
 }

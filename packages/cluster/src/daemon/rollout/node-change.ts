@@ -23,15 +23,14 @@ export interface NodeChange {
   readonly rebootsNode?: boolean;
   /** Returns the reason why the change does not apply to a running node, or undefined if it applies. */
   skipReason(node: NodeStatus): string | undefined;
-  /** Returns the node's current version. */
   versionOf(node: NodeHandle): Version;
   /** Whether the node already has the new version. */
   isAppliedTo(node: NodeHandle): boolean;
   /** Waits until the node may be changed. Returns false if the wait was aborted. */
   prepare?(node: NodeHandle): Promise<boolean>;
   /**
-   * Installs the change and makes the node run it. If there is no restart to wait for, returns a
-   * short note that says why, or when the change takes effect.
+   * Installs the change and restarts whatever needs it. Returns undefined if the rollout should
+   * wait for that restart, and otherwise a short note such as "applies at the next boot".
    */
   apply(node: NodeHandle, state: NodeState): Promise<string | undefined>;
   /** Restores what the node had before `apply`, and makes the node run it. */

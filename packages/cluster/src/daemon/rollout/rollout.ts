@@ -16,6 +16,7 @@ import type { RolloutEnvironment } from './environment.js';
 
 export type RolloutNodeResult = {
   readonly node: string;
+  /** The node's version before the rollout. `now` is its version afterwards. */
   readonly was: Version;
   readonly now: Version;
   /** The time from changing the node until it was healthy. 0 if it already had the new version. */
@@ -63,8 +64,8 @@ export async function runRollout(
 }
 
 /**
- * Reads the status that later health checks are compared with. It waits for slow members, because a
- * baseline without them would be too easy to meet.
+ * Reads the status that later health checks are compared with. First waits for slow members to
+ * respond, or the baseline would look less healthy than the cluster is.
  */
 async function readBaselineStatus({
   status,
@@ -83,10 +84,7 @@ async function readBaselineStatus({
   return current;
 }
 
-/**
- * Returns a warning that writes block while these nodes restart, or undefined if the cluster can
- * spare a member or no member restarts.
- */
+/** Returns a warning if restarting `nodes` would block writes, because the cluster cannot spare a member. */
 export function describeWriteOutage(
   before: ClusterStatus,
   nodes: readonly NodeStatus[],
@@ -202,8 +200,8 @@ class Rollout {
   }
 
   /**
-   * Undoes the change on all nodes before waiting for any of them, because none may become healthy
-   * while another is broken.
+   * Rolls back the named nodes, and returns a summary. Undoes all of them before waiting for any,
+   * because one broken node can keep the others from becoming healthy.
    */
   async #restore(names: readonly string[]): Promise<string> {
     const change = this.#change;

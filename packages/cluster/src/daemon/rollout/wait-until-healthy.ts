@@ -16,10 +16,7 @@ import {
 import { healthTimeoutMs, pollIntervalMs } from './environment.js';
 import type { RolloutEnvironment } from './environment.js';
 
-/**
- * The shorter timeout that applies after an abort, while the caller waits for the node to reach its
- * final state.
- */
+/** The health timeout after an abort. It is short, because the user is waiting for the command to exit. */
 const abortTimeoutMs = 2_000;
 
 export type HealthExpectation = {
@@ -33,8 +30,8 @@ export type HealthExpectation = {
 };
 
 /**
- * Identifies one run of the unit's process. `pid` is undefined while the process is starting after
- * a deliberate action on the node.
+ * Identifies a unit's process, to detect unexpected restarts. `pid` is undefined while the unit is
+ * starting after an intentional restart.
  */
 type ProcessIdentity = { readonly pid: number | null | undefined; readonly actionCount: number };
 
@@ -47,7 +44,7 @@ export async function waitUntilHealthy(
   const { before, unit, units = [], steadyMs } = expected;
   const { clock, quickStatus, signal } = rolloutEnv;
   const startedAt = clock.now();
-  // Back off, because each poll loads all members, and the starting node needs the CPU.
+  // Back off, because each poll queries all members and takes CPU time away from the starting node.
   const pauses = backoff({ firstMs: pollIntervalMs, maxMs: 4 * pollIntervalMs });
   const { name } = handle.plan;
   const actionCount = rolloutEnv.actionCount(name);
@@ -63,7 +60,8 @@ export async function waitUntilHealthy(
     if (problem === undefined) healthySince ??= clock.now();
     else healthySince = undefined;
     const isSteady = healthySince !== undefined && clock.now() - healthySince >= steadyMs;
-    // While the node keeps responding, its process only has to be inspected at the end.
+    // Inspect the process only if there is a problem, or as a final check. A node that keeps
+    // responding is evidently running.
     const previousIdentity = identity;
     if (problem !== undefined || isSteady) {
       const info = await handle.inspect({ units: true, fresh: true, pidOf: unit });
@@ -82,8 +80,8 @@ export async function waitUntilHealthy(
 }
 
 /**
- * Throws if the unit's process has exited or was replaced. After a deliberate action on the node,
- * it accepts the new process and returns its identity.
+ * Throws if the unit's process has exited or restarted unexpectedly. Otherwise returns its current
+ * identity, which changes after an intentional restart such as an injected fault.
  */
 function checkSameProcess(
   handle: NodeHandle,

@@ -20,6 +20,6 @@ export async function callDaemon<C extends CallName>(
     onEvent: (event) => onEvent?.(event as DaemonCalls[C]['event']),
     signal,
   });
-  // JSON has no `undefined`, so convert `null` back.
+  // The daemon sends an undefined result as JSON `null`, so convert it back.
   return (result ?? undefined) as DaemonCalls[C]['answer'];
 }

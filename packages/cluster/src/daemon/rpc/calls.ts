@@ -36,6 +36,7 @@ export type DaemonCalls = {
   readonly status: CallSignature<
     {
       readonly units?: boolean | undefined;
+      /** Allows cached unit states instead of querying each node. */
       readonly asTold?: boolean | undefined;
       readonly fresh?: boolean | undefined;
       /** The PID of the calling process. */
@@ -62,7 +63,7 @@ export type DaemonCalls = {
   readonly faults: CallSignature<NoParams, readonly FaultRecord[]>;
   readonly heal: CallSignature<HealTarget, ClusterStatus>;
   readonly reset: CallSignature<{ readonly user?: string | undefined }, ClusterStatus>;
-  /** Makes connections that are opened from now on eligible for request faults. */
+  /** Starts watching new client connections, so that faults can be injected into their requests. */
   readonly watchRequests: CallSignature<NoParams, undefined>;
   /** Whether a process other than `caller` may have used the store. */
   readonly hasClients: CallSignature<{ readonly caller: number }, boolean>;
@@ -72,6 +73,7 @@ export type DaemonCalls = {
     { readonly id: number; readonly waitMs: number },
     RequestFaultStatus | undefined
   >;
+  /** Cancels all pending request faults. */
   readonly forgetFailures: CallSignature<NoParams, undefined>;
   readonly addNode: CallSignature<
     { readonly role: Role; readonly user?: string | undefined },
@@ -93,16 +95,20 @@ export type DaemonCalls = {
     Progress
   >;
   readonly upgrade: CallSignature<
+    // `isNamed` is true if the user chose the system with `--to` or `--from`.
     { readonly system: NewSystem; readonly isNamed: boolean },
     UpgradeReport,
     Progress
   >;
   readonly upgradePlan: CallSignature<{ readonly system: NewSystem }, UpgradePlan>;
-  /** Returns undefined if no upgrade is running. */
+  /** Returns the plan and progress of the running upgrade, or undefined if there is none. */
   readonly upgradeProgress: CallSignature<NoParams, UpgradePlan | undefined>;
   /** Returns once no change to the nodes or their code is in progress. */
   readonly idle: CallSignature<NoParams, undefined>;
-  /** A shutdown that is not `orderly` also cuts short a graceful shutdown that is in progress. */
+  /**
+   * Shuts the cluster down, gracefully if `orderly` is set. A forced shutdown interrupts a graceful
+   * one that is in progress.
+   */
   readonly shutdown: CallSignature<
     { readonly remove: boolean; readonly orderly: boolean },
     boolean,

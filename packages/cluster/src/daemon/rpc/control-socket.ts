@@ -40,8 +40,8 @@ export async function serveControlSocket(
   const secret = randomBytes(16).toString('hex');
   const server = await serveCalls(state.socketPath(), handleCall, { secret });
   try {
-    // Write the secret only after binding, or it could overwrite that of a running daemon. This
-    // still happens before the first call is handled.
+    // Write the secret only after binding has succeeded, so that a running daemon's secret is never
+    // overwritten. The write is synchronous, so it completes before any call is handled.
     state.writeSecret(secret);
   } catch (error) {
     await server.close();
@@ -53,8 +53,8 @@ export async function serveControlSocket(
 type CallOptions = Pick<NonNullable<Parameters<typeof sendCall>[2]>, 'onEvent' | 'signal'>;
 
 /**
- * Sends a call to the daemon. Throws ClusterError E_KEEPER_GONE if no daemon is running. Throws
- * E_FAILED if another program listens on the socket, which is sent neither the call nor the secret.
+ * Sends a call to the daemon. Throws ClusterError E_KEEPER_GONE if no daemon is running. If another
+ * program is listening on the socket, throws E_FAILED without revealing the call or the secret.
  */
 export async function sendControlCall(
   state: ClusterState,
@@ -62,8 +62,8 @@ export async function sendControlCall(
   params: Call['params'] = {},
   options: CallOptions = {},
 ): Promise<unknown> {
-  // The daemon would close the connection on an oversized call, which would look as if it were not
-  // running.
+  // Check the size here. The daemon just closes the connection on an oversized call, which would be
+  // reported as "daemon not running".
   if (JSON.stringify({ method, params }).length + secretLengthMax > callLengthMax) {
     const limit = describeLimit(callLengthMax);
     const message = `the "${method}" request to the cluster daemon is larger than the limit of ${limit}`;
@@ -91,8 +91,8 @@ export async function sendControlCall(
     if (daemonSocket === undefined)
       throw (await isDaemonListening(state)) ? foreignListenerError(state) : daemonGoneError(state);
     const prepareForVerifiedDaemon = (): Call => {
-      // The listening socket must be the same as before connecting. Only then does the connection
-      // lead to the verified daemon.
+      // Check again after connecting. If the listening socket is still the same, the connection
+      // leads to the verified daemon.
       if (findTrustedDaemonSocket(state) !== daemonSocket) throw daemonGoneError(state);
       return prepare();
     };
@@ -121,7 +121,7 @@ export async function isDaemonListening(state: ClusterState): Promise<boolean> {
   });
 }
 
-/** The error for a call that was added after the running daemon's version. */
+/** Builds the error for a call that the running daemon is too old to support. */
 export function unknownCallError(name: string): ClusterError {
   return new ClusterError(
     'E_FAILED',

@@ -1,5 +1,5 @@
-// Identifies a daemon through /proc, which shows whose process listens on the control socket. This
-// is the fallback for daemons that are too old or too busy to authenticate themselves.
+// Verifies a daemon's identity through /proc, by finding the process that listens on the control
+// socket. This is the fallback for daemons that are too old or too busy to authenticate themselves.
 import { readFileSync, statSync } from 'node:fs';
 import { findSocketOwner, tryOrUndefined } from '../../nodes/host/socket-owner.js';
 import type { ClusterState } from '../../model/state/cluster-state.js';
@@ -22,8 +22,8 @@ export function findTrustedDaemonSocket(state: ClusterState): string | undefined
 }
 
 /**
- * Accepted connections are listed under the server's name too, so the flags identify the listening
- * socket. See proc_net_unix(5).
+ * Finds the inode of the listening socket `name` in /proc/net/unix. Accepted connections appear
+ * under the same name, and differ only in their flags. See proc_net_unix(5).
  */
 function findListeningInode(name: string): string | undefined {
   const table = tryOrUndefined(() => readFileSync('/proc/net/unix', 'latin1').split('\n')) ?? [];

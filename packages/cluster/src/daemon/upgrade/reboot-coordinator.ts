@@ -88,7 +88,7 @@ export class RebootCoordinator {
     return false;
   }
 
-  /** Releases the lock. It is not an error if someone else already has. */
+  /** Releases the node's reboot lock. Does nothing if it has already been released. */
   async unlock({ machineId }: NodePlan, group: string): Promise<void> {
     await this.#getLock(group).unlock(machineId);
   }
@@ -98,7 +98,7 @@ export class RebootCoordinator {
     return this.hasLock ? this.#getLock(lockGroupOf(node)).status() : undefined;
   }
 
-  /** For example: `n2 has held it since 2015-10-21T07:28:00.000Z (a new kernel)` */
+  /** Describes who holds the lock, such as `n2 has held it since 2015-10-21T07:28:00.000Z (a new kernel)`. */
   describeHolders({ holders, max }: LockStatus): string {
     if (holders.length === 0) return `it has ${max} slots`;
     return holders
@@ -119,8 +119,8 @@ export class RebootCoordinator {
 }
 
 /**
- * Whether writes can continue without the node. Also true if all voters are up and the cluster is
- * simply too small, because waiting would not help.
+ * Whether the node may go down, because the cluster keeps its quorum without it. Also true if the
+ * cluster is too small for that but all voters are up, since waiting would not help.
  */
 function canSpare(status: ClusterStatus, name: string): boolean {
   const members = withExternalVoters(status);

@@ -68,8 +68,8 @@ export class SystemChange implements NodeChange {
     const { coordinator, rolloutEnv } = this.#options;
     if (!(await coordinator.waitForQuorum(node.plan, rolloutEnv))) return false;
     if (!coordinator.hasLock) return true;
-    // Record the lock before taking it, because a successor daemon releases only the locks that are
-    // recorded.
+    // Write the record before acquiring the lock. If this daemon crashes, the next one releases
+    // only the locks that are recorded.
     this.#updateRecord(node, { lock: lockGroupOf(node.plan) });
     if (await coordinator.lock(node.plan, `an upgrade to ${this.title}`, rolloutEnv)) return true;
     this.#updateRecord(node, { lock: null });
@@ -149,7 +149,8 @@ export class SystemChange implements NodeChange {
 export function hasSystem(node: NodeHandle, current: System, target: System): boolean {
   const { image = current.image, code } = target;
   if (current.code !== code || current.image !== image) return false;
-  // Installed programs have no version to compare, and may have been rebuilt since the node booted.
+  // Installed programs have no hash to compare, and may have been rebuilt since the node booted. In
+  // that case, query the node.
   return code !== null || image !== undefined || node.runsInstalledCode?.() === true;
 }
 

@@ -1,5 +1,6 @@
-// A node's system is what it boots: its image, if it has one, and Corral programs that override
-// those in the image. This file also reads and writes the record of a node's systems.
+// Defines a node's "system": the image that it boots, if any, plus Corral programs that override
+// those in the image. Also reads and writes system.json, which records a node's active and previous
+// system.
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -40,9 +41,8 @@ export function replaceCode(dir: string, from: string | undefined): void {
 }
 
 /**
- * The contents of system.json, next to a node's code: its active system, its previous system, and
- * the state of an upgrade in progress. A successor daemon reads it to recover from an interrupted
- * upgrade.
+ * The contents of a node's system.json: its active system, its previous system, and the state of an
+ * upgrade in progress. A new daemon reads it to recover from an interrupted upgrade.
  */
 export type SystemRecord = {
   readonly schema: 1;

@@ -68,8 +68,8 @@ export class UpgradeManager {
   }
 
   /**
-   * Releases the reboot locks that an interrupted upgrade left behind. Call it after all nodes have
-   * booted, when none is still rebooting.
+   * Releases the reboot locks that an interrupted upgrade left behind. Call it only after all nodes
+   * have booted, since a rebooting node still needs its lock.
    */
   async releaseLocks(plan: ClusterPlan, rolloutEnv: RolloutEnvironment): Promise<void> {
     const nodes = plan.nodes.map(({ name }) => rolloutEnv.handle(name));
@@ -81,7 +81,7 @@ export class UpgradeManager {
     });
   }
 
-  /** Runs `work` with access to the reboot locks, through a client for all members. */
+  /** Runs `work` with access to the reboot locks, which are stored in etcd. */
   async #withLocks<T>(
     plan: ClusterPlan,
     rolloutEnv: RolloutEnvironment,

@@ -33,7 +33,7 @@ export type UpgradeReport = RolloutResult & {
 
 export type UpgradeRequest = {
   readonly system: NewSystem;
-  /** The user requested this system explicitly, so it is tried even if it failed before. */
+  /** Whether the user chose this system explicitly. If so, it is tried even if it failed before. */
   readonly isNamed: boolean;
 };
 
@@ -80,7 +80,7 @@ export async function readCurrentSystems(
   return new Map(await Promise.all(systems));
 }
 
-/** Throws if this version has failed the health check on a node before. It is never retried implicitly. */
+/** Throws if this version has already failed the health check on a node. Retrying it takes an explicit request. */
 function rejectFailedVersion(system: System, nodes: readonly NodeHandle[]): void {
   const version = systemVersion(system);
   const failedNode = nodes.find(

@@ -14,6 +14,7 @@ import { systemVersion } from './system.js';
 export type PlannedNode = {
   readonly node: string;
   readonly role: Role;
+  /** The node's current version. `now` is the version that it gets. */
   readonly was: Version;
   readonly now: Version;
   /** A node that already has the new system is also `done`. */
@@ -24,6 +25,7 @@ export type PlannedNode = {
 
 export type UpgradePlan = {
   readonly version: Version;
+  /** Whether the upgrade is running, as opposed to only planned. */
   readonly underWay: boolean;
   /** The nodes in the order in which they reboot. */
   readonly nodes: readonly PlannedNode[];
@@ -33,7 +35,7 @@ export type UpgradePlan = {
   readonly lock: string | null;
 };
 
-/** Changes nothing. Throws ClusterError E_NO_QUORUM. */
+/** Returns what an upgrade would do, without changing anything. Throws ClusterError E_NO_QUORUM. */
 export async function planUpgrade(
   system: NewSystem,
   context: UpgradeContext,

@@ -7,7 +7,7 @@ import {
 } from '@corral/trials/faults';
 import type { Fault, LinkFault } from '@corral/trials/faults';
 
-/** Joins names as in "n1, n2 and n3". With more than `max` names, the last ones are only counted. */
+/** Joins names as in "n1, n2 and n3". A list of more than `max` names is shortened, as in "n1, n2 and 5 others". */
 export function formatList(names: readonly string[], max = 6): string {
   const [first = '', ...rest] = names;
   if (rest.length === 0) return first;
@@ -16,7 +16,7 @@ export function formatList(names: readonly string[], max = 6): string {
   return `${items.slice(0, -1).join(', ')} and ${items.at(-1) ?? ''}`;
 }
 
-/** For example "n2 killed", "n1 ⇄ n3 cut" or "n1 → n3 slow, 80 ms". */
+/** Returns a short label such as "n2 killed", "n1 ⇄ n3 cut" or "n1 → n3 slow, 80 ms". */
 export function formatFaultLabel(spec: Fault): string {
   if ('node' in spec) return `${spec.node} ${nodeFaults[spec.kind].past}`;
   if (!('links' in spec)) return getClusterFaultTexts(spec.kind).title;
@@ -35,7 +35,7 @@ export function describeInjection(spec: Fault): string {
   return `${describeLink(spec)} was ${linkFaults[spec.kind].past}`;
 }
 
-/** For example "n2 is back" or "the link between n1 and n3 is healed". */
+/** Returns a sentence such as "n2 is back" or "the link between n1 and n3 is healed". */
 export function describeHealing(spec: Fault): string {
   if ('node' in spec) return `${spec.node} is back`;
   if (!('links' in spec)) return getClusterFaultTexts(spec.kind).healed;
@@ -49,7 +49,7 @@ function describeLink({ links }: LinkFault): string {
     : `the link from ${formatList(left)} to ${formatList(right)}`;
 }
 
-/** For example "cut", "slow, 80 ms, 1 Mbit/s" or "loses 30%". */
+/** Returns a text such as "cut", "slow, 80 ms, 1 Mbit/s" or "loses 30%". */
 export function describeLinkEffect(spec: LinkFault): string {
   if (spec.kind === 'slow') return ['slow', ...describeSlowLink(spec)].join(', ');
   if (spec.kind === 'drop') return `loses ${formatPercent(spec.lossRatio)}`;

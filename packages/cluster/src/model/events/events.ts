@@ -10,6 +10,7 @@ export type ElectionStep = {
   /** Milliseconds since the epoch. */
   readonly at: number;
   readonly node: string;
+  /** What the member did. `stood` means that it became a candidate. */
   readonly did: 'lost-leader' | 'stood' | 'voted' | 'won';
   /** The leader that the member lost, or the candidate that it voted for. */
   readonly about?: string;
@@ -19,7 +20,7 @@ export type ClusterEventData =
   /** `fault` is the ID from the `FaultRecord`, or null for a one-shot fault. */
   | { readonly kind: 'fault'; readonly fault: number | null; readonly spec: Fault }
   | { readonly kind: 'healed'; readonly fault: number; readonly spec: Fault }
-  /** A deliberate node action, as opposed to a fault. */
+  /** A user started, stopped, restarted or rebooted a node. */
   | { readonly kind: 'order'; readonly node: string; readonly action: NodeAction }
   | {
       readonly kind: 'member';
@@ -43,7 +44,7 @@ export type ClusterEventData =
   /** New code or a new system was rolled out to the nodes. */
   | { readonly kind: 'rollout'; readonly text: string };
 
-/** `at` is the time at which the event started, in milliseconds since the epoch. It defaults to now. */
+/** Adds an event to the event log. `at` is its start time in milliseconds since the epoch, and defaults to now. */
 export type RecordEvent = (data: ClusterEventData, at?: number) => void;
 
 export type ClusterEvent = ClusterEventData & {
@@ -78,7 +79,10 @@ export type ClusterUpdate =
   | {
       readonly kind: 'event';
       readonly event: ClusterEvent;
-      /** The ID from which to resume after a disconnect at this point, if it differs from the event's own ID. */
+      /**
+       * The ID to resume from if the reader disconnects after this update. Absent if that is the
+       * event's own ID.
+       */
       readonly resume?: number;
     }
   | { readonly kind: 'rates'; readonly rates: WriteRates }

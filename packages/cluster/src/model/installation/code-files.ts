@@ -1,6 +1,5 @@
-// Stores code from a working tree in a node's dev directory, with one file for each program. The
-// second line of each file has the code's hash, so the code can be identified without reading all
-// of it.
+// Stores code from a working tree in a node's dev directory, one file per program. The second line
+// of each file holds the code's hash, so identifying the code only takes reading the header.
 import {
   chmodSync,
   closeSync,
@@ -113,8 +112,8 @@ function readHeader(path: string): string {
 }
 
 /**
- * Imports a program that the daemon runs in-process (discovery, and cloudinit at boot). Returns the
- * code in `dir` if there is any, and otherwise `installed`. Rejects if the code cannot be loaded.
+ * Imports the dev version of a program that runs inside the daemon (discovery or cloudinit).
+ * Returns `installed` if `dir` has no such code. Rejects if the code cannot be loaded.
  */
 export async function loadCode<T>(dir: string, program: string, installed: T): Promise<T> {
   const text = readCode(dir, program);

@@ -23,15 +23,18 @@ export function linkAddress(cluster: number, from: number, to: number): string {
   return `127.${cluster}.${from}.${to}`;
 }
 
-/** Returns the hostname that each node resolves to its own `linkAddress` for `node`. */
+/**
+ * Returns the hostname for connecting to `node` through a relay. Each node resolves it to a
+ * different `linkAddress`.
+ */
 export function linkName(node: string): string {
   return `${node}.corral`;
 }
 
 /**
- * Returns the host that third-party programs must use to reach a node, so that their traffic passes
- * through the link's relay. Containers use the node's address, because their link faults are
- * applied in the network itself.
+ * Returns the host at which third-party programs must reach a node for link faults to affect them.
+ * For a process node, that is its relay's hostname. For a container it is the node's own address,
+ * because faults are applied in the network.
  */
 export function linkHost({
   name,

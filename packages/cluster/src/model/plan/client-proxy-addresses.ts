@@ -1,9 +1,10 @@
-// The addresses of the client proxies, through which applications on the host (`client` in link
-// faults) reach the nodes. Nodes run without privileges, so only a proxy can break such a
-// connection. Each proxy listens on its own loopback address with its node's ports, so it needs
-// nothing from the stored plan and takes no port from other programs. The proxy is always in the
-// path, because an established connection cannot be diverted. Corral itself connects to the nodes
-// directly, so it still sees them during such a fault.
+// The addresses of the client proxies. Applications on the host (`client` in link faults) reach the
+// nodes through them, because without privileges only a proxy can break those connections.
+// Each proxy listens on its own loopback address, with the same ports as its node. It therefore
+// needs no entry in the stored plan, and takes no port from other programs.
+// The proxy is used even while no fault is active, because an established connection cannot be
+// diverted later. Corral itself connects to the nodes directly, so it can still reach them during a
+// fault.
 import { externalClientOctet } from '@corral/kit';
 import { linkAddress } from './addresses.js';
 import type { ClusterPlan, NodePlan, PublicPort, RuntimeKind } from './cluster-plan.js';
@@ -22,8 +23,8 @@ export function clientProxyAddress(
 }
 
 /**
- * The port on which a member listens behind a public port. It must differ from the public one,
- * because a port that is bound on one address cannot also be bound on all addresses.
+ * The member's own client port when a public port forwards to it. The two must differ, because the
+ * public port binds all addresses, including the member's.
  */
 export const portBehindPublicPort = 4001;
 

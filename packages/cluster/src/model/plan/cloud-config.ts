@@ -92,8 +92,8 @@ function isUnknownKey({ rule }: Finding): boolean {
 }
 
 /**
- * Appends the hint if it fits on one line. Multi-line hints contain text to paste, and are left to
- * longer reports.
+ * Returns the finding's message, followed by its hint. Multi-line hints contain text to paste, and
+ * are only shown in longer reports.
  */
 function formatFinding({ message, hint }: Finding): string {
   return hint === undefined || hint.includes('\n') ? message : `${message}; ${hint}`;
@@ -120,8 +120,8 @@ export function lineOfKey(text: string, key: string): number {
 }
 
 /**
- * Returns "FILE:LINE" of the option that sets an etcd variable. If no line sets it, falls back to a
- * commented-out option, and then to the etcd section.
+ * Returns the "FILE:LINE" at which the cloud-config sets an etcd variable. If it is not set,
+ * returns the location of the commented-out option, or else of the etcd section.
  */
 export function locateSetting({ cloudConfig: { file, text } }: NodePlan, variable: string): string {
   const lines = text.split('\n');

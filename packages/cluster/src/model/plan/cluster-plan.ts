@@ -33,11 +33,11 @@ export type ClusterSpec = {
   /** The etcd implementation on the central nodes. Defaults to `corral`. */
   readonly store?: StoreKind | undefined;
   /**
-   * If false, a new cluster of Corral's etcd serves only the v2 API. If true, a cluster that an
-   * older version created without the v3 API gets it at its next start.
+   * Set to false to create a cluster of Corral's etcd that serves only the v2 API. Set to true to
+   * enable the v3 API at the next start of a cluster that an older version created without it.
    */
   readonly enableV3?: boolean | undefined;
-  /** How clients experience the loss of the leader. Defaults to `etcd`, which is the only mode of a real etcd. */
+  /** How a leader failure appears to clients. Defaults to `etcd`, the only mode that a real etcd supports. */
   readonly failover?: Failover | undefined;
   /** etcd settings for all members, by flag or variable name, such as `{ 'max-txn-ops': 64 }`. */
   readonly set?: Readonly<Record<string, string | number | boolean>> | undefined;
@@ -58,8 +58,8 @@ export type ClusterSpec = {
 };
 
 /**
- * A port that listens on all of the host's addresses and forwards clients to a node. `host` is the
- * name by which those clients know the host.
+ * A port that listens on all interfaces and forwards connections to a node. `host` is the name that
+ * remote clients use for this computer.
  */
 export type PublicPort = { readonly host: string; readonly port: number };
 
@@ -75,13 +75,16 @@ export type NodePlan = {
   /** Environment variables for the node's etcd. They override the cloud-config. */
   readonly environment: Readonly<Record<string, string>>;
   /**
-   * etcd settings that fill gaps in the cloud-config, or replace references to things that do not
-   * exist. They override the cloud-config, and `environment` overrides them. See `planStore`.
+   * etcd settings that Corral derives where the cloud-config omits them or refers to something that
+   * does not exist. Precedence: `environment`, then these, then the cloud-config. See `planStore`.
    */
   readonly store?: Readonly<Record<string, string>>;
   /** For a container, maps each of its ports to the port on 127.0.0.1 where it is published. */
   readonly published?: Readonly<Record<string, number>>;
-  /** A public port, which replaces the client proxy address that only the host can reach. See plan/client-proxy-addresses.ts. */
+  /**
+   * The public port of the node's client proxy. If set, it replaces the proxy's loopback address.
+   * See client-proxy-addresses.ts.
+   */
   readonly openDoor?: PublicPort;
 };
 
@@ -94,8 +97,8 @@ export type ClusterPlan = {
   readonly discoveryPort: number;
   readonly token: string;
   /**
-   * The tokens in the cloud-configs that refer to the public discovery service. They are issued
-   * with the cluster's size.
+   * The discovery.etcd.io tokens that the cloud-configs use. The cluster's own discovery service
+   * registers them with the cluster's size.
    */
   readonly publicTokens: readonly string[];
   readonly size: number;
@@ -128,7 +131,7 @@ export function engineVariables({
   return engine === undefined ? undefined : { ...engineSettings, DOCKER_HOST: engine };
 }
 
-/** The path that `from` specified, and a summary of the data that was found there. */
+/** A summary of imported data, with the path that it was imported from. */
 export type InitialData = ImportSummary & { readonly path: string };
 
 export type PlanWarning = { readonly text: string };
@@ -151,7 +154,7 @@ export type Bootstrap =
   | { readonly by: 'discovery'; readonly url: string }
   /** A static member list, in the format of `initial-cluster`. */
   | { readonly by: 'members'; readonly list: string }
-  /** Real etcd servers find each other by the hostnames of their links. See `planEtcd`. */
+  /** Real etcd servers use a member list of relay hostnames, such as `n1.corral`. See `planEtcd`. */
   | { readonly by: 'names' }
-  /** The cloud-config uses a method that Corral does not inspect: SRV records, or a single member. */
+  /** Corral leaves the bootstrap to the cloud-config, which uses SRV records or has only one member. */
   | { readonly by: 'file' };

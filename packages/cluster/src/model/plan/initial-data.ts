@@ -1,17 +1,16 @@
-// The imported data in a cluster's plan: where the members find their copy, and how to describe it.
-// Pure.
+// Adds imported data (`--from`) to a cluster's plan, and describes it for the user. Pure.
 import { pluralize } from '@corral/kit';
 import type { ImportSummary } from '@corral/kv-raft/data';
 import type { ClusterPlan, InitialData, NodePlan } from './cluster-plan.js';
 
-/** The name of the copy in the cluster's directory. `initialDataContainerPath` is its path inside containers. */
+/** The name of the directory that holds the copy of the imported data, inside the cluster's directory. */
 export const initialDataName = 'initial-data';
 export const initialDataContainerPath = `/usr/lib/corral/${initialDataName}`;
 
 /**
- * Adds imported data to a plan. The initial members load the copy at their first start, and members
- * that are added later replicate it from them. A real etcd gets the data in its own data directory
- * instead.
+ * Adds imported data to a plan. The initial members load it from `copyPath` at their first start,
+ * and later members replicate it from them. A real etcd needs no setting, because the data is
+ * copied into its data directory.
  */
 export function withInitialData(
   plan: ClusterPlan,
@@ -38,7 +37,7 @@ export function seedDataCommand({ data, etcd }: ClusterPlan, { name, role }: Nod
   return `/bin/sh -c 'test -e "$$ETCD_DATA_DIR/member" || { mkdir -p "$$ETCD_DATA_DIR" && ${copy}; }'`;
 }
 
-/** For example "2 keys at revision 9, 1 lease, from etcd 3.5; not imported: the alarm NOSPACE". */
+/** Returns a summary such as "2 keys at revision 9, 1 lease, from etcd 3.5; not imported: the alarm NOSPACE". */
 export function describeData({ origin, v3, v2, alarmsLeftOut }: ImportSummary): string {
   const parts = [
     ...(v3 === undefined ? [] : [`${pluralize(v3.keys, 'key')} at revision ${v3.revision}`]),

@@ -5,7 +5,7 @@
 type NodeCounts = { readonly central: number; readonly workers: number };
 
 type PresetLayout = NodeCounts & {
-  /** For each count that cannot be changed, the reason why. */
+  /** The node counts that the user cannot change, each with the reason. */
   readonly fixed: Readonly<Partial<Record<keyof NodeCounts, string>>>;
   /** Set if the preset requires containers. Otherwise its nodes can also be processes. */
   readonly runtime?: 'docker';
@@ -27,7 +27,7 @@ export const presetLayouts: Readonly<Record<Preset, PresetLayout>> = {
   production: defaultLayout,
 };
 
-/** Returns the requested node counts, except for those that the preset fixes. */
+/** Returns the requested node counts, replacing any that the preset does not allow to change. */
 export function constrainNodeCounts(preset: Preset, { central, workers }: NodeCounts): NodeCounts {
   const layout = presetLayouts[preset];
   return {

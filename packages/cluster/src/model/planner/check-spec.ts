@@ -12,7 +12,7 @@ const workersMax = 140;
 /** Matches valid cluster names. */
 export const namePattern = /^[a-z0-9][a-z0-9_-]{0,38}$/;
 
-/** Throws ClusterError E_CONFIG. */
+/** Throws ClusterError E_CONFIG if the spec is invalid. */
 export function checkSpec(spec: ClusterSpec): void {
   const { name, central, workers, preset = 'plain' } = spec;
   const configError = (message: string): ClusterError => new ClusterError('E_CONFIG', message);

@@ -22,8 +22,8 @@ import type {
 type Difference = { readonly text: string; readonly remedy?: Remedy };
 
 /**
- * Returns an empty list if `plan` matches `spec`. For a stopped cluster, a different cloud-config
- * is not a difference, because the next start applies it.
+ * Describes how `plan` differs from `spec`. For a stopped cluster, differences that the next start
+ * would apply, such as a new cloud-config, are not listed.
  */
 export function listDifferences(
   spec: ClusterSpec,
@@ -45,7 +45,7 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
   if (hasOtherData(spec, plan)) {
     diffs.push({ text: `data: ${plan.data?.path ?? 'its own'} -> ${spec.from}` });
   }
-  // For a stopped cluster this is not a difference, because the next start enables it.
+  // Only a running cluster differs here. A stopped one gets the v3 API at its next start.
   if (running && spec.enableV3 === true && !servesV3(plan)) {
     diffs.push({ text: 'v3 API: off -> on', remedy: enableV3Command(spec.name) });
   }
@@ -76,7 +76,8 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
   );
   for (const role of ['central', 'worker'] as const) {
     diffs.push(...compareNodeCount(spec, plan, role));
-    // Starting a stopped cluster applies a requested file, but never removes a file.
+    // A stopped cluster picks up a requested cloud-config at its next start, so that is not a
+    // difference. It never reverts to the built-in one on its own.
     const requested = requestedCloudConfig(spec, role, plan);
     if (running || requested === undefined) {
       diffs.push(...compareCloudConfig(spec, plan, role, requested));
@@ -164,10 +165,7 @@ function describeChangedFile(
   };
 }
 
-/**
- * Returns the fix that the node's changed file needs before the node can use it, or undefined if
- * the file is valid.
- */
+/** Returns a remedy if the node's changed cloud-config cannot be applied, or undefined if it is valid. */
 function findRequiredFix(node: NodePlan, plan: ClusterPlan): Remedy | undefined {
   const { file, path } = node.cloudConfig;
   try {
@@ -188,9 +186,8 @@ function findRequiredFix(node: NodePlan, plan: ClusterPlan): Remedy | undefined 
 }
 
 /**
- * Returns a warning for each cloud-config that has changed since its nodes read it, with the
- * commands that make them reread it. Only covers roles for which no other file was requested. A
- * deleted file counts as unchanged.
+ * Returns a warning for each cloud-config file that has changed since its nodes started, with the
+ * commands that apply the change. Skips deleted files, and roles for which `spec` requests a file.
  */
 export function warnOfChangedFiles(spec: ClusterSpec, plan: ClusterPlan): readonly string[] {
   const groups = new Map<string, { readonly first: NodePlan; readonly names: string[] }>();
@@ -240,9 +237,10 @@ export function clusterExistsError(
     {
       details: { differences: descriptions },
       remedies: [
-        // Only three remedies are shown, and one of them should be to recreate the cluster.
+        // Keep at most two, so that recreating the cluster is among the three remedies that are shown.
         ...remedies.slice(0, 2),
-        // Do not suggest a reset or a start if other data was requested, because neither would import it.
+        // Suggest a reset or a start only as a fallback, and never if `--from` differs, because
+        // neither imports data.
         ...(remedies.length > 0 || hasOtherData(spec, plan)
           ? []
           : running

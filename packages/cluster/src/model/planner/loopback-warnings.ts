@@ -5,8 +5,8 @@ import type { NodePlan } from '../plan/cluster-plan.js';
 
 const loopbackPattern = /\b(127\.0\.0\.1|localhost):(2379|4001)\b/;
 /**
- * Matches the settings of Corral's own servers, in which the loopback address is replaced with the
- * node's address.
+ * Matches etcd's own URL settings. They need no warning, because Corral replaces the loopback
+ * address in them with the node's address.
  */
 const mappedSettingPattern = /[-_]urls\b|initial[-_]cluster/i;
 /** Limits the warnings, because finding each one's line number scans the entire file. */

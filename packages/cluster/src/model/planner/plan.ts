@@ -39,7 +39,7 @@ const hostnamePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 /** Names that commands interpret as something other than a node name. */
 const reservedNamePattern = /^(leader|follower|worker|any|discovery|\d+)$/;
 
-/** Throws ClusterError E_CONFIG or E_CLOUD_CONFIG. Has no side effects. */
+/** Creates the plan of a new cluster, without side effects. Throws ClusterError E_CONFIG or E_CLOUD_CONFIG. */
 export function makePlan(
   spec: ClusterSpec,
   allocation: {
@@ -125,8 +125,8 @@ export function planAddedNode(plan: ClusterPlan, role: Role): NodePlan {
 }
 
 /**
- * Returns how the members find each other. For an older plan that does not record this, it is
- * derived from the central nodes.
+ * Returns how the members find each other. Plans from older versions do not record that, so it is
+ * then derived from the central nodes.
  */
 export function getBootstrap(plan: ClusterPlan): Bootstrap {
   return plan.meeting ?? planBootstrap(centralNodes(plan.nodes), buildDiscoveryUrl(plan)).bootstrap;
@@ -168,8 +168,8 @@ export function centralNodes(nodes: readonly NodePlan[]): readonly NodePlan[] {
 }
 
 /**
- * Returns all cluster numbers, 2 to 250, starting at one that depends on the name. The caller takes
- * the first free number.
+ * Returns the cluster numbers 2 to 250 in the order in which to try them. The starting point is a
+ * hash of `name`.
  */
 export function candidateClusterNumbers(name: string): readonly number[] {
   const first = createHash('sha256').update(name).digest().readUInt32BE(0) % 249;
@@ -187,7 +187,7 @@ function planNode(spec: ClusterSpec, role: Role, index: number, shared: SharedSe
   const userFile = spec.cloudConfigs[role];
   const cloudConfig = userFile ?? builtInCloudConfig(role, shared, spec.preset);
   const address = nodeAddress(shared.runtime, shared.number, number);
-  // CoreOS names a member after its machine ID. Without a cloud-config from the user, use the
+  // By default, CoreOS names a member after its machine ID. With a built-in cloud-config, use the
   // node's name instead.
   const nameSetting = userFile === undefined ? { ETCD_NAME: name } : {};
   const publicProxy = role === 'central' ? spec.openDoors?.[index - 1] : undefined;
@@ -218,7 +218,7 @@ function publicProxyEnvironment(
   };
 }
 
-/** Applies the requested options that only Corral's etcd has, on top of the cloud-config. */
+/** Applies `enableV3` and `failover` to a node. Only Corral's etcd supports these options. */
 export function withRequestedSettings(
   node: NodePlan,
   { enableV3, failover }: Pick<ClusterSpec, 'enableV3' | 'failover'>,

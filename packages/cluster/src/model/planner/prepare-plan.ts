@@ -32,8 +32,8 @@ export async function preparePlan(
 type WithSignal = { readonly signal: AbortSignal | undefined };
 
 /**
- * Returns the warnings of `preparePlan`. Throws the ClusterError that it would throw after an
- * existing cluster of the same name has been removed.
+ * A dry run of `preparePlan`: returns the same warnings, or throws the same ClusterError. Ignores
+ * problems that removing an existing cluster of the same name would fix.
  */
 export async function checkPlan(
   provider: ClusterProvider,
@@ -51,7 +51,7 @@ export async function checkPlan(
   return warnings;
 }
 
-/** The ports and the disk space may be in use by the cluster that is about to be removed. */
+/** Whether removing the existing cluster may fix the error, by freeing its ports or its disk space. */
 function isFixedByRemoval(error: unknown): boolean {
   if (!(error instanceof ClusterError)) return false;
   const isPortTaken = error.code === 'E_PORT_TAKEN' && error.details.port !== undefined;

@@ -28,10 +28,7 @@ import { planToSpec, formatUpCommand } from './up-command.js';
 
 export type ReloadedNode = { readonly node: NodePlan; readonly warnings: readonly string[] };
 
-/**
- * A member cannot change these settings, because its peers identify it by them and it finds its
- * data through them.
- */
+/** Settings that an existing member must keep, or it would lose its data or its peers would not find it. */
 const identityVariables = ['ETCD_DATA_DIR', 'ETCD_WAL_DIR', 'ETCD_LISTEN_PEER_URLS'] as const;
 
 /** Returns the node with the current contents of its cloud-config file. */
@@ -96,7 +93,10 @@ function findPreservedSettings(
   );
 }
 
-/** A container's published ports are fixed when it is created, so one of the client ports must be among them. */
+/**
+ * Throws if the node's container publishes none of its client ports. Published ports cannot be
+ * changed after the container is created.
+ */
 function checkPortsPublished(node: NodePlan, plan: ClusterPlan): void {
   const { published } = node;
   const ports = nodeUrls(node).client.map((url) => new URL(url).port);
@@ -130,8 +130,8 @@ export function withCloudConfigs(
     const file = requestedCloudConfig(spec, node.role, plan);
     if (file === undefined || spec.kept?.includes(node.role) === true) return node;
     if (file.text === node.cloudConfig.text) return { ...node, cloudConfig: file };
-    // If another version of Corral wrote the built-in file differently, keep it, because the user
-    // has changed nothing.
+    // The built-in file's text differs only because another version of Corral generated it. The
+    // user requested no change, so keep the old text.
     const isBuiltIn = spec.cloudConfigs[node.role] === undefined;
     if (isBuiltIn && file.file === node.cloudConfig.file) return node;
     const reloaded = withCloudConfig(plan, node, file);

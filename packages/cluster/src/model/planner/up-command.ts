@@ -90,8 +90,9 @@ export function planToSpec(plan: ClusterPlan): ClusterSpec {
 }
 
 /**
- * A file from the stored plan uses its absolute path, because the cluster may have been created in
- * another working directory. Piped input has no path, and must be supplied again.
+ * Returns the file argument for `--cloud-config`. A file from the stored plan is given by its
+ * absolute path, because the working directory may have changed. Piped input has no path, so it
+ * gets the placeholder FILE.
  */
 function cloudConfigArgument({ file, path }: CloudConfigFile, isKept: boolean): string {
   if (path === undefined) return 'FILE';

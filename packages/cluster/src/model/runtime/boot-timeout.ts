@@ -3,8 +3,8 @@ import { ClusterError } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 
 /**
- * This timeout only matters for a member that hangs, because a crash is detected at once. On a busy
- * host, a healthy node may take a minute.
+ * The timeout for a boot. It is generous, because a healthy node may take a minute on a busy host.
+ * Only a hung member runs into it, since crashes are detected at once.
  */
 export const bootTimeoutMs = 120_000;
 

@@ -24,8 +24,8 @@ export interface ClusterProvider {
    */
   choose(home: string, spec: ClusterSpec): Promise<ChosenPlan>;
   /**
-   * Ends the reservation, once the daemon is running or the cluster has been abandoned. Absent if
-   * the container engine holds the reservation.
+   * Releases the addresses and ports that `choose` reserved. Call it once the daemon is running or
+   * the boot has been abandoned. Absent if the container engine holds the reservation.
    */
   release?(): void;
   /**
@@ -52,7 +52,7 @@ export interface ClusterProvider {
    * line for the user. Throws ClusterError.
    */
   preflight(plan: ClusterPlan, home: string): Promise<string>;
-  /** Whether the cluster's nodes are running, even though no daemon is. */
+  /** Whether any of the cluster's nodes is running. Used when there is no daemon to query. */
   hasRunningNodes(state: ClusterState): Promise<boolean>;
   /** Stops whatever an exited daemon left running. With `remove`, also deletes it. */
   sweep(state: ClusterState, options: { readonly remove: boolean }): Promise<void>;

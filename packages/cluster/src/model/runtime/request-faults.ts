@@ -1,10 +1,11 @@
-// The types for faults in single requests of applications on the host, which connect through the
-// client proxies. See nodes/client-proxy/.
+// Types for request faults, which fail single requests that applications on the host send through
+// the client proxies. See nodes/client-proxy/.
 import type { RequestFaultKind } from '@corral/witness';
 
 /**
- * Excludes `late-start`, which does not target a request, and the kill faults, because only a
- * search knows which processes it may kill.
+ * The request faults that a cluster supports. `late-start` is excluded because it does not target a
+ * request. The kill faults are excluded because only `corral try` knows which processes it may
+ * kill.
  */
 export type SupportedRequestFaultKind = Exclude<
   RequestFaultKind<'etcd'>,
@@ -38,13 +39,16 @@ export type RequestFaultOutcome = {
   readonly problem: string | null;
 };
 
-/** `hit` and `problem` are both null while the fault is waiting for a matching request. */
+/**
+ * A request fault and its outcome. `hit` and `problem` are both null while the fault is waiting for
+ * a matching request.
+ */
 export type RequestFaultStatus = RequestFaultSpec &
   RequestFaultOutcome & {
     readonly id: number;
     /**
-     * The number of open connections that request faults cannot affect, because they were opened
-     * before watching started.
+     * The number of open connections that the fault cannot affect, because they were opened before
+     * the client proxies started watching requests.
      */
     readonly unwatched: number;
   };
@@ -54,17 +58,20 @@ export type KillLeader = (memberUrl: string) => Promise<unknown>;
 
 export interface RequestFaultInjector {
   /**
-   * Makes connections that are opened from now on eligible for faults. Throws ClusterError
-   * E_FAULT_UNAVAILABLE if there are no client proxies.
+   * Starts watching new client connections, so that faults can be injected into their requests.
+   * Throws ClusterError E_FAULT_UNAVAILABLE if there are no client proxies.
    */
   watch(killLeader: KillLeader): Promise<void>;
   /**
-   * Registers a fault, and resolves when its request has arrived. The fault is active before any
-   * later call resolves.
+   * Registers a fault, and resolves when a matching request has arrived. The fault is armed by the
+   * time any later call on this object resolves.
    */
   failNext(spec: RequestFaultSpec): Promise<RequestFaultOutcome>;
-  /** Cancels the pending faults, which then resolve with a `problem`. */
+  /** Cancels the pending faults. Their `failNext` calls then resolve with `problem` set. */
   forget(): Promise<void>;
-  /** Returns the number of open connections that are not eligible for faults. */
+  /**
+   * Returns the number of open connections that were opened before `watch`, and that faults
+   * therefore cannot affect.
+   */
   unwatched(): Promise<number>;
 }

@@ -52,7 +52,6 @@ export type InspectOptions = {
   readonly asTold?: boolean;
 };
 
-/** The result of stopping a node. */
 export type NodeStopResult = {
   /** The units that were killed because they exceeded their stop timeout. */
   readonly killedUnits: readonly string[];
@@ -65,8 +64,8 @@ export const cleanStop: NodeStopResult = { killedUnits: [], isKilled: false };
 /** The listeners to which applications on the host connect. */
 export interface ClientListeners {
   /**
-   * Whether an application has sent any data. Also true if applications can reach a member without
-   * being observed.
+   * Whether an application has sent data through a listener. Also true if applications can bypass
+   * the listeners, since their use is then unknown.
    */
   isUsed(): Promise<boolean>;
   /**
@@ -106,9 +105,9 @@ export interface NodeHandle {
   /** Returns the units that are still stopping, or an empty list if the node does not report them. */
   stopping(): Promise<readonly string[]>;
   /**
-   * Stops the node gracefully and boots it again with a new boot ID. A node that is down is just
-   * started. It uses the cloud-config from its last start. Resolves and throws as `start` does.
-   * `onStopped` is called between the stop and the boot.
+   * Stops the node gracefully and boots it with a new boot ID, using the cloud-config from its last
+   * start. A node that is down is only started. Calls `onStopped` between the stop and the boot.
+   * Resolves and throws as `start` does.
    */
   reboot(onStopped?: (result: NodeStopResult) => void): Promise<void>;
   /** Sends SIGKILL to all processes of the node, which stays down until it is started. */
@@ -128,15 +127,15 @@ export interface NodeHandle {
   /** Atomically replaces a file on the running node. */
   replaceFile(path: string, text: string): Promise<void>;
   /**
-   * Restarts one unit gracefully, with no limit on how often. With `kill`, the unit is stopped with
-   * SIGKILL instead. Resolves when it is active again. Throws ClusterError E_FAILED if the unit
-   * does not come up (with the end of the etcd log), if the node is not running, or if it has no
-   * such unit.
+   * Restarts one unit, and resolves when it is active again. Repeated restarts are not
+   * rate-limited. With `kill`, the unit is stopped with SIGKILL. Throws ClusterError E_FAILED if
+   * the node is not running, has no such unit, or the unit does not come up. In the last case the
+   * error includes the end of the etcd log.
    */
   restartUnit(unit: string, stopMode?: 'stop' | 'kill'): Promise<void>;
   /**
-   * With `units: false`, the runtime may omit the units and the PID if they are expensive to get.
-   * Use that for frequent polling.
+   * Returns the node's state. With `units: false`, which suits frequent polling, the runtime may
+   * omit the units and the PID.
    */
   inspect(options?: InspectOptions): Promise<NodeInfo>;
   /** Returns the last lines of a unit's log, oldest first. The unit defaults to etcd. */
@@ -144,7 +143,7 @@ export interface NodeHandle {
 }
 
 export type LinkRule = {
-  /** Holds back all data and connection closes. They are delivered after the link heals. */
+  /** Whether the link is cut. Data and connection closes are then held back, and delivered after the link heals. */
   readonly cut: boolean;
   /** New connections are refused. */
   readonly refuse: boolean;
@@ -189,9 +188,12 @@ export interface NodeRuntime {
   readonly discovery: DiscoveryHandle;
   readonly requests: RequestFaultInjector;
   readonly clients?: ClientListeners;
-  /** Returns notes about features that the host cannot provide to any node, as far as they are known yet. */
+  /** Returns notes for the user about node features that the host is known not to support. */
   notes?(): readonly string[];
-  /** Completes the plan of a node that is being added, with the values that only the runtime can choose. */
+  /**
+   * Completes the plan of a node that is being added, with values that the runtime chooses, such as
+   * published ports.
+   */
   place(node: NodePlan): Promise<NodePlan>;
   /** Returns the handle for a planned node, without starting it. */
   create(node: NodePlan): NodeHandle;
@@ -203,13 +205,16 @@ export interface NodeRuntime {
   /** Resets all connections that use the link. */
   resetLink(link: DirectedLink): Promise<void>;
   /**
-   * Tests a connection over the link: the member at its other end responds, stays silent, or the
-   * connection is refused.
+   * Tries to connect over the link, and reports whether the member at the other end responds, stays
+   * silent or refuses the connection.
    */
   probeLink(link: DirectedLink): Promise<LinkProbe>;
   /** Calls `onAction` with a node's name when a program on that node reboots it or powers it off. */
   watchPowerActions?(onAction: (node: string) => void): void;
-  /** Takes over whatever a previous daemon left running. Does nothing if nodes cannot outlive their daemon. */
+  /**
+   * Attaches to the nodes that a previous daemon left running. Does nothing if nodes cannot outlive
+   * their daemon.
+   */
   adopt(): Promise<void>;
   /** Whether `close` can remove running nodes, so that they do not have to be stopped first. */
   readonly removesRunning?: boolean;

@@ -11,7 +11,10 @@ const pollIntervalMs = 3_000;
 /** Receives warnings for the user who is waiting for a node to stop. */
 export type Warn = (text: string) => void;
 
-/** `stop` must resolve when the node has stopped. */
+/**
+ * Calls `stop` and waits for it. Meanwhile, warns about units that are slow to stop, and afterwards
+ * about any that were killed.
+ */
 export async function stopWithProgress(
   node: NodeHandle,
   stop: () => Promise<NodeStopResult>,

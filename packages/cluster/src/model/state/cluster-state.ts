@@ -106,8 +106,8 @@ export class ClusterState {
 
   /**
    * Atomically creates a new cluster's directory with its plan. Returns false if the directory
-   * exists, even if another process created it just now. A partial plan is for a cluster that can
-   * only be removed. `creatorPid` is the process that will boot the cluster.
+   * already exists, so only one of several concurrent callers succeeds. `creatorPid` is the process
+   * that will boot the cluster. A cluster with an incomplete `plan` can only be removed.
    */
   createPlan(plan: Partial<ClusterPlan>, creatorPid: number): boolean {
     const clustersDir = dirname(this.dir);
@@ -162,8 +162,9 @@ export class ClusterState {
   }
 
   /**
-   * Called by a daemon that has just taken the lock. The file is overwritten in place, so that it
-   * keeps its owner even if root starts the daemon, and so that the write succeeds on a full disk.
+   * Writes the secret of the control socket. Only the daemon that holds the lock may call this. The
+   * file is overwritten in place, so that it keeps its owner if root starts the daemon, and so that
+   * the write succeeds on a full disk.
    */
   writeSecret(secret: string): void {
     const { O_CREAT, O_WRONLY } = constants;
@@ -176,9 +177,9 @@ export class ClusterState {
   }
 
   /**
-   * The daemon's control socket, which is also the cluster's lock. It is an abstract socket, so it
-   * can never be stale. The name has exactly 107 bytes after the NUL, because Node 20 pads shorter
-   * names.
+   * Returns the path of the daemon's control socket, which also serves as the cluster's lock. It is
+   * an abstract socket, so no stale file is ever left behind. The name fills all 107 bytes after
+   * the NUL, because Node 20 pads shorter names.
    */
   socketPath(): string {
     const hash = createHash('sha256').update(this.dir).digest('hex');
@@ -220,8 +221,8 @@ export function listClusters(home: string): string[] {
 }
 
 /**
- * Returns the plans of all clusters under `home`, skipping unreadable ones. An address conflict
- * with a skipped cluster only shows up when the address is used.
+ * Returns the plans of all clusters under `home`, skipping unreadable ones. A new cluster may
+ * therefore pick a skipped cluster's addresses, and only notice when it uses them.
  */
 export function readPlans(home: string): readonly ClusterPlan[] {
   return listClusters(home).flatMap((name) => {

@@ -5,8 +5,8 @@ import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * The environment variable that passes the token to the dashboard server. On the command line, any
- * local user could read it.
+ * The environment variable that passes the token to the dashboard server. A command-line argument
+ * would be visible to all local users.
  */
 export const dashboardTokenVariable = 'CORRAL_PAGE_TOKEN';
 
@@ -34,7 +34,7 @@ export function newDashboardToken(): string {
   return randomBytes(16).toString('base64url');
 }
 
-/** The URL includes the token, without which the server does not serve the dashboard. */
+/** Returns the dashboard's URL. It includes the token, which the server requires. */
 export function dashboardUrl({ port, token }: DashboardAddress): string {
   return `http://127.0.0.1:${port}/${token}/`;
 }

@@ -1,5 +1,5 @@
-// Explains file system errors in the directories that Corral works in. They are problems of the
-// host, so the error names the environment variable that selects another directory.
+// Turns file system errors in Corral's working directories into user-facing errors, which name the
+// environment variable that selects another directory.
 import { accessSync, constants, existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, relative, resolve } from 'node:path';

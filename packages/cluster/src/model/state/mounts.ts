@@ -18,8 +18,9 @@ export type Mount =
     };
 
 /**
- * `table` is the content of /proc/self/mountinfo. It is needed because an unprivileged mount cannot
- * clear locked options, and so must repeat them.
+ * Formats `mounts` as an fstab. `mountInfo` is the content of /proc/self/mountinfo. A read-only
+ * bind mount must repeat its source's nosuid, nodev and noexec options, because an unprivileged
+ * user cannot clear them.
  */
 export function formatFstab(mounts: readonly Mount[], table: string): string {
   const entries = parseMountTable(table);
@@ -35,7 +36,7 @@ export function formatFstab(mounts: readonly Mount[], table: string): string {
     .join('');
 }
 
-/** Returns an empty string on a system without /proc/self/mountinfo. */
+/** Reads /proc/self/mountinfo, or returns an empty string if the system has no such file. */
 export function readMountTable(): string {
   const file = '/proc/self/mountinfo';
   return existsSync(file) ? readFileSync(file, 'utf8') : '';

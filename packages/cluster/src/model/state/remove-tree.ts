@@ -18,9 +18,8 @@ export function removeTree(path: string, table = readMountTable()): void {
 }
 
 /**
- * Throws ClusterError if anything is mounted at or below `path`. A user's program on a node sees
- * the user's own files mounted under the node's directory, so removing that directory from there
- * would delete them.
+ * Throws ClusterError if anything is mounted at or below `path`. For a command that runs on a node,
+ * the user's own files are mounted under the node's directory, and removing it would delete them.
  */
 export function checkRemovable(path: string, table = readMountTable()): void {
   const mount = existsSync(path) ? findMount(realpathSync(path), table) : undefined;

@@ -19,10 +19,7 @@ export function describeAlarms(status: AlarmStatus): readonly string[] {
   return alarmNames(status).map((name) => `alarm ${name}: ${effects[name] ?? 'raised by etcd'}`);
 }
 
-/**
- * Returns the shell commands to run, in order, or none if there is no alarm. See maintenance.md in
- * the etcd 3.6 documentation.
- */
+/** Returns the shell commands that clear the alarms, in order. See maintenance.md in the etcd 3.6 documentation. */
 export function clearAlarmCommands(status: AlarmStatus): readonly string[] {
   const names = alarmNames(status);
   if (names.length === 0) return [];

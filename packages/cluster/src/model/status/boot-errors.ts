@@ -40,8 +40,8 @@ export async function unitFailedError(
 }
 
 /**
- * Extends a timeout error with the node that is holding things up, and the end of its log. Returns
- * other errors unchanged.
+ * Extends a timeout error with the node that probably caused it, and the end of that node's log.
+ * Returns other errors unchanged.
  */
 export async function explainTimeout(
   error: unknown,
@@ -87,9 +87,9 @@ async function findBlockingNode(
 }
 
 /**
- * A failed cluster or node is removed, so the remedy to inspect it would not work. `retryCommand`,
- * which retries and keeps the cluster on failure, is put before that remedy. Without it, the
- * remedies are dropped.
+ * Fixes the remedies of an error whose cluster or node was rolled back, and so can no longer be
+ * inspected. Prefixes the first remedy with `retryCommand`, which should boot again and keep the
+ * cluster on failure. Without `retryCommand`, removes all remedies.
  */
 export function adjustRemediesAfterRollback(error: unknown, retryCommand?: Remedy): unknown {
   if (!(error instanceof ClusterError)) return error;

@@ -35,8 +35,8 @@ export class MemberPoller {
   /** The last status that each member reported, by node name. */
   readonly #lastStatus = new Map<string, RaftStatus>();
   /**
-   * The member IDs that nodes have reported. They identify a node that is down now, whose peer URL
-   * may not match its address.
+   * The member IDs that nodes have reported so far. They keep a stopped node's member from being
+   * mistaken for an external one if its peer URL differs from the node's address.
    */
   readonly #nodeMemberIds = new Set<string>();
 
@@ -47,7 +47,7 @@ export class MemberPoller {
 
   /**
    * Queries the members at `urls`. Both maps are keyed by node name. A member that times out is
-   * marked as slow, not as down, and its followers' responses show whether it is the leader.
+   * marked as slow, not as down. It is still reported as the leader if other members follow it.
    */
   async query(urls: ReadonlyMap<string, string>): Promise<ReadonlyMap<string, MemberView>> {
     const results = await Promise.all(
@@ -107,8 +107,8 @@ export class MemberPoller {
   }
 
   /**
-   * Checks the ID in the response, because an address such as localhost may lead to a different
-   * server from here.
+   * Queries an external member. Ignores a response with a different member ID, because an
+   * advertised address such as localhost may lead to another server from this host.
    */
   async #queryExternal({ id, clientUrls }: Member): Promise<OtherMember['raft']> {
     const url = clientUrls.find((candidate) => candidate.startsWith('http://')) ?? clientUrls[0];
@@ -134,8 +134,9 @@ export function collectAlarms(views: ReadonlyMap<string, MemberView>): readonly 
 }
 
 /**
- * A slow member is taken to be the leader if others follow it, because followers get heartbeats
- * many times a second. Its last applied index is still valid as a lower bound.
+ * Builds the view of a member that did not respond in time. It counts as the leader if others
+ * follow it, since that takes frequent heartbeats. Its last known applied index is kept as a lower
+ * bound.
  */
 function inferSlowMemberView(
   last: RaftStatus | undefined,
@@ -168,7 +169,7 @@ export function isMemberOf(
   );
 }
 
-/** The responsive node with the highest applied index has the most recent member list. */
+/** Returns the responsive node with the highest applied index, which has the most recent member list. */
 function findMostUpToDate(nodes: readonly QueriedNode[]): QueriedNode | undefined {
   const responsive = nodes.filter(
     ({ raft, slowToAnswer, waitsForQuorum }) => raft !== null && !slowToAnswer && !waitsForQuorum,

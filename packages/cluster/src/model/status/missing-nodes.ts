@@ -1,6 +1,6 @@
-// Explains why central nodes are not participating, and which command brings each one back. The
-// status without a quorum and a rejected membership change both use these explanations. Pure, so it
-// also runs in a browser.
+// Explains why central nodes are missing from the quorum, and which command brings each one back.
+// Used in the status output and in errors about membership changes. Pure, so it also runs in a
+// browser.
 import { joinRemedies } from '@corral/kit/page';
 import type { NameFlag, Remedy } from '@corral/kit/page';
 import { blockedLinks } from '@corral/trials/faults';
@@ -11,7 +11,7 @@ import type { ClusterStatus, NodeStatus } from './status.js';
 
 export type MissingNode = {
   readonly node: string;
-  /** For example "killed 12 s ago by fault #2". */
+  /** Why the node is missing, such as "killed 12 s ago by fault #2". */
   readonly why: string;
   /** A single command that recovers or diagnoses the node. */
   readonly remedy: Remedy;
@@ -29,9 +29,9 @@ export type QuorumView = {
 const healCommandsMax = 2;
 
 /**
- * Finds the largest group of central nodes that run, respond and can reach each other, or the
- * leader's group if there is a leader. Explains why each other central node is missing from it.
- * `slow` lists the missing nodes whose only known problem is a slow response.
+ * Splits the central nodes into `reachable` and `missing` ones, with an explanation for each
+ * missing node. The reachable nodes are the leader's side of any partition, or the largest side if
+ * there is no leader. `slow` lists the missing nodes whose only known problem is a slow response.
  */
 export function explainMissing(view: QuorumView): {
   readonly reachable: readonly string[];
@@ -51,13 +51,13 @@ export function explainMissing(view: QuorumView): {
   return { reachable, missing, slow };
 }
 
-/**
- * `words` is a summary such as "2 of 3 central nodes reachable (n1 n3)". `isEnough` means that they
- * form a majority, and `isEnoughWithSlow` that they would with the slow nodes.
- */
+/** Counts the reachable voters. */
 export function countReachable(view: QuorumView): {
+  /** A summary such as "2 of 3 central nodes reachable (n1 n3)". */
   readonly words: string;
+  /** Whether the reachable voters form a majority. */
   readonly isEnough: boolean;
+  /** Whether they would form a majority together with the slow nodes. */
   readonly isEnoughWithSlow: boolean;
 } {
   const { reachable, slow } = explainMissing(view);
@@ -135,8 +135,9 @@ export function addNodesCommand(role: Role, count: number, cluster: string): Rem
 }
 
 /**
- * A member is removed before its replacement is added, to make room. A worker is added first,
- * because removing the last worker would lose its cloud-config.
+ * Returns the commands that replace a node. A central node is removed first, to make room in the
+ * membership. A worker is removed last, because the new worker copies its cloud-config from an
+ * existing one.
  */
 export function replaceNodeCommand({ name, role }: NodePlan, cluster: string): Remedy {
   const flag = nameFlag(cluster);
@@ -147,7 +148,10 @@ export function replaceNodeCommand({ name, role }: NodePlan, cluster: string): R
   return joinRemedies(role === 'worker' ? steps : steps.reverse());
 }
 
-/** The group includes nodes that are merely slow to respond. */
+/**
+ * Returns the leader's side of any partition, or else the largest side. Includes nodes that are
+ * merely slow to respond.
+ */
 function largestGroup(view: QuorumView, central: readonly NodeStatus[]): readonly NodeStatus[] {
   const alive = central.filter(
     ({ state, raft, slowToAnswer }) =>

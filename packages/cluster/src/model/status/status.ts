@@ -12,7 +12,8 @@ export type NodeStatus = {
   readonly peerUrls: readonly string[];
   /**
    * The client proxy's URL for each of `clientUrls`, in the same order. Link faults on `client`
-   * break connections to them. Omitted if there are none, and by older daemons.
+   * break connections to these URLs. Omitted if there are none, or if the daemon is too old to
+   * report them.
    */
   readonly doorUrls?: readonly string[];
   readonly memberId: string | null;
@@ -20,7 +21,7 @@ export type NodeStatus = {
   readonly container: string | null;
   readonly hostname: string;
   readonly root: string | null;
-  /** The Raft status that the member reports. Null while it reports none. */
+  /** The Raft status that the member reports, or null if it did not report one. */
   readonly raft: {
     readonly role: 'leader' | 'follower' | 'candidate';
     readonly term: number;
@@ -46,9 +47,9 @@ export type NodeStatus = {
   /** The hash of each program that runs code from a working tree (`corral dev`), by program name. */
   readonly dev: Readonly<Record<string, string>>;
   /**
-   * The hash (12 hex digits) of the installed code that the member last started with. It changes
-   * when Corral is rebuilt. For a container, it identifies the image. Omitted for a real etcd, and
-   * by older daemons.
+   * The hash (12 hex digits) of the installed code that the member last started with, which changes
+   * when Corral is rebuilt. For a container, it identifies the image. Omitted for a real etcd, or
+   * if the daemon is too old to report it.
    */
   readonly code?: string;
 };
@@ -83,11 +84,11 @@ export type ClusterStatus = {
   readonly name: string;
   readonly runtime: 'process' | 'docker';
   /**
-   * `healthy` and `no-quorum` are only reported if they were observed. The state is `degraded` if
-   * members are slow to respond but a quorum is possible, and also during an alarm.
+   * `degraded` also covers an active alarm, and the case where members are too slow to tell whether
+   * there is a quorum. `healthy` and `no-quorum` are only reported when certain.
    */
   readonly state: 'healthy' | 'degraded' | 'no-quorum' | 'stopped';
-  /** The number of central nodes that can certainly fail without losing quorum. */
+  /** How many more central nodes can safely fail without losing quorum. */
   readonly tolerates: number;
   readonly leader: string | null;
   readonly discovery: {
@@ -109,7 +110,7 @@ export type ClusterStatus = {
   readonly ports?: readonly number[];
   /** Set if the members serve the v3 API. */
   readonly v3?: true;
-  /** Set if the members hide most of a leader's loss from clients. Omitted if they fail over as etcd does. */
+  /** Set if the cluster uses quick failover, which hides most of a leader failure from clients. */
   readonly failover?: 'quick';
   /** Features that the host cannot provide to any node, each with a remedy. Omitted if there are none. */
   readonly notes?: readonly string[];
@@ -121,10 +122,7 @@ type QuorumFields = Pick<NodeStatus, 'role' | 'state' | 'waitsForQuorum'> & {
 };
 type HealthFields = QuorumFields & Pick<NodeStatus, 'name' | 'faults' | 'slowToAnswer'>;
 
-/**
- * Returns the leader. If two nodes claim to lead, the one with the higher term does, and the other
- * has not noticed yet.
- */
+/** Returns the leader. If two nodes claim to be the leader, the one with the lower term is stale. */
 export function leaderOf<N extends Pick<QuorumFields, 'state' | 'raft'>>(
   nodes: readonly N[],
 ): N | undefined {
@@ -132,7 +130,7 @@ export function leaderOf<N extends Pick<QuorumFields, 'state' | 'raft'>>(
   return leaders.sort((a, b) => (b.raft?.term ?? 0) - (a.raft?.term ?? 0))[0];
 }
 
-/** Returns the central nodes that count toward a majority, which are all except known learners. */
+/** Returns the voting central nodes, which excludes those known to be learners. */
 export function votersOf<N extends Pick<QuorumFields, 'role' | 'raft'>>(
   nodes: readonly N[],
 ): readonly N[] {
@@ -228,15 +226,16 @@ function majorityOf(central: readonly unknown[]): number {
 }
 
 /**
- * Returns the size of the largest quorum that is possible if the members that timed out are
- * healthy. Returns 0 if there are no such members.
+ * Returns how many members could form a quorum, assuming that those that timed out are healthy.
+ * Returns 0 if none timed out.
  */
 function countPossibleQuorum(central: readonly HealthFields[]): number {
   const silent = central.filter(
     (node) => node.slowToAnswer === true && node.raft === null && !isCutOff(node, central),
   );
   if (silent.length === 0) return 0;
-  // Count all followers of the latest term, since their leader may be one of the silent members.
+  // Count the followers in the latest term even without a visible leader, since the leader may be
+  // among the members that timed out.
   const terms = central.flatMap(({ state, raft }) =>
     state === 'running' && raft !== null && raft.role !== 'candidate' ? [raft.term] : [],
   );
@@ -261,9 +260,11 @@ function isCutOff({ name, faults }: HealthFields, central: readonly HealthFields
 }
 
 /**
- * Whether no election is pending. That is the case if a running central node other than
- * `lostLeader` leads, the nodes that can reach it follow it, and the nodes that cannot hear it have
- * noticed. It is also the case if too few nodes are running to elect a leader.
+ * Whether the cluster has no election pending. True if too few nodes are running to elect a leader.
+ * Otherwise it requires that:
+ * - a node other than `lostLeader` is the leader
+ * - the nodes that are connected to the leader follow it
+ * - the nodes that are cut off from the leader have noticed
  */
 export function isSettled(
   status: Pick<ClusterStatus, 'nodes' | 'leader' | 'otherMembers'>,
@@ -274,7 +275,7 @@ export function isSettled(
   const majority = majorityOf(central);
   const alive = central.filter((node) => node.state === 'running');
   if (alive.length < majority) return true;
-  // An isolated leader keeps leading until it notices, so wait for it to step down.
+  // During a `no-leader` fault, wait for the isolated leader to notice and step down.
   if (central.some(({ faults }) => faults.includes('no-leader'))) {
     return leaderOf(members) === undefined;
   }
@@ -284,8 +285,8 @@ export function isSettled(
   return alive.every((node) => {
     const { name } = node;
     if (node.faults.includes(`cut:${leader}>${name}`)) return !serving.has(name);
-    // A node whose links are slow or refused, or that the leader cannot hear, may or may not be
-    // following.
+    // Accept either outcome for a node with another fault, such as a slow link, because it may or
+    // may not be able to follow the leader.
     const isImpaired = node.faults.some(
       (fault) => !fault.startsWith('cut:') || fault.endsWith(`>${leader}`),
     );
@@ -294,8 +295,8 @@ export function isSettled(
 }
 
 /**
- * Whether no leader is known, although a majority is running that could elect one. A member that
- * does not respond counts as running, since it may only be slow.
+ * Whether an election is likely in progress: there is no known leader, but a majority of the voters
+ * are running. An unresponsive member counts as running, since it may only be slow.
  */
 export function isElecting(status: {
   readonly nodes: readonly HealthFields[];

@@ -57,9 +57,9 @@ export function listStoreAddresses(
 }
 
 /**
- * Returns the URLs for applications on the host. They lead through the client proxy, so that link
- * faults on `clientEndpoint` affect them. Older daemons report no proxy URLs. An https URL leads
- * directly to the node, because certificates name the node and not its proxy.
+ * Returns the URLs that applications on the host should use. These are the client proxy's URLs, so
+ * that link faults on `client` affect them. Falls back to the node's own URL if an older daemon
+ * reports no proxy, and for https, because certificates name the node and not its proxy.
  */
 export function urlsForClients({
   doorUrls,
@@ -70,7 +70,7 @@ export function urlsForClients({
   );
 }
 
-/** The names that refer to whichever node currently has that role. */
+/** Role names that users can give in place of a node name. */
 export const roleTargets: readonly string[] = ['leader', 'follower', 'worker', 'any'];
 
 function findByRole({ nodes, leader }: ClusterStatus, role: string): NodeStatus | undefined {

@@ -10,7 +10,7 @@ export type UnitStatus = {
    * running, but that is not an error.
    */
   readonly state: 'active' | 'failed' | 'skipped';
-  /** Always present, unless the unit is simply active. */
+  /** Explains the state. Always present for `failed` and `skipped`. */
   readonly reason?: string;
   /** Warnings about settings in the unit's files that have no effect. Omitted if there are none. */
   readonly warnings?: readonly string[];

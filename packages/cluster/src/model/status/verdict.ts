@@ -16,6 +16,7 @@ export type VerdictView = {
 
 export type Verdict = {
   readonly title: 'HEALTHY' | 'DEGRADED' | 'SLOW TO ANSWER' | 'NO QUORUM' | 'STOPPED';
+  /** The explanation that follows the title. */
   readonly words: string;
 };
 
@@ -70,7 +71,7 @@ export function describeTolerance(status: ClusterStatus): string {
   return `can lose ${tolerates} of ${total} ${noun}${neededText}`;
 }
 
-/** Reports only what was observed, so members that are merely slow to respond are not described as missing. */
+/** Describes a degraded cluster. Members that are merely slow to respond are reported as slow, not as missing. */
 function describeDegraded({ status, faults }: VerdictView): Verdict {
   const members = withExternalVoters(status);
   const { total, noun } = countVoters(status);

@@ -24,7 +24,7 @@ const requestTimeoutMs = 10_000;
  */
 export const bootKeys = ['/corral', '/coreos.com'];
 const proofKey = '/corral/ready';
-/** The key `\0`, which selects all keys when it is used as both the start and the end of a range. */
+/** The key `\0`. As both `key` and `range_end` of a v3 request, it selects all keys. */
 const allKeys = base64('\0');
 const markerKey = base64('corral/emptied');
 const batchSize = 32;
@@ -45,10 +45,9 @@ export async function readStoreContents(url: string): Promise<StoreContents> {
 }
 
 /**
- * Removes all keys, leases, users, roles and alarms, except for the hidden keys and the users of
- * the v2 API. `urls` lists all members, and the requests go to the first. If the store requires a
- * password, `user` (root:PASSWORD) is used to disable authentication first. Throws ClusterError
- * E_FAILED.
+ * Removes all keys, leases, users, roles and alarms. In the v2 API, keeps the users, the hidden
+ * keys and /coreos.com. `urls` lists all members; most requests go to the first. If authentication
+ * is enabled, it is first disabled with `user` (root:PASSWORD). Throws ClusterError E_FAILED.
  */
 export async function clearStore(urls: readonly string[], user?: string): Promise<void> {
   try {
@@ -98,8 +97,8 @@ async function clearWithoutAuth(urls: readonly string[]): Promise<void> {
 async function clearV3(urls: readonly string[]): Promise<void> {
   const [url = ''] = urls;
   const deleted = await writeV3(url, 'kv/deleterange', { key: allKeys, range_end: allKeys });
-  // Run both concurrently, so that their writes share consensus rounds. An active alarm rejects the
-  // marker key, so retry that afterwards.
+  // Run both concurrently, so that their writes share consensus rounds. `advanceRevision` fails
+  // while an alarm is active, so retry it after the alarms have been cleared.
   const [hasAdvanced] = await awaitBoth([
     advanceRevision(url).then(
       () => true,
@@ -111,8 +110,8 @@ async function clearV3(urls: readonly string[]): Promise<void> {
 }
 
 /**
- * Writes and deletes a marker key. Clients list keys and then watch from the current revision,
- * which must not contain the deletions of the old keys.
+ * Moves the store past the revision that deleted the old keys, by writing and deleting a marker
+ * key. Otherwise a client that watches from the current revision would receive those deletions.
  */
 async function advanceRevision(url: string): Promise<void> {
   await writeV3(url, 'kv/put', { key: markerKey });
@@ -194,17 +193,16 @@ async function sendRead(url: string, options: RequestOptions): Promise<string | 
   throw rejectionError(response.body);
 }
 
-/** Returns the response body. */
 async function sendWrite(url: string, options: RequestOptions): Promise<string> {
   const response = await httpProbe(url, { ...options, timeoutMs: requestTimeoutMs });
   if (response === undefined) throw noResponseError(url);
-  // A 404 is fine: another client has deleted the item, or it went with its lease.
+  // Ignore a 404: another client has already deleted the item, or its lease has expired.
   if ([200, 404].includes(response.status) || compactedPattern.test(response.body))
     return response.body;
   throw rejectionError(response.body);
 }
 
-/** The error for a revision that has already been compacted. */
+/** Matches the error for compacting a revision twice, which is harmless. */
 const compactedPattern = /required revision has been compacted/;
 
 function noResponseError(url: string): ClusterError {

@@ -27,11 +27,11 @@ type RequestOptions = {
 
 const defaultTimeoutMs = 1_000;
 
-/** Members are polled repeatedly, and opening a connection costs both sides more than the request itself. */
+/** Reuse connections, because members are polled often and a new connection costs more than the request itself. */
 const keepAliveOptions = { keepAlive: true, maxFreeSockets: 2, timeout: 5_000 };
 /**
- * A member's CA certificate may not be available on the host. Passwords are only sent to the
- * cluster's own nodes.
+ * Skips TLS verification, because a member's CA certificate may not be available on the host.
+ * Passwords are only ever sent to the cluster's own nodes.
  */
 const skipVerification = { rejectUnauthorized: false };
 const agents = {
@@ -53,13 +53,13 @@ export async function httpProbeWithReason(
   url: string,
   options: RequestOptions,
 ): Promise<HttpResponse | NoResponse> {
-  // Only a GET may be retried. Other requests use a new connection from the start, so that they are
-  // never sent twice.
+  // Only GETs use pooled connections, because a stale one requires a retry. Other requests must
+  // never be sent twice, so they start on a new connection.
   const isRead = (options.method ?? 'GET') === 'GET';
   const firstAttempt = isRead ? await send(url, options, 'pooled') : 'stale';
   if (firstAttempt !== 'stale') return firstAttempt;
-  // The server may have closed the idle connection, which says nothing about its current state. Use
-  // a new one.
+  // Either this is not a GET, or the server had closed the idle pooled connection. Use a new
+  // connection.
   const response = await send(url, options, 'new');
   return response === 'stale' ? 'none' : response;
 }

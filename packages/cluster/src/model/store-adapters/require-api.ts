@@ -1,5 +1,5 @@
-// Checks that a store serves the API that clients want to use. Corral's etcd serves v3 only if that
-// is enabled, and a real etcd serves only v3 from version 3.6 on.
+// Checks that a store serves the API that clients want to use. Corral's etcd may have v3 disabled,
+// and etcd 3.6 and later has no v2 API.
 import { ClusterError } from '@corral/kit';
 import type { ApiName } from '@corral/trials';
 import type { ClusterPlan } from '../plan/cluster-plan.js';

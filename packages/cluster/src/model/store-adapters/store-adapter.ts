@@ -44,15 +44,18 @@ export type MemberResponse<T> =
 /** `guarded` means that the store works, but writes require credentials that Corral does not have. */
 export type TestWriteResult = 'written' | 'guarded';
 
-/** Each `url` is a client URL of one member. A result of undefined means that there was no response in time. */
+/**
+ * Sends requests to single members. Each `url` is a member's client URL. Methods return undefined
+ * if the member does not respond in time.
+ */
 export interface StoreAdapter {
-  /** The API that workloads use, and through which members are compared. */
+  /** The API that workloads use, and that is used to compare the members' data. */
   readonly api: ApiName;
   /** Returns the peer URL under which an added node is registered as a member. */
   peerUrlOf(node: NodePlan): string;
   /**
-   * Returns the member's role and term as of the same moment. Also returns `none` if the server is
-   * not a member.
+   * Returns a consistent snapshot of the member's Raft status. Returns `none` if nothing responds,
+   * or if the server is not a member.
    */
   raft(url: string, clock?: Clock): Promise<RaftStatus | NoResponse>;
   /** Whether the member responds to key requests, even if only with an authentication error. */
@@ -62,8 +65,8 @@ export interface StoreAdapter {
   /** Whether the test key has this value. */
   hasTestKey(url: string, value: string): Promise<boolean>;
   /**
-   * In this and the following methods, `user` is NAME:PASSWORD of a root user. It is needed if
-   * authentication is enabled.
+   * Lists the cluster's members. If authentication is enabled, this and the methods that change the
+   * membership need `user`, a root user's NAME:PASSWORD.
    */
   members(
     url: string,
@@ -72,7 +75,7 @@ export interface StoreAdapter {
   ): Promise<MemberResponse<readonly Member[]> | undefined>;
   /** Returns the IDs of the non-voting members, or an empty list if there is no response. */
   learners(url: string, timeoutMs?: number): Promise<readonly string[]>;
-  /** The result is the new member's ID, if the response includes it. */
+  /** Adds a member. On success, the value is its ID if the response includes one. */
   addMember(
     url: string,
     peerUrl: string,

@@ -52,8 +52,8 @@ export const v2Adapter: StoreAdapter = {
     });
   },
 
-  // Prefer the member probe: the v2 member list does not mark learners, and the v3 list may require
-  // a password.
+  // Try Corral's own member probe endpoint first, because the v2 member list does not mark learners
+  // and the v3 list may require a password.
   async learners(url, timeoutMs = membershipTimeoutMs) {
     const response = await httpProbe(`${url}${memberProbePath}`, { timeoutMs });
     return parseMemberProbe(response?.body ?? '')?.learners ?? v3Adapter.learners(url, timeoutMs);

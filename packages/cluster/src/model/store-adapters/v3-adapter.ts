@@ -62,7 +62,8 @@ export const v3Adapter: StoreAdapter = {
   async removeMember(url, id, user) {
     const request = { ID: BigInt(`0x${id}`).toString() };
     const removed = await postAsUser(user, url, 'cluster/member/remove', request);
-    // An earlier request, whose response was lost, has already removed the member.
+    // Treat "not found" as success: an earlier request, whose response was lost, may have removed
+    // the member.
     if (removed?.body.includes('etcdserver: member not found') === true) {
       return { kind: 'done', value: undefined };
     }
@@ -93,7 +94,7 @@ async function raft(url: string, clock: Clock = systemClock): Promise<RaftStatus
   const request = { method: 'POST', body: '{}', clock };
   const response = await httpProbeWithReason(`${url}/v3/maintenance/status`, request);
   if (typeof response === 'string') return response;
-  // While etcd starts or stops, the gateway responds with an error although the member is not running.
+  // While etcd is starting or stopping, its gateway responds with an error. Treat that as not running.
   if (response.status !== 200) return 'none';
   const status = JSON.parse(response.body) as StatusJson;
   const { header, leader = '0', raftTerm = '0', raftIndex = '0', raftAppliedIndex = '0' } = status;

@@ -1,6 +1,6 @@
-// Decides which etcd version's defaults a cluster's members use. The choice is made when the
-// cluster is created, and stored with its nodes. Older builds of Corral's etcd ignore the variable,
-// with a warning. Pure.
+// Decides whether a cluster's members use the default settings of etcd 2.3 or 3.6. The choice is
+// made when the cluster is created, and stored in each node's ETCD_DEFAULTS. Older builds of
+// Corral's etcd ignore that variable, with a warning. Pure.
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
 import { builtInName, presets } from '../plan/presets.js';
 import { storeSettings } from './store-settings.js';
@@ -9,9 +9,10 @@ import { servesV3 } from './v3-setting.js';
 export const defaultsVariable = 'ETCD_DEFAULTS';
 
 /**
- * Returns the defaults for a member of a new cluster, unless `--set` overrides them: 3.6, the
- * version that the member reports. Returns undefined, which means 2.3, if there is no v3 API, or if
- * the user's own cloud-config has a `coreos.etcd2` section, as on CoreOS.
+ * Returns the ETCD_DEFAULTS value for a member of a new cluster, unless `--set` overrides it. That
+ * is normally 3.6, the version that the member reports. Returns undefined if the cloud-config sets
+ * the variable itself. Also returns undefined, which means 2.3, without the v3 API or if the user's
+ * cloud-config has a `coreos.etcd2` section, as on CoreOS.
  */
 export function chooseDefaultsVersion(node: NodePlan): '3.6' | undefined {
   const { from, variables } = storeSettings(node);
@@ -36,7 +37,7 @@ export function withInheritedDefaults(
   return withDefaults(node, member?.environment[defaultsVariable]);
 }
 
-/** Workers are skipped, because the two versions do not differ for proxies. */
+/** Sets ETCD_DEFAULTS on a central node. Workers run proxies, whose defaults are the same in both versions. */
 function withDefaults(node: NodePlan, value: string | undefined): NodePlan {
   if (value === undefined || node.role === 'worker') return node;
   return { ...node, environment: { ...node.environment, [defaultsVariable]: value } };

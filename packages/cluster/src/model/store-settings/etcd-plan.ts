@@ -1,6 +1,6 @@
 // The settings that a real etcd needs in addition to its cloud-config. Unlike Corral's etcd, it
-// does not know about link relays. It therefore reaches its peers by hostnames, which each node's
-// hosts file resolves to that node's links. Pure.
+// cannot route its peer traffic through the link relays by itself. It is therefore given hostnames
+// such as `n2.corral`, which each node's hosts file resolves to the right relay. Pure.
 import { linkAddress, linkHost, linkName } from '../plan/addresses.js';
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
 import { mapLocalHosts, nodeUrls, checkStoreUrls } from './store-urls.js';
@@ -12,7 +12,7 @@ export const etcdPathOnNode = {
   docker: '/usr/lib/corral/etcd-server',
 } as const;
 
-/** Throws ClusterError E_CLOUD_CONFIG. */
+/** Returns the environment variables for a node that runs a real etcd. Throws ClusterError E_CLOUD_CONFIG. */
 export function planEtcd(
   node: NodePlan,
   central: readonly NodePlan[],
@@ -23,8 +23,8 @@ export function planEtcd(
   const urlSetting = (name: string, fallback: string): string =>
     mapLocalHosts(variables.get(name) ?? fallback, node.address);
   const clientUrls = urlSetting('ETCD_LISTEN_CLIENT_URLS', 'http://0.0.0.0:2379');
-  // Disable discovery. A member would register its own address, which is not the one that its peers
-  // must use.
+  // Disable discovery, because members would register their own addresses instead of those that
+  // their peers must use.
   const commonSettings = { ETCD_DISCOVERY: '', ETCD_DISCOVERY_SRV: '', ETCD_NAME: node.name };
   if (node.role === 'worker') {
     const [first = ''] = clientUrls.split(',');
@@ -95,8 +95,9 @@ export function etcdCommand(
 export type HostsEntry = { readonly name: string; readonly address: string };
 
 /**
- * Returns the entries for the hosts file of `node`. Every node has two: its hostname, which reaches
- * all its ports directly, and its link name, which reaches its etcd and is subject to link faults.
+ * Returns the entries for the hosts file of `node`, two for each node in the cluster. A node's
+ * hostname reaches all its ports directly. Its `NAME.corral` name reaches only its etcd, and is
+ * subject to link faults.
  */
 export function listHostsEntries(
   { number }: Pick<ClusterPlan, 'number'>,

@@ -1,5 +1,5 @@
-// The failover mode, which decides how clients experience the loss of the leader: as with a real
-// etcd, or as little as possible. Pure.
+// The failover mode. With `etcd`, clients see a leader failure as they would with a real etcd. With
+// `quick`, as much of it as possible is hidden. Pure.
 import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { ClusterPlan, ClusterSpec, Failover, NodePlan } from '../plan/cluster-plan.js';
@@ -39,7 +39,7 @@ export function withFailover(node: NodePlan, failover: Failover): NodePlan {
   return { ...node, environment: { ...node.environment, [variable]: failover } };
 }
 
-/** Throws ClusterError E_CONFIG. */
+/** Throws ClusterError E_CONFIG if the failover mode is unknown, or unsupported by the chosen store. */
 export function checkFailover({ failover, store }: ClusterSpec): void {
   if (failover === undefined) return;
   if (!failoverModes.includes(failover)) {

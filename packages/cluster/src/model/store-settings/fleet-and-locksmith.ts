@@ -1,5 +1,5 @@
-// Points a node's fleet and locksmith at the node's own etcd, unless the cloud-config says
-// otherwise. Pure.
+// Points a node's fleet and locksmith at the node's own etcd, unless the cloud-config overrides
+// that. Pure.
 import type { CloudConfig } from '@corral/cloudinit';
 import type { NodePlan } from '../plan/cluster-plan.js';
 import { nodeUrls } from './store-urls.js';
@@ -26,8 +26,8 @@ export function locksmithSettings(node: NodePlan): CloudConfig['locksmith'] {
 /** Returns locksmith's environment variables for the node. The options in locksmithd's own unit override them. */
 export function locksmithVariables(node: NodePlan): Readonly<Record<string, string>> {
   const [endpoint] = nodeUrls(node).client;
-  // Share locksmithd's settings with locksmithctl, except for the password, which not every program
-  // on the node should see.
+  // Pass locksmithd's settings to locksmithctl too. Leave out the password, because every program
+  // on the node can see these variables.
   const shared = locksmithSettings(node).flatMap(({ variable, value }) => {
     const [, option] = /^LOCKSMITHD_(ENDPOINT|GROUP|ETCD_\w+FILE)$/.exec(variable) ?? [];
     return option === undefined ? [] : [[`LOCKSMITHCTL_${option}`, value] as const];

@@ -44,7 +44,7 @@ export function requestedSettings({
         variable !== defaultsVariable || value !== chooseDefaultsVersion(member),
     )
     .map(([variable, value]) => [resolveSettingName(variable), value] as const)
-    // Earlier releases stored `enable-v2=false`, but ignored it.
+    // Skip `enable-v2=false` for Corral's etcd. Earlier releases stored that setting but ignored it.
     .filter((setting) => etcd !== undefined || !turnsV2Off(setting))
     // Skip per-member variables, such as the node's name and how an added member joined.
     .filter(([name, value]) => checkSetting(name, value, 'corral').kind !== 'own');
@@ -61,7 +61,10 @@ export function withSettings(node: NodePlan, set: Settings): NodePlan {
   return { ...node, environment: { ...node.environment, ...toVariables(set) } };
 }
 
-/** Returns the settings by flag name, whether they were given as flags or as variables. */
+/**
+ * Returns the settings as `[flag name, value]` pairs, converting variable names such as
+ * ETCD_MAX_TXN_OPS to flag names.
+ */
 export function toFlagEntries(set: Settings): readonly Setting[] {
   return Object.entries(set).map(([name, value]) => [resolveSettingName(name), String(value)]);
 }
@@ -85,8 +88,8 @@ export function formatSetOptions(set: Settings): readonly string[] {
 }
 
 /**
- * Throws ClusterError E_CONFIG for invalid names and values. A real etcd reports its own flag
- * names, which `checkSettingNames` checks.
+ * Throws ClusterError E_CONFIG if a `--set` option has an invalid name or value. For a real etcd,
+ * names are checked separately by `checkSettingNames`.
  */
 export function checkSettings(spec: ClusterSpec, formatCommand: FormatCommand): void {
   const { set = {}, store = 'corral' } = spec;
@@ -105,7 +108,7 @@ export function checkSettings(spec: ClusterSpec, formatCommand: FormatCommand): 
         'omit it when you create a cluster',
       ]);
     }
-    // The v3 API is always enabled, unless the cloud-config says otherwise.
+    // `--set` cannot disable the v3 API. Only a cloud-config can.
     if (name === 'enable-v3' && value !== 'true' && store === 'corral') {
       const reason = 'must be true: the v3 API can only be disabled in a cloud-config';
       throw settingError([name, value], reason, ['set it in a cloud-config']);
@@ -131,8 +134,8 @@ export function checkSettings(spec: ClusterSpec, formatCommand: FormatCommand): 
 }
 
 /**
- * Throws ClusterError E_CONFIG for a setting that is not in `flags`. `etcdName` names the etcd with
- * those flags in the message.
+ * Throws ClusterError E_CONFIG if a `--set` name is not among `flags`, the flags that an etcd
+ * binary supports. `etcdName` identifies that binary in the message.
  */
 export function checkSettingNames(
   spec: ClusterSpec,
@@ -215,8 +218,8 @@ const tlsSettingPattern =
 const needsV3Reason = 'the members read it only when they serve the v3 API';
 
 /**
- * Finding a variable's line scans the entire file, so only this many variables get a line number.
- * It is more than etcd has settings.
+ * How many variables get a line number in warnings. Each lookup scans the entire file, hence the
+ * limit, which exceeds the number of etcd settings.
  */
 const locatedMax = 250;
 

@@ -1,7 +1,7 @@
 // Decides how a cluster's members find each other, and which settings each needs in addition to its
-// cloud-config. These fill gaps, and replace references to things that do not exist. The file is
-// never modified: the settings go into etcd's environment, and the user gets a warning each time.
-// Pure.
+// cloud-config. These settings supply missing values and replace unusable ones, such as an unfilled
+// discovery token. They go into etcd's environment, so the file is never modified. Mistakes in the
+// user's file produce warnings. Pure.
 import { locateSetting } from '../plan/cloud-config.js';
 import { findExternalHost } from '../plan/discovery-url.js';
 import { planEtcd } from './etcd-plan.js';
@@ -43,7 +43,7 @@ export function planBootstrap(
   const [first] = central;
   const settings = first === undefined ? emptySettings : storeSettings(first);
   const { from, variables } = settings;
-  // A central node without etcd, or in proxy mode, is rejected later, before the boot.
+  // A central node without etcd, or in proxy mode, is invalid. `checkCentralNodes` reports that later.
   if (first === undefined || from === undefined || isProxyMode(variables)) {
     return { bootstrap: localDiscovery, warnings: [] };
   }
@@ -138,11 +138,12 @@ function joinAsWorker({ node, bootstrap, central, settings, warnings }: JoinCont
     settings.set(initialClusterVariable, mapLocalHosts(bootstrap.list, central[0]?.address ?? ''));
     if (!isProxyMode(settings)) settings.set('ETCD_PROXY', 'on');
   }
-  // Do not warn about the built-in file. Its token may simply have been replaced by the central
-  // nodes' file.
+  // Do not warn about a built-in file. The user did not write it, and its token differs only
+  // because the central nodes' file sets another.
   if (isBuiltIn(node)) return;
   const hasValidToken = hasUsableDiscovery(storeSettings(node));
-  // Do not warn either if the central nodes use a generated token, which the user could not have known.
+  // Do not warn if the central nodes use the built-in file. Their token is generated, so the user
+  // could not have put it in this file.
   if (hasValidToken && central.every(isBuiltIn)) return;
   const reason = hasValidToken
     ? `${locateSetting(node, discoveryVariable)} has a different discovery token than the central nodes`
@@ -150,12 +151,15 @@ function joinAsWorker({ node, bootstrap, central, settings, warnings }: JoinCont
   warnings.push({ text: `${reason}: the node connects to this cluster's central nodes instead` });
 }
 
-/** Only nodes with a built-in cloud-config get ETCD_NAME in their environment. */
+/** Whether the node uses a built-in cloud-config, judging by the ETCD_NAME that the planner sets for such nodes. */
 function isBuiltIn({ environment }: NodePlan): boolean {
   return environment['ETCD_NAME'] !== undefined;
 }
 
-/** Fills in missing URLs, because etcd's defaults are the loopback address of whichever machine it runs on. */
+/**
+ * Fills in missing listen and advertise URLs. etcd would default to the loopback address, which
+ * other nodes cannot reach.
+ */
 function fillUrls({ node, bootstrap, settings }: JoinContext): void {
   const fill = (name: string, value: string): void => {
     if (!isSet(settings, name)) settings.set(name, value);
@@ -193,10 +197,7 @@ function fixAdvertisedUrls({ node, settings, warnings }: JoinContext): void {
   }
 }
 
-/**
- * Explains why a cloud-config does not let its node find the others, with the location and the
- * value in the file.
- */
+/** Explains why a node cannot find the other members with its cloud-config, citing the file, line and value. */
 function explainUnusableBootstrap(
   node: NodePlan,
   config: { readonly url: string; readonly list: string; readonly nodes: readonly NodePlan[] },

@@ -1,6 +1,5 @@
-// Computes the environment that etcd2 gets on a node. It combines the cloud-config's `etcd2`
-// section, drop-ins and unit files, parsed as systemd would, with what the cluster adds. What
-// matters is what the program sees, not how the file is written. Pure.
+// Computes the environment that etcd2 actually gets on a node. Combines the cloud-config's `etcd2`
+// section, drop-ins and unit files as systemd would, and adds the cluster's own overrides. Pure.
 import type { CloudConfig } from '@corral/cloudinit';
 import { shippedUnits } from '@corral/images/shipped';
 import {
@@ -17,7 +16,10 @@ import { storeUnit } from './store-unit.js';
 export type Variables = ReadonlyMap<string, string>;
 
 export type StoreSettings = {
-  /** What makes the node run etcd: the `etcd2` section, only a unit entry, or nothing (undefined). */
+  /**
+   * Which part of the cloud-config enables etcd: the `etcd2` section, or only a unit entry.
+   * Undefined if the node does not run etcd.
+   */
   readonly from: 'etcd2' | 'unit' | undefined;
   readonly variables: Variables;
   /** Why the discovery URL is invalid, such as `<token> was never filled in`. */
@@ -41,7 +43,7 @@ export function storeSettings(node: NodePlan): StoreSettings {
   return { from: isUnitStarted ? 'unit' : undefined, variables };
 }
 
-/** An unfilled discovery URL is only a problem if no drop-in overrides it. */
+/** Reports a discovery URL that still contains a placeholder, unless a drop-in overrides it. */
 function findDiscoveryProblem(
   { discovery }: CloudConfig,
   variables: Variables,
@@ -110,7 +112,7 @@ function parseLeniently(text: string): ReturnType<typeof parseUnitFile> {
   return [...ignoringErrors(() => parseUnitFile(text, ''))];
 }
 
-/** systemd skips lines that it cannot parse. */
+/** Returns an empty list if `read` fails to parse, just as systemd skips invalid lines. */
 function ignoringErrors<T>(read: () => readonly T[]): readonly T[] {
   try {
     return read();

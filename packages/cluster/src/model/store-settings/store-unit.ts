@@ -6,12 +6,15 @@ import type { NodePlan } from '../plan/cluster-plan.js';
 /** The unit's name on CoreOS. */
 export const storeUnit = 'etcd2.service';
 
-/** This drop-in sorts after those from the cloud-config. Both process and container nodes use it. */
+/**
+ * The path of Corral's drop-in, on both process and container nodes. The `99-` prefix makes it
+ * override the cloud-config's drop-ins.
+ */
 export const storeDropInPath = `/etc/systemd/system/${storeUnit}.d/99-corral.conf`;
 
 /**
- * Returns the drop-in's text, which is empty if there are no settings. `command` replaces Corral's
- * etcd, and `preCommand` runs before it.
+ * Returns the text of Corral's drop-in, or an empty string if there are no settings. `command`, if
+ * given, replaces the unit's ExecStart, and `preCommand` becomes its ExecStartPre.
  */
 export function storeDropIn(
   { store, environment }: NodePlan,
@@ -20,8 +23,8 @@ export function storeDropIn(
 ): string {
   const values = Object.entries({ ...store, ...environment });
   if (values.length === 0) return '';
-  // Run as the node's root, which is the user who runs Corral and owns the node's files. There may
-  // be no other user ID.
+  // Run as root, which on a node maps to the user who runs Corral. That user owns the node's files,
+  // and may be the only user ID available.
   const execLines =
     command.length === 0 ? '' : `User=root\nExecStart=\nExecStart=${command.join(' ')}\n`;
   const preLine = preCommand === '' ? '' : `ExecStartPre=${preCommand}\n`;

@@ -8,8 +8,8 @@ import { storeVariables } from './store-settings.js';
 import type { Variables } from './store-settings.js';
 
 /**
- * True for the URLs that the node must listen on. They are checked more strictly, because
- * `planStore` corrects advertised URLs.
+ * The URL variables to validate, each mapped to whether it is a listen URL. Advertised URLs are
+ * checked less strictly, because `planStore` corrects them.
  */
 const urlVariables = {
   ETCD_LISTEN_CLIENT_URLS: true,
@@ -21,8 +21,8 @@ const addressVariablesHint =
   "$private_ipv4 and $public_ipv4 are the variables for the node's addresses";
 
 /**
- * Validates the URLs before anything starts, because etcd2's own error would name a variable that
- * appears in no file. Throws ClusterError E_CLOUD_CONFIG with the line number.
+ * Validates the URL settings up front, because etcd2's own error would name an environment variable
+ * instead of the cloud-config option. Throws ClusterError E_CLOUD_CONFIG with the line number.
  */
 export function checkStoreUrls(node: NodePlan, settings: Variables): void {
   for (const [variable, isListenUrl] of Object.entries(urlVariables)) {
@@ -122,14 +122,14 @@ export function resolveNodeNames(text: string, nodes: readonly NodePlan[]): stri
 }
 
 /**
- * Whether the URL refers to `node`. A loopback host refers to `reader`, the node whose settings
- * contain the URL.
+ * Whether the URL refers to `node`. A loopback host refers to `configOwner`, the node whose
+ * settings contain the URL.
  */
 export function pointsToNode(node: NodePlan, url: string, reader: NodePlan): boolean {
   return hostOf(mapLocalHosts(url, reader.address)) === node.address;
 }
 
-/** Returns the hosts in `urls` that belong to none of `nodes`, from the point of view of `reader`. */
+/** Returns the hosts in `urls` that belong to none of `nodes`. Loopback hosts refer to `configOwner`. */
 export function findForeignHosts(
   urls: readonly string[],
   nodes: readonly NodePlan[],

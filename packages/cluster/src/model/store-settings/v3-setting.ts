@@ -13,7 +13,7 @@ export function isV3Requested({ nodes }: Pick<ClusterPlan, 'nodes'>): boolean {
   return nodes.some(({ environment }) => environment[variable] === v3Environment[variable]);
 }
 
-/** Whether all members serve the v3 API, including through their cloud-configs. A real etcd always does. */
+/** Whether all members serve the v3 API, however it was enabled. A real etcd always does. */
 export function servesV3({ etcd, nodes }: Pick<ClusterPlan, 'etcd' | 'nodes'>): boolean {
   const isEnabled = (node: NodePlan): boolean =>
     /^(1|t|T|true|TRUE|True)$/.test(storeVariables(node)?.get(variable) ?? '');

@@ -8,8 +8,8 @@ import type { NodeStatus } from '../../model/status/status.js';
 import type { LogLine } from './log-lines.js';
 
 /**
- * The standard streams that a caller gives to a program on a node. If they are all one terminal,
- * the program runs in a terminal.
+ * The standard streams for a program that runs on a node. If they are connected to a terminal, the
+ * program gets a terminal too.
  */
 export type Stdio = {
   /** Undefined means no input, as with `</dev/null`. */
@@ -34,7 +34,7 @@ export type LogQuery = {
   readonly unit: string;
   /** An ISO 8601 time. The source may omit older lines. */
   readonly since?: string | undefined;
-  /** Of the lines that exist at the first read, the source may omit all but these last ones. */
+  /** Limits the initial read to the end of the log. The source may omit the lines before it. */
   readonly last?: TailOptions | undefined;
   /** Whether the caller will keep calling `more` to receive new lines. */
   readonly follow: boolean;
@@ -42,18 +42,18 @@ export type LogQuery = {
 
 /** Reads the log of one unit on one node incrementally. */
 export interface LogSource {
-  /** Whether the log has been found to exist. */
+  /** Whether the log existed at any read so far. */
   readonly seen: boolean;
   /**
-   * Returns the next batch of complete lines, oldest first, limited so that it fits in memory. An
-   * empty batch marks the end of the lines that existed so far, even if the log grows constantly.
-   * The call after that reads the lines written since.
+   * Returns the next batch of complete lines, oldest first. Batches are limited in size, so that
+   * they fit in memory. An empty batch means that the reader has caught up, and is returned even if
+   * the log grows constantly. The call after it returns the lines written in the meantime.
    */
   next(): Promise<readonly LogLine[]>;
   /** Returns all complete lines written since the last call, without a size limit. */
   more(): Promise<readonly LogLine[]>;
   /**
-   * Returns the last line if it has no newline, because the program is still writing it or will
+   * Returns the last line if it has no newline. The program may still be writing that line, or may
    * never finish it.
    */
   remainder(): readonly LogLine[];
@@ -93,7 +93,7 @@ export type SshTarget = {
   readonly alias: string;
 };
 
-/** The information needed to access a node. `environment` holds the caller's environment variables. */
+/** Identifies the node to access. `environment` holds the caller's environment variables. */
 export type AccessOptions = {
   readonly state: ClusterState;
   readonly plan: ClusterPlan;
@@ -104,7 +104,7 @@ export type AccessOptions = {
 export interface NodeAccess {
   readonly node: string;
   readonly files: FileAccess;
-  /** Tells the user where to find the node's logs. It is a path or a command. */
+  /** The path or command that shows the node's logs, for use in messages. */
   readonly logPlace: string;
   /**
    * Runs a program on the node, in a terminal if `stdio` is one. Returns its exit code, or 128 plus
@@ -114,7 +114,6 @@ export interface NodeAccess {
   run(args: readonly string[], stdio: Stdio): Promise<number>;
   /** Runs a login shell and returns its exit code. */
   shell(stdio: Stdio): Promise<number>;
-  /** Lists the units that have a log. */
   loggedUnits(): Promise<readonly string[]>;
   log(query: LogQuery): LogSource;
   /** Returns the last `count` lines of a unit's log, oldest first, or no lines if the unit has no log. */

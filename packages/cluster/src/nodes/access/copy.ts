@@ -6,6 +6,7 @@ import type { FileAccess } from './access.js';
 import { mapArchive } from './tar-transform.js';
 
 export type FileLocation = {
+  /** The file system that contains `path`: a node's or the host's. */
   readonly side: FileAccess;
   /** An absolute path. A trailing `/.` means the contents of the directory. */
   readonly path: string;

@@ -144,8 +144,8 @@ async function runTarUnpack(dir: string, archive: Readable, displayPath: string)
     (error: unknown) => error,
   );
   const [exitCode, inputError] = await Promise.all([exited, inputSent]);
-  // Prefer the error of a failed input archive. If the write failed because tar closed its stdin
-  // early, tar's own message is more useful.
+  // If the input archive failed, report that error. Any other pipeline error means that tar closed
+  // its stdin early, and then tar's own message is more useful.
   if (inputError instanceof ClusterError) throw inputError;
   const tarError = toTarError(exitCode, stderr, displayPath, 'unpack');
   if (tarError !== undefined) throw tarError;

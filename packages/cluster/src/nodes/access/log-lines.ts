@@ -3,7 +3,7 @@
 export type LogLine = {
   readonly node: string;
   readonly text: string;
-  /** An ISO 8601 time. A line without a timestamp inherits the time of the last line before it that has one. */
+  /** An ISO 8601 time. A line without a timestamp inherits the previous line's time. */
   readonly time: string;
 };
 
@@ -15,7 +15,8 @@ export function parseLogTime(text: string): string | undefined {
   // Other programs may write timestamps too, but only the time zone of these formats is known.
   const corralTime = /^\{"time":"([^"]+)"/.exec(text)?.[1];
   if (corralTime !== undefined) return corralTime;
-  // The format of etcd 3.4's first lines. The time is in UTC unless the node has another time zone.
+  // etcd 3.4 uses this format for its first lines. Assume UTC, which holds unless the node has
+  // another time zone.
   const [, day, timeOfDay] = /^([\d-]{10}) ([\d:]{8}\.\d{3})\d{3} [A-Z] \| /.exec(text) ?? [];
   if (day !== undefined) return `${day}T${timeOfDay}Z`;
   const [, iso, seconds] = /^\{"level":"\w+","ts":(?:"([^"]+)"|([\d.]+))/.exec(text) ?? [];
@@ -46,9 +47,9 @@ export function mergeByTime<Line extends LogLine>(
 }
 
 /**
- * Merges batches of lines in time order until one batch runs out, because the next batch of that
- * log may hold older lines than the rest of the others. `consumed` is the number of lines merged
- * from each batch.
+ * Merges one batch from each log in time order. Stops as soon as a batch is used up, because that
+ * log's next batch may contain older lines than those left in the other batches. `consumed` counts
+ * the lines merged from each batch.
  */
 export function mergeUntilBatchEnds<Line extends LogLine>(
   batches: readonly (readonly Line[])[],

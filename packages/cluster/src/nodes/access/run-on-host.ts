@@ -25,6 +25,7 @@ export function runWithStdio(
   options: {
     readonly cwd: string;
     readonly env: Environment;
+    /** Where the program runs, such as "on n1". Used in error messages. */
     readonly where: string;
     /** A wrapper command that execs the program in another environment, such as a node's namespaces. */
     readonly by?: readonly string[];
@@ -44,8 +45,8 @@ export function runWithStdio(
       cwd: options.cwd,
       env: { ...options.env },
     });
-    // A terminal sends SIGINT to its whole foreground process group, so the child has already
-    // received it.
+    // Do not forward SIGINT. A terminal sends it to the whole foreground process group, so the
+    // child has already received it.
     const unsubscribe = stdio.onSignal?.((signal) => {
       if (signal !== 'SIGINT') child.kill(signal);
     });
@@ -65,7 +66,7 @@ export function runWithStdio(
   });
 }
 
-/** Runs a program on the host. Corral's programs come first in the PATH. */
+/** Runs a program on the host, with Corral's own programs first in PATH. */
 export function runOnHost(
   args: readonly string[],
   stdio: Stdio,

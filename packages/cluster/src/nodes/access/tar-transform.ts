@@ -13,8 +13,8 @@ export function mapArchive(archive: Readable, change: (header: Header) => Header
   const out = new PassThrough();
   const copying = (async () => {
     for await (const entry of reader) {
-      // Clear the pax fields, which would override the changed values. The header already contains
-      // their data.
+      // Clear the pax fields, which would override the changed header. Nothing is lost, because the
+      // parser has already copied their values into the header.
       await pipeline(entry, writer.entry({ ...change(entry.header), pax: {} }));
     }
     writer.finalize();

@@ -18,8 +18,8 @@ type Address = { readonly host: string; readonly port: number };
 const backlog = 1;
 
 /**
- * How long to wait before treating a local connection attempt as dropped. The kernel responds at
- * once on the same host, and retries a dropped SYN only after a second.
+ * A local connection attempt that takes longer than this is considered dropped. On loopback the
+ * kernel responds at once, whereas it retries a dropped SYN only after a second.
  */
 export const connectTimeoutMs = 150;
 
@@ -33,8 +33,8 @@ export async function listenBlackhole(
   await once(server, 'listening');
   const fillerSockets = Array.from({ length: backlog + 1 }, () => connect(address));
   const queueFilled = Promise.all(fillerSockets.map((socket) => waitForConnect(socket, clock)));
-  // Node.js starts the connections in the next tick. Another program that connects before then
-  // enters the queue, and believes that it is connected.
+  // Wait for the next tick, in which Node.js starts the filler connections. If another program
+  // connects before that, it gets into the accept queue and its connect() succeeds.
   await new Promise<void>((resolve) => process.nextTick(resolve));
   let release = (): Promise<void> => Promise.resolve();
   const close = (): Promise<void> => {
@@ -52,7 +52,10 @@ export async function listenBlackhole(
   }
 }
 
-/** Resolves on connect, or after a timeout, which means that other connections have already filled the queue. */
+/**
+ * Resolves when the socket connects. Also resolves on a timeout, which means that other connections
+ * have already filled the accept queue.
+ */
 function waitForConnect(socket: Socket, clock: Clock): Promise<void> {
   return new Promise((resolve, reject) => {
     const timer = setPauseAwareTimer(clock, connectTimeoutMs, resolve);

@@ -1,5 +1,5 @@
-// The daemon's handle on the client proxies of a cluster. It tracks their addresses and link rules,
-// and manages the worker thread that runs them.
+// Manages a cluster's client proxies from the daemon's main thread. Tracks their addresses and link
+// rules, and owns the worker thread that runs them.
 import { Worker } from 'node:worker_threads';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Logger } from '@corral/kit';
@@ -38,7 +38,7 @@ export class ClientProxies implements ClientListeners, RequestFaultInjector {
   readonly #states = new Map<string, ClientProxyState>();
   readonly #pendingCalls = new Map<number, PendingCall>();
   #plan: ClusterPlan;
-  /** Set once the fault proxy has been enabled by `watch`. */
+  /** Undefined until `watch` has enabled the fault proxy. */
   #killLeader: KillLeader | undefined;
   #ports: readonly number[] = [];
   #route: (() => readonly string[]) | undefined;
@@ -62,13 +62,13 @@ export class ClientProxies implements ClientListeners, RequestFaultInjector {
     ]);
   }
 
-  /** Makes a node's proxy accept connections while its store is serving, and refuse them otherwise. */
+  /** Tells a node's proxy whether its etcd member is serving. While it is not, the proxy refuses connections. */
   setServing(node: string, isUp: boolean): Promise<void> {
     return this.#updateState(node, { isUp });
   }
 
   async servePorts(ports: readonly number[], route: () => readonly string[]): Promise<void> {
-    // The ports may already be open, because a daemon that has adopted a cluster can also be asked
+    // The ports may already be open: a daemon that has adopted a running cluster can later be asked
     // to boot it.
     if (this.#ports.length > 0) return;
     this.#route = route;
@@ -89,7 +89,7 @@ export class ClientProxies implements ClientListeners, RequestFaultInjector {
 
   /** Whether the link connects clients to a node, as opposed to two nodes. */
   isClientLink({ from, to }: DirectedLink): boolean {
-    // A cloud-config may have named a node "client".
+    // If a cloud-config has named a node "client", the name refers to that node.
     const isNodeName = this.#plan.nodes.some(({ name }) => name === clientEndpoint);
     return !isNodeName && (from === clientEndpoint || to === clientEndpoint);
   }

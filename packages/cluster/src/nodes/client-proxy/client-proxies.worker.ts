@@ -1,5 +1,5 @@
-// The worker thread that runs all client proxies of a cluster. It keeps client traffic from
-// delaying the links between nodes, which run on the daemon's main thread.
+// The worker thread that runs all client proxies of a cluster. They have their own thread so that
+// client traffic cannot delay the links between nodes, which run on the daemon's main thread.
 import { isDeepStrictEqual } from 'node:util';
 import { parentPort } from 'node:worker_threads';
 import { errorMessage, randomPrng, systemClock } from '@corral/kit';

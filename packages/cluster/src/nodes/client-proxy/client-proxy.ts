@@ -20,10 +20,11 @@ export type ClientProxyPlan = {
 type Address = { readonly host: string; readonly port: number };
 
 export type ClientProxyState = {
-  /** Whether the node's store is serving. */
+  /** Whether the node's etcd member is serving. */
   readonly isUp: boolean;
-  /** `there` is the rule for bytes from clients to the node, and `back` the rule for the opposite direction. */
+  /** The rule for traffic from clients to the node. */
   readonly there: LinkRule;
+  /** The rule for traffic from the node to clients. */
   readonly back: LinkRule;
 };
 
@@ -31,8 +32,8 @@ export type ClientProxyDependencies = {
   readonly clock: Clock;
   readonly prng: Prng;
   /**
-   * Intercepts a connection to the member at `url`, and returns the endpoint to relay the client
-   * to. Undefined means that the connection is used directly.
+   * Lets the fault proxy intercept a connection to the member at `url`. Returns the endpoint to
+   * relay the client's traffic to, or undefined to relay it directly to `member`.
    */
   readonly intercept: (member: Socket, url: string) => Endpoint | undefined;
 };
@@ -46,7 +47,7 @@ export class ClientProxy {
   readonly #listeners: readonly PortListener[];
   readonly #connections = new Set<RelayedConnection>();
   readonly #unwatchedConnections = new Set<RelayedConnection>();
-  /** The open client sockets. Some never send data, such as Corral's own probes. */
+  /** The open client sockets, including those that have sent no data, such as Corral's own probes. */
   readonly #clientSockets = new Set<Socket>();
   #wasUsed = false;
   #state: ClientProxyState = { isUp: false, there: passRule, back: passRule };
@@ -72,7 +73,6 @@ export class ClientProxy {
     return this.#wasUsed || [...this.#clientSockets].some(({ bytesRead }) => bytesRead > 0);
   }
 
-  /** The URLs that this proxy forwards to. */
   get urls(): readonly string[] {
     return this.plan.targets.map(({ to: address }) => toUrl(address));
   }
@@ -141,14 +141,14 @@ export class ClientProxy {
   }
 }
 
-/** Formats the address as the URL by which the daemon knows the member. */
+/** Formats a member's address as the URL that the daemon uses to identify the member. */
 function toUrl({ host, port }: Address): string {
   return `http://${host}:${port}`;
 }
 
 /**
- * A cut in either direction makes connection attempts hang, because both a handshake and a reset
- * need a round trip.
+ * Chooses how to treat new connections. If either direction is cut, they hang, because both
+ * accepting and refusing a connection need a round trip.
  */
 function toListenerMode({ isUp, there: toNode, back: toClient }: ClientProxyState): ListenerMode {
   if (toNode.cut || toClient.cut) return 'blackhole';
@@ -198,7 +198,7 @@ class PortListener {
     );
     server.listen({ ...this.#address, backlog: listenBacklog });
     await once(server, 'listening');
-    // Ignore accept errors. If the process is out of file descriptors, a later connection may still
+    // Ignore accept errors, such as running out of file descriptors. A later connection may still
     // succeed.
     server.on('error', () => undefined);
     return () => {

@@ -16,7 +16,6 @@ export class LazyFaultProxy {
   #faultProxy: InlineFaultProxy | undefined;
   readonly #pendingFaults = new PendingFaults();
 
-  /** `memberUrls` returns the URLs that the client proxies forward to. */
   constructor(memberUrls: () => readonly string[], killLeader: KillLeader) {
     this.#memberUrls = memberUrls;
     this.#killLeader = killLeader;

@@ -12,9 +12,9 @@ import type { ClientProxyPlan } from './client-proxy.js';
 type ClusterInfo = Pick<ClusterPlan, 'runtime' | 'number'>;
 
 /**
- * Plans a node's client proxy. Returns undefined if the node has no store that is reachable from
- * the host, or if the host is not Linux. Only Linux provides the extra loopback addresses without
- * setup.
+ * Plans a node's client proxy. Returns undefined if the host cannot reach an etcd member on the
+ * node. Also returns undefined on systems other than Linux, where the proxies' extra loopback
+ * addresses would need setup.
  */
 export function planClientProxy(
   cluster: ClusterInfo,

@@ -10,7 +10,11 @@ export type ProxyCommand =
       readonly state: ClientProxyState;
     }
   | { readonly kind: 'remove' | 'reset' | 'probe'; readonly node: string }
-  /** These commands apply to all client proxies. */
+  /**
+   * These commands apply to all client proxies. `watch` enables the fault proxy, `forget` cancels
+   * pending request faults, `unwatched` counts the connections that bypass the fault proxy, and
+   * `used` asks whether a client has sent data.
+   */
   | { readonly kind: 'watch' | 'forget' | 'unwatched' | 'used' }
   | { readonly kind: 'fail'; readonly failure: RequestFaultSpec }
   | { readonly kind: 'ports'; readonly ports: readonly number[] }
@@ -19,7 +23,7 @@ export type ProxyCommand =
   /** The response to the `KillRequest` whose ID is `wish`. */
   | { readonly kind: 'killed'; readonly wish: number; readonly error?: string | undefined };
 
-/** A command (`order`) with the ID that its response will carry. */
+/** A request to the worker. `order` is the command to run, and `id` is echoed in the response. */
 export type WorkerRequest = { readonly id: number; readonly order: ProxyCommand };
 
 export type WorkerResponse = {
@@ -35,5 +39,5 @@ export type WorkerResponse = {
  */
 export type KillRequest = { readonly wish: number; readonly toKill: string };
 
-/** Asks the daemon where to forward a connection to a `--port` port. */
+/** Asks the daemon which members should receive a connection that arrived on a `--port` listener. */
 export type RouteRequest = { readonly wantsRoute: true };

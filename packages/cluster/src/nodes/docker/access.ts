@@ -69,8 +69,8 @@ export class DockerAccess implements NodeAccess {
   async run(args: readonly string[], stdio: Stdio): Promise<number> {
     const code = await this.#exec(`${profileScript}${lookupScript}exec "$@"`, args, stdio, '/');
     if (code !== notFoundCode && code !== notExecutableCode) return code;
-    // Either the lookup or the program itself exited with 126 or 127. Repeat the lookup alone to
-    // find out which.
+    // Exit codes 126 and 127 can come from the lookup or from the program itself. Run the lookup
+    // alone to find out which.
     const withoutStdin = { ...stdio, stdin: undefined };
     const lookupCode = await this.#exec(
       `${profileScript}${lookupScript}`,
@@ -125,8 +125,8 @@ export class DockerAccess implements NodeAccess {
   }
 
   /**
-   * Returns the port on 127.0.0.1 at which the node's `port` is published. Throws ClusterError
-   * E_NODE_LACKS if it is not.
+   * Returns the host port on 127.0.0.1 that forwards to the node's `port`. Throws ClusterError
+   * E_NODE_LACKS if the port is not published.
    */
   async #findPublishedPort(port: number, reason: string): Promise<number> {
     const { node, plan } = this.#options;

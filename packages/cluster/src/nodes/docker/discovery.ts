@@ -22,7 +22,6 @@ export type DockerDiscoveryOptions = {
   readonly key: ClusterKey;
   readonly plan: ClusterPlan;
   readonly image: () => Promise<string>;
-  /** Resolves once the cluster's network exists. */
   readonly ensureNetwork: () => Promise<void>;
   readonly clusterDir: string;
   readonly clock: Clock;
@@ -32,7 +31,6 @@ const httpPort = 80;
 
 type Creation = {
   readonly caCert: string;
-  /** Resolves once the container exists. */
   readonly created: Promise<void>;
 };
 
@@ -120,7 +118,8 @@ export class DockerDiscovery {
     const checkHealth = async (): Promise<true | undefined> => {
       if ((await httpProbe(healthUrl))?.status === 200) return true;
       const state = (await this.inspect())?.State;
-      // Fail now, because Docker would restart a crashing container forever.
+      // Fail if the container has exited. Waiting would not help, because Docker restarts a
+      // crashing container forever.
       if (state?.Running !== true || state.Restarting) throw await this.#startupError();
       return undefined;
     };
@@ -207,7 +206,10 @@ export class DockerDiscovery {
   }
 }
 
-/** Builds the same errors as for a node, although the service is not one and only starts with its cluster. */
+/**
+ * Wraps a Docker error for the discovery container. It is reported like a node error, although the
+ * service is not a node.
+ */
 function discoveryError(action: string, error: unknown): ClusterError {
   return toNodeError('the discovery service', action, error);
 }

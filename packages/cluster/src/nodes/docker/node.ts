@@ -1,6 +1,5 @@
-// A node that runs as a container with systemd as its first process. The node's state is read from
-// the Docker daemon and not kept in this handle, so a new cluster daemon can take over from a
-// previous one.
+// A node that runs as a container with systemd as PID 1. The node's state is always read from
+// Docker, so that a new Corral daemon can take over from a previous one.
 import { ClusterError } from '@corral/kit';
 import type Docker from 'dockerode';
 import { engineStatusCode, processRuntimeRemedy } from '@corral/images/engine';
@@ -87,8 +86,8 @@ export class DockerNode implements NodeHandle {
   }
 
   /**
-   * Starts the node again if a restart of the Docker daemon left it down. Docker does not guarantee
-   * this for the on-failure restart policy.
+   * Restarts the node if it stayed down after the Docker daemon restarted. Docker does not
+   * guarantee to restart containers that have the on-failure policy.
    */
   async restartIfLeftDown(): Promise<void> {
     const info = await this.#inspectContainer();
@@ -258,7 +257,8 @@ export class DockerNode implements NodeHandle {
   async #startNow(throwIfCanceled: () => void): Promise<void> {
     // Wait for an image change that may be in progress.
     await this.#containerOperation.catch(() => undefined);
-    // Always recover from an interrupted image change, which can also affect a node that never started.
+    // Pass `false` so that an interrupted image change is always recovered. Even a node that has
+    // never started may have had one.
     const info = await this.#inspectContainer(false);
     if (info?.State.Paused === true) {
       await this.#container.unpause().catch((error: unknown) => {
@@ -274,8 +274,8 @@ export class DockerNode implements NodeHandle {
     const bootReport = await containerStart;
     throwIfCanceled();
     await this.#options.onStarted(this.plan);
-    // There is no boot report if the node was already running or rebooted by itself. Query it with
-    // `wait-ready` instead.
+    // There is no boot report if the node was already running, or if it rebooted itself. In that
+    // case, run `wait-ready` on the node.
     const readiness =
       (await bootReport?.result) ??
       (await this.run('/usr/lib/corral/wait-ready').catch((error: unknown) => error));
@@ -339,8 +339,8 @@ export class DockerNode implements NodeHandle {
   }
 
   /**
-   * With the policy 'no', a node that was stopped on purpose stays down, even across a restart of
-   * the Docker daemon.
+   * Sets the container's restart policy. 'no' keeps a deliberately stopped node down, even if the
+   * Docker daemon restarts.
    */
   async #setRestartPolicy(policy: 'no' | 'on-failure'): Promise<void> {
     await this.#runIfPresent('given a restart policy', () =>
@@ -401,8 +401,8 @@ export class DockerNode implements NodeHandle {
       throw await startFailedError(this, store.reason ?? store.state);
     }
     const { name } = this.plan;
-    // The command fails when its container exits, but Docker may report the exit only later. Wait
-    // for that.
+    // The readiness check may have failed because the container exited. Docker can report the exit
+    // late, so wait for it.
     if (readiness instanceof Error || result.code > 125) {
       const { clock } = this.#options;
       await waitAtMost(clock, exitTimeoutMs, (abortSignal) =>
@@ -428,8 +428,8 @@ export class DockerNode implements NodeHandle {
 }
 
 /**
- * The error for a node whose container is gone. It is not recreated, because a member with an empty
- * log could vote twice.
+ * The error for a node whose container no longer exists. Corral does not recreate the container,
+ * because a Raft member that has lost its log could vote twice.
  */
 function containerGoneError(node: NodePlan, plan: ClusterPlan): ClusterError {
   const { name } = node;

@@ -1,6 +1,6 @@
-// The provider for container clusters, which works without a cluster daemon. Containers keep
-// running without one, and are found by their labels. Most Docker code is imported lazily, so that
-// other commands do not wait for it to load.
+// Manages container clusters without going through a Corral daemon. The containers outlive that
+// daemon, and are found by their labels. Most Docker code is imported lazily, so that other
+// commands do not wait for it to load.
 import { connectEngine, processRuntimeRemedy } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
@@ -33,8 +33,8 @@ export class DockerProvider implements ClusterProvider {
     const engine = await this.#connect();
     const key = { home: canonicalPath(home), name: spec.name };
     const resources = await listResources(engine, clusterFilter(key));
-    // A cluster that still has its state directory may have resources. The caller may be planning
-    // its replacement.
+    // Docker resources count as leftovers only if the state directory is gone. Otherwise the
+    // cluster still exists, and the caller may be planning its replacement.
     const lacksStateDir = !new ClusterState(home, spec.name).exists;
     if (lacksStateDir && Object.values(resources).flat().length > 0) {
       const isRecoverable = (await listClusterNames(engine, key.home)).recoverable.includes(

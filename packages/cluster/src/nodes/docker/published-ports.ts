@@ -6,7 +6,7 @@ import { getUserData } from '../../model/plan/cloud-config.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import { allocatePort } from '../host/plan-inputs.js';
 
-/** Returns the store's client ports, the ports of the cloud-config's socket units, and the sshd port. */
+/** Returns etcd's client ports, the ports of the cloud-config's socket units, and the sshd port. */
 export function portsToPublish(node: NodePlan): readonly number[] {
   const storePorts = nodeUrls(node).client.map((url) => Number(new URL(url).port));
   return [...new Set([...storePorts, ...socketPorts(node, () => true), sshPort(node)])];
@@ -54,14 +54,14 @@ function socketPorts(node: NodePlan, matchesName: (name: string) => boolean): re
     .map((match) => Number(match[1]));
 }
 
-/** Returns the ports on 127.0.0.1 that a plan already uses. */
+/** Returns the host ports on 127.0.0.1 that a cluster plan has reserved. */
 export function reservedPorts({ discoveryPort, nodes }: ClusterPlan): ReadonlySet<number> {
   return new Set([discoveryPort, ...nodes.flatMap((node) => Object.values(node.published ?? {}))]);
 }
 
 /**
- * Returns the nodes with a free port on 127.0.0.1 assigned to each port that they publish. Skips
- * the ports in `reserved`.
+ * Assigns a free host port on 127.0.0.1 to each port that the nodes publish, and returns the
+ * updated nodes. Skips the ports in `reserved`.
  */
 export async function publishPorts(
   nodes: readonly NodePlan[],
@@ -79,7 +79,7 @@ export async function publishPorts(
   return publishedNodes;
 }
 
-/** Returns the client URLs of a node's store as seen from the host. */
+/** Returns the URLs at which the host reaches the client ports of a node's etcd member. */
 export function publishedUrls(node: NodePlan): readonly string[] {
   return nodeUrls(node).client.flatMap((url) => {
     const { port, protocol } = new URL(url);

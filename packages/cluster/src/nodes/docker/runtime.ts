@@ -1,5 +1,5 @@
-// The runtime that runs nodes as Docker containers. Apart from the link rules that were set through
-// it, all its state is also known to the Docker daemon.
+// The runtime that runs nodes as Docker containers. The link rules are the only state that it holds
+// and the Docker daemon does not know.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { findNodeImage } from '@corral/images';
@@ -34,8 +34,8 @@ export type DockerRuntimeOptions = {
   readonly plan: ClusterPlan;
   readonly clusterDir: string;
   /**
-   * Whether the cluster has never completed a boot, so its containers may be created. Otherwise
-   * they must already exist, because they hold data.
+   * True until the cluster has booted successfully once. Only a new cluster's containers may be
+   * created. After that they hold data, and must already exist.
    */
   readonly isNew: boolean;
   /** The node image. Defaults to the image that matches this copy of Corral. */
@@ -137,8 +137,8 @@ export class DockerRuntime implements NodeRuntime {
     await node.stop();
     await this.#nodes.get(name)?.remove();
     this.#nodes.delete(name);
-    // Delete the node's directory, so that a later node with the same name does not run this node's
-    // development code.
+    // Delete the node's directory. Otherwise a later node with the same name would run the
+    // development code that was installed on this one.
     rmSync(join(this.#options.clusterDir, 'nodes', name), { recursive: true, force: true });
   }
 
@@ -167,7 +167,7 @@ export class DockerRuntime implements NodeRuntime {
     this.#onShutdown = onShutdown;
   }
 
-  /** Takes over the running containers of a previous cluster daemon, and clears the link rules that it had set. */
+  /** Takes over the running containers of a previous Corral daemon, and clears the link rules that it had set. */
   async adopt(): Promise<void> {
     const { clusterDir, plan } = this.#options;
     const { publicKey, isNew: isNewKey } = ensureSshKey(clusterDir);

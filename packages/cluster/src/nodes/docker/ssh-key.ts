@@ -1,5 +1,6 @@
 // The key pair that `corral ssh` logs in with. It is generated once per cluster and stored next to
-// the plan, in OpenSSH's format, which Node cannot write. (PROTOCOL.key of OpenSSH; RFC 8709)
+// the plan. Node.js cannot export OpenSSH's key format, so this file encodes it. (PROTOCOL.key of
+// OpenSSH; RFC 8709)
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

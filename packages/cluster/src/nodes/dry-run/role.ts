@@ -1,5 +1,5 @@
-// Predicts how `corral up` would handle a cloud-config for one role, if the other role uses the
-// built-in one.
+// Predicts how `corral up` would handle a cloud-config for one role (central or worker). The other
+// role is assumed to use the built-in cloud-config.
 import { ClusterError } from '@corral/kit';
 import { parseUserData } from '@corral/cloudinit';
 import { checkCentralNodes } from '../../model/planner/check-central-nodes.js';
@@ -15,11 +15,11 @@ import { loopbackWarnings } from '../../model/planner/loopback-warnings.js';
 
 export type RoleDryRun = {
   /**
-   * The warnings of `up`, with file and line, about how the members find each other. Excludes the
-   * findings about the file itself.
+   * The warnings that `up` would print about member discovery, each with its file and line.
+   * Problems in the cloud-config file itself are not included.
    */
   readonly warnings: readonly string[];
-  /** The store settings that the cluster adds or overrides, such as `discovery`. */
+  /** The etcd settings that Corral adds or overrides, such as `discovery`. */
   readonly settings: readonly string[];
   /** The error with which `up` would reject the file. */
   readonly refusal?: ClusterError;

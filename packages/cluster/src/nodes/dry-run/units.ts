@@ -1,5 +1,5 @@
-// Predicts which units a process node would start, skip or reject. It writes their files to a
-// temporary directory and applies the supervisor's rules, without starting anything.
+// Predicts which units a process node would start, skip or reject. Writes the unit files to a
+// temporary directory and applies the supervisor's rules to them, without starting anything.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ const programs = Object.fromEntries(
 const machineId = '0'.repeat(32);
 const unitPathPattern = /^\/(etc|run)\/systemd\//;
 
-/** Dry-runs `steps`, the plan of a cloud-config, and returns the outcome for each unit. */
+/** Simulates a boot with the planned `steps` of a cloud-config, and returns the outcome for each unit. */
 export async function dryRunUnits(
   steps: readonly Step[],
   hostname = 'localhost',
@@ -49,8 +49,8 @@ export async function dryRunUnits(
 }
 
 /**
- * Replaces the contents of files outside the systemd directories, which may hold secrets. The dry
- * run only checks whether such a file exists and is empty.
+ * Replaces the contents of files outside the systemd directories, because they may hold secrets.
+ * The dry run only needs to know whether such a file exists and whether it is empty.
  */
 function redactContents(path: string, bytes: Buffer): Buffer {
   return unitPathPattern.test(path) ? bytes : Buffer.alloc(Math.min(1, bytes.length), '.');

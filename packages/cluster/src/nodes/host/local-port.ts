@@ -1,5 +1,5 @@
-// Reserves a localhost port that the user has chosen. It only binds and never connects, because an
-// existing listener may hold real data.
+// Reserves a localhost port that the user has chosen. This code never connects to the port, because
+// whatever listens there may hold real data.
 import {
   ClusterError,
   Listener,
@@ -12,8 +12,8 @@ import { findPortOwner } from './preflight.js';
 /** Listens on a localhost port. Throws ClusterError E_PORT_TAKEN if that fails. */
 export async function bindLocalPort(port: number): Promise<Listener> {
   try {
-    // Linux rejects binding a loopback address if a wildcard listener has the port. Other systems
-    // would let Corral shadow that listener, so check for one.
+    // Check that nothing listens on this port at the wildcard address. Linux would reject the
+    // loopback bind below, but other systems would let Corral shadow that listener.
     if (process.platform !== 'linux') {
       for (const host of ['0.0.0.0', '::']) {
         (await Listener.open([{ host, port, isOptional: true }])).close();

@@ -31,7 +31,10 @@ export async function choosePlanInputs(
   };
 }
 
-/** The port range lies below the ephemeral ports of outgoing connections. (ip(7), ip_local_port_range) */
+/**
+ * Ports are allocated below the range of ephemeral ports, which outgoing connections use. (ip(7),
+ * ip_local_port_range)
+ */
 const portMin = 20_000;
 const portMax = 31_999;
 

@@ -15,7 +15,7 @@ const freeBytesMin = 256 * 1024 * 1024;
 const listenAttemptsMax = 10;
 const listenRetryMs = 20;
 
-/** The properties of the host that the preflight checks, apart from its ports. */
+/** The host properties that the preflight checks read, apart from ports. */
 export type HostSystem = {
   readonly platform: string;
   freeBytes(path: string): number;
@@ -66,8 +66,8 @@ export async function preflight(
 }
 
 /**
- * Checks that a node's store can listen on its URLs, and returns their number. Otherwise throws a
- * ClusterError whose message ends with `messageSuffix`.
+ * Checks that a node's etcd can listen on all its URLs, and returns the number of ports checked.
+ * Otherwise throws a ClusterError whose message ends with `messageSuffix`.
  */
 export async function requirePorts(node: NodePlan, messageSuffix = ''): Promise<number> {
   const { client, peer } = nodeUrls(node);
@@ -140,8 +140,9 @@ async function requireNodePort(host: string, port: number, messageSuffix: string
 type ListenFailure = { readonly error: Error; readonly owner: SocketOwner | undefined };
 
 /**
- * Returns the reason why listening on the address fails, if it does. Retries on EADDRINUSE, because
- * another command that is looking for free ports binds each one briefly.
+ * Tries to listen on the address, and returns the failure, or undefined on success. Retries on
+ * EADDRINUSE, because another Corral command may be binding the port briefly while it looks for
+ * free ones.
  */
 async function findListenFailure(host: string, port: number): Promise<ListenFailure | undefined> {
   for (let attempt = 1; ; attempt += 1) {

@@ -48,8 +48,8 @@ async function checkFlags(spec: ClusterSpec, { file, version }: RealEtcd): Promi
 }
 
 /**
- * Checks that the etcd binary that the cluster was booted with still exists, because the cluster
- * keeps using it. Throws ClusterError E_UNSUPPORTED_SYSTEM otherwise.
+ * Throws ClusterError E_UNSUPPORTED_SYSTEM if the cluster's etcd binary is gone. A cluster keeps
+ * using the binary that it was first booted with.
  */
 export function requireEtcd({ name, etcd }: Pick<ClusterPlan, 'name' | 'etcd'>): void {
   if (etcd === undefined) return;

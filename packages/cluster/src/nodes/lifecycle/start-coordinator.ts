@@ -1,11 +1,11 @@
-// Coordinates the starts of one node, on either runtime. Only one start is active at a time, and
-// stopping the node cancels it.
+// Coordinates the starts of one node, for both process and container nodes. Only one start is
+// active at a time, and stopping the node cancels it.
 import { ClusterError } from '@corral/kit';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { startNodeRemedy } from '../../model/status/boot-errors.js';
 
 /**
- * A function that starts a node. It calls `throwIfCanceled` after each wait, which throws
+ * Starts a node. The function must call `throwIfCanceled` after each await. That throws
  * ClusterError E_FAILED if the node was stopped in the meantime.
  */
 export type StartFunction = (throwIfCanceled: () => void) => Promise<void>;
@@ -18,13 +18,9 @@ type StartAttempt = {
 
 export class StartCoordinator {
   readonly #node: NodeHandle;
-  /**
-   * Incremented each time the node is stopped, killed or rebooted. `#cancelReason` describes the
-   * last such event.
-   */
+  /** Incremented each time the node is stopped, killed or rebooted. */
   #generation = 0;
   #cancelReason = '';
-  /** The start in progress, if there is one. */
   #current: StartAttempt | undefined;
 
   constructor(node: NodeHandle) {
@@ -48,7 +44,6 @@ export class StartCoordinator {
     return waitForLastAttempt(next);
   }
 
-  /** Cancels the start in progress, if there is one. */
   cancel(reason: 'ended' | 'stopped' | 'killed' = 'ended'): void {
     this.#cancelReason = reason;
     this.#generation += 1;
@@ -75,7 +70,10 @@ export class StartCoordinator {
   }
 }
 
-/** Returns the result of the last attempt in the chain, because a unit may reboot the node while it is booting. */
+/**
+ * Waits for a start attempt, or for the last one that superseded it. An attempt is superseded when,
+ * for example, a unit reboots the node during its boot.
+ */
 async function waitForLastAttempt(attempt: StartAttempt): Promise<void> {
   await attempt.done.catch(() => undefined);
   return attempt.next === undefined ? attempt.done : waitForLastAttempt(attempt.next);

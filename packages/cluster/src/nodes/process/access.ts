@@ -61,7 +61,7 @@ export class ProcessAccess implements NodeAccess {
     return this.#run(args, stdio, {});
   }
 
-  /** Runs the caller's $SHELL. The prompt starts with the node's name if the shell allows that. */
+  /** Runs the caller's $SHELL. If the shell allows it, the prompt starts with the node's name. */
   shell(stdio: Stdio): Promise<number> {
     const shell = this.#options.environment['SHELL'] ?? '';
     const file = shell === '' ? '/bin/sh' : shell;
@@ -129,8 +129,8 @@ export class ProcessAccess implements NodeAccess {
   }
 
   /**
-   * Creates namespaces that show the node's files. Returns undefined if the program exists only on
-   * the host, or if the namespaces cannot be created.
+   * Creates the namespaces in which a command sees the node's files instead of the host's. Returns
+   * undefined if the program exists only on the host, or if the namespaces cannot be created.
    */
   async #createSandbox(
     program: string,
@@ -172,8 +172,8 @@ export class ProcessAccess implements NodeAccess {
   }
 
   /**
-   * Returns the environment of the node's units. With it, Corral's programs connect to other nodes
-   * through this node's links, so link faults affect them.
+   * Returns the environment of the node's units. These variables make Corral's programs connect to
+   * other nodes through this node's links, so that link faults affect them too.
    */
   #nodeEnvironment(): Environment {
     const { plan, state, node } = this.#options;
@@ -212,9 +212,8 @@ export class ProcessAccess implements NodeAccess {
 }
 
 /**
- * Writes wrappers for Corral's programs to `bin` under `dir`, and returns that directory. It is
- * only added to the PATH of commands on a node, because some wrappers would shadow the host's own
- * programs.
+ * Writes wrapper scripts for Corral's programs to `dir`/bin, and returns that directory. Add it
+ * only to the PATH of commands on a node. On the host, some wrappers would shadow system programs.
  */
 function writeProgramWrappers(dir: string, programs: ProgramPaths): string {
   const binDir = join(dir, 'bin');

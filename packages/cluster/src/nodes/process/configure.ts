@@ -40,8 +40,8 @@ export async function configureNode(
   const userData = parseUserData(renderCloudConfig(node));
   if (userData.kind !== 'cloud-config') return { commands: [], failures: [] };
   const addresses = { privateIpv4: node.address, publicIpv4: node.address };
-  // Collect the unit commands instead of running them, because they must follow the boot's own
-  // start order.
+  // Collect the cloud-config's unit commands instead of running them now. They run later, after the
+  // units that the boot itself starts.
   const commands: UnitCommand[] = [];
   const target = rootTarget({
     root,
@@ -55,8 +55,8 @@ export async function configureNode(
     },
   });
   const failures: string[] = [];
-  // A failing step does not stop the others. Failures in planning have already been reported, so
-  // ignore them here.
+  // A failing step does not stop the others. Planning failures are ignored here, because they were
+  // reported earlier.
   const steps = planCloudConfig(userData.config, addresses, { onFailure: () => undefined });
   const onFailure = ({ message }: Error): void => {
     failures.push(prefixWithFile(node.cloudConfig.file, message));
@@ -86,8 +86,8 @@ function writeSkeleton({ plan, node, nodes, root }: ProcessNodeOptions): void {
 }
 
 /**
- * Returns a drop-in that makes flanneld advertise the node's loopback address. Its options come
- * last to override the user's, which may need a dedicated machine.
+ * Returns a drop-in that makes flanneld advertise the node's loopback address. Corral's flags come
+ * last so that they override the user's, which may assume a dedicated machine.
  */
 function flannelFiles(address: string): Readonly<Record<string, string>> {
   return {

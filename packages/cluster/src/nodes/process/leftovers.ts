@@ -1,5 +1,6 @@
-// Finds and kills leftover processes. Those of a killed daemon carry their cluster's marker in the
-// environment. Those of a killed test run have its temporary directory as TMPDIR.
+// Finds and kills leftover processes. Processes left by a killed daemon are recognized by a marker
+// variable in their environment. Processes left by a killed test run are recognized by their
+// TMPDIR.
 import { readFileSync, readdirSync } from 'node:fs';
 import { isAlive, hasProcFs } from '@corral/kit';
 import { nodeMarkerVariable } from './environment/node-environment.js';

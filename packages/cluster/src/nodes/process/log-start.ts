@@ -1,5 +1,6 @@
-// Finds the offset at which to start reading a log file, for its last lines or for the lines since
-// a given time. This skips the unwanted lines, so the cost barely depends on the file's size.
+// Finds the offset at which to start reading a log file, when only its last lines or the lines
+// since a given time are wanted. Earlier lines are not read, so the cost barely depends on the
+// file's size.
 import { LineSplitter } from '@corral/kit';
 import type { SplitLine } from '@corral/kit';
 import { initialTailBytes, chunkBytes } from '../../model/logs/last-lines.js';
@@ -18,8 +19,8 @@ export interface LogFile {
 }
 
 /**
- * The offset of a line, and the time of the last timestamp before it. Lines without a timestamp
- * inherit that time.
+ * A position at which to start reading. `offset` is the start of a line. `time` is the last
+ * timestamp before it, which lines without their own timestamp inherit.
  */
 export type LogStart = { readonly offset: number; readonly time: string };
 
@@ -39,7 +40,8 @@ export async function findLogStart(
     const startsMidLine = size - windowBytes > earliest.offset;
     const from = startsMidLine ? { offset: size - windowBytes, time: '' } : earliest;
     const starts = await findMatchingLineStarts(file, { from, size, startsMidLine }, last);
-    // The last entry is the end of the last complete line, so it does not count as a line.
+    // Skip the last element of `starts`, which marks the end of the last complete line and not a
+    // matching line.
     const tailStart = starts.at(-1 - last.count) ?? (startsMidLine ? undefined : starts[0]);
     if (tailStart !== undefined) return tailStart;
   }
@@ -86,8 +88,8 @@ async function seekToTime(file: LogFile, size: number, since: string): Promise<L
     else high = middle;
   }
   if (low === 0) return fileStart;
-  // Skip the partial line. Lines without a timestamp that follow it are no newer than
-  // `previousTime`, the next timestamp in the file.
+  // Skip the partial line at `low`. Any following lines without a timestamp get `previousTime`,
+  // which is the next timestamp in the file and thus an upper bound.
   for await (const { bytes } of readLines(file, low, size)) {
     return { offset: low + bytes, time: previousTime };
   }

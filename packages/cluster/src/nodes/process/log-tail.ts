@@ -13,12 +13,12 @@ export class LogTail implements LogSource {
   readonly node: string;
   readonly #path: string;
   readonly #open: (path: string) => Promise<LogFile>;
-  /** Selects among the lines that exist at the first read. All later lines are returned. */
+  /** Limits which of the existing lines the first read returns. Lines written later are all returned. */
   #history: Pick<LogQuery, 'since' | 'last'> | undefined;
   #offset = 0;
   /**
-   * The file's size when the current pass began. Data that is appended during the pass is left for
-   * the next one.
+   * The file's size when the current series of `next` calls began. Reading stops there and returns
+   * an empty batch, and appended data is left for the following calls.
    */
   #snapshotSize: number | undefined;
   #inode: number | undefined;
@@ -37,7 +37,6 @@ export class LogTail implements LogSource {
     this.#open = openFile;
   }
 
-  /** Whether the file has been found to exist. */
   get seen(): boolean {
     return this.#inode !== undefined;
   }
@@ -78,10 +77,6 @@ export class LogTail implements LogSource {
     return readAllLines(this);
   }
 
-  /**
-   * Returns the last line if it has no newline, because the program is still writing it or will
-   * never finish it.
-   */
   remainder(): readonly LogLine[] {
     const text = this.#splitter.rest();
     return text === '' ? [] : [this.#toLogLine(text)];

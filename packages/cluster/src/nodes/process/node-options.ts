@@ -8,7 +8,6 @@ import type { ProgramPaths } from '../../model/installation/installation.js';
 export type ProcessNodeOptions = {
   readonly plan: ClusterPlan;
   readonly node: NodePlan;
-  /** Returns the cluster's current nodes. */
   readonly nodes: () => readonly NodePlan[];
   readonly namespaceSupport: NamespaceSupport;
   /** Set to false in tests to disable overlay file systems. */
@@ -26,7 +25,7 @@ export type ProcessNodeOptions = {
   readonly discoveryProxy: () => string;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Called when one of the node's programs reboots it or powers it off. */
+  /** Called when a program on the node requests a reboot or a power-off. */
   readonly onShutdown: () => void;
   /** Called when a service that other nodes connect to becomes available or stops. */
   readonly onServing: (service: LinkedService, isUp: boolean) => Promise<void>;

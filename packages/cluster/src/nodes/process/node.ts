@@ -75,12 +75,12 @@ export class ProcessNode implements NodeHandle {
   #state: NodeState = 'stopped';
   /** The fingerprint of the installed programs when the node booted. */
   #bootFingerprint = '';
-  /** The build that the store was last started with. */
+  /** The build ID that the store was last started with. */
   #storeBuildId: string | undefined;
   /** The boot ID, in the format of systemd's %b specifier. */
   #bootId = '';
   readonly #starts = new StartCoordinator(this);
-  /** Resolves once the links to this node reflect the last state change of its services. */
+  /** Resolves once the relays to this node have been opened or closed to match the latest state of its services. */
   #linkUpdate: Promise<void> = Promise.resolve();
   #pendingShutdown: Promise<NodeStopResult> | undefined;
   /** The parts of the cloud-config that could not be applied. */
@@ -116,7 +116,8 @@ export class ProcessNode implements NodeHandle {
   }
 
   async #boot(throwIfCanceled: () => void): Promise<void> {
-    // Check the ports first, because a unit that fails to listen cannot say which process has the port.
+    // Check the ports first, so that the error can name the process that holds one. A unit that
+    // fails to listen would only report the port.
     await requirePorts(this.plan);
     throwIfCanceled();
     this.#state = 'running';
@@ -132,7 +133,7 @@ export class ProcessNode implements NodeHandle {
     await this.#supervisor.boot(commands, { urgent: storeUnit });
     await this.#linkUpdate;
     throwIfCanceled();
-    // Report a store that did not start now, because Restart=always would retry forever.
+    // Fail the boot if the store unit did not start. Otherwise Restart=always would retry it forever.
     const store = this.#findUnit(storeUnit);
     const state = store?.state ?? 'inactive';
     if (state === 'active' || state === 'inactive') return;
@@ -160,7 +161,8 @@ export class ProcessNode implements NodeHandle {
   /** Stops the node gracefully. Concurrent callers wait for the same shutdown. */
   #shutDown(): Promise<NodeStopResult> {
     this.#resume();
-    // A running node stays 'running' until its last process has exited.
+    // Only a node that is not running becomes 'stopped' here. A running one stays 'running' until
+    // its last process has exited.
     if (this.#state !== 'running') this.#state = 'stopped';
     this.#pendingShutdown ??= this.#stopAll().finally(() => {
       this.#pendingShutdown = undefined;
@@ -283,8 +285,8 @@ export class ProcessNode implements NodeHandle {
       },
       processes: new UnitProcesses(this.#sandbox, this.#markerEnvironment),
       onChange: (unit, state) => {
-        // Record the build before the process starts, because a rebuild may replace the program
-        // while it runs.
+        // Record the build ID before the process starts. Reading it later could be wrong, because a
+        // rebuild may replace the program on disk.
         const isStoreStarting = unit === storeUnit && state === 'activating';
         if (isStoreStarting && plan.etcd === undefined) this.#storeBuildId = storeBuildId();
         if (unit === storeUnit) this.#linkUpdate = reachability.update(state);
@@ -296,8 +298,8 @@ export class ProcessNode implements NodeHandle {
   }
 
   /**
-   * Updates /etc/hosts. A new node is listed before it exists, because a program whose lookup fails
-   * does not retry at once.
+   * Rewrites the node's /etc/hosts. Call this before a new node is created, because a program that
+   * fails to resolve its name waits a while before retrying.
    */
   writeHosts(nodes: readonly NodePlan[]): void {
     const { plan, node } = this.#options;
@@ -331,8 +333,8 @@ export class ProcessNode implements NodeHandle {
   }
 
   /**
-   * Handles a reboot or poweroff request from one of the node's programs. The action is deferred,
-   * so that the program gets its response before it is stopped.
+   * Handles a reboot or poweroff request from a program on the node. The action is deferred, so
+   * that the program gets a response before it is stopped.
    */
   #schedulePowerAction(description: string, action: () => Promise<unknown>): Promise<void> {
     const { node, clock, logger, onShutdown } = this.#options;
@@ -377,8 +379,8 @@ export class ProcessNode implements NodeHandle {
   }
 
   /**
-   * The client proxy address that a central node advertises. Workers have none, because an etcd
-   * proxy returns the members' URLs.
+   * The client proxy address that this node's etcd member advertises to clients. Undefined on
+   * worker nodes, whose etcd proxy advertises the members' URLs instead.
    */
   get #advertisedProxyAddress(): string | undefined {
     const { plan, node } = this.#options;

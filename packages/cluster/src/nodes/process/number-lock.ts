@@ -1,10 +1,14 @@
-// Locks a cluster number across the host. Clusters in different homes do not know of each other,
-// but share the loopback addresses. The lock is an abstract Unix socket, which has the same scope
-// as those addresses (the network namespace) and disappears when its process exits.
+// A host-wide lock on a cluster number, which determines the cluster's loopback addresses. Clusters
+// in different Corral home directories share those addresses, but do not know of each other. The
+// lock is an abstract Unix socket: like the addresses it belongs to the network namespace, and it
+// disappears when its process exits.
 import { connect, createServer } from 'node:net';
 import type { Server } from 'node:net';
 
-/** The command that creates a cluster (`maker`) holds the number until the daemon (`keeper`) locks it. */
+/**
+ * Who holds the lock. `maker` is the command that creates the cluster, and holds the number until
+ * the daemon (`keeper`) has locked it. Both strings are part of the socket name.
+ */
 type LockOwner = 'maker' | 'keeper';
 
 /** Acquires the lock and returns its server, or undefined if another process holds it. */
@@ -29,8 +33,8 @@ export function isLockedByDaemon(number: number): Promise<boolean> {
 }
 
 /**
- * Pads the name to the maximum length, because Node.js 20 pads shorter names with zeros and later
- * versions do not.
+ * Returns the name of the lock's abstract socket. It is padded to the maximum length, because
+ * Node.js 20 pads shorter names with zeros and later versions do not.
  */
 function lockSocketName(number: number, owner: LockOwner): string {
   return `\0corral-addresses-127.${number}-${owner}`.padEnd(108, '.');

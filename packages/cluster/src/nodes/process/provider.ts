@@ -1,5 +1,5 @@
-// The provider for process clusters, which works without a cluster daemon. Their processes exit
-// with the daemon, except for leftovers after a SIGKILL.
+// Manages process clusters without going through a Corral daemon. A cluster's processes exit with
+// its daemon, unless a SIGKILL leaves some behind.
 import type { Server } from 'node:net';
 import { ClusterError } from '@corral/kit';
 import type { ChosenPlan, ClusterProvider, Environment } from '../../model/runtime/provider.js';
@@ -45,15 +45,17 @@ export class ProcessProvider implements ClusterProvider {
     throw new ClusterError('E_FAILED', 'all 249 cluster numbers are in use');
   }
 
-  /** Locks a cluster number. Returns false if a cluster in another home uses it. */
+  /** Locks a cluster number. Returns false if a cluster in another Corral home directory uses it. */
   async #tryLockNumber(number: number): Promise<boolean> {
     this.release();
-    // Only Linux has abstract sockets. The preflight rejects other systems later.
+    // Skip the lock on other systems, which have no abstract sockets. The preflight check rejects
+    // those systems later.
     if (process.platform !== 'linux') return true;
     this.#numberLock = await lockClusterNumber(number, 'maker');
     if (this.#numberLock === undefined || (await isLockedByDaemon(number))) return false;
-    // Older daemons take no lock, so also check the first node's peer port. If an unrelated address
-    // is blocked too, a wildcard listener has the port, and the preflight reports it.
+    // Daemons of older versions take no lock, so also check that the first node's peer port is
+    // free. If that port is taken on an unrelated address too, a wildcard listener holds it. Accept
+    // the number then, and let the preflight check report the listener.
     return (
       (await isPortFree(nodeAddress('process', number, 1), 2380)) ||
       !(await isPortFree(nodeAddress('process', 1, 1), 2380))

@@ -78,7 +78,7 @@ export class ProcessRuntime implements NodeRuntime {
     ];
   }
 
-  /** Adds the new node to the other nodes' hosts files, because they must resolve its name before it starts. */
+  /** Adds a new node to the other nodes' hosts files, so that they can resolve its name by the time it starts. */
   place(node: NodePlan): Promise<NodePlan> {
     this.#updateHostsFiles([...this.#plan.nodes, node]);
     return Promise.resolve(node);
@@ -156,7 +156,7 @@ export class ProcessRuntime implements NodeRuntime {
     return this.#clientProxies.isClientLink(link) ? this.#clientProxies : this.#links;
   }
 
-  /** Updates the client proxies in the background. A starting node waits for its own proxy separately. */
+  /** Updates the client proxies without waiting. Each node waits for its own proxy when it starts. */
   #updateClientProxies(plan: ClusterPlan): void {
     this.#clientProxies.setPlan(plan).catch((error: unknown) => {
       const { logger } = this.#options;

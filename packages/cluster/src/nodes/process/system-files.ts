@@ -44,7 +44,8 @@ export function writeAccounts(root: string): void {
   try {
     chownSync(home, 500, 500);
   } catch {
-    // Without permission to chown, the node has a single UID, which serves as both core and root.
+    // Ignore the error. If this user may not chown, the node has only one UID, which serves as both
+    // core and root.
   }
 }
 

@@ -1,12 +1,12 @@
-// Relays one direction of a connection. A single queue and timer ensure that jitter never reorders
-// the stream. When the queue is full, or during a cut, reading stops and TCP backpressure takes
-// over.
+// Relays one direction of a connection, and applies a link rule to it. All chunks go through one
+// queue, so jitter never reorders them. When the queue is full, or during a cut, the pipe stops
+// reading and TCP backpressure slows the sender.
 import type { Duplex } from 'node:stream';
 import type { Clock, Prng, Timer } from '@corral/kit';
 import { passRule } from '../../model/runtime/runtime.js';
 import type { LinkRule } from '../../model/runtime/runtime.js';
 
-/** Roughly what the kernel buffers for a connection that is not being read. */
+/** The queue limit. It is roughly what the kernel buffers for a connection that is not being read. */
 const queuedBytesMax = 4 * 1024 * 1024;
 
 /** A socket, or a stream that behaves like one. */

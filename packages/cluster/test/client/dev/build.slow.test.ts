@@ -11,7 +11,7 @@ import { createTestTree } from '../../daemon/dev/test-tree.js';
 
 const storeComponent = findComponent('kv-raft');
 const repoRoot = findWorkingTree(import.meta.dirname);
-/** The export that the daemon uses from each component that it runs in-process. */
+/** For each component that runs inside the daemon's process, the export that the daemon calls. */
 const libraryExports: Readonly<Record<string, string>> = {
   cloudinit: 'applyPlan',
   'discovery-service': 'startDiscoveryService',

@@ -72,8 +72,8 @@ describe('Controller', () => {
     await expect(booting).rejects.toThrow('aborted by test');
   });
 
-  // etcd's gateway waits a minute before it retries members that were not up yet, so it must start
-  // after them.
+  // On a real etcd, workers run etcd's gateway. If a member is not up yet, the gateway waits a
+  // minute before it tries again, so it must start after the members.
   it.each([
     ['built-in proxies together with the members', undefined, 'running'],
     [

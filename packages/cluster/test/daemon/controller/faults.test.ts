@@ -1,5 +1,5 @@
-// Tests the set of active faults: their effects, that each heals independently of the others, and
-// which are rejected.
+// Tests `FaultManager`: the effect of each fault, healing one fault without affecting the others,
+// and rejecting invalid faults.
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { linksBetween } from '@corral/trials';

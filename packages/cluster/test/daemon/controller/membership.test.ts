@@ -27,7 +27,7 @@ function healthyStatus(url: string, clusterPlan = plan): ClusterStatus {
 }
 
 describe('adding a member', () => {
-  // The new member refuses to start if its initial cluster has a different member count.
+  // A new member refuses to start unless its initial cluster lists as many members as the cluster has.
   it('includes members that are down in the initial cluster', async () => {
     const members = [
       { id: 'a', name: 'one', peerURLs: ['http://10.0.0.1:2380'] },
@@ -132,7 +132,10 @@ describe('adding a member', () => {
     return { requests, error };
   }
 
-  /** Listing or removing members fails only after all three members have sent this response. */
+  /**
+   * An error response. Tests repeat it three times, because a request to list or remove members is
+   * tried on all three members before it fails.
+   */
   const busy = [503, 'busy'] as const;
 
   it('removes the new member again when the members cannot be listed', async () => {

@@ -39,7 +39,7 @@ it('evicts a finished fault at the limit, but never a pending one', async () => 
   for (let i = 0; i < 1_000; i += 1) await faults.add(faultRequest);
   await expect(faults.add(faultRequest)).rejects.toThrow('1000 are already waiting');
 
-  // In the fake runtime, this ends only the most recent fault.
+  // The fake runtime cancels only the most recently added fault, so the other 999 stay pending.
   await faults.cancelPending();
   await faults.add(faultRequest);
 

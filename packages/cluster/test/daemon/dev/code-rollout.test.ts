@@ -126,7 +126,7 @@ describe('rolling out code', () => {
     expect(codeHashes(cluster, 'n2', 'n3')).toEqual([goodCode.hash, undefined]);
   });
 
-  // A graceful stop of fleetd would also stop its units.
+  // Stopping fleetd gracefully would also stop the units that it runs.
   it('kills fleetd to restart it, and leaves the store running', async () => {
     const cluster = await FakeCluster.start(1, 0);
 
@@ -302,7 +302,8 @@ describe('removing rolled-out code', () => {
     let inspectCount = 0;
     n2.onInspect = async () => {
       inspectCount += 1;
-      // The first inspection finds the process to monitor, so restart it during the second.
+      // The rollout inspects the node once to get the PID that it will monitor. Simulate a manual
+      // restart during the second inspection.
       if (inspectCount !== 2) return;
       cluster.commandCounts.set('n2', 1);
       await n2.restartUnit('etcd2.service');

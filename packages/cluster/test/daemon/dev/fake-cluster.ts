@@ -70,11 +70,10 @@ export class FakeCluster {
   readonly #nodes: readonly FakeNode[];
   readonly #abortController = new AbortController();
   leader = 'n1';
-  /** For each slow member, the number of status polls for which it stays slow. */
+  /** Members that respond slowly, mapped to the number of status polls that they stay slow for. */
   readonly slowPolls = new Map<string, number>();
-  /** For each node, the number of start and stop commands from outside the rollout. */
+  /** For each node, how many start and stop commands it has received from outside the rollout. */
   readonly commandCounts = new Map<string, number>();
-  /** The names of the workers whose store does not respond. */
   readonly unresponsiveWorkers = new Set<string>();
 
   readonly plan: ClusterPlan;
@@ -109,7 +108,7 @@ export class FakeCluster {
     this.rolloutEvents.length = 0;
   }
 
-  /** The cluster as a rollout's dependencies. */
+  /** The dependencies that a rollout needs, backed by this fake cluster. */
   get rolloutContext(): RolloutEnvironment {
     let lastStates = new Map<string, NodeStatus['state']>();
     return {

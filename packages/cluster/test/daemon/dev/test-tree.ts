@@ -1,5 +1,5 @@
-// A minimal working tree for tests, with `kit` and a `kv-raft` that imports it. Tests can overwrite
-// its sources.
+// Creates a minimal working tree for tests, with two packages: `kit`, and `kv-raft`, which imports
+// it. Tests can overwrite the source files.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createTempDir } from '../../support/temp-dir.js';

@@ -31,7 +31,7 @@ describe('elections in member logs', () => {
       ],
       findName,
     );
-    // Timestamps in different logs are skewed by the time that it takes to write a line.
+    // Writing a log line takes time, so n3's vote is timestamped after n2's win.
     const n3 = parseElectionLog(
       'n3',
       [
@@ -92,11 +92,11 @@ describe('elections in member logs', () => {
       },
       { at: timestamp(9_009), term: 3, leader: 'n2', before: 'n4', steps: { length: 3 } },
     ]);
-    // The first election is ignored if it precedes the given start time, as after a cluster restart.
+    // An election before the given start time is ignored, such as one from before a cluster restart.
     expect(findElections([...n2, ...n3], { ...noKnownLeader, at: timestamp(5_000) })).toMatchObject(
       [{ leader: 'n2', before: null }],
     );
-    // No election is reported yet without the winner's own log, which may arrive after the others.
+    // The winner's log may arrive later than the others. Until it does, the election is not reported.
     expect(findElections(n3, noKnownLeader)).toEqual([]);
   });
 

@@ -239,8 +239,9 @@ describe('cluster monitor', () => {
     (await fixture.watch(id))();
     expect(fixture.updates.splice(0)).toEqual(['status healthy', 'order', 'n1 after null']);
 
-    // An ID from an earlier run of the cluster is reported as missed events. Such an ID can also be
-    // too high, if the clock was set back since.
+    // An ID from an earlier run of the cluster is unknown, so the watcher gets a `missed` update
+    // and then all events. Such an ID is usually too low, but can be too high if the clock was set
+    // back.
     for (const unknownId of [id - 5, id + 5_000]) {
       fixture.updates.length = 0;
       (await fixture.watch(unknownId))();

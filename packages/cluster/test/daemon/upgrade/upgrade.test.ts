@@ -20,7 +20,7 @@ import { UpgradeManager } from '../../../src/daemon/upgrade/upgrade-manager.js';
 import { FakeCluster } from '../dev/fake-cluster.js';
 import { FakeLock } from './fake-lock.js';
 
-/** Returns a new system whose store runs `code`, as if it had been built from a working tree. */
+/** Returns an upgrade target whose etcd2 program is `code`, as if built from a working tree. */
 function createSystem(code: string): NewSystem {
   const dir = mkdtempSync(join(tmpdir(), 'corral-system-'));
   onTestFinished(() => removeTree(dir));
@@ -50,7 +50,7 @@ class UpgradeFixture {
     return upgradeNodes({ system, isNamed }, this.context);
   }
 
-  /** Returns the code that a node's store runs now and will run on its next start. */
+  /** Returns the code that a node's etcd2 runs, which it will also use on its next start. */
   getCode(name: string): string | undefined {
     return this.cluster.node(name).code;
   }
@@ -153,8 +153,8 @@ describe('rolling upgrade', () => {
     const { nodes } = await fixture.run(createSystem('good'));
 
     expect(nodes).toEqual([]);
-    // The daemon records the lock before it tries to acquire it, so a record remains if the daemon
-    // is killed at any point.
+    // The daemon records the lock (here of the default group, '') before it tries to acquire it. If
+    // the daemon is killed, every lock that it might hold is therefore on record.
     expect([...recordedLocks, readSystemRecord(fixture.cluster.node('n2'))?.lock]).toEqual([
       '',
       null,
@@ -218,7 +218,7 @@ describe('an upgrade that fails the health check', () => {
 });
 
 describe('an upgrade whose daemon was killed', () => {
-  /** Sets up a cluster in which n2 has booted the new system, but its health was never checked. */
+  /** Sets up a cluster in which n2 has booted the new version, but the upgrade ended before n2's health check. */
   async function startInterruptedUpgrade(): Promise<UpgradeFixture> {
     const fixture = await UpgradeFixture.start();
     const node = fixture.cluster.node('n2');

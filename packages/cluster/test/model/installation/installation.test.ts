@@ -8,7 +8,6 @@ import { createTempDir } from '../../support/temp-dir.js';
 
 const packagesDir = 'packages';
 
-/** Creates an installation in which all programs are built, and returns its directory. */
 function createInstallation(): string {
   const dir = createTempDir();
   writeFileSync(join(dir, 'package-lock.json'), '{}');

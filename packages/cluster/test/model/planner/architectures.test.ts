@@ -71,7 +71,7 @@ describe.each(architectures)('the %s preset', (preset, spec) => {
     }));
 
     expect(listDifferences(spec, { ...plan, nodes })).toEqual([]);
-    // A restart does not replace the stored cloud-configs either.
+    // Restarting the cluster also keeps the cloud-configs that were stored in the plan.
     expect(withCloudConfigs({ ...plan, nodes }, spec).plan.nodes).toEqual(nodes);
   });
 });

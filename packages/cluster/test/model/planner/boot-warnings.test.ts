@@ -1,5 +1,5 @@
-// Tests which cloud-config warnings a boot prints: only those where the node will differ from what
-// the file says.
+// Tests which cloud-config warnings are printed at boot. A warning is printed only if the node will
+// differ from what the file appears to specify.
 import { expect, it } from 'vitest';
 import { makePlan } from '../../../src/model/planner/plan.js';
 

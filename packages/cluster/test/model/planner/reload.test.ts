@@ -1,4 +1,4 @@
-// Tests cloud-config files that have changed since their nodes started.
+// Tests what happens when a cloud-config file is edited after its nodes have started.
 import { closeSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';

@@ -1,4 +1,4 @@
-// Tests the state directory of a cluster. Its plan is either read intact or reported as corrupt.
+// Tests a cluster's state directory, including how a corrupt plan file is reported.
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

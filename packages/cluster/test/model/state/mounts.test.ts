@@ -1,4 +1,5 @@
-// Tests fstab generation for a node's mounts, and the mapping of flags for Corral's own servers.
+// Tests generating an fstab for a node's mounts, and rewriting the paths and addresses in the flags
+// of Corral's own servers.
 import { expect, it } from 'vitest';
 import { formatFstab } from '../../../src/model/state/mounts.js';
 import { mapFlags } from '../../../src/nodes/process/environment/mapping.js';

@@ -1,5 +1,5 @@
-// Tests finding members that do not run on any of the cluster's nodes, using the member lists of
-// fake stores.
+// Tests finding external members: members of the etcd cluster that do not run on any of Corral's
+// nodes. The member lists come from fake etcd servers.
 import { once } from 'node:events';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -26,7 +26,8 @@ const raft = { role: 'follower', term: 2, commit: 5, applied: 5 } as const;
 const unresponsive = { clientUrls: [], memberId: null, raft: null };
 const nodeMembers = [
   { id: 'a1', name: 'n1', peerURLs: [nodePeerUrl(0)], clientURLs: [] },
-  // n2's cloud-config advertises a custom host name, so only its ID links it to the node.
+  // n2 advertises a custom host name from its cloud-config, so it can be matched to its node only
+  // by member ID.
   { id: 'b2', name: 'n2', peerURLs: ['http://two.example:2380'], clientURLs: [] },
   { id: 'c3', name: 'n3', peerURLs: [nodePeerUrl(2)], clientURLs: [] },
 ];
@@ -40,7 +41,7 @@ describe('members outside the cluster nodes', () => {
     });
     const addedMembers = [
       { id: 'd4', name: 'n4', peerURLs: ['http://127.0.0.1:1'], clientURLs: [externalUrl] },
-      // The client URL of e5 leads to a different member (d4), whose status must not be used for it.
+      // e5 advertises a client URL at which d4 responds. d4's status must not be reported for e5.
       { id: 'e5', name: 'n5', peerURLs: ['http://127.0.0.1:2'], clientURLs: [externalUrl] },
       { id: 'f6', name: '', peerURLs: ['http://127.0.0.1:3'] },
     ];

@@ -1,5 +1,5 @@
-// Tests the explanation of which nodes are missing from the quorum, why, and which command restores
-// each. The inputs are a status and faults, so no cluster runs.
+// Tests the explanation for a lost quorum: which nodes are missing, why, and which command restores
+// each one. No cluster runs, because the only inputs are a status and a list of faults.
 import { describe, expect, it } from 'vitest';
 import type { Fault, FaultRecord } from '@corral/trials';
 import { linksBetween } from '@corral/trials';

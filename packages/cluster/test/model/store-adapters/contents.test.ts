@@ -1,4 +1,4 @@
-// Tests what a client can still see after a store has been emptied.
+// Tests that clients can no longer observe old keys after `clearStore`.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
-// Tests HTTP requests to members. Connections are reused, and the server closing an idle one does
-// not count as a response.
+// Tests HTTP requests to members. Connections are reused, so a request can hit one that the server
+// has closed. That must not be mistaken for an unresponsive member.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';

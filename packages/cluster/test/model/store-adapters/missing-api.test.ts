@@ -1,5 +1,6 @@
-// Tests how a missing API is detected. Only an unknown path means that the API is missing. An error
-// response proves that it exists, and no response proves nothing.
+// Tests detecting that a store lacks the v2 or v3 API. Only a 404 response shows that the API is
+// missing. Other error responses come from the API itself, and a request without a response is
+// inconclusive.
 import type { RequestListener } from 'node:http';
 import { expect, it } from 'vitest';
 import { readStoreContents, clearStore } from '../../../src/model/store-adapters/contents.js';
@@ -16,7 +17,7 @@ const notFound: FakeResponse = [404, '404 page not found\n'];
 const missingUser: FakeResponse = [400, '{"error":"etcdserver: user name is empty","code":3}'];
 const v2Keys: FakeResponse = [200, '{"action":"get","node":{"dir":true,"nodes":[{"key":"/a"}]}}'];
 
-/** Returns a request handler that drops the connection for any path without an entry in `responses`. */
+/** Returns a request handler that serves `responses` by path, and drops the connection for any other path. */
 const fakeStore =
   (responses: Readonly<Record<string, FakeResponse>>): RequestListener =>
   ({ url = '' }, response) => {

@@ -1,5 +1,5 @@
 // Tests querying the Raft status of members that respond in time, late or never. The members are
-// fakes whose responses the test controls.
+// fake servers, and each test controls when they respond.
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { systemClock } from '@corral/kit';
@@ -25,8 +25,8 @@ const deposedLeader = { id: 'a1', term: 4, commit: 12, leader: 'b2', role: 'foll
 const defaultFields = { applied: 11, serves: true, learners: [], alarms: [] };
 
 /**
- * Starts a fake member that does not respond while `isHeld` is set. `nextRequest()` resolves when
- * the next request arrives.
+ * Starts a fake member that does not respond while `isHanging` is set. `nextRequest()` resolves
+ * when the next request arrives.
  */
 async function startMember(raft: RaftStatus): Promise<{
   readonly url: string;
@@ -133,8 +133,9 @@ describe('querying the Raft status of a member', () => {
 
     const query = v2Adapter.raft(`http://127.0.0.1:${port}`, clock);
     await once(worker, 'message');
-    // Fire the timeout as a real one would fire: in the timers phase, before the event loop polls
-    // its sockets.
+    // Block this thread until the worker has responded, then fire the query's timeout. Like a real
+    // timeout, it runs in the timers phase, before the event loop has read the response from the
+    // socket.
     await new Promise<void>((resolve) => {
       systemClock.setTimer(0, () => {
         Atomics.store(flags, 0, 1);
@@ -150,8 +151,9 @@ describe('querying the Raft status of a member', () => {
 });
 
 /**
- * A server that posts its port, and then a message when a request arrives. It responds once flag 0
- * is set, and then sets flag 1.
+ * The source of a fake member that runs in a worker thread. It posts its port on startup, and
+ * "received" for each request. It then waits until `flags[0]` is set, responds, and sets
+ * `flags[1]`.
  */
 const serverWorkerSource = `
   const { parentPort, workerData: flags } = require('node:worker_threads');

@@ -23,7 +23,10 @@ const configWithUnitOnly = {
 const defaultsVersion = (node: NodePlan): string =>
   storeVariables(node)?.get('ETCD_DEFAULTS') ?? '2.3';
 
-/** Returns the distinct defaults versions of all members, including one that is added later. */
+/**
+ * Returns the distinct values of ETCD_DEFAULTS ("3.6" or "2.3") across all members, including a
+ * newly added one.
+ */
 function memberDefaults(plan: ClusterPlan): readonly string[] {
   const members = plan.nodes.filter(({ role }) => role === 'central');
   return [...new Set([...members, planAddedNode(plan, 'central')].map(defaultsVersion))];

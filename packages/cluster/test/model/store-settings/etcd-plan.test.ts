@@ -1,4 +1,4 @@
-// Tests the settings with which real etcd members find each other over the links between their nodes.
+// Tests the settings of real etcd members, which reach each other through per-link addresses.
 import { expect, it } from 'vitest';
 import { etcdCommand, listHostsEntries } from '../../../src/model/store-settings/etcd-plan.js';
 import { nodeUrls } from '../../../src/model/store-settings/store-urls.js';

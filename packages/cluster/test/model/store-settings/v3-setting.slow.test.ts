@@ -16,7 +16,7 @@ import { captureStdio } from '../../support/stdio.js';
 const planInputs = { number: 7, discoveryPort: 4000, token: 'tok', createdAt: '2026-01-01' };
 const baseSpec = { name: 'x', central: 1, workers: 1, cloudConfigs: {}, ignoreUnknown: false };
 const v3Spec: ClusterSpec = { ...baseSpec, enableV3: true };
-/** The spec of a cluster that an older version created without being asked for the v3 API. */
+/** The spec that an older version of Corral used when the v3 API was not requested. */
 const legacySpec: ClusterSpec = { ...baseSpec, enableV3: false };
 const specWithEnableV3 = (value: string): ClusterSpec => {
   const dropIn = `[Service]\\nEnvironment=ETCD_ENABLE_V3=${value}`;

@@ -61,7 +61,8 @@ beforeAll(async () => {
   fixture = await startDockerRuntime(containers.engine, { ...spec, cloudConfigs: { central } });
   nodes = fixture.plan.nodes.map((node) => fixture.runtime.create(node));
   await nodes[0]!.start();
-  // A worker that finds no cluster never finishes starting, so kill it as soon as it runs.
+  // Kill the worker as soon as its container runs. It cannot find a cluster here, so `start` would
+  // never resolve.
   const worker = nodes[1]!;
   const starting = worker.start().catch(() => undefined);
   const isRunning = async (): Promise<true | undefined> =>

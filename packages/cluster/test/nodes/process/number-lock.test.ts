@@ -1,5 +1,5 @@
-// Tests that a cluster number stays locked across homes, even while none of the cluster's nodes is
-// listening.
+// Tests that a locked cluster number is unavailable to other Corral home directories, even while
+// none of the cluster's nodes is listening.
 import { expect, it, onTestFinished } from 'vitest';
 import { lockClusterNumber } from '../../../src/nodes/process/number-lock.js';
 import { ProcessProvider } from '../../../src/nodes/process/provider.js';

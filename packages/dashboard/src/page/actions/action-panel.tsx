@@ -21,7 +21,7 @@ import { LinkTargetSelect } from './link-target-select.js';
 import { LinkForm } from './link-form.js';
 import { steps } from './steps.js';
 
-/** The default duration of a leader outage. Long enough for applications to notice. */
+/** Long enough for applications to notice that there is no leader. */
 const defaultOutageMs = 5_000;
 
 export function ActionPanel() {
@@ -138,8 +138,8 @@ function NodeActions({ node }: { readonly node: NodeStatus }) {
 }
 
 /**
- * The actions for `client`, which stands for the applications on the host. Only link faults
- * apply to it.
+ * The actions for `client`, the diagram node that represents the applications on the host. Only
+ * link faults apply to it.
  */
 function ClientActions() {
   const faults = clusterState.value?.faults ?? [];
@@ -189,7 +189,7 @@ function LastCommand() {
   return <CopyableCommand title="Equivalent command" text={formatCommand(lastStep.order, name)} />;
 }
 
-/** `corral fault ls` and the timeline show the faults beyond this limit. */
+/** The list shows at most this many faults. `corral fault ls` and the timeline show the rest. */
 const visibleFaultsMax = 8;
 
 /** Lists the active faults, each with a Heal button. */

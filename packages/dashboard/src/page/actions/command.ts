@@ -11,7 +11,10 @@ import type { Fault, LinkFault } from '@corral/trials/faults';
 import { formatPercent } from '@corral/cluster/words';
 import type { UserAction } from './user-action.js';
 
-/** Returns one shell command line. It joins several commands with `&&` if no single command performs the action. */
+/**
+ * Returns the shell command line that performs the action. If that takes several commands, they are
+ * joined with `&&`.
+ */
 export function formatCommand(action: UserAction, cluster: string): string {
   const corral = (...args: readonly string[]): string =>
     `corral ${args.map(shellQuote).join(' ')}${nameFlag(cluster)}`;
@@ -47,7 +50,7 @@ function toFaultArgs(spec: Fault): readonly (readonly string[])[] {
 function measureFlags(spec: LinkFault): readonly string[] {
   const amounts = getFaultParameters(spec);
   const nonZero = amounts.filter(([, amount]) => amount > 0);
-  // The command requires at least one flag, so keep the first if all amounts are zero.
+  // The command requires at least one parameter flag, so keep the first one if all are zero.
   return (nonZero.length === 0 ? amounts.slice(0, 1) : nonZero).flatMap(([name, amount]) => {
     const { flag, value } = faultParameters[name];
     const formatted = {

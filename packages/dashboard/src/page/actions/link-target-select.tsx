@@ -1,4 +1,5 @@
-// A dropdown that selects the link from one node to another, so that no mouse is needed.
+// A dropdown for selecting a link by its target node. It is the keyboard alternative to dragging in
+// the diagram.
 import { listLinkEndpoints, select } from '../diagram/selection.js';
 import { clusterState } from '../common/state.js';
 

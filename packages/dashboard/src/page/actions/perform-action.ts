@@ -1,4 +1,4 @@
-// Sends a user's action to the cluster, and records it as a step.
+// Sends a user's action to the cluster, and appends it to the history in `steps`.
 import type { FaultRecord } from '@corral/trials';
 import { signal } from '@preact/signals';
 import { callApi } from '../common/api.js';

@@ -4,12 +4,13 @@ import { effect, signal } from '@preact/signals';
 import { clusterState } from '../common/state.js';
 import type { UserAction } from './user-action.js';
 
-/** The cluster's leader and state just before a step. */
+/** The cluster's leader and state just before a user action. */
 export type StepContext = {
   readonly leader: string | null;
   readonly state: ClusterStatus['state'];
 };
 
+/** One entry in the history of user actions. It is stored as JSON in `sessionStorage`. */
 export type Step = {
   /** The action that the user performed. */
   readonly order: UserAction;

@@ -10,16 +10,16 @@ export type StreamListener = {
   readonly onOpen: () => void;
   readonly onMessage: (json: string) => void;
   /**
-   * Called when there is no connection. Reconnection attempts continue, unless the URL turns out to
-   * be outdated.
+   * Called when the stream cannot connect or the server ends it with an error. Retries continue,
+   * unless the server rejects the page's URL as outdated.
    */
   readonly onDisconnect: (reason: ApiError) => void;
 };
 
 /**
  * Passes the JSON of each server-sent event to `listener`, and returns a function that
- * unsubscribes. `getPath` is called for every connection, because the browser's automatic
- * reconnection would restart the stream at its original position.
+ * unsubscribes. It reconnects with a fresh `getPath()`, because the browser's automatic
+ * reconnection would reuse the first URL and replay old events.
  */
 export function subscribe(getPath: () => string, listener: StreamListener): () => void {
   return whileVisible(() => {
@@ -68,7 +68,7 @@ export function subscribe(getPath: () => string, listener: StreamListener): () =
 
 /**
  * Requests the status to find out why a stream cannot connect. Returns undefined if the server
- * responds normally. The server rejects a URL from before the cluster's last start.
+ * responds normally. One possible cause is that the page's URL expired when the cluster restarted.
  */
 async function diagnoseConnection(): Promise<ApiError | undefined> {
   try {
@@ -80,8 +80,8 @@ async function diagnoseConnection(): Promise<ApiError | undefined> {
 }
 
 /**
- * Calls `start` whenever the tab becomes visible, and the cleanup function that it returned
- * whenever the tab is hidden.
+ * Calls `start` each time the tab becomes visible. `start` returns a cleanup function, which is
+ * called when the tab is hidden.
  */
 export function whileVisible(start: () => () => void): () => void {
   let stop: (() => void) | undefined;

@@ -5,7 +5,7 @@ import { sortByTime } from '@corral/cluster/words';
 import { batch, signal } from '@preact/signals';
 import type { StatusResponse } from '../../server/api-types.js';
 
-/** Larger than the daemon's event history. A tab that stays open for weeks drops the oldest events. */
+/** A tab that stays open for weeks drops its oldest events beyond this limit. The daemon itself keeps fewer. */
 const eventsMax = 20_000;
 /** About ten minutes of samples, at one sample per second. */
 const ratesMax = 600;
@@ -14,10 +14,10 @@ const ratesMax = 600;
 export const clusterState = signal<StatusResponse | null>(null);
 /** The cluster's events, oldest first. */
 export const events = signal<readonly ClusterEvent[]>([]);
-/** The ID of the first event after each gap in the history. Some events before that ID are no longer available. */
+/** Marks where events are missing from the history. Each entry is the ID of the first event after a gap. */
 export const gaps = signal<readonly number[]>([]);
 export const rates = signal<readonly WriteRates[]>([]);
-/** The reason why updates are not arriving, or null while they are. */
+/** The error that keeps updates from arriving, or null while connected. */
 export const connectionError = signal<unknown>(null);
 
 /**

@@ -15,7 +15,7 @@ import { FaultyLinkLine, LinkLine } from './link-line.js';
 import { ClientShape, NodeShape } from './node-shape.js';
 import { listLinkEndpoints, isSelected, select, selection } from './selection.js';
 
-/** In a larger cluster, only faulty links and the links of the selected node are drawn. */
+/** In a cluster with more nodes than this, only faulty links and the links of the selected node are drawn. */
 const fullMeshNodesMax = 12;
 const labeledLinksMax = 12;
 

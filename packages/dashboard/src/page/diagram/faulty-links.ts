@@ -9,13 +9,13 @@ export type FaultyLink = {
   /** Whether both directions have the same fault. */
   readonly isMutual: boolean;
   readonly kind: 'cut' | 'refuse' | 'drop' | 'slow';
-  /** The label next to the line, such as "80 ms" or "30%". Empty if the line style says enough. */
+  /** The label next to the line, such as "80 ms" or "30%". Empty for `cut` and `refuse`. */
   readonly label: string;
   /** The tooltip, which screen readers also announce. */
   readonly description: string;
 };
 
-/** If a link has several faults, the kind that comes first here masks the others. */
+/** Most severe first. A link with several faults is drawn with the most severe one. */
 const kindsBySeverity = ['cut', 'refuse', 'drop', 'slow'] as const;
 
 /** Returns the links that the faults affect. A `no-leader` fault is drawn as cuts between all `central` nodes. */

@@ -7,14 +7,15 @@ export type Layout = {
   readonly positions: ReadonlyMap<string, Point>;
 };
 
-/**
- * The space for a central node with its two lines of text. `workerCell` is the same for a worker,
- * which has one line.
- */
+/** The size of a central node in pixels, including its two lines of text. */
 const centralCell = { width: 132, height: 116 };
+/** The size of a worker in pixels, including its one line of text. */
 const workerCell = { width: 84, height: 72 };
 const topMargin = 48;
-/** On a wide page, up to this many workers are placed beside the ring. More workers go in rows below it. */
+/**
+ * On a wide page, the workers stand beside the ring if there are at most this many. Otherwise all
+ * of them go in rows below it.
+ */
 const sideWorkersMax = 4;
 
 export function computeLayout(
@@ -51,17 +52,13 @@ export function computeLayout(
 
 type Ring = {
   readonly rx: number;
-  /** The y coordinate of the ring's center. */
   readonly centerY: number;
   /** The y coordinate at which the lowest label ends. */
   readonly bottom: number;
   readonly positions: readonly (readonly [string, Point])[];
 };
 
-/**
- * Places the nodes on an ellipse that is as wide as they need, within the page width. On a narrow
- * page the ellipse gets taller instead.
- */
+/** Places the nodes on an ellipse. The ellipse widens to fit them up to the page width, and then gets taller. */
 function layOutRing(names: readonly string[], width: number): Ring {
   const count = names.length;
   const requiredDiameter = (count * centralCell.width) / Math.PI;

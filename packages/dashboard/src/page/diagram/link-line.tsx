@@ -4,7 +4,7 @@ import type { Point } from './layout.js';
 import type { FaultyLink } from './faulty-links.js';
 import { select } from './selection.js';
 
-/** A line stops this far from the center of a node. */
+/** A faulty link's line stops this many pixels from the center of a node. */
 const nodeRadius = 34;
 /** The sideways offset that separates the two directions of a link when they have different faults. */
 const directionOffset = 7;

@@ -9,10 +9,7 @@ export type NodeShapeProps = {
   readonly node: NodeStatus;
   readonly position: Point;
   readonly condition: Condition;
-  /**
-   * The number of entries by which the node trails the leader. Null for the leader itself, or if
-   * either index is unknown.
-   */
+  /** How many log entries the node is behind the leader. Null for the leader itself, or if unknown. */
   readonly lag: number | null;
   readonly isSelected: boolean;
 };
@@ -77,7 +74,7 @@ export function NodeShape({ node, position, condition, lag, isSelected }: NodeSh
 
 type ClientShapeProps = Pick<NodeShapeProps, 'position' | 'isSelected'> & { readonly name: string };
 
-/** Draws the applications on the host, which appear in the diagram like a node. */
+/** Draws the `client` box, which represents the applications on the host. */
 export function ClientShape({ name, position, isSelected }: ClientShapeProps) {
   return (
     <g

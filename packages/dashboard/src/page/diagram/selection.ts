@@ -1,5 +1,5 @@
-// The selection in the diagram, which is a node or the link between two nodes. The client can be
-// selected like a node.
+// Tracks what is selected in the diagram: a node, or the link between two nodes. The `client` box
+// counts as a node.
 import type { ClusterStatus } from '@corral/cluster';
 import { clientEndpoint } from '@corral/trials/faults';
 import { computed, signal } from '@preact/signals';
@@ -20,8 +20,8 @@ export const selection = computed(() => {
 });
 
 /**
- * Returns the names that a link can connect: all nodes, plus `client` if the cluster has
- * client proxies, through which faults reach applications on the host.
+ * Returns the names that a link can connect. These are all nodes, plus `client` (the applications
+ * on the host) if the cluster has client proxies that can inject faults.
  */
 export function listLinkEndpoints(
   status: Pick<ClusterStatus, 'nodes'> | undefined,

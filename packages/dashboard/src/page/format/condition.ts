@@ -40,7 +40,7 @@ function classifyNode(
   absenceReason: string | undefined,
 ): Condition {
   if (state !== 'running') return state;
-  // The node itself is healthy. The `no-leader` fault keeps all members from voting.
+  // A `no-leader` fault stops all members from voting, but the node itself is healthy.
   if (faults.includes('no-leader')) return 'well';
   if (absenceReason?.startsWith('cut off') === true) return 'cut off';
   if (slowToAnswer === true) return 'slow to respond';
@@ -52,7 +52,7 @@ export type Headline = {
   readonly title: string;
   /** The text that follows `title`, such as ", can lose 1" or ": n2 killed". */
   readonly suffix: string;
-  /** The explanation that `corral status` prints. Empty if the title and `suffix` say everything. */
+  /** The explanation that `corral status` prints. Empty for a healthy or stopped cluster. */
   readonly explanation: string;
 };
 
@@ -64,7 +64,7 @@ const titles = {
   STOPPED: 'Stopped',
 } as const;
 
-/** The number of reasons that fit in a headline. */
+/** A headline lists at most this many reasons, followed by "N more". */
 const reasonsMax = 3;
 
 export function buildHeadline(cluster: StatusResponse, wallTime: number): Headline {

@@ -37,8 +37,8 @@ export function describeElection(election: Election, events: readonly ClusterEve
 }
 
 /**
- * Returns the last event that took out the previous leader before the followers noticed, or
- * undefined if there is none.
+ * Returns the event that probably caused an election: the last one that disrupted the previous
+ * leader before the followers lost contact. Undefined if there is none.
  */
 export function findCause(
   { before: previousLeader, steps, at: electedAt }: Election,
@@ -87,7 +87,8 @@ function describeLeaderLoss(
   const [firstLoss] = losses;
   if (firstLoss === undefined || previousLeader === null) return '';
   const names = [...new Set(losses.map(({ node }) => node))].sort();
-  // Use "it" only if the previous sentence starts with the old leader's name.
+  // Refer to the old leader as "it" only if the sentence about the cause starts with that leader's
+  // name.
   const lostLeader =
     cause !== undefined && describeCause(cause).startsWith(previousLeader) ? 'it' : previousLeader;
   const delayText =

@@ -4,7 +4,10 @@ export const minute = 60 * second;
 export const hour = 60 * minute;
 export const day = 24 * hour;
 
-/** Formats a local time with the precision that `step` needs: "14:05", "14:05:10" or "14:05:10.250". */
+/**
+ * Formats a local time as "14:05", "14:05:10" or "14:05:10.250". `step` is the resolution in
+ * milliseconds. A step of a day or more shows the date instead.
+ */
 export function formatClockTime(timestamp: number, step = second): string {
   const time = new Date(timestamp);
   const pad = (value: number): string => String(value).padStart(2, '0');

@@ -50,7 +50,7 @@ export function Chart({ color: colorName, getValue }: ChartProps) {
 function buildChartOptions(container: HTMLElement, colorName: string): uPlot.Options {
   const style = getComputedStyle(container);
   const resolveColor = (name: string): string => {
-    // A canvas does not support CSS light-dark(), so resolve the variable through the computed style.
+    // A canvas does not support the CSS function light-dark(), so let the browser compute the color.
     container.style.color = `var(--${name})`;
     const { color } = style;
     container.style.color = '';

@@ -8,8 +8,8 @@ const timeRangeMinSeconds = 60;
 export type Series = [seconds: number[], values: (number | null)[]];
 
 /**
- * Builds a chart's columns. A null value breaks the line where samples are missing for a while, for
- * example because nobody had the dashboard open.
+ * Builds the time and value columns of a chart. Where samples are missing, for example because the
+ * dashboard was closed, it inserts a null to break the line.
  */
 export function toSeries(
   rates: readonly WriteRates[],

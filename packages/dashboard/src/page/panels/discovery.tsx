@@ -1,4 +1,5 @@
-// The discovery panel, which lists the slots of the cluster's discovery token in registration order.
+// The discovery panel. It lists the members that have registered with the cluster's discovery
+// token, in order, and the free slots.
 import type { ClusterStatus } from '@corral/cluster';
 import type { Discovery } from '../../server/api-types.js';
 import { EmptyState, ErrorLine, Loading } from '../common/components.js';
@@ -66,7 +67,6 @@ export function DiscoveryPanel() {
 }
 
 export type Slot = {
-  /** The slot number, starting at 1. */
   readonly number: number;
   /** The member's name, or undefined for a free slot. */
   readonly name: string | undefined;
@@ -85,7 +85,7 @@ export function listSlots({
   });
 }
 
-/** Returns the names of the central nodes that have not registered and are expected to take the free slots. */
+/** Returns the names of the central nodes that have not registered yet. Empty once all slots are taken. */
 export function findUnregisteredNodes(
   { size, seats: registrations }: Pick<Discovery, 'size' | 'seats'>,
   nodes: readonly Pick<ClusterStatus['nodes'][number], 'name' | 'role'>[],

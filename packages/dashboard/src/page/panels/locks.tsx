@@ -1,5 +1,5 @@
-// The reboot locks panel. It shows who holds each lock, and the command that releases a lock on
-// behalf of a machine that will not.
+// The reboot locks panel. It shows who holds each lock, and a command to release the lock of a
+// machine that is stuck.
 import { shellQuote } from '@corral/kit/page';
 import type { Locks } from '../../server/api-types.js';
 import { CopyableCommand, ErrorLine, Loading } from '../common/components.js';
@@ -55,7 +55,7 @@ function describeLock(max: number, holderCount: number): string {
   return `${holderCount} of ${max} reboot slots in use${holderCount < max ? '' : ': other machines must wait'}.`;
 }
 
-/** Formats the command that releases machine `id`'s lock. It can run on any running node. */
+/** Formats the command that releases the lock of machine `id`. Any running node can execute it. */
 function formatUnlockCommand(group: string, id: string): string {
   const nodes = clusterState.value?.status.nodes ?? [];
   const runningNode = nodes.find(({ role, state }) => role === 'central' && state === 'running');

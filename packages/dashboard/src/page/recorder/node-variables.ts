@@ -1,5 +1,5 @@
-// Maps recorded node names to variables in the generated test. The recorded leader maps to
-// whichever node leads when the test runs. Pure.
+// Chooses the variables that refer to nodes in a generated test. The node that was the leader
+// during the recording becomes whichever node is the leader when the test runs. Pure.
 import type { NodeStatus } from '@corral/cluster';
 
 export class NodeVariables {
@@ -12,8 +12,8 @@ export class NodeVariables {
   }
 
   /**
-   * Returns the statements that declare variables for `nodes`. If `leader` is among them, it is
-   * bound to the node that leads at that point of the test.
+   * Returns the statements that declare a variable for each central node in `nodes`. The variable
+   * for `leader` holds whichever node is the leader at that point in the test.
    */
   bind(nodes: readonly string[], leader: string | null): readonly string[] {
     const central = nodes.filter((node) => this.#central.has(node));
@@ -31,8 +31,8 @@ export class NodeVariables {
   }
 
   /**
-   * Returns an expression for a node's name. Workers have the same names in every cluster, so they
-   * need no variable.
+   * Returns source code that evaluates to a node's name: `variable.name`, or a string literal for a
+   * worker, whose name is the same in every cluster.
    */
   nameExpression(node: string): string {
     const variable = this.#variables.get(node);

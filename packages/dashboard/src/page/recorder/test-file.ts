@@ -1,5 +1,5 @@
-// Generates a vitest test that replays the recorded steps in order while a workload writes. Nodes
-// are identified by the roles that they had, since another node may lead when the test runs. Pure.
+// Generates a vitest test that replays the user's recorded actions while a workload writes. The
+// test refers to nodes by role instead of by name, since the leader may differ between runs. Pure.
 import type { ClusterStatus } from '@corral/cluster';
 import { getFaultParameters, getAffectedNodes, getPartitionSides } from '@corral/trials/faults';
 import type { Fault } from '@corral/trials/faults';
@@ -47,7 +47,7 @@ ${body.map((line) => (line === '' ? '' : `  ${line}`)).join('\n')}
 `;
 }
 
-/** Returns a `test.override` call for the settings in which the cluster differs from the default test cluster. */
+/** Returns a `test.override` call with this cluster's non-default settings, or '' if there are none. */
 function generateSpecOverride({ nodes, runtime, etcd, failover }: ClusterStatus): string {
   const central = nodes.filter(({ role }) => role === 'central').length;
   const workers = nodes.length - central;
@@ -72,7 +72,8 @@ type ReplayContext = {
 function generateStep(step: Step, context: ReplayContext): readonly string[] {
   const { variables } = context;
   const { order: action, before } = step;
-  // A recovery must target the node that was broken, so do not rebind that node even if it leads again.
+  // A heal or a start must target the same node as the earlier fault. Pass no leader, or the node
+  // would be replaced by the test's current leader.
   const binding = variables.bind(
     listAffectedNodes(step),
     isRecovery(action) ? null : before.leader,
@@ -93,7 +94,7 @@ function isRecovery(action: UserAction): boolean {
 }
 
 /**
- * Whether the action takes out the same nodes on every run. A fault that only degrades nodes can
+ * Whether the action takes down the same nodes on every run. Faults that only degrade a link can
  * have a different outcome each time.
  */
 function hasCertainEffect(action: UserAction): boolean {
@@ -108,7 +109,7 @@ function hasCertainEffect(action: UserAction): boolean {
   );
 }
 
-/** Returns statements that wait for the state that the cluster had reached before the next recorded step. */
+/** Returns statements that wait for the cluster to react to a step as it did in the recording. */
 function generateWaits(
   { order: action, before }: Step,
   { next }: ReplayContext,

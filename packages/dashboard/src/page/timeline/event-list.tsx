@@ -25,7 +25,7 @@ const idsAfterGaps = computed(() =>
 export function EventList() {
   const rangeEvents = eventsInRange.value;
   const listed = rangeEvents.slice(-listLimit.value).reverse();
-  // An event that was clicked in the chart is always listed, even if it is older than the listed ones.
+  // Always list the event that was clicked in the chart, even if it is beyond the list's limit.
   const selected = rangeEvents.find(({ id }) => id === selectedEventId.value);
   if (rangeEvents.length === 0) return <EmptyState>No events in this time range.</EmptyState>;
   return (

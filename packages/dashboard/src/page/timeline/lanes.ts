@@ -16,13 +16,13 @@ export type LaneItem = {
 };
 
 export type Lane = {
-  /** Empty if the lane continues the one above it. */
+  /** Empty if the lane is an extra row of the lane above. */
   readonly title: string;
   /** Later layers are drawn on top of earlier ones. */
   readonly layers: readonly (readonly LaneItem[])[];
 };
 
-/** If more faults overlap, they share the last row. */
+/** The most rows for overlapping faults. Any further faults share the last row. */
 const faultRowsMax = 3;
 
 export type CurrentState = {
@@ -80,8 +80,8 @@ function buildLeaderItems(
   }
   const last = leaders.at(-1);
   if (!hasLeader && last !== undefined) {
-    // No election has recorded this gap yet, so assume that the most recent fault, action or node
-    // event caused it.
+    // The cluster has no leader, and there is no election event yet to say since when. Assume that
+    // the leader was lost at the latest fault, node action or node state change.
     const cause = events.findLast(({ kind }) => ['fault', 'order', 'node'].includes(kind));
     const from = Math.max(last.from, cause === undefined ? 0 : eventEndTime(cause));
     leaders[leaders.length - 1] = { ...last, to: from };
@@ -119,7 +119,10 @@ function buildFaultRows(
   return rows;
 }
 
-/** In a wider time range, all steps of an election would collapse into one dot. */
+/**
+ * Election steps are shown only in time ranges up to this long. In a longer one they would collapse
+ * into one dot.
+ */
 const stepRangeMaxMs = 10_000;
 
 /** When the chart is zoomed in far enough, adds a lane for each member with its election steps. */
@@ -166,7 +169,7 @@ function describeStep({ did: action, about: subject = '' }: ElectionStep): strin
 export type Box = {
   readonly x: number;
   readonly width: number;
-  /** The first item, if the box represents several. */
+  /** The item that the box represents, or the first of them if several were merged. */
   readonly item: LaneItem;
   readonly count: number;
 };

@@ -21,7 +21,7 @@ const rowHeight = 26;
 const axisHeight = 24;
 /** The width reserved for the lane titles. */
 const titleWidthPx = 60;
-/** A centered tick label closer to an edge than this would be clipped. */
+/** A tick label this close to an edge is aligned to the edge, because centering would clip it. */
 const edgeMarginPx = 30;
 /** The approximate width of one character in a lane. */
 const charWidthPx = 7;
@@ -63,7 +63,8 @@ function Lanes() {
   useLayoutEffect(() => {
     const { current } = container;
     if (current === null) return undefined;
-    // A non-passive listener can stop the browser from zooming or scrolling the page itself.
+    // Ctrl+wheel zooms the chart, and horizontal scrolling pans it. The listener is not passive, so
+    // that it can stop the browser from zooming or scrolling the page.
     const onWheel = (event: WheelEvent): void => {
       if (!event.ctrlKey && Math.abs(event.deltaX) <= Math.abs(event.deltaY)) return;
       event.preventDefault();
@@ -170,7 +171,7 @@ function rightEdge(box: Box | undefined): number {
 
 type BarProps = {
   readonly box: Box;
-  /** The free pixels to the left and to the right of the box. */
+  /** The free space to the left of the box, in pixels. */
   readonly spaceBefore: number;
   readonly spaceAfter: number;
 };
@@ -187,7 +188,7 @@ function Bar({ box, spaceBefore, spaceAfter }: BarProps) {
         ? undefined
         : spaceAfter > textWidth
           ? 'behind'
-          : // The previous bar may need the other half of the space.
+          : // Require twice the width, because the previous bar may put its own text in this gap.
             item.kind !== 'leader' && spaceBefore > 2 * textWidth
             ? 'before'
             : undefined;

@@ -10,8 +10,8 @@ const minute = 60_000;
 /** The range that the user navigated to. Null while the timeline is live and follows the present. */
 const fixedRange = signal<TimeRange | null>(null);
 /**
- * The length of the live range after the user has zoomed. Null selects the default, which covers
- * the recorded events up to five minutes back.
+ * The length of the visible range while the timeline is live, once the user has zoomed. If null,
+ * the range covers the recorded events, up to five minutes back.
  */
 const liveLengthOverrideMs = signal<number | null>(null);
 const liveLengthMs = computed(() => {
@@ -32,8 +32,8 @@ export const isLive = computed(() => fixedRange.value === null);
 export const selectedEventId = signal<number | null>(null);
 
 /**
- * The IDs are joined into a string so that an unchanged list compares equal. That avoids rebuilding
- * the lanes, which is slow with many events.
+ * The IDs of the active faults, joined into a string so that an unchanged list compares equal. That
+ * avoids rebuilding the lanes, which is slow with many events.
  */
 const activeFaultIds = computed(() =>
   (clusterState.value?.faults ?? []).map(({ id }) => id).join(' '),
@@ -50,7 +50,7 @@ export const lanes = computed(() =>
   }),
 );
 
-/** Zooms by `factor`. A live timeline stays live unless the zoom has an `anchor`. */
+/** Zooms by `factor`. Without an `anchor`, a timeline that is following the present keeps doing so. */
 export function zoom(factor: number, anchor?: number): void {
   if (fixedRange.value === null && anchor === undefined) {
     const { from, to } = zoomRange(visibleRange.value, factor);
@@ -72,7 +72,7 @@ export function showRange(range: TimeRange): void {
   fixedRange.value = range;
 }
 
-/** Follows the present again, at the default zoom level. */
+/** Resets the zoom, and makes the timeline follow the current time again. */
 export function resetToLive(): void {
   fixedRange.value = null;
   liveLengthOverrideMs.value = null;

@@ -51,7 +51,7 @@ export function VerdictBanner() {
   );
 }
 
-/** Replaces the banner while the connection is down, because the last verdict may be stale. */
+/** Shown instead of the health banner while the connection is down, because the last known health may be stale. */
 function DisconnectedBanner() {
   return (
     <section class="verdict" data-state="lost" aria-label="Cluster health">
@@ -82,7 +82,6 @@ function LeaderInfo() {
   );
 }
 
-/** Each state has its own icon shape. */
 function StateIcon({ state }: { readonly state: string }) {
   return (
     <svg class="sign" viewBox="0 0 20 20" aria-hidden="true">

@@ -13,7 +13,10 @@ import type { EtcdRun } from '../injection/etcd-run.js';
 import { KeepAliveObserver } from './keep-alive-observer.js';
 import { WatchObserver } from './watch-observer.js';
 
-/** Receives each message just before it is forwarded. Returning a `FaultAction` injects a fault instead. */
+/**
+ * Sees each message of a call just before the proxy forwards it. If a method returns a
+ * `FaultAction`, the proxy injects that fault instead of forwarding.
+ */
 export interface CallObserver {
   onRequest(message: object): FaultAction | undefined;
   onResponse(message: object): FaultAction | undefined;

@@ -4,7 +4,10 @@ import type { FaultAction } from '../../injection/run.js';
 import type { EtcdRequestSource } from '../injection/request-source.js';
 import { BoundedBody } from './bounded-body.js';
 
-/** Receives each body chunk just before it is forwarded. Returning a `FaultAction` injects a fault instead. */
+/**
+ * Sees each chunk of the request and response bodies just before the proxy forwards it. If a method
+ * returns a `FaultAction`, the proxy injects that fault instead of forwarding.
+ */
 export interface Exchange {
   onRequest(body: Buffer, isLast: boolean): FaultAction | undefined;
   onResponse(status: number, body: Buffer, isLast: boolean): FaultAction | undefined;

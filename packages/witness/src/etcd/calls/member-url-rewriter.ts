@@ -15,7 +15,7 @@ export function returnsMemberList(name: RpcName): boolean {
 }
 
 export class MemberUrlRewriter {
-  /** True if there are no members to map, so clients see the URLs that the members advertise. */
+  /** True if no member URLs were given. Responses then pass through unchanged. */
   readonly isDisabled: boolean;
   readonly #proxyUrlByOrigin: ReadonlyMap<string, string>;
 
@@ -27,8 +27,8 @@ export class MemberUrlRewriter {
   }
 
   /**
-   * Maps each member's client URLs to proxy URLs. A member with unrecognized URLs gets a proxy URL
-   * that no other member uses.
+   * Replaces each member's client URLs with proxy URLs. If none of a member's URLs is known, it
+   * gets a proxy URL that is still unassigned.
    */
   rewriteUrls(members: readonly (readonly string[])[]): readonly (readonly string[])[] {
     if (this.isDisabled) return members;

@@ -43,8 +43,8 @@ export class V2Exchange implements Exchange {
 
   onRequest(body: Buffer, isLast: boolean): FaultAction | undefined {
     const { searchParams } = this.#head.url;
-    // Watches are tracked even while the run is idle, because later events are named after their
-    // watch request.
+    // Track watches even while the run is idle, because the name of each later event includes the
+    // name of its watch request.
     if (this.#run.isIdle && searchParams.get('wait') !== 'true') return undefined;
     this.#body.push(body);
     const text = isLast ? this.#body.take() : undefined;
@@ -108,7 +108,10 @@ export class V2Exchange implements Exchange {
     return faultAction;
   }
 
-  /** The key with `/v2/keys` as a prefix, because v2 and v3 have separate keyspaces. */
+  /**
+   * This request's key as a range. The `/v2/keys` prefix keeps it from matching a v3 key, since the
+   * two APIs have separate keyspaces.
+   */
   get #keyRange(): KeyRange {
     return singleKeyRange(`${keysPath}/${this.#key}`);
   }

@@ -30,8 +30,9 @@ export class WatchObserver {
     const { createRequest } = message as RequestOf<'watch'>;
     if (createRequest === undefined) return undefined;
     const label = createWatchLabel(createRequest);
-    // Only a new stream needs a leader. etcd closes an open stream after three election timeouts
-    // without a leader, which is longer than the fault lasts.
+    // Only the first request on a stream is treated as requiring a leader. etcd closes an already
+    // open stream only after three election timeouts without a leader, and the fault is shorter
+    // than that.
     const leaderRequirement =
       this.#isFirstRequest && this.#source.requiresLeader ? 'hasleader' : undefined;
     this.#isFirstRequest = false;
@@ -58,7 +59,7 @@ export class WatchObserver {
     }
     const watch = this.#watches.get(watchId);
     if (canceled && watch !== undefined) {
-      // A cancellation without a reason was requested by the application itself.
+      // If neither case applies, the application canceled the watch itself, which is not an error.
       if (compactRevision > 0) watch.entry.answer = 'refused: its first revision is compacted';
       else if (cancelReason !== '') watch.entry.answer = summarizeError(cancelReason);
       // Forget canceled watches, because a stream may stay open for as long as the application runs.

@@ -13,8 +13,8 @@ export class GrpcStream {
   readonly name: RpcName;
   readonly contentType: string;
   /**
-   * Set while a fault holds the request. Each callback processes one frame that the client has sent
-   * in the meantime.
+   * Callbacks for the client frames that arrive while a fault delays the request, one per frame.
+   * Undefined when the request is not delayed.
    */
   deferredFrames: (() => void)[] | undefined;
   /** Whether the response is being dropped instead of forwarded to the client. */

@@ -1,5 +1,6 @@
-// Tracks the HTTP/2 header blocks that one side sends. Blocks are forwarded unchanged until one is
-// withheld. Later blocks may refer to its HPACK table entries, so from then on they are re-encoded.
+// Decodes and forwards the HTTP/2 header blocks in one direction of a connection. Once the proxy
+// withholds a block, the receiver's HPACK table no longer matches the sender's, so all later blocks
+// are re-encoded.
 import {
   HpackDecoder,
   frameFlag,
@@ -35,8 +36,8 @@ export class HeaderBlocks {
   #partial: PartialBlock | undefined;
   #mustReencode = false;
   /**
-   * Whether the receiver has asked for a smaller HPACK table. It closes the connection unless the
-   * next block announces the new size.
+   * Whether the receiver has asked for a smaller HPACK table. If so, the next block must announce
+   * the new size, or the receiver closes the connection.
    */
   isTableLowered = false;
 
@@ -60,13 +61,16 @@ export class HeaderBlocks {
     return this.#mustReencode ? this.#reencode(block) : block.frames;
   }
 
-  /** Withholds `block`, and returns frames that are safe to send after later blocks, or not at all. */
+  /**
+   * Takes `block` out of the normal order. Returns re-encoded frames that the caller can safely
+   * send later, or drop.
+   */
   withhold(block: HeaderBlock): readonly Buffer[] {
     this.#mustReencode = true;
     return this.#reencode(block);
   }
 
-  /** Returns the frames for a single-frame block that the proxy created, and sends on behalf of this side. */
+  /** Prepares a HEADERS frame that the proxy built itself, and returns the frames to send to the receiver. */
   inject(frame: Buffer): readonly Buffer[] {
     if (!this.isTableLowered) return [frame];
     // This block empties the receiver's table, so later blocks must not refer to that table.

@@ -17,7 +17,7 @@ export type MessagePart = {
   /** The body bytes in this part, without the framing of chunked encoding. */
   readonly body: Buffer;
   readonly isLast: boolean;
-  /** Bytes that arrived in the same chunk, but belong to whatever follows this part. */
+  /** The unparsed remainder of the chunk that this part came from. */
   readonly rest: Buffer;
 };
 
@@ -83,7 +83,6 @@ export class Http1Reader {
     return this.#readBody(head, end + headEnd.length, bytes);
   }
 
-  /** Reads the body bytes that begin at offset `start`. */
   #readBody(head: MessageHead | undefined, start: number, bytes: Buffer): MessagePart {
     let body: Buffer;
     let end: number;
@@ -101,7 +100,6 @@ export class Http1Reader {
   }
 }
 
-/** Decodes a body with chunked transfer encoding. */
 class ChunkedBodyReader {
   #expecting: 'size' | 'bytes' | 'end' | 'trailer' = 'size';
   #remainingBytes = 0;

@@ -32,7 +32,7 @@ export class Http1Relay {
   readonly #urlRewriter: MemberUrlRewriter;
   /** Pending requests in arrival order, which is also the order of their responses. */
   readonly #pending: PendingRequest[] = [];
-  /** Data that the client sent while a fault was holding an earlier request. */
+  /** Client data that is queued behind a request that a fault is delaying. Undefined if no request is delayed. */
   #queuedParts: MessagePart[] | undefined;
   /** Once true, nothing more is forwarded to the client. */
   #isClosing = false;
@@ -65,7 +65,7 @@ export class Http1Relay {
         return;
       }
     } catch {
-      // The data is not valid HTTP. A member would close the connection too.
+      // The data is not valid HTTP, so close the connection, as etcd itself would.
       this.#connection.destroy();
     }
   }
@@ -143,8 +143,8 @@ export class Http1Relay {
   }
 
   /**
-   * Sends a 503 response on behalf of the member. If the member has received part of the request,
-   * the connection cannot be reused and is closed.
+   * Responds with 503 in place of the member. Also closes the connection, unless this is the only
+   * pending request, it is complete, and none of it was forwarded.
    */
   #reject(part: MessagePart, request: PendingRequest, error: Failure): void {
     const body = request.exchange?.formatError?.(error) ?? '';

@@ -35,15 +35,18 @@ const rpcsByPath: ReadonlyMap<string, RpcName> = new Map(
   (Object.keys(rpcs) as RpcName[]).map((name) => [rpcs[name].path, name]),
 );
 
-/** Upper bounds for SETTINGS values, so that neither side allows the other to send more than the proxy can read. */
+/**
+ * Upper bounds for the values in forwarded SETTINGS frames. They keep frames and HPACK tables
+ * within the sizes that the proxy can decode.
+ */
 const settingLimits: ReadonlyMap<number, number> = new Map([
   [settingId.headerTableSize, tableBytesMax],
   [settingId.maxFrameSize, 16_384],
 ]);
 
 /**
- * Faults fail a call with the error of a member that is shutting down. The text must stay exact,
- * because the Go client maps it to `ErrStopped`.
+ * The error that a call fails with when a fault is injected: etcd's error for a member that is
+ * shutting down. The text must stay exact, because the Go client maps it to `ErrStopped`.
  */
 const serverStopped: Failure = failures.serverStopped;
 
@@ -71,15 +74,15 @@ export class Http2Relay {
   #toMember: Uint8Array[] = [];
   readonly #streams = new Map<number, GrpcStream>();
   /**
-   * Bytes that rewriting added to the member's responses. They are deducted from the client's
-   * window updates, because the member never sent them.
+   * The number of bytes that the proxy added to responses by rewriting them. The member never sent
+   * these bytes, so they are subtracted from the client's WINDOW_UPDATE frames.
    */
   #extraBytes = 0;
   /** Whether to close the connection after the next flush. */
   #isStopping = false;
   /**
-   * Whether the member's first frame has arrived. No other frame may reach the client before it
-   * (RFC 9113, 3.4).
+   * Whether the member's first frame (the server preface) has arrived. Frames for the client are
+   * queued until then, because the preface must come first (RFC 9113, 3.4).
    */
   #hasPreface = false;
 
@@ -171,13 +174,16 @@ export class Http2Relay {
     }
   }
 
-  /** The client has canceled the call. */
+  /** Handles RST_STREAM from the client, which cancels the call. */
   #onClientReset(stream: GrpcStream): void {
     stream.onEnd(undefined);
     this.#removeStream(stream);
   }
 
-  /** Removes a stream that either side has ended. A fault may still be holding its request. */
+  /**
+   * Removes a stream that either side has ended. It is marked as closed because a fault may still
+   * be delaying its request.
+   */
   #removeStream(stream: GrpcStream): void {
     stream.isClosed = true;
     this.#streams.delete(stream.id);
@@ -371,8 +377,8 @@ export class Http2Relay {
 }
 
 /**
- * The frame names the highest possible stream ID, so that no client treats a call as unprocessed
- * and retries it automatically.
+ * Builds a GOAWAY frame with the highest possible last stream ID. With a lower ID, clients would
+ * treat later calls as unprocessed and retry them automatically.
  */
 function buildGoAwayFrame(): Buffer {
   const head = Buffer.alloc(8);

@@ -1,4 +1,5 @@
-// Rewrites an HTTP/2 DATA frame that contains the member list, so that it has the proxy's URLs.
+// Replaces the members' client URLs with the proxy's URLs in an HTTP/2 DATA frame that contains the
+// member list.
 import { rpcs } from '@corral/etcd3';
 import type { Member, MessageType, RpcName } from '@corral/etcd3';
 import { frameFlag, buildFrame, frameType } from '@corral/grpc/http2';

@@ -35,8 +35,8 @@ export type ProxyTlsOptions = {
 };
 
 /**
- * HTTP/1.1 is preferred, because a client that offers both protocols wants the JSON gateway.
- * Without TLS, members serve the gateway only over HTTP/1.1.
+ * HTTP/1.1 comes first, because a client that offers both protocols is calling the JSON gateway.
+ * The proxy connects to members without TLS, where the gateway supports only HTTP/1.1.
  */
 const alpnProtocols = ['http/1.1', 'h2'];
 
@@ -104,7 +104,7 @@ export class MemberProxy {
     this.#updateListener();
   }
 
-  /** Probes the member, and resolves once the port accepts or refuses connections accordingly. */
+  /** Checks whether the member is up, then opens or closes the proxy's port to match. */
   async syncWithMember(): Promise<void> {
     const socket = connect(this.#member);
     this.#setMemberUp(await isReachable(socket));

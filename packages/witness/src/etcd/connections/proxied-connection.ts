@@ -1,5 +1,5 @@
-// Joins a client socket and a member socket into one connection. Data, backpressure and the way of
-// closing propagate from each to the other.
+// Joins a client socket and a member socket into one connection. Data, backpressure, closes and
+// resets propagate from each socket to the other.
 import type { Socket } from 'node:net';
 import { resetConnection } from '@corral/kit';
 import type { Connection } from '../../injection/client-registry.js';
@@ -26,8 +26,8 @@ export class ProxiedConnection implements Connection {
   };
 
   /**
-   * `onMemberEnd` is called when the member closes the connection. The client is notified only
-   * after it resolves, and its result says whether the member is still up.
+   * `onMemberEnd` is called when the member closes the connection, and resolves to whether the
+   * member is still up. The client's side stays open until it resolves.
    */
   constructor(
     { client, member, rawSocket }: Sockets,
@@ -56,8 +56,8 @@ export class ProxiedConnection implements Connection {
   }
 
   /**
-   * Ends the client's side. With TLS, resets it if the member is down, because a killed member
-   * sends no close_notify alert.
+   * Closes the client's side. If the client uses TLS and the member is down, resets it instead,
+   * because a killed member would send no close_notify alert.
    */
   #endClient(isMemberUp: boolean): void {
     const { client } = this;

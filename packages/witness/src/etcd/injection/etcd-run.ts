@@ -42,7 +42,8 @@ export class EtcdRun extends Run {
 
   constructor(clock: Clock, storeAdmin: StoreAdmin, options: RunOptions = {}) {
     const expiresLeases = options.failure?.kind === 'lease-expired';
-    // Only a process lookup reliably identifies which client lost a lease.
+    // `lease-expired` needs to know which client lost a lease, so enable the lookup of each
+    // connection's process.
     super(
       clock,
       etcdctlPattern,
@@ -156,8 +157,8 @@ export class EtcdRun extends Run {
     { leaderRequirement, source }: EtcdRequest,
   ): FaultAction | undefined {
     const action = this.#leaderOutage.decideAction(leaderRequirement, source.connection.url);
-    // A search counts only the requests that the outage affects. `getOngoingFault` marks the later
-    // ones.
+    // When the fault was planned by a search, mark only requests that the outage affects.
+    // `getOngoingFault` marks the later requests of the outage.
     if (action === undefined && this.#hasPlannedFault) delete entry.failure;
     if (action?.error !== undefined) {
       void Promise.resolve(action.ready).then(() => this.onSettled(entry));

@@ -39,8 +39,8 @@ export class LeaderOutage {
     if (ready === undefined || requirement === undefined) return undefined;
     if (requirement === 'hasleader') return { kind, error: failures.noLeader };
     if (requirement === 'leader' || this.#membersWithReadIndex.has(member)) return { kind, ready };
-    // A member requests one read index at a time. After the election, that read fails, and the
-    // reads queued behind it succeed.
+    // A member has only one ReadIndex request in flight. The read that started it fails after the
+    // election, and the reads queued behind it succeed.
     this.#membersWithReadIndex.add(member);
     return { kind, ready, error: failures.leaderChanged };
   }

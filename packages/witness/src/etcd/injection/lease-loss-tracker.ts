@@ -13,11 +13,11 @@ export class LeaseLossTracker {
   /** The revoked leases. Undefined until the expiry has been injected. */
   #revoked: ReadonlySet<bigint> | undefined;
   readonly #owners = new WeakMap<RequestEntry, string>();
-  /** Clients that lost a key, and have not attached a key to a lease since. */
+  /** Clients that lost a key to the lease expiry, and have not written a leased key since. */
   readonly #affectedOwners = new Set<string>();
   /**
-   * Requests that reached the store after the expiry. Requests in flight are excluded, because they
-   * may have been applied before it.
+   * Requests that were forwarded after the lease expiry. Requests that were already in flight are
+   * excluded, because etcd may have applied them before the expiry.
    */
   readonly #sentAfterExpiry = new WeakSet<RequestEntry>();
 
@@ -27,7 +27,10 @@ export class LeaseLossTracker {
     if (this.#revoked !== undefined) this.#sentAfterExpiry.add(entry);
   }
 
-  /** Runs `expire`, which returns the leases that it revoked. `heldRequest` is forwarded to the store afterward. */
+  /**
+   * Calls `expire` to revoke the leases, and records which clients lost a key. `heldRequest` is the
+   * request that triggered the fault, and counts as sent after the expiry.
+   */
   async trackExpiry(
     expire: () => Promise<ReadonlySet<bigint>>,
     heldRequest: RequestEntry,
@@ -39,7 +42,8 @@ export class LeaseLossTracker {
       if (revoked.has(lease)) this.#affectedOwners.add(owner);
     }
     this.#leasedKeys = this.#leasedKeys.filter(({ lease }) => !revoked.has(lease));
-    // A fast client may attach a key to a new lease before the last revocation is acknowledged.
+    // A fast client may already have written a key with a new lease while `expire` was running.
+    // That client has recovered.
     for (const leasedKey of this.#leasedKeys)
       if (!keysBefore.has(leasedKey)) this.#affectedOwners.delete(leasedKey.owner);
     this.#sentAfterExpiry.add(heldRequest);
@@ -55,8 +59,8 @@ export class LeaseLossTracker {
       );
       if (lease === 'deleted' || lease === 0n) continue;
       this.#leasedKeys = [...this.#leasedKeys, { keys, lease, owner }];
-      // The store rejects a put with an expired lease, so either this put came just before the
-      // expiry, or its lease is new.
+      // etcd rejects a put with a revoked lease. So this put either was applied just before the
+      // revocation (the client lost the key), or uses a new lease (the client has recovered).
       if (this.#revoked?.has(lease) === true && !this.#sentAfterExpiry.has(entry)) {
         this.#affectedOwners.add(owner);
         return;

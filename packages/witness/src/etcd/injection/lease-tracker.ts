@@ -2,7 +2,10 @@
 import { formatLeaseId } from '../requests/v3-requests.js';
 import type { StoreAdmin } from './store-admin.js';
 
-/** Most leases expire without the proxy noticing. Above this limit, the oldest are forgotten. */
+/**
+ * The maximum number of leases to track. Most leases expire without the proxy noticing, so the
+ * oldest are evicted.
+ */
 const leasesMax = 10_000;
 /** The number of ways to format a lease ID: decimal, hex and zero-padded hex. */
 const formatsPerLease = 3;
@@ -43,7 +46,8 @@ export class LeaseTracker {
     if (this.#formattedIds.size === 0) return key;
     const maskIfLease = (digits: string): string =>
       this.#formattedIds.has(digits) ? '{lease}' : digits;
-    // IDs shorter than 8 digits are chosen by applications, and could be any other number in a key.
+    // Only mask IDs of at least 8 digits. A shorter ID was chosen by the application, and could
+    // match an unrelated number in the key.
     return key.replace(/\d{8,}/g, maskIfLease).replace(/[\da-f]{8,}/gi, maskIfLease);
   }
 

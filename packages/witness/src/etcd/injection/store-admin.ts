@@ -19,7 +19,10 @@ export class StoreAdmin {
   readonly #killLeader: KillLeader;
   /** The client URLs of etcd servers that the application started itself. They are not cluster members. */
   readonly appServers = new Set<string>();
-  /** The server whose message is being processed. A fault that this message triggers acts on that server. */
+  /**
+   * The URL of the server on whose connection data last arrived. If it is one of `appServers`,
+   * faults act on that server instead of the cluster.
+   */
   currentServer = '';
 
   constructor(members: () => readonly string[], killLeader: KillLeader) {

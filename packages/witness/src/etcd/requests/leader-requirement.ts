@@ -4,7 +4,8 @@ import type { RequestOf } from './v3-requests.js';
 
 /**
  * How a request depends on the leader:
- * - `hasleader`: it starts a call with that metadata, and is rejected if there is no leader.
+ * - `hasleader`: it starts a call with `hasleader` metadata, so it is rejected if there is no
+ *   leader.
  * - `read-index`: it is a linearizable read.
  * - `leader`: it blocks until there is a leader.
  */

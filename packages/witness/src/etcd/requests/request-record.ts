@@ -7,7 +7,10 @@ export const conditionUnmet = 'condition did not hold';
 export type EtcdRequestRecord = RecordedRequest & {
   /** The number of leases that the application held at the time of the request. */
   readonly leases?: number;
-  /** Whether this request put a key after its client had lost a key to an injected lease expiry. */
+  /**
+   * Whether this request successfully put a key after an injected lease expiry had deleted one of
+   * its client's keys.
+   */
   readonly isAfterLeaseLoss?: boolean;
   /** The number of the connection that carried the request. Numbering starts at 1 in each run. */
   readonly connection?: number;

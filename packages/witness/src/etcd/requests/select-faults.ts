@@ -1,5 +1,5 @@
-// Chooses the faults to try against etcd: one for each fault kind and class of similar requests,
-// most promising first.
+// Chooses the faults to try against etcd, most promising first. Similar requests form a class, and
+// each class gets one fault of each kind.
 import type { RequestFault, RequestFaultKind, RequestType } from '../../requests/types.js';
 import type { EtcdRequestRecord } from './request-record.js';
 import type { LabelParts } from '../../requests/request-label.js';
@@ -11,8 +11,8 @@ import type { KeyVocabulary } from '../../requests/vocabulary.js';
 import { RequestNamer } from '../../requests/vocabulary.js';
 
 /**
- * Limits the search for a competing request. Competing requests are close together, and a long run
- * has many requests.
+ * How many requests to scan when looking for a competing request. Competing requests are close
+ * together, so a long run need not be scanned in full.
  */
 const scannedRequestsMax = 1_000;
 
@@ -35,8 +35,8 @@ export function selectFaults(
 }
 
 /**
- * Returns faults for the remaining requests of each class, to try if time is left. The smallest
- * classes come first.
+ * Returns the faults that `selectFaults` skipped because they target a similar request. They are
+ * tried if time is left, smallest class first.
  */
 export function selectSimilarFaults(
   baseline: readonly EtcdRequestRecord[],
@@ -65,10 +65,12 @@ function findAllClasses(
 }
 
 /**
- * Finds the writes and watches of previously read keys that race with a later request. If the later
- * request writes one of the keys, the application may lose that write when the order changes. If it
- * is a read by another client, that client might have acted differently had it come first. Races
- * with a write sort first, closest first, because a close write is the most likely to recur.
+ * Finds `overtaken` faults. A candidate is a write or watch of a key that was read earlier. It has
+ * a race if, later in the run, either:
+ * - a request writes the key. If that write came first, the application might lose it.
+ * - another client reads the key. If that read came first, the client might act differently.
+ * Races with a write are listed first. The shortest gap comes first, since it is the most likely to
+ * recur.
  */
 function findRaceClasses({ requests: namedRequests, root }: NamedRequests): readonly FaultClass[] {
   const counts = new Map<string, number>();
@@ -106,9 +108,9 @@ function findRaceClasses({ requests: namedRequests, root }: NamedRequests): read
 }
 
 /**
- * Returns the next write to one of the request's keys. Failing that, returns the next write by a
- * client that read such a key and then wrote elsewhere. Without this request, that client would
- * have written the same key, as when two people book the same room.
+ * Returns the next write to one of the request's keys. If there is none, looks for another client
+ * that read one of these keys, and returns that client's next write. That client may have picked
+ * another key only because this one was taken, as when two people book the same room.
  */
 function findCompetingWrite(
   { sort, keys = [], client }: EtcdRequestRecord,
@@ -134,9 +136,9 @@ function findCompetingWrite(
 }
 
 /**
- * Finds a check-then-act race: the next read of a written key by another client. A client may reuse
- * the letter of one that has disconnected, so repeating `precedingRead` over another connection
- * also counts.
+ * Finds a check-then-act race: returns the next read of a written key by another client. The ID of
+ * a disconnected client can be reused, so a read also counts if it repeats `precedingRead` on
+ * another connection.
  */
 function findCompetingRead(
   write: EtcdRequestRecord,
@@ -214,8 +216,8 @@ function groupCandidates(
       // Frequent names come first, because they are the most likely to recur.
       .toSorted((a, b) => b.occurrences.length - a.occurrences.length)
       .map(({ name, sort, occurrences }): RequestFault => {
-        // Prefer the second renewal: at the first, the application has no key yet that would expire
-        // with the lease.
+        // For renewals, target the second one. At the first renewal, the application has not yet
+        // attached a key to the lease.
         const count =
           sort === 'renewal'
             ? Math.min(occurrences.length, 2)
@@ -237,16 +239,20 @@ type FaultRule = {
 const isKillableWrite = ({ sort, isKillable }: EtcdRequestRecord): boolean =>
   sort === 'write' && isKillable === true;
 
-/** Watches count too, because an application must not miss changes made before its watch starts. */
+/**
+ * An outage can start at a read, a write or a watch. Watches are included to check that the
+ * application does not miss changes made before its watch starts.
+ */
 const canStartOutage = ({ sort }: EtcdRequestRecord): boolean =>
   unaryTypes.includes(sort) || sort === 'watch';
 
 const faultRules: readonly FaultRule[] = [
-  // Requests are killable only if the user asked for process kills.
+  // The kill faults apply only if the user has named a process that may be killed.
   { kind: 'killed-before', appliesTo: isKillableWrite },
   { kind: 'killed-after', appliesTo: isKillableWrite },
   { kind: 'answer-lost', appliesTo: ({ sort }) => unaryTypes.includes(sort) },
-  // Only writes: for a read, the application cannot tell `refused` from `answer-lost`.
+  // Reads are skipped, because for a read `refused` has the same effect on the application as
+  // `answer-lost`.
   { kind: 'refused', appliesTo: ({ sort }) => sort === 'write' },
   {
     kind: 'lease-expired',
@@ -255,7 +261,7 @@ const faultRules: readonly FaultRule[] = [
   { kind: 'watch-ended', appliesTo: ({ sort }) => sort === 'event' },
   { kind: 'renewal-lost', appliesTo: ({ sort }) => sort === 'renewal', groupsByType: true },
   { kind: 'watch-compacted', appliesTo: ({ sort, isV2 }) => sort === 'event' && isV2 !== true },
-  // Events count too, because the watch has to resume on another member.
+  // Also applies to watch events, to check that the watch resumes on another member.
   {
     kind: 'leader-killed',
     appliesTo: ({ sort }) => unaryTypes.includes(sort) || sort === 'event',
@@ -266,8 +272,8 @@ const faultRules: readonly FaultRule[] = [
 ];
 
 /**
- * Requests share a group key if their names differ only in digits, or only after the first key
- * segment below `root`.
+ * Returns the key by which similar requests are grouped. It ignores digits in the request name, and
+ * keeps only the first path segment below `root` of each etcd key.
  */
 function getGroupKey(sort: RequestType, parts: LabelParts, root: string): string {
   const firstSegment = (key: string): string => {

@@ -126,7 +126,6 @@ const readOnlyRpcs: ReadonlySet<RpcName> = new Set<RpcName>([
   ...(['roleGet', 'roleList', 'leader', 'observe'] as const),
 ]);
 
-/** Whether the request leaves the store unchanged. */
 export function isRead(name: RpcName, request: object): boolean {
   return name === 'txn' ? isReadTxn(request as Txn) : readOnlyRpcs.has(name);
 }

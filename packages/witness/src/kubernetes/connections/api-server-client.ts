@@ -1,6 +1,6 @@
-// The proxy's client for the real API server. The proxy lacks the private keys of client
-// certificates, so it verifies them itself and passes the user name in headers. The server trusts
-// these headers only from the proxy.
+// The proxy's client for the real API server. It cannot present a user's client certificate, since
+// it lacks the private key. So it acts as a front proxy: it verifies the certificate itself, and
+// passes the user in `X-Remote-*` headers.
 import { once } from 'node:events';
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { Agent, request } from 'node:https';
@@ -16,7 +16,7 @@ export type ApiServerAddress = {
   readonly port: number;
   /** The CA that signed both the server's certificate and `front`, in PEM format. */
   readonly ca: string;
-  /** The proxy's client certificate, which the server trusts because of `frontProxyFlags`. */
+  /** The client certificate that authenticates the proxy to the server as a front proxy. See `frontProxyFlags`. */
   readonly front: Certificate;
 };
 
@@ -38,8 +38,9 @@ export function frontProxyFlags(caFile: string): Readonly<Record<string, string>
 }
 
 /**
- * Request headers that are not forwarded. Clients must not set their own user headers, and
- * responses must be uncompressed so that the proxy can read events.
+ * Request headers that are not forwarded. Dropping `X-Remote-*` keeps clients from claiming another
+ * identity. Dropping Accept-Encoding keeps responses uncompressed, so that the proxy can read watch
+ * events.
  */
 const strippedHeaders = /^(x-remote-|(host|expect|content-length|accept-encoding)$)/;
 /** Shorter than the server's idle timeout of 90 s, so that no request uses a connection that is being closed. */
@@ -67,7 +68,7 @@ export class ApiServerClient {
   ): Promise<IncomingMessage> {
     const options = this.buildRequestOptions(forwarded, { 'content-length': body.length });
     const outgoing = request({ ...options, ...(signal && { signal }) }).end(body);
-    // Errors after that point are reported to whoever reads the response.
+    // Prevent an unhandled 'error' event. Errors after the headers also surface on the response stream.
     outgoing.on('error', () => undefined);
     const [response] = (await once(outgoing, 'response')) as [IncomingMessage];
     return response;

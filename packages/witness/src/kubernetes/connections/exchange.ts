@@ -19,7 +19,7 @@ import {
 import { forwardResponse } from './transport.js';
 import type { Transport } from './transport.js';
 
-/** An API server itself accepts objects of 3 MiB. */
+/** A generous limit: an API server itself accepts objects of up to 3 MiB. */
 const bodyBytesMax = 64 * 1024 * 1024;
 
 export type ExchangeContext = Pick<ApiCall, 'connection' | 'user' | 'isDirect'> & {
@@ -36,7 +36,10 @@ export class Exchange {
   readonly #context: ExchangeContext;
   /** Aborted when the client stops waiting for the response. */
   readonly #clientGone = new AbortController();
-  /** Whether this is a request of the operator, which a simulated restart aborts. */
+  /**
+   * Whether a simulated restart aborts this request. True for the operator's requests, and false
+   * for the test's.
+   */
   mayFail = false;
 
   constructor(forwarded: ForwardedRequest, response: ServerResponse, context: ExchangeContext) {
@@ -137,7 +140,8 @@ export class Exchange {
     const code = response.statusCode ?? 0;
     entry.answer = summarizeResponse(apiRequest, code);
     const isWritten = entry.sort === 'write' && code < 300;
-    // Only the response has the created object's name, so this write cannot release a delayed request.
+    // A create request has no object name in its URL. Report an empty key range, so that it does
+    // not release a request that `overtaken` is delaying.
     const keys =
       apiRequest.verb === 'create' && apiRequest.name === undefined ? [emptyKeyRange] : entry.keys;
     const killAction = isWritten ? run.onWritten(entry, keys) : undefined;
@@ -189,8 +193,8 @@ export class Exchange {
 }
 
 /**
- * Socket and stream errors have a code. So do Node's invalid-argument errors, but those are a
- * `TypeError` or `RangeError`.
+ * Whether the error comes from a socket or stream. Such errors have a code. Node's invalid-argument
+ * errors have one too, so `TypeError` and `RangeError` are excluded.
  */
 function isConnectionError(error: unknown): boolean {
   const isMisuse = error instanceof TypeError || error instanceof RangeError;

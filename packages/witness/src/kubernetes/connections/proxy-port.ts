@@ -102,8 +102,8 @@ export class ProxyPort {
   }
 
   /**
-   * Simulates a restart by refusing connections for a while. If the test uses this port too, only
-   * aborts the operator's requests.
+   * Simulates an API server restart by refusing connections for `outageMs`. If the test shares this
+   * port, the port stays open and only the operator's requests are aborted.
    */
   #restart(run: KubernetesRun): void {
     if (run.sharesPortWithTest) {
@@ -202,7 +202,10 @@ function getCredentials({ headers }: ForwardedRequest): string | undefined {
   return getFirstHeader(headers, 'authorization') ?? findProtocolToken(headers);
 }
 
-/** The name only serves to tell callers apart, so the token is not verified here. The server verifies it. */
+/**
+ * Returns the request's user name, which is used only to tell callers apart. The token is therefore
+ * not verified here; the API server does that.
+ */
 function getUserName(forwarded: ForwardedRequest): string | undefined {
   const [, claims = ''] = getCredentials(forwarded)?.split('.') ?? [];
   const account = tryRead(

@@ -21,8 +21,8 @@ type Message = WatchEvent & { readonly isBinary: boolean };
 const bearerPrefix = 'base64url.bearer.authorization.k8s.io.';
 const httpToken = /^[\w!#$%&'*+.^`|~-]+$/;
 /**
- * Close codes (RFC 6455, 7.4.1). The last two are never sent: they mean a close frame without a
- * code, and no close frame at all.
+ * WebSocket close codes (RFC 6455, 7.4.1). `noStatus` (a close frame without a code) and `abnormal`
+ * (no close frame) are only reported locally, and never sent.
  */
 const closeCodes = { normal: 1000, noStatus: 1005, abnormal: 1006 };
 /** An API server uses no compression, and limits the size of objects itself. */
@@ -30,7 +30,10 @@ const socketOptions = { perMessageDeflate: false, maxPayload: 0 };
 /** A generous limit, since the client of a watch has nothing to send. */
 const clientMessageBytesMax = 64 * 1024 * 1024;
 
-/** Also returns false for a malformed handshake, so that the server rejects it with its own error. */
+/**
+ * Whether the request is a well-formed WebSocket handshake for a watch. A malformed one is tunneled
+ * instead, so that the API server rejects it with its own error.
+ */
 export function isWebSocketWatch(request: IncomingMessage, forwarded: ForwardedRequest): boolean {
   const { method, target, headers } = forwarded;
   const apiRequest = parseRequest(method, target);
@@ -96,7 +99,8 @@ function connect(
     agent,
     headers,
     finishRequest(request) {
-      // Set the path directly, because it would be normalized as part of the URL.
+      // Set the path here, because the `WebSocket` constructor would normalize it if it were part
+      // of the URL.
       request.path = forwarded.target;
       request.end();
     },
@@ -120,7 +124,8 @@ function relay(upgrade: Upgrade, upstream: WebSocket): OpenWatch<Message> {
   // Start reading now, because the first events may have arrived with the handshake. Text messages
   // arrive as strings.
   const messages = createWebSocketStream(upstream, { readableObjectMode: true });
-  // The reader of the stream still gets the error, even if it occurs before the first read.
+  // Prevent an unhandled 'error' event before the first read. The loop in `events` still gets the
+  // error.
   messages.on('error', () => undefined);
   let client: WebSocket | undefined;
   let closed: { readonly code: number; readonly reason?: Buffer } | undefined;
@@ -181,7 +186,10 @@ function accept({ request, head }: Upgrade, protocol: string | undefined): WebSo
   return client;
 }
 
-/** The ECONNRESET code marks this as a connection error, so that it is not reported as a bug in the proxy. */
+/**
+ * Creates an error with the code ECONNRESET, so that it is treated as a lost connection and not as
+ * a bug in the proxy.
+ */
 function createConnectionError(cause?: unknown): Error {
   const error = new Error('the WebSocket connection to the API server failed', { cause });
   return Object.assign(error, { code: 'ECONNRESET' });

@@ -24,8 +24,8 @@ import { SenderDetector } from './sender-detector.js';
 import type { InspectTest, RequestOrigin } from './sender-detector.js';
 
 /**
- * How often to scan for the operator's listening ports. One scan is not enough, because a manager
- * opens its ports while it starts.
+ * How often to scan for the operator's listening ports. One scan is not enough, because the
+ * operator opens its ports one by one during startup.
  */
 const portScanIntervalMs = 250;
 const cliToolPattern = /(^|\/)(kubectl|curl)$/;
@@ -38,7 +38,7 @@ export type KubernetesRunOptions = RunOptions & {
   readonly pause?: Pause | undefined;
 };
 
-/** A request, with everything that injecting a fault into it may require. */
+/** An API request, with the context needed to inject a fault into it. */
 export type ApiCall = RequestSource & {
   readonly apiRequest: ApiRequest;
   readonly user: string | undefined;
@@ -67,8 +67,8 @@ export class KubernetesRun extends Run {
   /** For each resource, the oldest version from which a watch may start. */
   readonly #oldestVersions = new Map<string, bigint>();
   /**
-   * Resources that the operator may be caching. A list counts too, because the operator may act on
-   * it before its watch starts.
+   * Resources that the operator has listed or watched, and so may be caching. A list is enough,
+   * because the operator may act on the result before its watch starts.
    */
   readonly #cachedResources = new Set<string>();
   #restartEndsAt = -Infinity;
@@ -94,8 +94,8 @@ export class KubernetesRun extends Run {
   }
 
   /**
-   * Identifies the request's sender, and may hold the request if it is the test's. Call this before
-   * `interceptRequest`.
+   * Identifies the request's sender. If the test sent it, may also delay it until the operator is
+   * idle. Call this before `interceptRequest`.
    */
   async admit(call: ApiCall): Promise<void> {
     if (this.isIdle) return;
@@ -119,7 +119,7 @@ export class KubernetesRun extends Run {
 
   override onAbandoned(entry: RequestEntry): void {
     super.onAbandoned(entry);
-    // This is called again when the connection of a held request closes, so keep the first end time.
+    // For a delayed request, this runs again when its connection closes. Keep the first end time.
     if (!('endedAt' in entry)) Object.assign(entry, { endedAt: this.elapsedMs });
   }
 
@@ -128,8 +128,8 @@ export class KubernetesRun extends Run {
   }
 
   /**
-   * Records a request and decides on its fault. The test's reads get no entry, because they are
-   * only polling and explain nothing.
+   * Records a request and decides whether to inject a fault. Reads by the test are not recorded,
+   * because they are only polling and would clutter the report.
    */
   interceptRequest(call: ApiCall): [entry?: RequestEntry, action?: FaultAction] {
     const { apiRequest, isDirect } = call;
@@ -153,8 +153,8 @@ export class KubernetesRun extends Run {
   }
 
   /**
-   * Records an event of the watch that `call` started, just before it reaches the operator, and
-   * decides on its fault.
+   * Records a watch event just before it reaches the operator, and decides whether to inject a
+   * fault. `call` is the request that started the watch.
    */
   interceptEvent(
     call: ApiCall,
@@ -187,7 +187,10 @@ export class KubernetesRun extends Run {
     if (/^\d+$/.test(resourceVersion)) this.#oldestVersions.set(resource, BigInt(resourceVersion));
   }
 
-  /** If the watch wants to resume from a discarded version, returns the oldest version that is still available. */
+  /**
+   * Returns the oldest available resource version if the watch starts from an older, expired one.
+   * Otherwise returns undefined.
+   */
   findExpiryVersion({ resource, query }: ApiRequest): bigint | undefined {
     const startVersion = query.get('resourceVersion') ?? '';
     if (!/^[1-9]\d*$/.test(startVersion) || query.get('sendInitialEvents') === 'true')
@@ -274,7 +277,10 @@ export class KubernetesRun extends Run {
     return { name: nameParts.filter(Boolean).join(' '), program, agent, isTest };
   }
 
-  /** Assigns letters by caller and not by connection, because an HTTP/1.1 client has many connections. */
+  /**
+   * Returns the client, with a letter as its ID. Letters are assigned per caller and not per
+   * connection, because an HTTP/1.1 client has many connections.
+   */
   #identifyClient({ connection, isDirect }: ApiCall, { caller, sender }: RequestInfo): Client {
     const name = sender === 'test' ? 'the test' : caller.name;
     const letter = this.#letters.get(name) ?? indexToLetters(this.#letters.size);

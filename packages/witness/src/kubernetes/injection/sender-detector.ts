@@ -1,13 +1,13 @@
-// Identifies who sent a request when the test and the operator share a process and a client.
-// Nothing on the wire tells them apart. But the sender blocks on the response, so while the request
-// is held, the test's stack traces show whether the test sent it.
+// Determines whether the test or the operator sent a request, when both share a process and a
+// client. Their requests look identical. But a sender blocks until it gets its response, so the
+// proxy holds the request and checks whether the test's stack traces show it waiting.
 import type { Clock } from '@corral/kit';
 import type { ApiRequest, Verb } from '../requests/api-request.js';
 import type { RequestInfo, Phase } from '../requests/request-record.js';
 
 /**
- * Samples what the test's own code is doing, at some moment after the call. Resolves to undefined
- * if that cannot be determined right now.
+ * Takes a snapshot of the test's phase and stack traces, no earlier than the time of this call.
+ * Resolves to undefined if none can be taken right now.
  */
 export type InspectTest = () => Promise<TestActivity | undefined>;
 
@@ -20,13 +20,16 @@ type TestActivity = {
 export type RequestOrigin = Pick<RequestInfo, 'sender' | 'phase'>;
 
 /**
- * After this many identical reads by the test, further ones are assumed to be its polling. This
- * saves inspections, which pause the process.
+ * Once the test has sent the same read this many times, further identical reads are assumed to be
+ * the test polling. This avoids stack inspections, which pause the process.
  */
 const pollCountMin = 3;
-/** Polling is still inspected now and then, because the operator may start to read the same object. */
+/** One in this many polls is still inspected, in case the operator has started to read the same object. */
 const pollsPerInspection = 8;
-/** An inspection is repeated because the test may be waiting for a different request that is about to finish. */
+/**
+ * The maximum number of stack inspections per request. One may not be enough, because the test may
+ * be waiting for another request that is about to finish.
+ */
 const inspectionsMax = 5;
 const inspectionIntervalMs = 20;
 
@@ -46,7 +49,10 @@ const verbsByMethodPrefix: readonly (readonly [RegExp, Verb])[] = [
 export class SenderDetector {
   readonly #clock: Clock;
   readonly #inspectTest: InspectTest;
-  /** For each target, how often the test has read it, or -Infinity once the operator has read it. */
+  /**
+   * How often the test has sent each read request, keyed by verb and URL. -Infinity once the
+   * operator has sent the same request.
+   */
   readonly #pollCounts = new Map<string, number>();
   /** The number of requests received for each verb. */
   readonly #requestCounts = new Map<Verb, number>();
@@ -85,8 +91,8 @@ export class SenderDetector {
   }
 
   /**
-   * Marks a request of the test as held until `released` resolves. The thread that waits for it
-   * cannot have sent the requests that arrive in the meantime.
+   * Tracks a test request that is held until `released` resolves. One test thread is blocked on it,
+   * so that thread is ruled out as the sender of requests that arrive meanwhile.
    */
   async trackHeld(verb: Verb, released: Promise<void>): Promise<void> {
     const request = { verb };
@@ -111,11 +117,12 @@ export class SenderDetector {
         if (index !== -1) awaitedVerbs.splice(index, 1);
       }
       const awaitsThisVerb = awaitedVerbs.includes(verb);
-      // Tests rarely watch, whereas managers start their watches while the test sends its first
-      // requests.
+      // A thread with an unknown verb is assumed not to be waiting for a watch. Tests rarely watch,
+      // and the operator starts its watches just as the test sends its first requests.
       const mayAwaitThisVerb = awaitedVerbs.includes('any') && verb !== 'watch';
       if (!awaitsThisVerb && !mayAwaitThisVerb) return { sender: 'operator', phase };
-      // If the stack shows no verb, release reads first, so that the test can make progress.
+      // If the stack shows no verb, attribute a read to the test right away, so that the test can
+      // make progress. For a write, inspect again.
       const isConclusive = awaitsThisVerb
         ? !mayAwaitPrevious && countBefore === this.#requestCounts.get(verb)
         : isRead;

@@ -7,8 +7,8 @@ import { findFaultEnd, findTestWrites, findWatchesEnd } from '../requests/timeli
 /** A pause before the test's final assertions. */
 export type Pause = {
   /**
-   * The pause starts at the test's first read after this many writes, and after the fault. Earlier
-   * steps keep their timing, and therefore their races.
+   * The pause starts at the first read after the test has made this many writes and the fault has
+   * been injected. Earlier steps of the test are not slowed down, so their races can still occur.
    */
   readonly afterWrites: number;
   /** The pause ends once the operator has sent nothing for this long. */
@@ -16,13 +16,13 @@ export type Pause = {
 };
 
 /**
- * Before its cleanup, every test waits until the operator has been quiet for this long, so that the
- * objects of different runs are comparable.
+ * Every test's cleanup is delayed until the operator has been idle for this many milliseconds. This
+ * makes the final objects of different runs comparable.
  */
 export const settledMs = 300;
 /**
- * Limits how much longer than `quietMs` a pause may take. Some operators are never quiet, and some
- * never resume a watch.
+ * The maximum time that a pause may last beyond `quietMs`. A limit is needed because some operators
+ * are never idle, and some never resume a watch.
  */
 const extraWaitMs = { short: 1_500, long: 6_000 };
 const pollMs = 25;
@@ -91,7 +91,7 @@ export class TestPauser {
   #busyUntil(): number {
     const { requests } = this.#run;
     const faultEnd = findFaultEnd(requests);
-    // A manager whose watches have all ended has been stopped, unless the fault ended them.
+    // If all watches have ended and no fault is still in effect, the operator has been shut down.
     const isStopped = faultEnd < Infinity && findWatchesEnd(requests) < Infinity;
     if (isStopped || requests.every(({ sort }) => sort !== 'watch')) return -Infinity;
     const endOf = ({ sort, at, endedAt = Infinity }: KubernetesRequestRecord): number =>

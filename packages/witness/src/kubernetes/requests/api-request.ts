@@ -26,7 +26,7 @@ const verbsByMethod: Readonly<Record<string, Verb>> = {
 };
 const resourcePath =
   /^(?<api>\/api\/[^/]+|\/apis\/(?<group>[^/]+)\/[^/]+)(?<watch>\/watch)?\/(?<rest>.+?)\/?$/;
-/** The subresources of a namespace. In a path, they take the position of a namespaced resource. */
+/** The subresources of a Namespace object. In a URL, they look like resources within that namespace. */
 const namespaceSubresources = ['status', 'finalize'];
 
 /** Returns undefined for requests that are not about objects, such as discovery, health checks and schemas. */
@@ -107,8 +107,8 @@ export function getObjectKeys({
 }
 
 /**
- * Uses English plural rules instead of discovery. Discovery lags behind for a new kind, and names
- * must be the same in every run.
+ * Derives the singular from English plural rules. API discovery is not used, because it lags behind
+ * for a new kind, and request names must be the same in every run.
  */
 function singularize(plural: string): string {
   if (plural === 'endpoints') return plural;

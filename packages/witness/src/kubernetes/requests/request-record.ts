@@ -25,8 +25,8 @@ export type RequestInfo = {
   readonly verb: Verb;
   readonly resource: string;
   /**
-   * The same for requests that differ only in the object, such as `update deployments.apps/status`
-   * or `ADDED pods`.
+   * The verb or event type, and the resource, such as `update deployments.apps/status` or
+   * `ADDED pods`. It groups requests that differ only in the object.
    */
   readonly class: string;
   /** Whether the request names a single object. */
@@ -37,7 +37,7 @@ export type RequestInfo = {
 
 export type KubernetesRequestRecord = RecordedRequest &
   RequestInfo & {
-    /** When the response or the watch ended, on the same time axis as `at`. */
+    /** When the response or the watch ended, in milliseconds since the start of the run. */
     readonly endedAt?: number;
   };
 
@@ -50,7 +50,10 @@ export function isEnvtestResource({ resource }: Pick<RequestInfo, 'resource'>): 
   return /^(customresourcedefinitions\.|\w+webhookconfigurations\.)/.test(resource);
 }
 
-/** Whether the resource is an Event or a Lease. Separate clients write these, independently of reconciliation. */
+/**
+ * Whether the resource is an Event or a Lease. Operators write these in the background with
+ * separate clients, independently of reconciliation.
+ */
 export function isBackgroundResource({ resource }: Pick<RequestInfo, 'resource'>): boolean {
   return ['events', 'events.events.k8s.io', 'leases.coordination.k8s.io'].includes(resource);
 }

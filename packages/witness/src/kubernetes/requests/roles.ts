@@ -8,11 +8,14 @@ export type Roles = {
   /** The operator's callers that the test uses too, as when both use envtest's single client configuration. */
   readonly shared: readonly string[];
   readonly others: readonly string[];
-  /** Also works for a caller that no run has recorded, such as one whose user name is different in every run. */
+  /**
+   * Whether a caller belongs to the operator. Also works for callers that no run has recorded, such
+   * as one with a random user name.
+   */
   readonly isOperator: (caller: Caller) => boolean;
   /**
-   * Whether the operator runs in the test's process. If so, every request from that process that
-   * the test did not send is the operator's, whichever client it uses.
+   * Whether the operator runs in the test's process. If so, any request from that process that the
+   * test did not send counts as the operator's.
    */
   readonly isInTest?: boolean;
 };
@@ -20,7 +23,7 @@ export type Roles = {
 export type RoleHints = {
   /** Whether the test has used the direct, fault-free port. */
   readonly usesDirect: boolean;
-  /** A substring of the names of the operator's callers. */
+  /** If set, callers whose name contains this text belong to the operator. */
   readonly word?: string | undefined;
 };
 
@@ -32,8 +35,8 @@ const defaultAgentPattern =
   /kubernetes\/[^/\s]+$|^fabric8-kubernetes-client|^Kubernetes Java Client|^OpenAPI-Generator|^node(-fetch.*)?$|^$/;
 
 /**
- * Infers the roles from requests recorded without a fault. An operator is recognized by its watches
- * of entire kinds.
+ * Infers the roles from the requests of baseline runs. An operator is recognized by watching all
+ * objects of a kind, as informers do.
  */
 export function inferRoles(
   requests: readonly KubernetesRequestRecord[],
@@ -58,8 +61,7 @@ export function inferRoles(
   const testCallers = distinctCallers(
     candidates.filter((request) => request.sort === 'write' && !isBackgroundResource(request)),
   ).filter((caller) => !isOperator(caller));
-  // A different user alone proves nothing, because permission tests use a second user besides their
-  // usual client.
+  // Compare user agents and not users, because a test of permissions also acts as a second user.
   const hasDistinctAgent = ({ program, agent }: Caller): boolean =>
     !defaultAgentPattern.test(agent) &&
     testCallers.some(
@@ -88,7 +90,10 @@ export function isTestRequest(roles: Roles, { caller, verb, sender }: RequestInf
   return !isOperator(caller) || (verb === 'get' && shared.includes(caller.name));
 }
 
-/** Excludes kubectl, because `kubectl wait` also opens watches. */
+/**
+ * Whether the request watches all objects of a kind, as an informer does. kubectl is excluded,
+ * because `kubectl wait` also opens watches.
+ */
 function isInformerWatch({
   sort,
   isOfOne: isSingleObject,

@@ -11,15 +11,16 @@ import type { KubernetesRequestRecord } from './request-record.js';
 import { isInformerRequest } from './timeline.js';
 
 export type FaultSelection = {
+  /** The faults to try first. */
   readonly cases: readonly RequestFault[];
-  /** Faults for the remaining requests of the same classes. */
+  /** Lower-priority faults: those for the other requests of each class, and those during the test's cleanup. */
   readonly similar: readonly RequestFault[];
   readonly races: readonly RequestFault[];
   /** The names of requests that may come from the test, because it shares a client with the operator. */
   readonly shared: ReadonlySet<string>;
 };
 
-/** A request with the name and count that it has once the test's requests are excluded. */
+/** An operator request whose `name` and `count` were recomputed without the test's requests. */
 type NumberedRequest = KubernetesRequestRecord;
 
 type FaultRule = {
@@ -78,8 +79,8 @@ export function selectFaults(
 }
 
 /**
- * Returns when the test's cleanup started. If no phases were recorded, the cleanup is taken to be
- * the final deletes through a shared client.
+ * Returns the time at which the test's cleanup started. If no phases were recorded, assumes that
+ * the cleanup is the trailing run of deletes sent through a shared client.
  */
 function findCleanupStart(
   run: readonly KubernetesRequestRecord[],
@@ -122,8 +123,9 @@ function numberOperatorRequests(
 }
 
 /**
- * Whether envtest sent the request during setup. In the test's process, envtest shares the
- * operator's client, but an operator sends nothing before it fills its cache.
+ * Whether envtest sent the request while setting up, through the client that it shares with the
+ * operator. An operator starts by filling its cache, so requests before the first list or watch are
+ * attributed to envtest.
  */
 function isEnvtestSetup(request: NumberedRequest, candidates: readonly NumberedRequest[]): boolean {
   const fillsCache = ({ verb }: NumberedRequest): boolean => verb === 'list' || verb === 'watch';
@@ -164,7 +166,8 @@ function createFaultRules(
     { kind: 'watch-expired', appliesTo: isEvent },
     { kind: 'watch-ended', appliesTo: isEvent, groupsByType: true },
     { kind: 'throttled', appliesTo: hasResponse, groupsByType: true },
-    // With a shared client, a restart would cut off the test too.
+    // Skip this fault if the test shares the operator's client, because a restart would disconnect
+    // the test too.
     {
       kind: 'restarted',
       appliesTo: (request) => isWrite(request) && !isShared,
@@ -174,8 +177,9 @@ function createFaultRules(
 }
 
 /**
- * Groups faults by class, and picks each class's first and last request. The last one matters
- * because no later reconciliation repairs the damage.
+ * Groups the requests by class, and creates a fault for each. `boundaries` targets the first and
+ * last request of a class. The last one matters because no later reconciliation can repair its
+ * effects.
  */
 function groupFaults(
   { kind, appliesTo, groupsByType = false }: FaultRule,
@@ -198,8 +202,8 @@ function groupFaults(
 }
 
 /**
- * Finds writes to an object that another sender writes later, grouped by class. Within a class, the
- * closest races come first.
+ * Returns `overtaken` faults, grouped by class, for writes to an object that another sender writes
+ * later. Within a class, the shortest gap between the two writes comes first.
  */
 function findRaces(
   requests: readonly NumberedRequest[],
@@ -213,7 +217,8 @@ function findRaces(
       (ambiguous.includes(request) && other.class !== request.class);
     if (request.sort !== 'write' || !request.isOfOne) return [];
     const competitor = run.find(
-      // Holding a write until the cleanup would only show that the test does not wait for that write.
+      // Ignore writes during cleanup. Delaying a write until then would only show that the test
+      // does not wait for it.
       (other) =>
         other.at > at &&
         other.phase !== 'clean-up' &&

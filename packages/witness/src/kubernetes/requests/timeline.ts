@@ -9,8 +9,8 @@ export const staleMs = 500;
 const retryAfterMs = 1_000;
 
 /**
- * Returns when the operator's view of the server was accurate again. Returns Infinity while a watch
- * has not resumed, and 0 if no fault was injected.
+ * Returns the time at which the fault stopped affecting the operator. Returns Infinity while an
+ * interrupted watch has not resumed, and 0 if no fault was injected.
  */
 export function findFaultEnd(requests: readonly KubernetesRequestRecord[]): number {
   const lastFaulted = requests.findLast(({ failure: fault }) => fault !== undefined);

@@ -102,8 +102,8 @@ function findField(message: Buffer | undefined, ...numbers: readonly number[]): 
   while (offset < message.length) {
     const tag = readVarint();
     const value = readVarint();
-    // These messages have only varint and length-delimited fields, and a varint has already been
-    // consumed.
+    // Skip varint fields, whose value was just read. The only other wire type in these messages is
+    // 2 (length-delimited).
     if ((tag & 7) !== 2) continue;
     if (tag >>> 3 === fieldNumber)
       return findField(message.subarray(offset, offset + value), ...nestedNumbers);

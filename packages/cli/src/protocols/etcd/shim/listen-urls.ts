@@ -13,8 +13,9 @@ export function readClientPorts(settings: Settings): readonly number[] {
 }
 
 /**
- * Returns changes that move blocked wildcard URLs to 127.0.0.1. Corral's nodes use etcd's default
- * ports on their own addresses, which prevents binding those ports on all addresses.
+ * Returns overrides that move wildcard listen URLs to 127.0.0.1 if their port cannot be bound on
+ * all addresses. That happens with etcd's default ports, which Corral's nodes use on their own
+ * addresses.
  */
 export async function rewriteBlockedWildcards(settings: Settings): Promise<SettingOverrides> {
   const changes: Record<string, string> = {};
@@ -29,8 +30,8 @@ export async function rewriteBlockedWildcards(settings: Settings): Promise<Setti
 }
 
 /**
- * Returns the addresses on which the fault proxy listens in the server's place. Throws an
- * explanatory error if it cannot serve `urls`.
+ * Converts an etcd's client URLs to the addresses on which the fault proxy listens instead. Throws
+ * an error with the reason if the proxy cannot serve them.
  */
 export function toProxyAddresses(urls: string): readonly ListenAddress[] {
   const addresses = urls.split(',').flatMap((text) => {

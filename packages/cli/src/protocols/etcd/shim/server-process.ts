@@ -16,7 +16,10 @@ import { systemClock } from '@corral/kit';
 import { fifoPath, livenessFd } from './scripts.js';
 
 const pollIntervalMs = 5;
-/** Limits the wait after a kill, because a child of a wrapper script may keep the FIFO open. */
+/**
+ * How long to wait for EOF on the FIFO after a kill. EOF may never come if a wrapper script's child
+ * inherited the FIFO.
+ */
 const killTimeoutMs = 2_000;
 
 export class ServerProcess {
@@ -78,7 +81,10 @@ export class ServerProcess {
   }
 }
 
-/** A FIFO that has no writer when it is opened never signals EOF, so this case needs its own check. */
+/**
+ * Returns true if the FIFO has a writer. A FIFO that is opened without one never signals EOF, so
+ * waiting for EOF would hang.
+ */
 function hasWriter(fd: number): boolean {
   try {
     return readSync(fd, Buffer.alloc(1)) > 0;

@@ -56,11 +56,12 @@ export class EtcdShim {
   readonly #server = createServer((socket) => void this.#serve(socket));
   readonly #sockets = new Set<Socket>();
   readonly #processes = new Set<ServerProcess>();
-  /** Requests are handled one at a time, because the port probes of one could take the ports of another. */
+  /** Serializes requests. Otherwise one request's port probes could briefly take the ports that another needs. */
   #queue: Promise<unknown> = Promise.resolve();
   #hasWarned = false;
-  /** The number of servers started since the last `stopServers`, and how many of them are behind the proxy. */
+  /** The number of servers started since the last `stopServers`. */
   startedCount = 0;
+  /** How many of the started servers are behind the fault proxy. */
   proxiedCount = 0;
 
   private constructor(options: ShimOptions) {
@@ -85,8 +86,8 @@ export class EtcdShim {
   addToPath(environment: Environment): Environment {
     // If PATH is unset, programs search the system's default path.
     const { PATH = '/usr/local/bin:/usr/bin:/bin' } = environment;
-    // npm prepends `node_modules/.bin`, which may contain Corral's own `etcd`. That one redirects
-    // to the shim through this variable.
+    // npm prepends `node_modules/.bin` to PATH, so Corral's own `etcd` binary may shadow the shim.
+    // That binary reads this variable and runs the shim.
     const CORRAL_ETCD_SHIM = join(this.#dir, 'etcd');
     return { ...environment, PATH: `${this.#dir}${delimiter}${PATH}`, CORRAL_ETCD_SHIM };
   }
@@ -134,7 +135,8 @@ export class EtcdShim {
     };
     if (args.some((arg) => /^--?(h|help|version)(=true)?$/.test(arg))) return unchanged;
     if (['gateway', 'grpc-proxy'].includes(args[0] ?? '')) {
-      // These subcommands are etcd clients, which Corral's etcd does not implement.
+      // Corral's etcd does not implement these subcommands, so use a real etcd if there is one.
+      // They are clients and need no proxy.
       const realEtcd = findTool('etcd', withUserPath(this.#options.context.environment), []);
       const usesCorralEtcd = this.#options.cluster.plan.etcd === undefined;
       return usesCorralEtcd && realEtcd !== undefined
@@ -167,8 +169,9 @@ export class EtcdShim {
   }
 
   /**
-   * Puts the fault proxy on the server's client URLs and returns the setting overrides for that.
-   * The advertised URLs do not change, so member lists point to the proxy.
+   * Makes the fault proxy listen on the server's client URLs, and returns overrides that move the
+   * server to a private port. The advertised URLs do not change, so member lists point to the
+   * proxy.
    */
   async #putBehindProxy(
     server: ServerProcess,
@@ -205,8 +208,8 @@ export class EtcdShim {
   }
 
   /**
-   * Returns a note for the shim to print. Also prints it once from Corral, because test suites
-   * often discard their etcd's output.
+   * Returns a note that the server runs without fault injection, for the shim to print. Corral also
+   * prints it once itself, because test suites often discard their etcd's output.
    */
   #warnUnproxied(error: unknown): readonly string[] {
     if (this.#options.proxy === undefined) return [];

@@ -1,5 +1,5 @@
-// Works out which files to migrate when a node switches to another image. These are all the files
-// that the node changed, except for those that the image provides, in-memory file systems, and
+// Selects the files to migrate when a node switches to another image. Everything that the node
+// changed is migrated, except for directories that belong to the image, in-memory file systems and
 // mounts. Does no I/O.
 import { posix } from 'node:path';
 
@@ -10,24 +10,27 @@ const deletedKind = 2;
 
 const excludedPaths = ['/usr', '/run', '/tmp', '/proc', '/sys', '/dev', '/etc/resolv.conf'];
 
-/** In a stopped container, Docker mounts its own files over these paths, which hides the node's versions. */
+/** When a container is stopped, Docker mounts its own files over these paths, hiding the node's copies. */
 export const shadowedPaths = ['/etc/hosts', '/etc/hostname'];
 
 /**
- * A file that lists the paths that the node has deleted, each terminated by NUL. It is needed
- * because the node may switch back to an earlier image.
+ * A file that lists every path that the node has deleted, each terminated by NUL. A later image may
+ * contain those paths again, for example after a rollback.
  */
 export const deletedListPath = '/etc/corral/deleted';
 
-/** Maps the path of each archive to request from Docker to the paths to take from that archive. */
+/**
+ * The files to copy, grouped by archive. Each key is a path to download from Docker as a tar
+ * archive, and its value is the paths to extract from it.
+ */
 export type ArchiveSelection = ReadonlyMap<string, ReadonlySet<string>>;
 
 type MigrationPlan = {
   readonly deleted: readonly string[];
   /**
-   * The archives to extract into each directory. Each directory takes one Docker call, because
-   * these calls are slow. Subdirectories come first, so that a directory's timestamps do not change
-   * after it has been restored.
+   * The archives to extract, grouped by target directory so that each directory needs only one slow
+   * Docker call. Subdirectories come before their parents, so that restoring them does not change a
+   * parent's restored timestamps.
    */
   readonly directories: readonly (readonly [string, ArchiveSelection])[];
   /** The entries of `shadowedPaths` that the node changed. */
@@ -61,8 +64,9 @@ export function planMigration(
 }
 
 /**
- * Returns the highest ancestor of `path` below `/` that contains no mount, or else `path` itself.
- * Large archives are preferred because links are preserved within an archive.
+ * Chooses the directory to download in order to get `path`: its highest ancestor below `/` that
+ * contains no mount, or else `path` itself. Large archives are preferred, because links are only
+ * preserved within one archive.
  */
 function findArchiveRoot(path: string, mounts: readonly string[]): string {
   const parent = posix.dirname(path);

@@ -40,7 +40,7 @@ const blockSize = 512;
  */
 const [paxHeaderType, longNameType, longLinkType] = ['x', 'L', 'K'];
 
-/** Turns entries, which may come from several archives, into one archive by appending the end marker. */
+/** Yields `entries` followed by tar's end-of-archive marker. The entries may come from several archives. */
 export async function* terminateArchive(
   entries: AsyncIterable<Buffer>,
 ): AsyncGenerator<Buffer, void> {
@@ -49,9 +49,9 @@ export async function* terminateArchive(
 }
 
 /**
- * Yields the raw bytes of the entries whose path is in `paths`, and stops reading after the last
- * one. Copying raw bytes preserves owners, times, links and capabilities without parsing them, and
- * is fast even for hundreds of megabytes. Directories in `paths` have no trailing slash.
+ * Yields the entries whose path is in `paths`, and stops reading after the last match. Write
+ * directories in `paths` without a trailing slash. Entries are copied byte for byte, which
+ * preserves owners, times, links and capabilities, and is fast even for hundreds of megabytes.
  */
 export async function* pickEntries(
   archive: AsyncIterable<Buffer>,
@@ -142,8 +142,8 @@ function parseSize(header: Buffer): number {
 }
 
 /**
- * Parses pax records such as `20 path=some/where
- * `, where the number is the record's length in bytes.
+ * Parses the records of a pax header, such as `20 path=some/where` followed by a newline. The
+ * number is the record's length in bytes.
  */
 function parsePaxRecords(bytes: Buffer): { path?: string | undefined; size?: string | undefined } {
   const records = new Map<string, string>();

@@ -20,13 +20,13 @@ export type ContainerRef = {
   readonly engine: Engine;
   readonly key: ClusterKey;
   readonly node: string;
-  /** The container's name. */
+  /** The container name, as opposed to the node name in `node`. */
   readonly name: string;
 };
 
 const remedies = ['corral image ls', 'corral image build node'] as const;
 
-/** These two names are only in use during an image change. */
+/** The temporary container names that are used during an image change. */
 const newContainerName = (name: string): string => `${name}-next`;
 const oldContainerName = (name: string): string => `${name}-former`;
 
@@ -80,8 +80,8 @@ export async function changeImage(
 }
 
 /**
- * Completes or rolls back an image change that was interrupted at some step, so that the node has
- * one container again.
+ * Completes or rolls back an interrupted image change, so that the node has exactly one container
+ * again. Works whichever step was interrupted.
  */
 export async function recoverImageChange({ engine, key, node, name }: ContainerRef): Promise<void> {
   const filters = { label: [...clusterFilter(key).label, `${nodeLabel}=${node}`] };
@@ -171,10 +171,11 @@ async function readDeletedList(
 }
 
 /**
- * Deletes paths in a stopped container. Docker can only add files there, so this runs the container
- * once with a script in place of its entrypoint.
- * Call it before copying the migrated files, which may be at a deleted path. Call it even if
- * `paths` is empty, because a container that never ran counts as empty and may be recreated.
+ * Deletes paths in a stopped container. Docker's API can only add files, so this runs the container
+ * once with its entrypoint replaced by a script.
+ * Call it before copying the migrated files, because some may be at a deleted path. Call it even if
+ * `paths` is empty, because Corral treats a container that has never run as empty, and may recreate
+ * it.
  */
 async function deletePaths(container: Docker.Container, paths: readonly string[]): Promise<void> {
   const { Path: entrypoint } = await container.inspect();
@@ -206,8 +207,8 @@ async function deletePaths(container: Docker.Container, paths: readonly string[]
 }
 
 /**
- * Extracts `entries` into the container. Aborts the request if the input fails, because dockerode
- * does not notice that.
+ * Extracts `entries` into the container. If reading `entries` fails, the request is aborted
+ * explicitly, because dockerode does not notice a failed body stream.
  */
 async function uploadEntries(
   container: Docker.Container,

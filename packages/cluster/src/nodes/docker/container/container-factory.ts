@@ -1,5 +1,5 @@
-// Creates a node's container and provides its configuration files. They arrive through a mounted
-// directory at the first start, and are copied into the container before later starts.
+// Creates a node's container and supplies its configuration files. The first start reads them from
+// a mounted directory. Before each later start, they are copied into the container.
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { createContainer } from '@corral/images/engine';
@@ -30,8 +30,8 @@ export class NodeContainerFactory {
   }
 
   /**
-   * Creates the container, replacing `existing`, which never ran and so holds no data. Unless
-   * `image` is set, keeps the image that the node was pinned to.
+   * Creates the node's container. `existing` is removed first, so it must never have run and must
+   * hold no data. `image` defaults to the image that the node is pinned to.
    */
   async recreate(existing: Docker.ContainerInspectInfo | undefined, image?: string): Promise<void> {
     const { engine, pinnedImage } = this.#options;
@@ -40,7 +40,7 @@ export class NodeContainerFactory {
     await this.create(this.name, selectedImage);
   }
 
-  /** Creates a container from `pinnedImage`, or by default from the image that matches this copy of Corral. */
+  /** Creates a container from `pinnedImage`. The default is the node image of this Corral build. */
   async create(name: string, pinnedImage: string | undefined): Promise<Docker.Container> {
     const { engine, key, ensureNetwork, node, plan, clusterDir } = this.#options;
     const configFiles = await this.#configFiles();

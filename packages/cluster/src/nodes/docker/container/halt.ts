@@ -14,7 +14,10 @@ const sigkillExitCode = 137;
 /** The HTTP statuses with which Docker rejects a signal for a container that has already exited. */
 const notRunningStatuses = [304, 404, 409];
 
-/** Halts a running container, whose restart policy must already be disabled. Rejects with Docker's error. */
+/**
+ * Shuts down a running container. The caller must have disabled its restart policy. Rejects with
+ * Docker's error.
+ */
 export async function halt(container: Docker.Container, clock: Clock): Promise<NodeStopResult> {
   const abortController = new AbortController();
   const exited = container.wait({ condition: 'not-running' }) as Promise<{
@@ -23,8 +26,8 @@ export async function halt(container: Docker.Container, clock: Clock): Promise<N
   exited.catch(() => undefined);
   const signalUntilExit = async (): Promise<never> => {
     const deadline = clock.now() + shutdownTimeoutMs;
-    // Repeat the signal, because the shell that runs before systemd ignores it. systemd tolerates
-    // repeated signals.
+    // Keep resending the signal, because it is ignored early in the boot, while a shell is still
+    // PID 1. systemd tolerates repeated signals.
     while (clock.now() < deadline) {
       await container.kill({ signal: stopSignal });
       await clock.sleep(resendIntervalMs, { signal: abortController.signal });

@@ -10,7 +10,7 @@ import type { ArchiveFile } from '../archive/tar.js';
 const mountPoints = { dev: '/usr/lib/corral/dev', initialFiles: '/usr/lib/corral/given' };
 
 export class MountedDirs {
-  /** The directory for code that was built from a working tree. */
+  /** The host directory for development code, which is built from a working tree. */
   readonly dev: string;
   /** Holds `files.tar`, which the container extracts at its first start (see `take-given` in docker/node). */
   readonly #initialFilesDir: string;
@@ -28,8 +28,8 @@ export class MountedDirs {
   }
 
   /**
-   * Creates the directories. Docker does not start a container whose mount sources are missing, as
-   * after the loss of the cluster's directory.
+   * Creates the directories. Docker refuses to start a container if its mount sources are missing,
+   * for example because the cluster's directory was lost.
    */
   create(): void {
     for (const path of [this.dev, this.#initialFilesDir]) {

@@ -24,7 +24,7 @@ export type NodeContainerSpec = {
   readonly mountedDirs: MountedDirs;
   /** The host path of the etcd binary, if the node runs real etcd. */
   readonly etcd?: string | undefined;
-  /** The host path of the store's initial data, if there is such data. */
+  /** The host path of etcd's initial data, if the cluster has some. */
   readonly data?: string | undefined;
 };
 
@@ -32,8 +32,8 @@ export type NodeContainerSpec = {
 export const stopSignal = 'SIGRTMIN+3';
 
 /**
- * The container's exit code if units had to be killed during the halt. Their names are in
- * `killedUnitsFile`. (`tell-killed` in docker/node)
+ * The container exits with this code if systemd had to kill units during shutdown.
+ * `killedUnitsFile` then lists them. (`tell-killed` in docker/node)
  */
 export const killedUnitsCode = 144;
 export const killedUnitsFile = '/etc/corral/killed-units';
@@ -45,10 +45,10 @@ export const killedUnitsFile = '/etc/corral/killed-units';
 export const leafWrapper = '/usr/lib/corral/leaf';
 
 /**
- * The seccomp profile of a node. Docker inside the node needs system calls that the default profile
- * denies. Swap calls are denied, because the node's capabilities allow them and swap affects the
- * whole host. Programs of an unlisted architecture are killed. (docker run --security-opt;
- * seccomp_arch_add(3))
+ * The seccomp profile of a node. It allows all system calls by default, because Docker inside the
+ * node needs some that Docker's default profile denies. Only swapon and swapoff are denied: the
+ * node's capabilities would permit them, and swap affects the whole host. Programs for an
+ * architecture that is not listed are killed. (docker run --security-opt; seccomp_arch_add(3))
  */
 export const seccompProfile = {
   defaultAction: 'SCMP_ACT_ALLOW',
@@ -73,8 +73,8 @@ export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerC
     Hostname: node.hostname,
     Labels: { ...nodeLabels(key, node), ...(isImagePinned && { [pinnedImageLabel]: image }) },
     StopSignal: stopSignal,
-    // Applies to `docker stop` and to a shutdown of the Docker daemon. The units have their own
-    // stop timeouts.
+    // This timeout only applies to `docker stop` and to a shutdown of the Docker daemon. The node's
+    // units have their own stop timeouts.
     StopTimeout: shutdownTimeoutMs / 1000,
     Env: ['container=docker', `container_uuid=${toUuid(node.machineId)}`],
     ExposedPorts: Object.fromEntries(ports.map(([port]) => [`${port}/tcp`, {}])),
@@ -132,7 +132,7 @@ function nodeMounts(spec: NodeContainerSpec): Docker.MountConfig {
   ];
 }
 
-/** Formats a 32-digit machine ID as a UUID, from which systemd reads it. (machine-id(5)) */
+/** Formats a 32-digit machine ID as a UUID, which is the form in which systemd reads it. (machine-id(5)) */
 function toUuid(machineId: string): string {
   return machineId.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
 }

@@ -16,7 +16,7 @@ import type { ArchiveFile } from '../archive/tar.js';
 
 export type NodeFilesOptions = {
   readonly node: NodePlan;
-  /** The command of the store's unit, if the node does not run Corral's store. */
+  /** The command that starts etcd, if the node does not run Corral's builtin store. */
   readonly command?: readonly string[];
   /** A command that runs before the store starts. */
   readonly preStartCommand?: string;
@@ -60,9 +60,9 @@ export function nodeFiles({
 }
 
 /**
- * Returns the files that let status queries report the cloud-config's units. systemd unloads a
- * finished oneshot unit unless another unit refers to it. So `corral-node.service` refers to these
- * units, through a dependency that has no effect.
+ * Returns the files that let status queries report on the cloud-config's units. systemd unloads a
+ * finished oneshot unit unless another unit refers to it. To keep them loaded,
+ * `corral-node.service` lists them in a dependency that has no effect.
  */
 function unitTrackingFiles(node: NodePlan): readonly ArchiveFile[] {
   const userData = getUserData(node);
@@ -81,8 +81,8 @@ function unitTrackingFiles(node: NodePlan): readonly ArchiveFile[] {
 }
 
 /**
- * Returns a drop-in that makes Docker pull in flanneld if the cloud-config starts or enables it.
- * Docker then uses flannel's subnet, however it is activated.
+ * Returns a drop-in that makes docker.service depend on flanneld, if the cloud-config starts or
+ * enables flanneld. Docker then uses flannel's subnet regardless of what starts it.
  */
 function dockerDropIn(node: NodePlan): string {
   const userData = getUserData(node);
@@ -95,8 +95,8 @@ function dockerDropIn(node: NodePlan): string {
 }
 
 /**
- * Returns the unit files that coreos-cloudinit writes at the first boot. If they already exist when
- * systemd starts, it does not have to reload all units later.
+ * Returns the unit files that coreos-cloudinit would write at the first boot. Installing them
+ * before systemd starts saves a reload of all units.
  */
 export function unitFiles(node: NodePlan): readonly ArchiveFile[] {
   const userData = getUserData(node);
@@ -116,7 +116,8 @@ export function unitFiles(node: NodePlan): readonly ArchiveFile[] {
 function nodeVariables(node: NodePlan): Readonly<Record<string, string>> {
   const [storeUrl] = nodeUrls(node).client;
   return {
-    // The system bundle includes the cluster's CA, but Node.js does not read it by default.
+    // The system CA bundle includes the cluster's CA. Node.js needs its own variable, because it
+    // ignores the system bundle by default.
     SSL_CERT_FILE: caBundlePath,
     NODE_EXTRA_CA_CERTS: caBundlePath,
     ...(storeUrl === undefined

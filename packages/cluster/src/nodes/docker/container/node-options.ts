@@ -9,20 +9,18 @@ export type DockerNodeOptions = {
   readonly key: ClusterKey;
   readonly plan: ClusterPlan;
   readonly node: NodePlan;
-  /** Returns the cluster's current nodes. */
   readonly nodes: () => readonly NodePlan[];
   /** The cluster's directory. It can be mounted, because the Docker daemon runs on the same host. */
   readonly clusterDir: string;
   readonly image: () => Promise<string>;
-  /** An image that takes precedence over `image`. */
+  /** If set, this image is used instead of `image`. */
   readonly pinnedImage?: string | undefined;
-  /** Resolves once the cluster's network exists. */
   readonly ensureNetwork: () => Promise<void>;
   readonly getCaCert: () => Promise<string>;
   readonly publicKey: () => Promise<string>;
   /** Whether the container may be created. If not, it must already exist, because it holds data. */
   readonly isNew: () => boolean;
-  /** Called after the node has started. The link rules of its previous boot are gone by then. */
+  /** Called after the node has started. A restart clears the node's link rules, so they must be reapplied. */
   readonly onStarted: (node: NodePlan) => Promise<void>;
   /** Called after a paused node has resumed. */
   readonly onResumed: (node: NodePlan) => Promise<void>;

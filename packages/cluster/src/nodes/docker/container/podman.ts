@@ -9,8 +9,9 @@ import { publicHost } from '../../../model/plan/discovery-url.js';
 import { seccompProfile } from './node-container.js';
 
 /**
- * Adapts a node's container options to Podman, which reads the seccomp profile from a file, does
- * not label the volumes that it creates implicitly, and may have no DNS server.
+ * Adapts a node's container options to Podman, which differs from Docker in three ways. It reads
+ * the seccomp profile from a file, it does not label the volumes that it creates implicitly, and it
+ * may have no DNS server.
  */
 export async function adaptForPodman(
   engine: Pick<Engine, 'docker'>,

@@ -1,5 +1,5 @@
-// Finds the Docker resources of clusters by their labels, in order to recover a cluster or to
-// remove its resources, whichever process created them.
+// Finds a cluster's Docker resources by their labels, regardless of which process created them.
+// Used to recover clusters and to remove them.
 import type Docker from 'dockerode';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError, systemClock } from '@corral/kit';
@@ -63,13 +63,13 @@ export async function listClusterNames(
   };
 }
 
-/** Whether one of the cluster's containers is running, paused or restarting, whoever started it. */
+/** Whether at least one of the cluster's nodes is running, paused or restarting, regardless of who started it. */
 export async function hasRunningNode(engine: Engine, key: ClusterKey): Promise<boolean> {
   const nodes = await listNodes(engine, key);
   return nodes.some(({ State: state }) => ['running', 'paused', 'restarting'].includes(state));
 }
 
-/** Returns the image that all the cluster's nodes are pinned to, if there is one. An added node uses it too. */
+/** Returns the pinned image if all the cluster's nodes have the same one, so that a new node can use it too. */
 export async function commonImage(engine: Engine, key: ClusterKey): Promise<string | undefined> {
   const nodes = await listNodes(engine, key);
   const images = new Set(nodes.map(({ Labels: labels }) => labels[pinnedImageLabel]));
@@ -83,7 +83,6 @@ function listNodes({ docker }: Engine, key: ClusterKey): Promise<Docker.Containe
 
 const destroyTimeoutMs = 15_000;
 
-/** The Docker resources of a cluster. */
 export type ClusterResources = {
   readonly containers: readonly string[];
   readonly volumes: readonly string[];
@@ -122,8 +121,9 @@ async function listAll(
 }
 
 /**
- * Removes all Docker resources of a cluster. Repeats until none is left, because a resource can
- * appear late if its creator died during the request. Throws ClusterError E_FAILED if some remain.
+ * Removes all Docker resources of a cluster, and repeats until none is left. A resource can still
+ * appear afterwards if a process died while Docker was creating it. Throws ClusterError E_FAILED if
+ * some remain.
  */
 export async function destroyCluster(
   engine: Engine,

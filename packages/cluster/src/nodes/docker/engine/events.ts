@@ -12,7 +12,7 @@ const reconnectDelayMs = 500;
 export type NodeEventHandlers = {
   readonly onStart: (node: string) => void;
   readonly onExit: (node: string) => void;
-  /** Called if the node exited because one of its programs rebooted it or powered it off. */
+  /** Called if the node exited because a program on it requested a reboot or a power-off. */
   readonly onShutdown: (node: string) => void;
 };
 
@@ -22,8 +22,8 @@ export type EngineEventHandlers = NodeEventHandlers & {
 };
 
 /**
- * A node exits with 133 on a reboot (set by systemd-reboot.service.d in docker/node), and with 0
- * when systemd powers off.
+ * The exit codes of a node that shut itself down: 133 for a reboot (set by systemd-reboot.service.d
+ * in docker/node), and 0 for a power-off.
  */
 const shutdownExitCodes = ['133', '0'];
 
@@ -37,7 +37,7 @@ export function watchContainerEvents(
   const abortController = new AbortController();
   let closeStream = (): void => undefined;
   const filters = { ...clusterFilter(key), type: ['container'], event: ['start', 'die'] };
-  // Docker replays the events since this time, so none is missed between two connections.
+  // On a reconnect, Docker replays the events since this time, so none is missed.
   let lastConnectedMs = clock.wallTime();
   const listen = async (): Promise<void> => {
     for (let isReconnect = false; !abortController.signal.aborted; isReconnect = true) {

@@ -21,15 +21,14 @@ const nodePlanLabel = 'io.corral.node-plan';
 /** The certificate of the cluster's CA. */
 export const caCertLabel = 'io.corral.ca';
 /**
- * Marks a node that reports the result of its boot on stdout. It is inherited from the image, so
- * containers of earlier releases lack it.
+ * Marks a node that reports the result of its boot on stdout. The label is inherited from the
+ * image. Containers from earlier releases lack it, and print no report.
  */
 export const reportsBootLabel = 'io.corral.tells-boot';
 
 /** Identifies a cluster by its Corral home directory and its name. */
 export type ClusterKey = { readonly home: string; readonly name: string };
 
-/** Returns the key of the cluster with this state directory. */
 export function toClusterKey({ dir, name }: Pick<ClusterState, 'dir' | 'name'>): ClusterKey {
   return { home: dirname(dirname(dir)), name };
 }
@@ -41,8 +40,8 @@ export function clusterLabels({ home, name }: ClusterKey): Labels {
 }
 
 /**
- * Returns the labels of the cluster's network. They hold the plan without the nodes, whose plans
- * are in their own labels.
+ * Returns the labels of the cluster's network, which store the cluster plan without its nodes. Each
+ * node's plan is stored in that node's labels.
  */
 export function networkLabels(key: ClusterKey, plan: ClusterPlan): Labels {
   return { ...clusterLabels(key), [planLabel]: JSON.stringify({ ...plan, nodes: [] }) };
@@ -87,8 +86,9 @@ export function planFromLabels(network: Labels, nodes: readonly Labels[]): Clust
 }
 
 /**
- * Returns the name of one of a cluster's Docker resources. It includes a hash of the home
- * directory, because two homes (of two users, or of a test) may have clusters with the same name.
+ * Returns the name of one of a cluster's Docker resources. The name includes a hash of the Corral
+ * home directory, because clusters in different homes (of other users or of tests) may share a
+ * name.
  */
 export function resourceName({ home, name }: ClusterKey, suffix: string | undefined): string {
   const homeHash = createHash('sha256').update(home).digest('hex').slice(0, 6);

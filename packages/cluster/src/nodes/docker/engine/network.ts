@@ -1,5 +1,5 @@
-// Creates and removes a cluster's private Docker network. Corral chooses its subnet, and finds it
-// by its labels.
+// Creates and removes a cluster's private Docker network. Corral chooses the subnet itself, and
+// finds the network again by its labels.
 import { networkInterfaces } from 'node:os';
 import { ClusterError } from '@corral/kit';
 import { createNetwork, engineErrorMessage, engineStatusCode } from '@corral/images/engine';
@@ -28,7 +28,8 @@ export async function ensureNetwork(
       Labels: networkLabels(key, plan),
       IPAM: {
         Driver: 'default',
-        // Omit the range on Podman, which does not assign addresses outside it even on request.
+        // Omit IPRange on Podman, which would reject the static node addresses because they are
+        // outside that range.
         Config: [
           { Subnet: subnet, Gateway: gateway, ...(!engine.isPodman && { IPRange: engineRange }) },
         ],

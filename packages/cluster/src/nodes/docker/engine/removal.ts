@@ -4,8 +4,8 @@ import type { Engine } from '@corral/images/engine';
 import { ClusterError, systemErrorCode } from '@corral/kit';
 
 /**
- * Converts a Docker error to a ClusterError with a matching ID. `action` completes the message "n1
- * cannot be ...".
+ * Converts a Docker error to a ClusterError with a suitable error code. `action` is a participle
+ * such as "started", as in "n1 cannot be started".
  */
 export function toNodeError(node: string, action: string, error: unknown): ClusterError {
   const message = engineErrorMessage(error);

@@ -1,5 +1,5 @@
 // Reads the result of a node's boot from its container's stdout (see `start-store` in docker/node).
-// This avoids an exec, which costs Docker as much as a container start.
+// Querying the node would need a `docker exec`, which takes as long as starting a container.
 import { PassThrough } from 'node:stream';
 import type Docker from 'dockerode';
 import type { Engine } from '@corral/images/engine';
@@ -8,7 +8,7 @@ import type { ExecResult } from './exec.js';
 /** Adds the `destroy` method, which dockerode's types omit. */
 type AttachStream = NodeJS.ReadWriteStream & { destroy(): void };
 
-/** Matches the last line of the report, which holds the exit code. The lines before it list the units. */
+/** Matches the last line of the boot report, which holds the exit code. The lines before it list the units. */
 const readyLinePattern = /^ready\t(\d+)\n/m;
 
 export type BootReport = {
@@ -18,8 +18,8 @@ export type BootReport = {
 };
 
 /**
- * Attaches to the container's output. Start the container only after this resolves, because the
- * report is printed once.
+ * Attaches to the container's output to read its boot report. Start the container only after this
+ * resolves, because the report is printed only once.
  */
 export async function attachBootReport(
   { docker }: Engine,

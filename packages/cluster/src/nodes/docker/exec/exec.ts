@@ -1,5 +1,5 @@
-// Runs a command in a container and collects its output and exit code, for the runtime's own use.
-// The user's commands, which need a terminal and streaming, go through access.ts.
+// Runs one of Corral's internal commands in a container, and collects its output and exit code. The
+// user's commands need a terminal and streaming, and go through access.ts.
 import { PassThrough } from 'node:stream';
 import { ClusterError } from '@corral/kit';
 import { engineErrorMessage } from '@corral/images/engine';

@@ -1,6 +1,6 @@
-// Accesses the files in a container. A running container uses its own tar, because Docker's archive
-// API does not see mounts such as the tmpfs at /run and /tmp. A container that is not running uses
-// the archive API.
+// Reads and writes the files in a container. If the container is running, this runs tar inside it,
+// because Docker's archive API cannot see mounts such as the tmpfs at /run and /tmp. Otherwise it
+// uses the archive API.
 import type { IncomingMessage } from 'node:http';
 import { posix } from 'node:path';
 import { PassThrough, pipeline } from 'node:stream';
@@ -131,8 +131,8 @@ export class DockerFiles implements FileAccess {
   }
 
   /**
-   * Extracts through Docker's archive API. That preserves the archive's owners, so they are first
-   * changed to root.
+   * Extracts an archive through Docker's archive API. That API preserves file owners, so the
+   * entries are changed to root first.
    */
   async #unpackViaArchiveApi(dir: string, archive: Readable): Promise<void> {
     const container = await this.#options.container();

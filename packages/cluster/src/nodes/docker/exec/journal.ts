@@ -36,16 +36,25 @@ const jsonFlags = [
   'json',
   '--output-fields=MESSAGE,_PID,SYSLOG_IDENTIFIER',
 ];
-/** When a tail has a filter, this many lines are read first. The number is quadrupled until enough lines match. */
+/**
+ * The number of lines to read first when a tail has a filter. It is multiplied by four until enough
+ * lines match.
+ */
 const initialSearchLines = 1_000;
-/** Backpressure pauses journalctl while this many lines are unread. */
+/** The maximum number of unread lines. At this limit, backpressure pauses journalctl. */
 const bufferedLinesMax = 10_000;
-/** Runs journalctl, and kills it when stdin closes. That happens however the reader exits. */
+/**
+ * Runs journalctl, and kills it when stdin closes. Stdin closes even if the reader crashes, so
+ * journalctl is never left running.
+ */
 const followScript = 'journalctl "$@" & journal=$!; cat >/dev/null; kill "$journal"';
 const retryMs = 500;
 /** Exit codes from this value up mean that the program could not be started or was killed. */
 const abnormalExitCodeMin = 126;
-/** Docker reports a container as running for a moment after its processes have died. */
+/**
+ * How long and how often to retry a failed read. Docker still reports a container as running for a
+ * moment after its processes have died.
+ */
 const [exitGraceMs, exitPollMs] = [2_000, 50];
 const journalDir = '/var/log/journal';
 
@@ -173,7 +182,7 @@ function canExec({ State: state }: Docker.ContainerInspectInfo): boolean {
   return state.Running && !state.Paused;
 }
 
-/** Whether the container has been removed or not yet created. */
+/** Whether the container does not exist, because it was removed or has not been created yet. */
 function isGone(container: Docker.Container): Promise<boolean> {
   return container.inspect().then(
     () => false,
@@ -222,15 +231,18 @@ class JournalSnapshot implements LogSource {
   }
 }
 
-/** Follows a node's journal. When the node restarts, even as another container, it resumes from the last entry. */
+/**
+ * Follows a node's journal. Resumes after the last entry when the node restarts, even if its
+ * container was replaced.
+ */
 class JournalFollower implements LogSource {
   readonly #options: JournalOptions;
   readonly #args: readonly string[];
   readonly #readHistory: () => Promise<readonly JournalEntry[]>;
   #lines: JournalEntry[] = [];
   /**
-   * Whether the last call to `next` returned all buffered lines, so that the following call must
-   * return an empty batch.
+   * True after `next` has returned a non-empty batch. The following call then returns an empty one,
+   * to signal that the reader has caught up.
    */
   #isEndOfBatch = false;
   /** Resumes journalctl's output. Set only while backpressure has paused it. */
@@ -238,7 +250,10 @@ class JournalFollower implements LogSource {
   #cursor: string | undefined;
   #seen = false;
   #isClosed = false;
-  /** The stdin of the running follow script. Ending it stops journalctl. Undefined while none is running. */
+  /**
+   * The stdin of the running `followScript`, or undefined if it is not running. Ending this stream
+   * stops journalctl.
+   */
   #input: PassThrough | undefined;
   #nextAttemptAt = -Infinity;
 
@@ -350,7 +365,7 @@ class JournalFollower implements LogSource {
   }
 }
 
-/** Builds the `--since` flag from an ISO 8601 time. (systemd.time(7): `@` and seconds) */
+/** Converts an ISO 8601 time to journalctl's `--since=@SECONDS` flag. (systemd.time(7)) */
 function sinceArgs(since: string | undefined): readonly string[] {
   return since === undefined ? [] : [`--since=@${Math.floor(Date.parse(since) / 1000)}`];
 }
@@ -359,9 +374,9 @@ function sinceArgs(since: string | undefined): readonly string[] {
 type JournalEntry = LogLine & { readonly cursor: string };
 
 /**
- * Parses journalctl's JSON output. (journalctl(1), -o json; systemd.journal-fields(7)) Corral's
- * programs log JSON, which is left unchanged. Other messages are prefixed with their time and
- * source.
+ * Parses journalctl's JSON output into log lines. Corral's programs log JSON, which is left
+ * unchanged. Other messages are prefixed with their time and source. (journalctl(1), -o json;
+ * systemd.journal-fields(7))
  */
 export function parseEntries(text: string, node: string): readonly JournalEntry[] {
   return text.split('\n').flatMap((line): JournalEntry[] => {
@@ -382,7 +397,8 @@ function decodeField(value: unknown): string {
   if (typeof value === 'string') return value;
   if (!Array.isArray(value)) return '';
   const values: readonly unknown[] = value;
-  // An array of other values means that the field occurs several times. Use its last value.
+  // An array of numbers holds bytes. Any other array means that the field occurs several times, and
+  // its last value is used.
   return values.every((item) => typeof item === 'number')
     ? Buffer.from(values).toString('utf8')
     : decodeField(values.at(-1));

@@ -14,8 +14,8 @@ export type StreamingExecOptions = {
 };
 
 /**
- * The environment variable that identifies the processes of one exec. Docker can start them, but
- * has no API to signal them.
+ * An environment variable that marks the processes of one exec, so that `signalExec` can find them.
+ * Docker has no API to signal them.
  */
 const execIdVariable = 'CORRAL_EXEC';
 /** A detach sequence that nobody will type. The default, Ctrl-P Ctrl-Q, conflicts with shell key bindings. */
@@ -66,7 +66,6 @@ export async function execStreaming(
   }
 }
 
-/** Whether both stdin and stdout are terminals. */
 export function isTerminal({ stdin, stdout }: Stdio): boolean {
   return [stdin, stdout].every(
     (stream) => (stream as { readonly isTTY?: boolean } | undefined)?.isTTY,
@@ -95,8 +94,8 @@ function attachTerminal(exec: Docker.Exec, { stdin, stdout }: Stdio): () => void
   const input = stdin as Partial<{ setRawMode(raw: boolean): void }> | undefined;
   const output = stdout as { readonly columns?: number; readonly rows?: number } & Writable;
   let isDetached = false;
-  // Retry, because Docker responds to the start before the program runs, and rejects a resize until
-  // then.
+  // Retry until the resize succeeds. Docker confirms an exec's start before the program is running,
+  // and rejects resizes until then.
   const sendSize = async (): Promise<void> => {
     for (let pauseMs = 5; !isDetached; pauseMs = Math.min(2 * pauseMs, 1_000)) {
       const { columns: w = 0, rows: h = 0 } = output;
@@ -151,7 +150,6 @@ async function demultiplex(
   }
 }
 
-/** Writes `data`, and waits for 'drain' if the sink's buffer is full. */
 async function write(sink: Writable, data: Buffer): Promise<void> {
   if (!sink.write(data)) await once(sink, 'drain');
 }

@@ -4,11 +4,11 @@ import type { NodeUnitInfo } from '../../../model/runtime/runtime.js';
 import type { ExecResult } from './exec.js';
 
 /**
- * A script that restarts the unit $0, even if it has hit its start limit, and then prints the
- * units. A separate query could return the previous state on a busy host, and each exec costs as
- * much as a container start.
- * If $1 is "kill", the main process receives only SIGKILL, and a new process that Restart= has
- * started by then keeps running.
+ * A script that restarts the unit named by $0, even if the unit has hit its start limit. It then
+ * prints the unit list, because a separate query could return the old state on a busy host, and
+ * each exec takes as long as starting a container.
+ * If $1 is "kill", the main process gets SIGKILL and no other signal. If Restart= has already
+ * started a replacement process, that one keeps running.
  */
 export const restartScript = `systemctl reset-failed "$0" 2>/dev/null
 if [ "$1" = kill ]; then
@@ -36,7 +36,8 @@ export function parseUnits(text: string): readonly NodeUnitInfo[] {
     const [name = '', state = '', subState = '', result = '', condition = '', , type, status = ''] =
       line.split('\t');
     if (name === '' || state === '') return [];
-    // Skip a unit that was never started, which is why its conditions were never evaluated.
+    // Skip units that were never started. Their conditions have never been evaluated, which shows
+    // as "-".
     if (state === 'inactive' && condition === '-') return [];
     if (state === 'failed') return [{ name, state, reason: `${subState}, ${result}` }];
     if (state === 'activating' && subState === 'auto-restart') {
@@ -73,8 +74,8 @@ const cacheTtlMs = 1_000;
 const queryTimeoutMs = 2_000;
 
 /**
- * Caches a node's unit list. Each query starts a process on both the host and the node, so frequent
- * callers share one result.
+ * Caches a node's unit list. Each query starts a process on both the host and the node, so calls in
+ * quick succession share one result.
  */
 export class UnitCache {
   readonly #clock: Clock;
@@ -92,7 +93,7 @@ export class UnitCache {
     return this.#text;
   }
 
-  /** Stores a unit list that the node printed as part of another command or its boot. */
+  /** Caches a unit list that came with the node's boot report or with the output of another command. */
   set(text: string): void {
     this.#text = text;
     this.#lastQuery = { startedAt: this.#clock.now(), done: Promise.resolve() };
@@ -125,7 +126,10 @@ export class UnitCache {
   }
 }
 
-/** Waits until `work` settles or `timeoutMs` passes, and then aborts the signal. Ignores a rejection of `work`. */
+/**
+ * Waits until `work` settles, but for at most `timeoutMs`. Then aborts the signal that was passed
+ * to `work`. A rejection of `work` is ignored.
+ */
 export async function waitAtMost(
   clock: Clock,
   timeoutMs: number,

@@ -26,11 +26,12 @@ const curlConnectFailedCode = 7;
 export class DockerLinks {
   readonly #options: DockerLinksOptions;
   readonly #rules = new Map<string, LinkRule>();
-  /**
-   * Rule updates run one at a time per node, with at most one more queued. The queued update
-   * applies the rules that are current when it starts.
-   */
+  /** The latest rule update of each node. A node's updates run one at a time. */
   readonly #lastUpdates = new Map<string, Promise<void>>();
+  /**
+   * The update that is waiting to run, at most one per node. It applies the rules that are current
+   * when it starts.
+   */
   readonly #queuedUpdates = new Map<string, Promise<void>>();
   #plan: ClusterPlan;
 
@@ -64,7 +65,7 @@ export class DockerLinks {
     await this.setRule(link, lossRatio === 0 ? passRule : { ...passRule, lossRatio });
   }
 
-  /** Applies all current rules of a node, which may just have started. */
+  /** Applies all the rules that involve `node`. Also works for a node that has just started. */
   apply(node: string): Promise<void> {
     const queued = this.#queuedUpdates.get(node);
     if (queued !== undefined) return queued;
@@ -87,7 +88,10 @@ export class DockerLinks {
     if (hasRules) await this.apply(node);
   }
 
-  /** Removes the rules that a previous cluster daemon left in `nodes`, by applying only this object's rules. */
+  /**
+   * Removes the rules that a previous Corral daemon left on `nodes`, by overwriting them with the
+   * current rules.
+   */
   async clear(nodes: readonly NodePlan[]): Promise<void> {
     await Promise.all(nodes.map(({ name }) => this.apply(name)));
   }
@@ -123,8 +127,8 @@ export class DockerLinks {
   }
 
   /**
-   * Probes a link by connecting to the store at its destination. If that node is not a member,
-   * connects in the opposite direction.
+   * Probes a link by connecting from the source node to etcd on the destination node. If the
+   * destination is not an etcd member, probes in the opposite direction.
    */
   async probe({ from, to }: DirectedLink): Promise<LinkProbe> {
     const [source, target] = [this.#getNode(from), this.#getNode(to)];
@@ -201,8 +205,8 @@ exit $filter`;
 }
 
 /**
- * Returns the client URL of a central node. Workers have none here, because their proxy only
- * forwards to other nodes.
+ * Returns the client URL of the node's etcd member. Returns undefined for a worker node, which only
+ * runs a proxy to the members.
  */
 function memberUrl(node: NodePlan): string | undefined {
   return node.role === 'central' ? nodeUrls(node).client[0] : undefined;
@@ -221,9 +225,9 @@ const flannelSubnetScript =
 
 /**
  * Returns a shell script that makes the kernel close a node's connections to `address` and
- * `peerSubnet`. It also covers the node's containers, which have their own network namespaces.
- * ss(8) reports no error if the kernel cannot close connections, so the script checks that the
- * previous ones are gone. New connections use other ports and do not affect that check.
+ * `peerSubnet`. It also closes those of the node's containers, which have their own network
+ * namespaces. ss(8) reports no error if the kernel lacks this feature, so the script checks that
+ * the old connections are gone. New connections use other ports and do not affect that check.
  */
 function resetScript(address: string, peerSubnet: string): string {
   const subnetFilter = /^[\d.]+\/\d+$/.test(peerSubnet) ? ` or dst ${peerSubnet}` : '';

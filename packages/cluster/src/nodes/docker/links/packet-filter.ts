@@ -2,8 +2,8 @@
 // connections, and tc classes for rate limits and delays. Does no I/O. Each script sets all the
 // node's rules, so it is idempotent. (iptables-restore(8), tc-htb(8), tc-netem(8))
 //
-// Containers inside nodes have their own IP addresses, and nodes may route between them. The MAC
-// address identifies the link that such a packet uses.
+// Containers inside nodes have their own IP addresses, and nodes may route between them. Such
+// packets are therefore matched by the MAC address of the node that forwards them.
 import { macAddress } from '../../../model/plan/addresses.js';
 import type { LinkRule } from '../../../model/runtime/runtime.js';
 
@@ -16,22 +16,22 @@ export type PeerRules = {
   /** The rule for packets received from the peer, if there is one. */
   readonly in: LinkRule | undefined;
   /**
-   * Whether the peer is the host. The host drops no packets when sending, so the node must drop
-   * them on arrival.
+   * Whether the peer is the host. Packet loss is normally applied by the sender. The host has no
+   * such rules, so the node drops its packets on arrival.
    */
   readonly isHost?: boolean;
 };
 
 const device = 'eth0';
 const chain = 'CORRAL';
-/** The chain for rules that match MAC addresses, which iptables only knows for incoming packets. */
+/** The chain for rules that match on MAC addresses. iptables supports that only for incoming packets. */
 const inboundChain = 'CORRAL-IN';
 
 /**
- * Returns a node's complete chains as input for `iptables-restore --noflush`. A cut drops packets
- * at the sender, so that a connection resumes at once after healing. It also drops them at the
- * receiver, so that it holds if the sender loses its rules. To refuse a connection, the receiver
- * responds with a TCP reset.
+ * Returns all of a node's rules as input for `iptables-restore --noflush`. A cut drops packets on
+ * both nodes. Dropping at the sender lets a connection resume at once when the cut is healed.
+ * Dropping at the receiver keeps the cut in place if the sender loses its rules. To refuse a
+ * connection, the receiver responds with a TCP reset.
  */
 export function filterTable(rules: readonly PeerRules[], nodeAddress: string): string {
   const peers = rules.filter(({ isHost }) => isHost !== true);
@@ -60,9 +60,10 @@ function rulesByAddress(rule: PeerRules): readonly string[] {
 }
 
 /**
- * Returns the rules for packets that a peer forwards for others, or that are addressed to something
- * other than this node. Packets to the node's own address are exempt from loss, which the sender
- * has already applied, even if NAT has redirected them to a container.
+ * Returns the rules for routed packets, such as those of containers inside nodes. They match the
+ * peer's MAC address instead of its IP address. Packets sent to the node's own IP address are
+ * exempt from packet loss, even if NAT redirects them to a container, because the sender has
+ * already applied it.
  */
 function routedRules(rules: readonly PeerRules[], nodeAddress: string): readonly string[] {
   const matchSender = ({ peer }: PeerRules): string =>
@@ -90,9 +91,9 @@ function routedRules(rules: readonly PeerRules[], nodeAddress: string): readonly
 }
 
 /**
- * Returns a shell script that installs the chains, and fails unless the kernel then has all their
- * rules. Some kernels cannot match MAC addresses. There the IP rules are enough, unless the node
- * routes traffic for containers.
+ * Returns a shell script that installs the iptables chains and verifies that all rules are in
+ * place. If the kernel cannot match MAC addresses, the script falls back to the IP rules alone. It
+ * fails instead if the node routes traffic for containers.
  */
 export function filterScript(rules: readonly PeerRules[], nodeAddress: string): string {
   const restoreScript = (table: string): string => `iptables-restore -w -n <<'END'

@@ -1,5 +1,5 @@
-// Runs a process cluster's discovery service, and a proxy through which its nodes reach it under
-// the public service's name, with a certificate from the cluster's CA.
+// Runs a process cluster's discovery service. Also runs a proxy that lets the nodes reach it as
+// discovery.etcd.io, with a certificate from the cluster's CA.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as installedService from '@corral/discovery-service';
@@ -30,7 +30,7 @@ export class ClusterDiscovery implements DiscoveryHandle {
   #publicProxy: DiscoveryProxy | undefined;
   #startCount = 0;
   #starting: Promise<void> | undefined;
-  /** Reused after a restart, because the nodes are already configured with this port. */
+  /** The proxy keeps its port across restarts, because the nodes are already configured with it. */
   #proxyPort = 0;
 
   constructor(options: ClusterDiscoveryOptions) {
@@ -41,7 +41,7 @@ export class ClusterDiscovery implements DiscoveryHandle {
     return join(this.#options.clusterDir, 'dev');
   }
 
-  /** The service must start before the nodes, because they receive the proxy's port when they start. */
+  /** Nodes must not start before this service, because they are given its proxy's port when they start. */
   readonly mayLag = false;
 
   /** The service's URL, or undefined while it is stopped. */
@@ -75,8 +75,8 @@ export class ClusterDiscovery implements DiscoveryHandle {
       tokens: [token, ...publicTokens].map((name) => ({ name, size })),
       strict: false,
       clock,
-      // Use new random numbers for each start, so that the service gets a new session. Otherwise
-      // its requests would be mistaken for retries from the previous run.
+      // Fork a different PRNG for each start, so that the service gets a new session. With the old
+      // one, its requests would be mistaken for retries.
       prng: prng.fork(`discovery ${this.#startCount++}`),
       logger: logger.child({ part: 'discovery' }),
       pid,

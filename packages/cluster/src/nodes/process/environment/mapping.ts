@@ -56,8 +56,9 @@ export function mapEnvironment(
 }
 
 /**
- * Throws if `dir` contains a symlink that leaves the node. `toHostPath` resolves the links to the
- * directory, but Corral's servers open its contents directly on the host.
+ * Throws if `dir` contains a symlink that points outside the node. `toHostPath` only resolves the
+ * symlinks on the way to `dir`. Corral's servers open the files inside it directly, so the host
+ * would follow those symlinks.
  */
 function rejectEscapingLinks(root: string, dir: string): void {
   const escape = findEscapingLink(root, dir);
@@ -71,9 +72,9 @@ function rejectEscapingLinks(root: string, dir: string): void {
 }
 
 /**
- * Returns the environment for a Corral program that runs on the host. Only the etcd and discovery
- * options come from the unit. Other variables come from `base`, because a unit's NODE_OPTIONS, for
- * example, would affect the host.
+ * Returns the environment for a Corral program that a unit runs on the host. Only the ETCD_,
+ * ETCDCTL_ and DISC_ variables come from the unit's `environment`. The rest come from `base`,
+ * because variables such as NODE_OPTIONS would let a unit affect the host.
  */
 export function builtinEnvironment(
   environment: Readonly<Record<string, string>>,
@@ -101,15 +102,16 @@ export function mapAddresses(
 }
 
 /**
- * Makes a member advertise its client proxy, so that a client that reads the member list cannot
- * bypass client faults. https URLs are unchanged, because the certificate names the node itself.
+ * Makes a member advertise its client proxy's address. Otherwise a client that reads the member
+ * list would connect directly and bypass injected faults. https URLs are left unchanged, because
+ * the certificate is for the node's own address.
  */
 export function advertiseClientProxy(
   environment: Readonly<Record<string, string>>,
   { address, proxyAddress }: Pick<NodeLocation, 'address' | 'proxyAddress'>,
 ): Record<string, string> {
   const name = 'ETCD_ADVERTISE_CLIENT_URLS';
-  // With discovery the variable is optional, and a member advertises its listen URLs by default.
+  // With discovery, the variable is optional. A member then advertises its listen URLs.
   const usesDiscovery = (environment['ETCD_DISCOVERY'] ?? '') !== '';
   const advertisedUrls =
     environment[name] ?? (usesDiscovery ? environment['ETCD_LISTEN_CLIENT_URLS'] : undefined);
@@ -121,8 +123,8 @@ export function advertiseClientProxy(
 }
 
 /**
- * Maps the flags of one of Corral's servers, which run on the host. Each flag is mapped like the
- * environment variable of the same name.
+ * Translates the addresses and paths in a Corral server's flags from the node to the host. Each
+ * flag is treated like its ETCD_ environment variable.
  */
 export function mapFlags(
   args: readonly string[],
@@ -142,9 +144,9 @@ export function mapFlags(
 }
 
 /**
- * Adds a server's default settings as explicit flags, so that they are mapped to the node too.
- * These are the data directory, whose name may be a path or a symlink, and the store's localhost
- * URLs.
+ * Adds a server's default data directory and, for etcd, its default localhost URLs as explicit
+ * flags, so that `mapFlags` translates them too. The default directory needs this because its name
+ * may contain a path or be a symlink.
  */
 export function withDefaultFlags(
   args: readonly string[],
@@ -184,17 +186,18 @@ export function withDefaultFlags(
 }
 
 /**
- * Returns the directory for code built from a working tree, which takes precedence over all other
- * programs. That code runs on the host, so the directory is outside the node's root, where no
- * cloud-config or unit can write.
+ * Returns the directory for development code, which is built from a working tree and overrides the
+ * installed programs. That code runs on the host, so the directory is kept outside the node's root,
+ * where no cloud-config or unit can write.
  */
 export function nodeDevDir(root: string): string {
   return join(dirname(root), 'dev');
 }
 
 /**
- * Returns a warning for each program in the node's /usr/lib/corral/dev, which only container nodes
- * use. A cloud-config, a unit or an older Corral may have put it there.
+ * Returns a warning for each program in the node's /usr/lib/corral/dev. Container nodes load
+ * development code from there, but process nodes ignore it. A cloud-config, a unit or an older
+ * Corral may have put it there.
  */
 export function ignoredCodeWarnings(
   root: string,
@@ -213,8 +216,8 @@ export function ignoredCodeWarnings(
 const serverNames = new Set(['etcd2', 'discovery-service']);
 
 /**
- * Whether the command is one of Corral's servers. They hold a pipe to the daemon, so they run on
- * the host. `etcd2 backup` does not count.
+ * Whether the command is one of Corral's servers. These run on the host instead of in the sandbox,
+ * because they hold a pipe to the daemon. `etcd2 backup` is not a server.
  */
 export function isBuiltinServer(
   path: string,

@@ -11,8 +11,8 @@ import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js'
 export const nodeMarkerVariable = 'CORRAL_NODE';
 
 /**
- * Returns the host path of the socket through which programs manage the units of the node at
- * `root`. Units see it at `defaultControlSocketPath`.
+ * Returns the host path of the node's control socket, which programs use to manage its units.
+ * Inside the node, the socket is at `defaultControlSocketPath`.
  */
 export function controlSocketPath(root: string): string {
   return join(
@@ -55,14 +55,20 @@ const fleetSocket = '/run/fleet.sock';
 
 export const fleetDropInPath = '/usr/lib/systemd/system/fleet.service.d/10-corral.conf';
 
-/** A drop-in under which fleet.service only counts as started once fleetctl can connect to its socket. */
+/**
+ * A drop-in that keeps fleet.service activating until its socket exists, so that fleetctl works
+ * once the unit has started.
+ */
 export const fleetDropIn = `[Service]
 Environment=FLEET_LISTEN=unix://${fleetSocket}
 Environment=FLEET_REPORTS_PORT=${fleetReportsPort}
 ExecStartPost=/bin/sh -c 'until [ -S ${fleetSocket} ] || ! kill -0 \${MAINPID}; do sleep 0.02; done'
 `;
 
-/** Returns the variables that point a user's fleetctl at the fleetd of the node whose files are under `root`. */
+/**
+ * Returns the environment variables that point fleetctl at a node's fleetd. `root` is the node's
+ * root directory, as fleetctl sees it.
+ */
 export function fleetEnvironment(root: string): Readonly<Record<string, string>> {
   return { FLEETCTL_ENDPOINT: pathToFileURL(join(root, fleetSocket)).href };
 }

@@ -5,8 +5,8 @@ import { join, relative, resolve } from 'node:path';
 import { pathExists, resolveInRoot } from '@corral/units';
 
 /**
- * Returns the host path with which a program in `cwd` opens the node's `path`. A relative path that
- * already resolves to that file is returned unchanged.
+ * Translates the node's `path` for a program that runs on the host in `cwd`. A relative path is
+ * returned unchanged if it already resolves to the right file.
  */
 export function toHostPath(root: string, cwd: string, path: string): string {
   const nodePath = path.startsWith('/') ? path : `/${relative(root, cwd)}/${path}`;
@@ -21,8 +21,8 @@ export function escapesRoot(root: string, link: string): boolean {
 }
 
 /**
- * Returns the first symlink at or under `hostPath` that the host resolves differently than the
- * node, with its target.
+ * Finds the first symlink at or under `hostPath` that resolves to a different file on the host than
+ * on the node. Returns the symlink and its target.
  */
 export function findEscapingLink(
   root: string,

@@ -1,5 +1,5 @@
-// The directed links of a process cluster. It keeps a relay for each service that one node connects
-// to on another, and the rules for the bytes in each direction.
+// Manages the links between the nodes of a process cluster. Keeps one relay per source node, target
+// node and service, and the link rules for each direction.
 import type { Clock, Prng } from '@corral/kit';
 import type { DirectedLink } from '@corral/trials';
 import { linkAddress } from '../../../model/plan/addresses.js';
@@ -37,7 +37,10 @@ export class ProcessLinks {
     await Promise.all([...this.#upEndpoints].map((endpoint) => this.#openRelaysTo(endpoint)));
   }
 
-  /** Makes the relays to a node's store or fleetd accept connections while it is up, and refuse them otherwise. */
+  /**
+   * Records whether a node's etcd or fleetd is up. The relays to that service refuse connections
+   * while it is down.
+   */
   async setServing(node: string, service: LinkedService, isUp: boolean): Promise<void> {
     const endpoint = endpointKey(node, service);
     if (isUp) {
@@ -67,8 +70,8 @@ export class ProcessLinks {
   }
 
   /**
-   * Probes a link by connecting to the store at its destination. If there is no relay to that
-   * store, connects in the opposite direction.
+   * Probes a link by connecting to etcd on the destination node. If there is no relay for that,
+   * probes in the opposite direction.
    */
   async probe({ from, to }: DirectedLink): Promise<LinkProbe> {
     const forwardRelay = this.#relays.get(relayKey({ from, to }, 'store'));
@@ -103,7 +106,10 @@ export class ProcessLinks {
     return newLinks;
   }
 
-  /** Lists each source, target and service that needs a relay. No node connects to a worker's store. */
+  /**
+   * Lists each combination of source, target and service that needs a relay. A worker's etcd needs
+   * none, because no other node connects to it.
+   */
   #listRoutes(): (readonly [source: NodePlan, target: NodePlan, service: LinkedService])[] {
     const { nodes } = this.#plan;
     return nodes.flatMap((target) =>

@@ -1,7 +1,7 @@
-// The relay for one ordered pair of nodes. Node S connects to 127.C.S.D to reach node D, and the
-// relay forwards to 127.C.0.D. This allows each pair to be cut, delayed, throttled, reset or
-// refused separately. A cut delays data and closes without dropping them, so the stream is intact
-// after healing.
+// The relay for one ordered pair of nodes. In cluster C, node S reaches node D by connecting to
+// 127.C.S.D, and the relay forwards to 127.C.0.D. Each pair can therefore be cut, delayed,
+// throttled, reset or refused separately. A cut holds back data and connection closes but drops
+// nothing, so the stream is intact after healing.
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import { resetConnection, setPauseAwareTimer, systemErrorCode } from '@corral/kit';
@@ -13,10 +13,11 @@ import { RelayedConnection } from '../../relay/relayed-connection.js';
 /** The minimum wait for a probe's response. A store on the same host responds within a few milliseconds. */
 const probeTimeoutMinMs = 150;
 /**
- * A busy store is slower, so a probe through the relay may take this many times as long as a direct
- * request. A paused store never responds, which `directTimeoutMs` covers.
+ * A probe through the relay may take this many times as long as a direct request, which allows for
+ * a busy store.
  */
 const relayLatencyFactor = 3;
+/** How long a probe waits if even the direct request gets no response, as when the store is paused. */
 const directTimeoutMs = 1_000;
 const versionRequest = 'GET /version HTTP/1.1\r\nHost: probe\r\nConnection: close\r\n\r\n';
 
@@ -80,8 +81,9 @@ export class LinkRelay {
   }
 
   /**
-   * Requests the target store's version through the relay, as a node would. A direct request
-   * calibrates the timeout, because on a busy host a slow store would otherwise look like a cut.
+   * Probes the link by requesting the target's /version through the relay. A parallel direct
+   * request measures how slow the target is and sets the timeout. Otherwise a slow store on a busy
+   * host would look like a cut link.
    */
   probe(): Promise<LinkProbe> {
     const { listenHost, targetHost, ports, clock } = this.#options;
@@ -142,8 +144,8 @@ export class LinkRelay {
         (server, i) =>
           new Promise<void>((resolve, reject) => {
             server.once('error', reject);
-            // If the relay is closed before it listens, the listen callback never fires, so resolve
-            // here.
+            // Also resolve on 'close', because the listen callback never fires if the server is
+            // closed first.
             server.once('close', resolve);
             server.listen({ host: listenHost, port: ports[i] ?? 0 }, resolve);
           }),

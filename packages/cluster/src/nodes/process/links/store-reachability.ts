@@ -1,6 +1,6 @@
-// Decides when other nodes can reach a node's store, which is as soon as it listens. Waiting for
-// readiness would deadlock, because the store only becomes ready after the others have connected
-// and sent their data. Earlier connections are refused, as they would be without relays.
+// Decides when to open the relays to a node's etcd, which is as soon as it listens. Waiting until
+// it is ready would deadlock, because it only becomes ready after the other members have connected
+// and sent their data. Until it listens, connections are refused, as they would be without relays.
 import { connect } from 'node:net';
 import { unbracketHost } from '@corral/kit';
 import type { Clock } from '@corral/kit';
@@ -24,8 +24,8 @@ export class StoreReachability {
   }
 
   /**
-   * Handles a new state of the store's unit. Resolves once `onChange` has handled that state,
-   * without waiting for the store to listen.
+   * Reports a new state of the store's unit to `onChange`, and resolves when that call has
+   * finished. If the unit is activating, also polls in the background until the store listens.
    */
   update(state: UnitState['state']): Promise<void> {
     this.#generation += 1;
@@ -47,9 +47,9 @@ export class StoreReachability {
 }
 
 /**
- * Whether a server listens at `url`. It connects, because reading /proc takes milliseconds. For
- * https it reads /proc anyway, because a TLS server logs an error for a connection that sends
- * nothing.
+ * Whether a server listens at `url`. For http, this tries to connect, which is faster than reading
+ * /proc. For https, it reads /proc, because a TLS server logs an error for each connection that
+ * sends nothing.
  */
 function isListening(url: string): boolean | Promise<boolean> {
   const { protocol, hostname, port } = new URL(url);

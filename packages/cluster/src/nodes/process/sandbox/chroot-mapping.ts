@@ -10,7 +10,7 @@ import type { ProgramPaths } from '../../../model/installation/installation.js';
 import type { NodeSandbox } from './node-sandbox.js';
 import { runtimeDir } from './mount-points.js';
 
-/** The PATH of systemd on CoreOS, with the runtime's programs first. */
+/** The default PATH of systemd on CoreOS, with Corral's programs prepended. */
 export const sandboxPath = `${runtimeDir}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/bin`;
 
 export type ChrootMappingOptions = {
@@ -36,8 +36,8 @@ export function createChrootMapping(options: ChrootMappingOptions): ChrootMappin
     runsInside: (path, args) => !runsOnHost(path, args),
     problem: findProblem,
     async refusal(lines: readonly ExecLine[]) {
-      // If the first argument is a variable or specifier, it may expand to a subcommand that is not
-      // a server.
+      // A first argument that starts with $ or % may expand to a subcommand such as `backup`, which
+      // is not a server.
       const isCertainlyServer = ({ path, words: args }: ExecLine): boolean =>
         isBuiltinServer(path, root, programs, args) && !/^[$%]/.test(args[0] ?? '');
       const sandboxedLines = lines.filter((line) => !isCertainlyServer(line));
@@ -58,9 +58,9 @@ export function createChrootMapping(options: ChrootMappingOptions): ChrootMappin
 }
 
 /**
- * Whether a program may run without a sandbox. That is allowed for Corral's clients and for
- * binaries under the node's root. Scripts are rejected, because they would use the host's
- * interpreter. So is the program that applies cloud-configs, which would modify the host.
+ * Whether a program may run without a sandbox. Only Corral's safe clients and ELF binaries under
+ * the node's root may. Scripts may not, because they would use the host's interpreter. Nor may
+ * coreos-cloudinit, because it would apply the cloud-config to the host.
  */
 function mayRunUnsandboxed(
   path: string,
@@ -78,8 +78,9 @@ function mayRunUnsandboxed(
 const unsafeEtcdctlCommands = new Set(['exec-watch', 'backup', 'import']);
 
 /**
- * Whether the command is a client that cannot affect the host. It errs on the safe side, and also
- * rejects a key that has the name of an unsafe command.
+ * Whether the command is a Corral client that cannot affect the host. To be safe, etcdctl is
+ * rejected if any argument is the name of an unsafe subcommand, even if that argument is only a
+ * key.
  */
 function isSafeClient(path: string, args: readonly string[]): boolean {
   const name = basename(path);

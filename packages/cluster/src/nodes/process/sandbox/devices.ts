@@ -21,7 +21,7 @@ import {
   touch,
 } from './mount-points.js';
 
-/** On most hosts these are symlinks into /usr. */
+/** Top-level host directories that programs need. On most hosts, those that exist are symlinks into /usr. */
 const systemDirs = ['bin', 'sbin', 'lib', 'lib32', 'lib64', 'libx32', 'nix', 'gnu'];
 /**
  * Host devices that the node may use. They are mounted read-only, which allows writing to them but
@@ -40,9 +40,9 @@ export function unitDeviceMounts(nodeDir: string, hasFullIdRange: boolean): Root
   const devDir = createDevDir(join(sandboxDir, 'dev'), ['pts', 'shm']);
   ensureSymlink('pts/ptmx', join(devDir, 'ptmx'));
   for (const name of sysfsDirs) mkdirSync(join(sandboxDir, 'sys', name), { recursive: true });
-  // Mount /proc read-only for the host's root, who could otherwise change kernel settings from any
-  // namespace. With a single UID it must be writable, because switching users writes an ID mapping
-  // there.
+  // If Corral runs as root, mount /proc read-only, because root could change the host's kernel
+  // settings from any namespace. With a single UID, /proc must be writable, because switching users
+  // writes an ID mapping there.
   const access = hasFullIdRange ? 'ro' : 'rw';
   const procSettings = ['sys', 'sysrq-trigger'].filter((name) => existsSync(`/proc/${name}`));
   const ptsOptions = 'newinstance,ptmxmode=0666,mode=0620,nosuid,noexec';
@@ -65,8 +65,8 @@ export function unitDeviceMounts(nodeDir: string, hasFullIdRange: boolean): Root
 }
 
 /**
- * Returns the mounts for a user's command, which sees the host's processes and terminals, and has
- * read-only access to its kernel settings.
+ * Returns the device mounts for a user's command. Unlike a unit, it sees the host's processes and
+ * terminals. Kernel settings are read-only.
  */
 export function sessionDeviceMounts(nodeDir: string): RootMounts {
   const terminalDir = join(nodeDir, 'inside', 'terminal');
@@ -113,7 +113,10 @@ const bootIdProcPath = 'sys/kernel/random/boot_id';
 
 const bootIdFile = (nodeDir: string): string => join(nodeDir, 'inside', 'own', 'boot-id');
 
-/** Generates and stores a new boot ID, and returns it in the format of %b. (systemd.unit(5), SPECIFIERS) */
+/**
+ * Generates and stores a new boot ID. Returns it without dashes, as systemd's %b specifier does.
+ * (systemd.unit(5), SPECIFIERS)
+ */
 export function newBootId(root: string): string {
   const id = randomUUID();
   const file = bootIdFile(dirname(root));
@@ -122,7 +125,10 @@ export function newBootId(root: string): string {
   return id.replaceAll('-', '');
 }
 
-/** Returns the mount that puts the node's boot ID in `proc`, the /proc that its programs see. */
+/**
+ * Returns the mount that replaces the host's boot ID with the node's. `proc` is the /proc directory
+ * that the node's programs see.
+ */
 function bootIdMount(nodeDir: string, proc: string): Mount {
   touch(bootIdFile(nodeDir));
   return bindReadOnly(bootIdFile(nodeDir), join(proc, bootIdProcPath));

@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { pathExists, resolveInRoot } from '@corral/units';
 import type { Mount } from '../../../model/state/mounts.js';
 
-/** The path of the runtime's files inside a node. Units cannot change them. */
+/** The directory inside a node that holds Corral's own files. Units cannot change them. */
 export const runtimeDir = '/run/corral';
 
 /** Creates a directory in a node and returns its host path. Symlinks are resolved within `root`. */

@@ -14,15 +14,18 @@ import { planToSpec, formatUpCommand } from '../../../model/planner/up-command.j
 export const systemPath = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'].join(delimiter);
 
 export type NamespaceOptions = {
-  /** `unit` also isolates processes. `person` (for a user's command) isolates only the files and the host name. */
+  /**
+   * `unit` is for a node's units, and isolates files, the host name and processes. `person` is for
+   * a user's command, and does not isolate processes.
+   */
   readonly kind: 'unit' | 'person';
   /**
-   * A script file that sh runs as root in the new namespaces. It must write `given` to fd 3 once it
-   * has them, write `ready` when its setup is done, and then wait for EOF on stdin.
+   * A script that sh runs as root in the new namespaces. It reports progress on fd 3: `given` once
+   * the namespaces work, and `ready` when its setup is done. It must then wait for EOF on stdin.
    */
   readonly script: string;
   readonly args: readonly string[];
-  /** The environment of the namespace process. Programs that enter the namespaces have their own. */
+  /** The environment of the process that keeps the namespaces alive. Programs that enter them do not inherit it. */
   readonly environment: Readonly<Record<string, string>>;
 };
 
@@ -55,8 +58,8 @@ export class NamespacesDeniedError extends ClusterError {
  */
 export async function createNamespaces(options: NamespaceOptions): Promise<NamespaceProcess> {
   const { kind, script, args, environment } = options;
-  // Wait for the ID mapping between the two unshare calls. Only then is the shell root, which may
-  // create the other namespaces.
+  // Create the user namespace first, and wait until its ID mapping has been written. Only then is
+  // the shell root, which it must be to create the other namespaces.
   const bootstrap = `echo mapped >&3; read -r go; exec unshare ${unshareFlags[kind].join(' ')} sh "$@"`;
   const child = spawn('unshare', ['--user', 'sh', '-c', bootstrap, 'sh', script, ...args], {
     env: { ...environment, PATH: systemPath },
@@ -84,7 +87,8 @@ export async function createNamespaces(options: NamespaceOptions): Promise<Names
     isAlive: () => child.exitCode === null && child.signalCode === null,
     kill() {
       trySignal(pid, 'SIGKILL');
-      // unshare exits after the processes in the namespaces, but not while it is stopped, so resume it.
+      // Resume unshare in case it was stopped. Otherwise it would not exit when the processes in
+      // the namespaces do.
       trySignal(unsharePid, 'SIGCONT');
     },
     exited,
@@ -127,8 +131,8 @@ function waitUntilReady(child: ChildProcess, progress: { text: string }): Promis
 }
 
 /**
- * Writes the ID mappings. Root keeps all its IDs. Any other user has a single ID, which is mapped
- * to root. (user_namespaces(7))
+ * Writes the UID and GID mappings of a user namespace. If Corral runs as root, all IDs map to
+ * themselves. Otherwise only the current user is mapped, to root. (user_namespaces(7))
  */
 function mapIds(pid: number): void {
   const identityMap = (file: string): string =>
@@ -153,7 +157,10 @@ export function hasFullIdRange(): boolean {
   return lines.some((line) => Number(line.trim().split(/\s+/)[2]) > 65_000);
 }
 
-/** Returns the first child of a process. Without CONFIG_PROC_CHILDREN it has to scan all processes. (proc(5)) */
+/**
+ * Returns the PID of a process's first child. On kernels without CONFIG_PROC_CHILDREN, this scans
+ * all processes. (proc(5))
+ */
 export function findFirstChild(pid: number): number | undefined {
   try {
     const [firstPid] = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ');

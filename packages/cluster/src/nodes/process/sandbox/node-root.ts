@@ -1,6 +1,7 @@
 // Builds the root file system that a node's programs see. It consists of the node's directory, the
-// host's /usr (read-only), and the few files and devices that programs need. This code writes as a
-// host process, so it resolves every path that a unit could have replaced within the node's root.
+// host's /usr (read-only), and the few files and devices that programs need. This code runs on the
+// host, and a unit could have replaced any path with a symlink, so such paths are resolved within
+// the node's root.
 import {
   chmodSync,
   copyFileSync,
@@ -22,7 +23,10 @@ import { ensureSymlink, ensureDirInRoot, runtimeDir, bindReadOnly, touch } from 
 import { sandboxPrograms, writeIfChanged, writePrograms } from './shims.js';
 
 export type RootPlan = {
-  /** Contains `root` (the node's files) and `inside` (the runtime's files for the sandbox). */
+  /**
+   * The node's directory. It contains `root` (the node's file system) and `inside` (Corral's files
+   * for the sandbox).
+   */
   readonly nodeDir: string;
   readonly hostname: string;
   readonly address: string;
@@ -44,7 +48,10 @@ export type RootMounts = {
 };
 
 const nodeDirs = '/usr /var/log /tmp /home /opt/bin /root /srv /run /mnt /media'.split(' ');
-/** Files in the host's /etc that the host's programs read. The node's own versions take precedence. */
+/**
+ * Files from the host's /etc that programs in the host's /usr need. They are mounted into a node
+ * unless it has its own.
+ */
 const hostEtcFiles = (
   'ld.so.cache ld.so.conf ld.so.conf.d alternatives services protocols mime.types ssl/certs ' +
   'ssl/openssl.cnf pki ca-certificates crypto-policies terminfo inputrc bash.bashrc profile ' +
@@ -53,9 +60,10 @@ const hostEtcFiles = (
 const generatedHeader = '# Written by Corral; without this line the file stays as it is.\n';
 
 /**
- * Creates or updates the node's unmounted files, and returns the mounts for the rest.
- * `programsSubdir` selects a separate directory of programs for callers other than the node's
- * units. Such a caller may be another installation of Corral, whose code is at other paths.
+ * Writes the files that the node's root needs, and returns the mounts that provide the rest.
+ * `programsSubdir` is where Corral's programs are installed. A user's command needs a different one
+ * than the units, because it may come from another Corral installation, whose code is at other
+ * paths.
  */
 export function prepareRoot(plan: RootPlan, programsSubdir = '.'): RootMounts {
   const root = join(plan.nodeDir, 'root');
@@ -145,8 +153,9 @@ function isEmpty(path: string): boolean {
 }
 
 /**
- * Writes the programs to usr/bin, and links them from usr/sbin. The links are skipped if the host's
- * /usr/sbin is a symlink, because an overlay directory would hide its contents.
+ * Writes the programs to usr/bin under `dir`, and symlinks them from usr/sbin. The symlinks are
+ * skipped if the host's /usr/sbin is itself a symlink, because overlaying it with a directory would
+ * hide its contents.
  */
 function installPrograms(dir: string, programs: Readonly<Record<string, string>>): void {
   writePrograms(join(dir, 'usr', 'bin'), programs);

@@ -12,9 +12,10 @@ import type { RootPlan } from './node-root.js';
 import { prepareRejectionsMount, takeRejection } from './shim-rejections.js';
 
 /**
- * The script that runs as PID 1 of the node. It builds the root file system and detaches the
- * host's, reaps orphans, changes the host name on request, and exits when the daemon does. As root
- * it also forbids nested namespaces, in which a program could regain dropped privileges.
+ * The init script, which runs as the node's PID 1. It mounts the root file system and detaches the
+ * host's. It then reaps orphans, changes the host name on request, and exits when the daemon does.
+ * If Corral runs as root, it also forbids nested namespaces, in which a program could regain
+ * dropped privileges.
  */
 const initScript = `set -e
 for tool in nsenter setpriv setsid; do
@@ -57,13 +58,13 @@ done
 
 export type NodeSandboxOptions = {
   readonly plan: () => RootPlan;
-  /** Marks the sandbox's processes, so that leftovers can be found. */
+  /** Environment variables that mark the sandbox's processes, so that leftovers can be found. */
   readonly environment: Readonly<Record<string, string>>;
   /** Shared by all nodes of a daemon, because a kernel that denies namespaces to one node denies them to all. */
   readonly namespaceSupport: NamespaceSupport;
   /**
-   * False forces the fallback for kernels without overlay file systems, which is otherwise detected
-   * automatically.
+   * Set to false to use bind mounts instead of an overlay file system. By default, this fallback is
+   * used only if the kernel rejects the overlay.
    */
   readonly overlays?: boolean | undefined;
 };
@@ -105,12 +106,12 @@ export class NodeSandbox {
     await this.#starting;
   }
 
-  /** Returns and clears the reason why a shim rejected a call during this invocation of a unit. */
+  /** If a shim rejected a call from this invocation of a unit, returns the reason and clears it. */
   takeRejection(invocationId: string): string | undefined {
     return takeRejection(this.#options.plan().nodeDir, invocationId);
   }
 
-  /** Kills all processes in the sandbox. The next program creates a new one. */
+  /** Kills all processes in the sandbox. A new sandbox is created when the next program needs one. */
   async destroy(): Promise<void> {
     const namespaces = this.#namespaces ?? (await this.#starting);
     this.#namespaces = undefined;

@@ -13,15 +13,18 @@ import { prepareRoot } from './node-root.js';
 import { ensureDirInRoot, bindReadWrite } from './mount-points.js';
 import type { RootPlan } from './node-root.js';
 
-/** The directories that the node replaces. All others come from the host, as does the process list. */
+/**
+ * The directories in which a user's command sees the node's files. All other directories, and the
+ * process list, are the host's.
+ */
 const replacedDirs = ['/etc', '/var', '/run', '/opt', '/srv', '/home', '/root', '/tmp'];
 
-/** The directory of the session's programs, under the node's `inside` directory. */
+/** The subdirectory of the node's `inside` directory that holds Corral's programs for user commands. */
 const programsSubdir = 'person';
 
 /**
- * Sets up the mounts. The /usr overlay comes last, because it has its own `node` command, which
- * would hide the host binary that an earlier mount uses as its source.
+ * The script that sets up the mounts. It mounts the /usr overlay last, because the overlay's `node`
+ * command would hide the host's Node.js binary, which is the source of another mount.
  */
 const setupScript = `set -e
 mount --make-rprivate /
@@ -44,8 +47,8 @@ export type UserContext = {
 };
 
 /**
- * Whether `program` can be found in the session's sandbox. A program that is only on the host, or
- * missing, is run without the sandbox.
+ * Whether `program` would be found inside the sandbox for user commands. Other programs are run
+ * without the sandbox.
  */
 export function isVisibleInSession(program: string, nodeDir: string, user: UserContext): boolean {
   const root = join(nodeDir, 'root');
@@ -111,15 +114,16 @@ function findUserDirs({ environment, directories }: UserContext): readonly strin
   const programDirs = PATH.split(':')
     // The node has its own programs in /opt/bin.
     .filter((dir) => dir !== '/opt/bin')
-    // Keep the parent of a bin directory, because an installation needs more than its executables.
+    // For a bin directory, keep its parent visible, because programs also need the other files of
+    // their installation.
     .map((dir) => (/^[.]?bin$/.test(basename(dir)) ? dirname(dir) : dir));
   const isDirectory = (path: string): boolean =>
     isAbsolute(path) && existsSync(path) && statSync(path).isDirectory();
   const candidates = [HOME, PWD, ...directories, ...programDirs]
     .filter(isDirectory)
     .map((path) => resolve(path))
-    // Keep only paths inside a replaced directory. The one exception is /root itself, if it is the
-    // user's home.
+    // Only paths inside a replaced directory need a mount. A replaced directory itself is never
+    // kept, except for /root when it is the user's home.
     .filter((path) => (path === HOME && path === '/root') || isInsideReplacedDir(path));
   const uniqueDirs = [...new Set(candidates)];
   return uniqueDirs.filter(

@@ -1,5 +1,6 @@
-// Lets a shim tell the supervisor why it rejected a call, through a file that is named after the
-// calling unit's invocation ID. This way no other output of a program is mistaken for a rejection.
+// Lets a shim tell the supervisor why it rejected a call. The shim writes the reason to a file
+// named after the calling unit's invocation ID, so that ordinary program output is never mistaken
+// for a rejection.
 import {
   chmodSync,
   closeSync,
@@ -18,8 +19,8 @@ const dirName = 'refused';
 const bytesMax = 400;
 
 /**
- * A shell function that prints a reason, records it for the supervisor, and exits with 1. A user's
- * call has no invocation ID, so it is not recorded.
+ * A shell function for shims that prints a reason, records it for the supervisor, and exits with 1.
+ * Calls from outside a unit have no invocation ID, and are not recorded.
  */
 export const rejectFunction = `refuse() {
   echo "$1" >&2
@@ -41,8 +42,8 @@ export function prepareRejectionsMount(nodeDir: string): Mount {
 }
 
 /**
- * Reads and removes the rejection of an invocation. The file is untrusted, because a unit can put
- * anything there, including a symlink.
+ * Reads and deletes the rejection reason that was recorded for a unit invocation. The file is
+ * untrusted, because a unit can put anything there, including a symlink.
  */
 export function takeRejection(nodeDir: string, invocationId: string): string | undefined {
   if (invocationId === '') return undefined;

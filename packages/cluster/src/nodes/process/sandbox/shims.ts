@@ -1,6 +1,6 @@
-// The programs that a node's scripts find at their CoreOS paths. They are Corral's own programs,
-// small shims that affect only the node, and shims that fail with a message because they need a
-// real machine.
+// The programs that a node's scripts expect at their CoreOS paths. There are three kinds: wrappers
+// for Corral's own programs, small shims that affect only the node, and shims that fail with a
+// message because the real program needs a real machine.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { shellQuote } from '@corral/kit';
@@ -9,7 +9,7 @@ import type { ProgramPaths } from '../../../model/installation/installation.js';
 import { runtimeDir } from './mount-points.js';
 import { rejectFunction } from './shim-rejections.js';
 
-/** The unsupported programs, grouped by the reason. */
+/** Programs that process nodes cannot run, keyed by the reason that their error message gives. */
 const unsupportedPrograms: Readonly<Record<string, readonly string[]>> = {
   'no systemd': [
     'loginctl',
@@ -112,7 +112,10 @@ socket(my $socket, PF_UNIX, SOCK_DGRAM, 0) or die "systemd-notify: $!\\n";
 send($socket, join("\\n", @notes), 0, pack_sockaddr_un($path)) or die "systemd-notify: $path: $!\\n";
 `;
 
-/** Provides `nodeShim`, as container nodes do. On the host it may be in a user's home directory. */
+/**
+ * Provides the `node` command, which container nodes also have. The host's binary may be in a
+ * user's home directory, which units cannot see.
+ */
 const nodeShim = `#!/bin/sh\nexec ${runtimeDir}/node "$@"\n`;
 
 function unsupportedShim(name: string, reason: string): string {
@@ -121,8 +124,8 @@ function unsupportedShim(name: string, reason: string): string {
 }
 
 /**
- * Returns a wrapper for one of Corral's programs. As for units, code from a working tree takes
- * precedence over the installed code.
+ * Returns a wrapper script for one of Corral's programs. Like a unit, it prefers development code
+ * to the installed code.
  */
 function builtinWrapper(name: string, file: string): string {
   return `#!/bin/sh
@@ -167,8 +170,8 @@ export function writePrograms(dir: string, programs: Readonly<Record<string, str
 }
 
 /**
- * Returns the scripts, by name, that reboot or power off a node by calling systemctl. (halt(8),
- * shutdown(8)) `systemctl` is the path of the node's systemctl.
+ * Returns the reboot, poweroff, halt and shutdown scripts, keyed by name. Each calls the node's
+ * systemctl, whose path is `systemctl`. (halt(8), shutdown(8))
  */
 export function powerPrograms(systemctl: string): Readonly<Record<string, string>> {
   const file = shellQuote(systemctl);
@@ -181,8 +184,8 @@ export function powerPrograms(systemctl: string): Readonly<Record<string, string
 }
 
 /**
- * Returns a script that runs `command`. It ignores the options that control how a machine prepares
- * for shutdown, because they do not apply to a node.
+ * Returns a script that runs `command`. Options such as --force and --no-sync are accepted and
+ * ignored, because they only matter on a real machine.
  */
 function powerShim(command: string): string {
   return `#!/bin/sh

@@ -1,6 +1,7 @@
 // Starts and signals the processes of a node's units. Corral's servers run on the host, and all
-// other programs in the sandbox. There the spawned process only enters the namespaces and waits.
-// Signals go to the program itself, which has its own session, and both exit together.
+// other programs run in the sandbox. For those, the spawned process is only a wrapper that enters
+// the namespaces and waits for the program to exit. Signals go to the program itself, which has its
+// own session.
 import { basename } from 'node:path';
 import type { Duplex } from 'node:stream';
 import {
@@ -30,8 +31,8 @@ const capabilities = (
 ).split(' ');
 
 /**
- * The first shell command in the sandbox. It reports its PID on `pipe`, and then reads and
- * evaluates the script that starts the program or reports why it cannot.
+ * The first shell command that runs in the sandbox. It writes its PID to the control pipe, and then
+ * reads the `commandScript` from that pipe and evaluates it.
  */
 const bootstrapScript = (pipe: number): string =>
   `echo "pid $$" >&${pipe}; script=$(cat <&${pipe}); eval "$script"`;
@@ -47,7 +48,7 @@ export class UnitProcesses implements ProcessManager {
   readonly #environment: Readonly<Record<string, string>>;
   readonly #sandboxed = new Map<number, SandboxedProcess>();
 
-  /** `environment` is for the waiting wrapper process, and marks it as belonging to the node. */
+  /** `environment` is the environment of the wrapper processes. It marks them as belonging to the node. */
   constructor(sandbox: NodeSandbox, environment: Readonly<Record<string, string>>) {
     this.#sandbox = sandbox;
     this.#environment = environment;
@@ -169,14 +170,15 @@ function switchUserCommand({ name, uid, gid }: Account): readonly string[] {
     const groups = name === String(uid) ? '--clear-groups' : '--init-groups';
     return [...dropCapabilities, `--reuid=${uid}`, `--regid=${gid}`, groups];
   }
-  // Only one ID is mapped. A nested user namespace can give it another number.
+  // Without root, only one UID is mapped. To run as another user, remap that UID in a nested user
+  // namespace.
   if (uid === 0 && gid === 0) return dropCapabilities;
   return ['sh', '-c', mapUserScript, String(uid), String(gid)];
 }
 
 /**
- * Runs a command in a user namespace with the given IDs. If it cannot, exits with 217, as systemd
- * does when it cannot switch users.
+ * A script that runs a command in a new user namespace, with UID $0 and GID $1. If unshare is too
+ * old for that, it exits with 217, as systemd does when it cannot switch users.
  */
 const mapUserScript = `if unshare --help | grep -q -e --map-user; then
   gid=$1
@@ -189,7 +191,7 @@ exit 217`;
 /** Variables that are read-only in some shells. */
 const readOnlyShellVariables = new Set(['UID', 'EUID', 'PPID', 'SHELLOPTS', 'BASHOPTS']);
 
-/** Returns the file descriptor of the control pipe, which follows those of the program's sockets. */
+/** Returns the file descriptor of the control pipe. It is the first one after stdio and the program's sockets. */
 function controlPipeFd({ sockets = [] }: ProcessRequest): number {
   return 3 + sockets.length;
 }
@@ -213,8 +215,8 @@ function commandScript(request: ProcessRequest, setup = ''): string {
       readOnlyShellVariables.has(name) ? [`${name}=${quote(value)}`] : [],
     ),
   ];
-  // Without overlay file systems, Corral's programs and shims may exist only in the runtime's own
-  // bin directory.
+  // Fall back to Corral's own bin directory. Without overlay file systems, Corral's programs and
+  // shims may exist only there.
   const fallbackFile = /^\/(usr\/)?s?bin\//.test(file)
     ? `${runtimeDir}/bin/${basename(file)}`
     : file;

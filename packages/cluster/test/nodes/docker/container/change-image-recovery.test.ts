@@ -21,7 +21,10 @@ class ImageChangeFixture {
     node.files.delete('/etc/skel/profile');
   }
 
-  /** Returns the container reference for a newly started client. */
+  /**
+   * A reference to the node's container, as a newly started Corral process would have it. Reading
+   * it resets the fake's call count.
+   */
   get containerRef(): ContainerRef {
     const { engine } = this.containers;
     return { engine, key: { home: '/home', name: 'c' }, node: 'n1', name: 'n1' };
@@ -33,7 +36,7 @@ class ImageChangeFixture {
     );
   }
 
-  /** The remaining containers, reduced to the properties that define the node. */
+  /** The containers that still exist, each with its name, its files and whether it has ever run. */
   get remainingContainers(): unknown {
     return this.containers.all.map(({ name, files, startedAt }) => ({
       name,
@@ -67,7 +70,7 @@ it.each([
     expect([call, fixture.remainingContainers]).toEqual([call, intactNode]);
   }
 
-  // There is one run for each API call, and a last one without a crash.
+  // The loop ran once per Docker API call, plus once without a crash.
   expect(images.length).toBeGreaterThan(20);
   expect(images.join(' ')).toMatch(/^(old )+(new ?)+$/);
 });

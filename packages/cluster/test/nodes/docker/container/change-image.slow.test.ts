@@ -11,7 +11,10 @@ const containers = await detectContainerSupport();
 const name = `image-${process.pid}`;
 const otherImage = `corral/node:test-${randomUUID().slice(0, 8)}`;
 
-/** Lists the node's files, except for those that each start rewrites and the timestamps of their directories. */
+/**
+ * Lists the node's files. It omits the files that each boot rewrites, and the timestamps of the
+ * directories that contain them.
+ */
 const snapshotScript = `
   cd / && find home opt root srv var/lib/own -printf '%p %y %m %U:%G %n %l %Ts\\n' | sort
   find etc -printf '%p %y %m %U:%G %l\\n' | grep -v corral | sort

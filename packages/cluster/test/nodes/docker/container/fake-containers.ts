@@ -83,7 +83,7 @@ export class FakeContainers {
   #calls = 0;
   #seconds = 0;
 
-  /** Returns the engine as a newly started client sees it, and resets the call count. */
+  /** Returns a fake `Engine` for a newly started client process, and resets the call count. */
   get engine(): Engine {
     this.#calls = 0;
     const docker = {
@@ -105,7 +105,7 @@ export class FakeContainers {
     return container;
   }
 
-  /** Creates a container through a counted API call. */
+  /** Like `add`, but counts as a Docker API call, so it can crash. */
   create(...args: Parameters<FakeContainers['add']>): Promise<Docker.Container> {
     return this.#call(() => this.#createHandle(this.add(...args).id));
   }

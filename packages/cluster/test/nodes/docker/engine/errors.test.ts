@@ -23,7 +23,8 @@ describe('Docker error messages', () => {
 });
 
 it('rejects a Docker daemon that may be on another machine', async () => {
-  // 0.0.0.0 is not a loopback address, but still reaches this test's server.
+  // Use 0.0.0.0, which Corral treats as remote because it is not a loopback address, but which
+  // still reaches this test's server.
   const version = JSON.stringify({ Version: '20.10.24', ApiVersion: '1.41' });
   const server = createServer((_request, response) => void response.end(version));
   onTestFinished(() => void server.close());

@@ -26,6 +26,6 @@ it('reports node starts, exits and reboots from a stream split mid-line', async 
 
   expect(started).toEqual(['n1', 'w1']);
   expect(exited).toEqual(['w1', 'w2']);
-  // w2 was killed (exit code 137), so it did not request its shutdown.
+  // w2 is not listed, because it was killed (exit code 137) and did not shut itself down.
   expect(shutdowns).toEqual(['w1']);
 });

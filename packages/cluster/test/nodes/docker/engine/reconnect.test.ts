@@ -15,8 +15,9 @@ import { testPlan } from '../../../support/plan.js';
 type ContainerState = { readonly policy: string; readonly status: string; readonly code: number };
 
 /**
- * Whether the runtime starts a node whose container is in this state. `duringInspect` runs while
- * the inspect request is pending.
+ * Simulates a restart of the Docker daemon with a node's container in the given state, and returns
+ * whether the runtime starts the node. `duringInspect` runs while the runtime waits for the
+ * container's state.
  */
 async function isRestartedAfterReconnect(
   { policy, status, code }: ContainerState,

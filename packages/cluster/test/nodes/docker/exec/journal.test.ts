@@ -7,8 +7,8 @@ import { expect, it } from 'vitest';
 import { Journal } from '../../../../src/nodes/docker/exec/journal.js';
 
 /**
- * Returns a fake container whose journalctl exits with `code`. It is reported as running
- * `runningChecks` times, and has no journal on disk.
+ * Returns a fake container whose journalctl exits with `code`. Its first `runningChecks`
+ * inspections report it as running, and later ones as stopped. It has no journal on disk.
  */
 function createFakeContainer(code: number, runningChecks: number): Docker.Container {
   let remainingChecks = runningChecks;

@@ -101,7 +101,7 @@ afterAll(async () => {
   rmSync(tempDir, { recursive: true, force: true });
 });
 
-/** Runs a command over ssh with only that user's key, and returns its stdout. */
+/** Runs a command over ssh as `user`, offering only that user's key, and returns its stdout. */
 async function sshAs(user: keyof typeof keys, command: string): Promise<string> {
   const key = join(tempDir, user);
   writeFileSync(key, keys[user].privateText, { mode: 0o600 });

@@ -1,6 +1,6 @@
 // Tests the component images on their own. They are built locally without a registry or network,
-// and run as `docker run` would run them. Only the images that the test built are removed
-// afterwards.
+// and started as by `docker run`. Afterwards, images that already existed are kept, and those built
+// by this test are removed.
 import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

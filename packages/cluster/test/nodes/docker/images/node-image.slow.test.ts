@@ -178,8 +178,8 @@ describe.runIf(containers !== undefined)('a container of the node image', () => 
       await node.exec('hostnamectl', 'set-hostname', 'other');
       expect(await node.exec('cat', '/etc/hostname')).toBe('other\n');
       expect(await node.exec('systemctl', 'is-system-running', '--wait')).toBe('running\n');
-      // x32 system calls must not kill the program. Exit code 126 means that the host is not x86-64
-      // and cannot run it.
+      // Check that the seccomp profile does not kill a program that makes x32 system calls. Exit
+      // code 126 is also fine: it means that the host is not x86-64 and cannot run the program.
       const script = `echo ${x32ProgramBase64} | base64 -d >/tmp/other; chmod +x /tmp/other; /tmp/other; echo $?`;
       expect(['7', '126']).toContain((await node.exec('sh', '-c', script)).split('\n').at(-2));
     },

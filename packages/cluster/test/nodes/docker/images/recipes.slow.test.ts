@@ -45,8 +45,8 @@ const recipes: Readonly<Record<string, Recipe>> = {
       const sshRule = '-A INPUT -p tcp -m tcp --dport 22 -j ACCEPT';
       const before = (await exec('iptables', '-S')).split('\n');
       expect(before).toEqual(expect.arrayContaining(['-P INPUT DROP', sshRule]));
-      // The runtime's current cut must survive a restore and precede all other rules. A cut that
-      // was saved with the rules must not return.
+      // After iptables-restore, Corral's current link cut must still be in place, ahead of all
+      // other rules. An old cut that was saved in the rules file must not come back.
       const cutTable = (peer: string): string =>
         filterTable([{ peer, out: { ...passRule, cut: true }, in: undefined }], '10.0.0.1');
       const script = `iptables-restore -n <<'END'\n${cutTable('10.0.0.8')}END\n${hookScript}
@@ -111,8 +111,8 @@ const recipes: Readonly<Record<string, Recipe>> = {
   'sysctl.yaml': {
     verify: async ({ exec }) => {
       expect(await exec('cat', '/proc/sys/net/core/somaxconn')).toBe('1024\n');
-      // Match by identifier and not by unit, because journald cannot look up the unit in /proc once
-      // the program has exited.
+      // Filter by syslog identifier instead of by unit. journald finds a line's unit through /proc,
+      // which fails once the program has exited.
       await exec('journalctl', '--sync');
       const output = await exec('journalctl', '-q', '-o', 'cat', '-t', 'systemd-sysctl');
       expect(output).toContain("Couldn't write '262144' to 'vm/max_map_count'");
@@ -159,8 +159,8 @@ describe.runIf(containers !== undefined)('example recipes', () => {
       );
 
       await verify(node, await node.exec('/usr/lib/corral/wait-ready'));
-      // The timeout is long because all nodes boot concurrently.
     },
+    // The timeout is long because all nodes boot concurrently.
     180_000,
   );
 });

@@ -15,8 +15,8 @@ const cutRule = { ...passRule, cut: true };
 let lastOctet = 10;
 
 /**
- * Starts an echo server behind a relay with a unique address. With `isMute`, the server only sends
- * what the test writes.
+ * Starts an echo server behind a relay that has a unique address. With `isSilent`, the server does
+ * not echo, and sends only what the test writes to `targets`.
  */
 async function startEchoBehindRelay({
   clock = systemClock,
@@ -97,7 +97,10 @@ class Client {
   }
 }
 
-/** Makes two round trips over a healthy link. By then, data that the link under test lets through has arrived. */
+/**
+ * Makes two round trips over a separate, healthy link. This gives the link under test enough time
+ * to deliver anything that it would let through.
+ */
 async function waitForRoundTrips(dial: () => Promise<Client>): Promise<void> {
   for (const message of ['one', 'two']) {
     const client = await dial();
@@ -272,7 +275,8 @@ describe('LinkRelay', () => {
     const bothRequests = waitForRequests(2);
     const probing = relay.probe();
     await bothRequests;
-    // The direct connection arrives first, and the probe closes it after its first response.
+    // The probe opens two connections, and the direct one arrives first. The probe closes it as
+    // soon as it gets a response there.
     const [direct, relayed] = targets as [Socket, Socket];
     direct.write('a response');
     await once(direct, 'end');

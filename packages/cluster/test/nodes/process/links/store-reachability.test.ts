@@ -38,7 +38,7 @@ function createFixture(...urls: string[]): {
   return { reachability: new StoreReachability({ urls, clock, onChange }), clock, notifications };
 }
 
-/** Waits until a check has failed and the timer for the next one is pending. */
+/** Waits until a port check has failed and its retry timer is pending. */
 function waitForFailedCheck(clock: ManualClock): Promise<true> {
   return poll(() => (clock.pendingTimers === 1 ? true : undefined), pollOptions('a failed check'));
 }

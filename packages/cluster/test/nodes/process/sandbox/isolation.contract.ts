@@ -104,7 +104,8 @@ export function describeIsolation(userDescription: string, startNode: StartNode)
         script: oneshot('/bin/sh -c "docker ps >/dev/null 2>&1 || exit 4"'),
         core: `User=core\n${oneshot('/bin/sh -c "loginctl"')}`,
         simple: 'ExecStart=/bin/sh -c "exec kexec"',
-        // Neither an ignored rejection nor output that imitates one may appear in the reason.
+        // This unit's failure reason must not include the ignored loginctl rejection, or the output
+        // that only looks like a rejection.
         other: oneshot('-/usr/bin/loginctl', `/bin/sh -c "echo '${lookalikeMessage}' >&2; exit 5"`),
       });
 

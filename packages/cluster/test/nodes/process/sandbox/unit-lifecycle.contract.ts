@@ -12,7 +12,10 @@ import {
 } from '../../../support/process-node.js';
 import type { StartNode } from '../../../support/process-node.js';
 
-/** `etcdctl` is the command with which a script can run etcdctl, whatever the host has installed. */
+/**
+ * `etcdctl` is the command that test scripts use to run Corral's etcdctl. It must work whether or
+ * not the host has its own.
+ */
 export function describeUnitLifecycle(
   userDescription: string,
   startNode: StartNode,

@@ -1,5 +1,5 @@
-// Runs the sandbox contract tests as an ordinary user if root runs the test suite. This process
-// drops its privileges permanently.
+// Runs the sandbox contract tests as an ordinary user when the test suite runs as root. This file's
+// process drops its privileges permanently.
 import { spawn } from 'node:child_process';
 import { accessSync, chownSync, constants, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,7 +17,8 @@ const isRoot = process.getuid?.() === 0;
 function dropPrivileges(): string | undefined {
   const tempDir = mkdtempSync(join(tmpdir(), 'corral-ordinary-'));
   chownSync(tempDir, unprivilegedId, unprivilegedId);
-  // The directory's parent belongs to root, so a root process removes it when this process exits.
+  // Start a root process that removes the directory when this process exits. The unprivileged user
+  // could not, because the parent directory belongs to root.
   const cleaner = spawn('sh', ['-c', 'cat; rm -rf "$0"', tempDir], {
     stdio: ['pipe', 'ignore', 'inherit'],
     detached: true,

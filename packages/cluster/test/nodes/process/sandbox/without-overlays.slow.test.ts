@@ -18,7 +18,7 @@ describe('without overlay file systems', () => {
   });
 
   describeIsolation('the current user', startWithoutOverlays);
-  // A bind mount needs an existing file, and the host may lack /usr/bin/etcdctl. So the script
-  // finds etcdctl through PATH.
+  // Find etcdctl through PATH. A bind mount needs an existing target, so /usr/bin/etcdctl is
+  // missing in the node if the host has none.
   describeUnitLifecycle('the current user', startWithoutOverlays, 'etcdctl');
 });

@@ -11,8 +11,8 @@ it('activates services through timer, path and socket units', async () => {
   const services = {
     tidy: oneshot('/bin/sh -c "echo tidied"'),
     import: oneshot('/bin/sh -c "cat /srv/in/*; rm /srv/in/*"'),
-    // Use a datagram socket, which a shell can read. LISTEN_PID must be the program's PID inside
-    // the sandbox.
+    // Use a datagram socket, because a shell can read from it. The script also checks that
+    // LISTEN_PID is its PID inside the sandbox.
     notes: 'ExecStart=/bin/sh -c \'test "$$LISTEN_PID" = "$$$$" && head -c 5 <&3\'',
   };
   const { node, root, waitForLog } = await startNode(

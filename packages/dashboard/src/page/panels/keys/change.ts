@@ -3,8 +3,8 @@
 import { shellQuote } from '@corral/kit/page';
 
 /**
- * A change to a key or directory. `index` is the modified index that the user saw, so that a later
- * write by someone else is not overwritten.
+ * A change to a key or directory. `index` is the key's `modifiedIndex` as the user last saw it. The
+ * change fails if another client has written the key since.
  */
 export type Change =
   | {
@@ -30,7 +30,10 @@ export type ChangeRequest = {
   readonly fields: Readonly<Record<string, string>>;
 };
 
-/** A longer value is not useful on a command line, and the OS rejects arguments of 128 KiB or more. */
+/**
+ * Longer values are left out of the displayed command. They would be unreadable, and the OS rejects
+ * arguments of 128 KiB or more.
+ */
 const inlineValueLengthMax = 2_000;
 
 export function toChangeRequest(change: Change): ChangeRequest {
@@ -73,8 +76,8 @@ export function formatEtcdctlArgs(change: Change): string {
 }
 
 /**
- * Formats the key and value arguments. etcdctl parses a leading "-" as a flag, and reads the value
- * from stdin if it is omitted.
+ * Formats the key and value arguments. A long or binary value is shown as `<FILE`, which etcdctl
+ * reads from stdin. A value that starts with "-" needs `--`, or it is parsed as a flag.
  */
 function formatKeyAndValue(key: string, value: string): string {
   if (value.length > inlineValueLengthMax || value.includes('\0')) return `${key} <FILE`;

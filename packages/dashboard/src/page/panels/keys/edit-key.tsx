@@ -11,7 +11,6 @@ import { formatPreview, restoreLineEndings } from './value-format.js';
 type EditKeyProps = {
   /** The key's current state. */
   readonly item: Key;
-  /** Whether the key no longer exists. */
   readonly isDeleted: boolean;
   /** Applies the change. Rejects with the store's error. */
   readonly onChange: (change: Change) => Promise<void>;
@@ -22,7 +21,7 @@ export function EditKey({ item, isDeleted, onChange, onDone }: EditKeyProps) {
   /** The version of the key that the edit is based on. */
   const baseKey = useSignal(item);
   const text = useSignal(item.value);
-  /** Undefined until the user types a TTL. Until then the key keeps its remaining TTL. */
+  /** The TTL that the user typed. While it is undefined, saving keeps the key's remaining TTL. */
   const ttl = useSignal<string | undefined>(undefined);
   const error = useSignal<unknown>(undefined);
   const save = async (): Promise<void> => {

@@ -20,7 +20,7 @@ type KeyDetailProps = {
   readonly item: Key;
   /** Whether the key no longer exists. `item` is then its last known state. */
   readonly isDeleted: boolean;
-  /** The number of keys in the directory, or undefined if it has not been loaded. */
+  /** For a directory, the number of keys in it. Undefined if it has not been loaded. */
   readonly count: number | undefined;
   /** Applies the change. Rejects with the store's error. */
   readonly onChange: (change: Change) => Promise<void>;

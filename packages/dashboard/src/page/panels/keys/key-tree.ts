@@ -1,6 +1,5 @@
-// A cache of the loaded part of the v2 key tree, updated from watch events. Directories are loaded
-// one at a time while events keep arriving. Every listing and event carries an index, so that older
-// data does not overwrite newer data. Does no I/O.
+// Caches the loaded part of the v2 key tree, and updates it from watch events. Directory listings
+// and events can arrive in any order, so their store indexes decide which is newer. Does no I/O.
 
 /** A node in a v2 API response. */
 export type StoreNode = {
@@ -39,13 +38,13 @@ type Directory = {
   sorted: readonly string[] | undefined;
 };
 
-/** The size of the store's event history for watchers. */
+/** The number of recent events to keep, which matches the size of the store's own watch history. */
 const eventsMax = 1_000;
 
 export class KeyTree {
   readonly #keys = new Map<string, Key>();
   readonly #directories = new Map<string, Directory>();
-  /** Recent events, replayed on top of a directory listing that was in flight when they arrived. */
+  /** Recent watch events. They are replayed after a directory is loaded, since its listing may predate them. */
   #recentEvents: StoreEvent[] = [];
 
   getKey(path: string): Key | undefined {
@@ -66,8 +65,9 @@ export class KeyTree {
   }
 
   /**
-   * Stores a node that was read at store index `index`. Known hidden keys are kept, because the
-   * store never lists them. Returns false if the key has been deleted meanwhile.
+   * Caches a key or directory that was read at store index `index`. Returns false if the key has
+   * been deleted since. Hidden keys that are already cached stay, because listings never include
+   * them.
    */
   load(node: StoreNode, index: number, now: number): boolean {
     const path = node.key ?? '/';
@@ -90,8 +90,8 @@ export class KeyTree {
   }
 
   /**
-   * Applies a watch event. Returns the path of the row that shows the change, which is the key
-   * itself or a directory above it.
+   * Applies a watch event, and returns the path to highlight: the changed key, or the directory
+   * above it that is visible in the tree.
    */
   apply(event: StoreEvent, now: number): string {
     this.#recentEvents.push(event);
@@ -101,8 +101,8 @@ export class KeyTree {
   }
 
   /**
-   * Returns the directories that contain a key whose TTL has run out without an expire event. That
-   * can happen because a TTL refresh does not notify watchers.
+   * Returns the directories that hold a key whose TTL seems to have expired, although no expire
+   * event arrived. The TTL may have been refreshed, which does not notify watchers.
    */
   findOverdueDirectories(now: number): readonly string[] {
     const keys = [...this.#keys.values()].filter(({ expiresAt = Infinity }) => expiresAt < now);

@@ -5,10 +5,7 @@ import { clusterState } from '../../common/state.js';
 import { V2Keys } from './v2-keys.js';
 import { V3Keys } from './v3-keys.js';
 
-/**
- * Undefined until the user picks an API. The default is the API that clients of this kind of store
- * normally use.
- */
+/** The API version that the user selected. If undefined, the panel shows v3 for a real etcd and v2 otherwise. */
 const selectedApi = signal<'v2' | 'v3' | undefined>(undefined);
 
 export function KeysPanel() {

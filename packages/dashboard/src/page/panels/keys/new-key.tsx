@@ -5,7 +5,7 @@ import type { Change } from './change.js';
 import { Form, TtlField, ValueField } from './fields.js';
 
 type NewKeyProps = {
-  /** The directory that the path field starts with. */
+  /** The directory with which the path field is prefilled. */
   readonly directory: string;
   /** Applies the change. Rejects with the store's error. */
   readonly onChange: (change: Change) => Promise<void>;

@@ -38,7 +38,10 @@ export function flattenTree(
   return rows;
 }
 
-/** The effect of a key press, following the ARIA tree view pattern. */
+/**
+ * What a key press does in the tree: select a path (`go`), expand it (`open`) or collapse it
+ * (`close`). Follows the ARIA tree view pattern.
+ */
 export type Navigation =
   | { readonly go: string }
   | { readonly open: string }

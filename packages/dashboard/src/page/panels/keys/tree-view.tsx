@@ -14,7 +14,7 @@ import { findByPrefix, flattenTree, resolveKeyPress } from './rows.js';
 import type { Row } from './rows.js';
 import { formatPreview } from './value-format.js';
 
-/** Must match keys.css. */
+/** In pixels. Must match keys.css. */
 const rowHeight = 28;
 const flashMs = 1_500;
 /** Extra rows rendered above and below the viewport, for fast scrolling. */
@@ -40,7 +40,8 @@ export function TreeView({ model, onError }: TreeViewProps) {
     const selectedIndex = rows.findIndex(({ key }) => key.path === selected.value);
     if (selectedIndex !== -1 && container.current !== null)
       scrollToRow(container.current, selectedIndex);
-    // Scroll only when the selection changes, not when added or removed rows move the selected one.
+    // Scroll only when the selection changes. Do not follow a selected row that moves because other
+    // rows are added or removed.
   }, [selected.value]);
 
   const toggle = (path: string, isExpanded: boolean): void => {
@@ -95,8 +96,8 @@ type NavigationOptions = {
 };
 
 /**
- * Returns a handler for the keys that move the selection, and expand or collapse directories.
- * Letters typed in quick succession search for a name.
+ * Returns the tree's keydown handler, which moves the selection and expands or collapses
+ * directories. Letters typed in quick succession search for a name.
  */
 function useKeyboardNavigation({
   rows,
@@ -175,7 +176,10 @@ export function focusTree(): void {
   document.querySelector<HTMLElement>('[role="tree"]')?.focus();
 }
 
-/** The time until a key expires. A separate component, so that only this text is rendered again every second. */
+/**
+ * Shows the time until a key expires. It is a separate component so that only this text re-renders
+ * every second.
+ */
 export function Countdown({ expiresAt }: { readonly expiresAt: number }) {
   return <>{formatRemaining(expiresAt, now.value)}</>;
 }

@@ -40,7 +40,7 @@ type StoreErrorBody = {
   readonly index?: number;
 };
 
-/** Reads a key from one member, which may be stale. With `quorum`, the result includes every committed write. */
+/** Reads a key from one member, so the result may be stale. With `quorum`, it includes every committed write. */
 export async function readKey(path: string, { quorum = false } = {}): Promise<ReadResult> {
   const { body, index } = await sendRequest(`${toKeyUrl(path)}${quorum ? '?quorum=true' : ''}`, {});
   return { node: (body as StoreEvent).node, index };

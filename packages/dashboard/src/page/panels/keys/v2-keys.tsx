@@ -106,7 +106,10 @@ export function V2Keys() {
   );
 }
 
-/** Shows which store the browser is connected to. Keys that seem to be missing are usually in a different store. */
+/**
+ * Shows which store this panel is connected to, because keys that seem to be missing are usually in
+ * a different store.
+ */
 function ConnectionInfo() {
   const status = clusterState.value?.status;
   const endpointNode = status?.nodes.find(({ name }) => name === status.leader) ?? status?.nodes[0];

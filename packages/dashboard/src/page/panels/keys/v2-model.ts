@@ -8,9 +8,16 @@ import { StoreError, nextEvent, readKey, storeErrorCodes } from './v2-client.js'
 
 /** fleet's hidden directory. It is requested by name, because the store does not list hidden keys. */
 const wellKnownHiddenPaths = ['/_coreos.com'];
-/** A browser allows only six connections per server, across all tabs. */
+/**
+ * The most watches to run at once. Each holds one of the six connections that a browser allows per
+ * server, across all tabs.
+ */
 const watchesMax = 3;
 const retryMs = 1_000;
+/**
+ * How long past its TTL a key may stay before its directory is reloaded. Also the interval of that
+ * check, and how long `changeTimes` keeps an entry.
+ */
 const overdueMs = 2_000;
 
 export class V2KeysModel {
@@ -23,11 +30,11 @@ export class V2KeysModel {
   /** The highest store index seen so far. */
   readonly storeIndex = signal(0);
   /**
-   * The error that interrupted a watch, which means that the tree may be stale. Null while the
-   * watch works, and undefined before the first response.
+   * The error that interrupted a watch, in which case the tree may be stale. Null while the watches
+   * work, and undefined before the first response.
    */
   readonly watchError = signal<unknown>(undefined);
-  /** The time of the last change to each recently changed path. */
+  /** When each recently changed path was changed. The tree highlights these rows. */
   readonly changeTimes = new Map<string, number>();
   /** For each watched path, the index at which its watch resumes. */
   readonly #nextIndexes = new Map<string, number>();
@@ -108,8 +115,8 @@ export class V2KeysModel {
   async #read(path: string): Promise<number> {
     const root = findWatchRoot(path);
     let result = await readKey(path);
-    // A lagging member may lack changes that the watch has already passed, so fall back to a quorum
-    // read.
+    // A lagging member may return data that is older than the events already received. In that
+    // case, repeat the read with quorum.
     if (result.index < (this.#nextIndexes.get(root) ?? 0) - 1) {
       result = await readKey(path, { quorum: true });
     }
@@ -163,8 +170,8 @@ export class V2KeysModel {
       } catch (error) {
         if (this.#watches.get(root)?.signal !== signal) return;
         if (error instanceof StoreError && error.code === storeErrorCodes.eventIndexCleared) {
-          // The store's event history no longer reaches back to our index, so reload everything
-          // under this root.
+          // The store has dropped events that this watch has not seen yet. Index 0 triggers a
+          // reload of everything under this root.
           this.#nextIndexes.set(root, 0);
         } else {
           this.watchError.value = error;
@@ -175,8 +182,8 @@ export class V2KeysModel {
   }
 
   /**
-   * Reloads all directories under a watch root. Returns the lowest index of those reads, after
-   * which the watch must resume.
+   * Reloads all loaded directories under a watched path. Returns the lowest store index among those
+   * reads, so that the watch can resume without missing an event.
    */
   async #reload(root: string): Promise<number> {
     const indexes: number[] = [];
@@ -204,7 +211,7 @@ export class V2KeysModel {
     const [events, now] = [this.#pendingEvents, this.#clock.wallTime()];
     this.#pendingEvents = [];
     batch(() => {
-      // Only recent changes are highlighted in the tree.
+      // Forget older changes, so that only recent ones are highlighted in the tree.
       for (const [path, changedAt] of this.changeTimes)
         if (changedAt < now - overdueMs) this.changeTimes.delete(path);
       for (const event of events) {
@@ -237,7 +244,10 @@ export class V2KeysModel {
   }
 }
 
-/** Returns the path to watch for changes to `path`: its innermost hidden component, or else the store's root. */
+/**
+ * Returns the path to watch for changes to `path`. Hidden keys (`_name`) do not notify watches on
+ * their parents, so this is `path` up to its last hidden component, or `/` if it has none.
+ */
 export function findWatchRoot(path: string): string {
   const names = path.split('/');
   const lastHidden = names.findLastIndex((name) => name.startsWith('_'));

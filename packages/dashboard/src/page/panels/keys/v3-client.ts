@@ -3,7 +3,7 @@
 import type { ErrorResponse } from '../../../server/api-types.js';
 import { ApiError, clusterGoneError } from '../../common/api.js';
 
-/** A binary string with one character per byte, so that it compares and sorts like a key in the store. */
+/** A byte string with one character per byte. It compares and sorts in the same order as keys in the store. */
 export type Bytes = string;
 
 export type V3Key = {
@@ -88,7 +88,8 @@ export async function* watchKeys(
     const results = lines
       .filter((line) => line !== '')
       .map((line) => (JSON.parse(line) as { readonly result?: GatewayResponse }).result ?? {});
-    // The watch was canceled because its revision is compacted. The caller lists the keys again.
+    // The member cancels a watch whose revision has been compacted. Return, so that the caller
+    // lists the keys again.
     if (results.some(({ canceled }) => canceled === true)) return;
     const events = results.flatMap(({ events: batch = [] }) => batch);
     yield events.map(({ type, kv }) => ({
@@ -125,8 +126,8 @@ function toV3Key({ key, create_revision, mod_revision, version, lease = '0' }: K
 }
 
 /**
- * Returns the key range for a prefix, which ends at the first key without that prefix. A single NUL
- * byte means "from the first key" as `key`, and "no upper bound" as `range_end`.
+ * Returns the key range that covers a prefix. A single NUL byte means "from the first key" in
+ * `key`, and "no upper bound" in `range_end`.
  */
 function toPrefixRange(prefix: Bytes): { readonly key: string; readonly range_end: string } {
   const stem = prefix.replace(/\u00ff+$/, '');

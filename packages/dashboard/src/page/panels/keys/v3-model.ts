@@ -16,7 +16,7 @@ export class V3KeysModel {
   readonly selected = signal<V3Key | undefined>(undefined);
   readonly isSelectedDeleted = signal(false);
   readonly revision = signal(0);
-  /** The error that interrupted the watch, which means that the list may be stale. Null while the watch works. */
+  /** The error that interrupted the watch, in which case the list may be stale. Null while the watch works. */
   readonly watchError = signal<unknown>(undefined);
   readonly #clock: BrowserClock;
   #watch: AbortController | undefined;

@@ -1,7 +1,7 @@
 // Formats values for display, always as text and truncated if they are long. Pure.
 import { escapeControls } from '@corral/kit/page';
 
-/** Browsers are slow to lay out more text than this in one element. */
+/** Longer values are truncated for display, because browsers are slow to lay out that much text. */
 export const displayLengthMax = 64 * 1024;
 /** Longer values are too large to edit in the browser. */
 export const editableLengthMax = 256 * 1024;
@@ -26,8 +26,8 @@ export function prettyPrintJson(value: string): string | undefined {
   if (!/^\s*[[{]/.test(value) || value.length > editableLengthMax) return undefined;
   try {
     const parsed: unknown = JSON.parse(value);
-    // JavaScript numbers cannot represent all 64-bit integers, so give up on 16 or more digits
-    // outside strings.
+    // Parsing could round a 64-bit integer, so do not reformat JSON that contains a number with 16
+    // or more digits.
     const isExact = !/\d{16}/.test(value.replace(/"(?:[^"\\]|\\.)*"/g, '""'));
     return isExact ? JSON.stringify(parsed, null, 2) : undefined;
   } catch {
@@ -44,7 +44,7 @@ export function findReadOnlyReason(value: string): string | undefined {
   return value.length > editableLengthMax ? 'The value is too large to edit here.' : undefined;
 }
 
-/** Text fields normalize line endings to LF. Converts them back if the original value used only CRLF. */
+/** Restores CRLF line endings if the original value used only CRLF. A text field normalizes them to LF. */
 export function restoreLineEndings(original: string, edited: string): string {
   const hasBareNewline = /(^|[^\r])\n/.test(original);
   return original.includes('\r\n') && !hasBareNewline ? edited.replaceAll('\n', '\r\n') : edited;

@@ -18,7 +18,7 @@ type LineListProps = {
 const nodeColorCount = 6;
 /** How close to the bottom counts as being at the bottom, since browsers round scroll positions. */
 const bottomTolerancePx = 24;
-/** The number of lines rendered at first. As many are added each time the user scrolls near the top. */
+/** The number of lines rendered initially, and added each time the user scrolls near the top. */
 const linesPerPage = 400;
 
 export function LineList({ lines, filter, isConnected }: LineListProps) {
@@ -30,7 +30,8 @@ export function LineList({ lines, filter, isConnected }: LineListProps) {
   const blocks = lastMatchingBlocks(lines.value, terms, lineCount.value);
   const onScroll = ({ currentTarget }: { readonly currentTarget: HTMLElement }): void => {
     const { scrollTop, clientHeight, scrollHeight } = currentTarget;
-    // New lines may arrive between a scroll and its event, so only an upward scroll stops following.
+    // Stop auto-scrolling only if the user scrolled up. The list may also be off the bottom because
+    // new lines arrived before this event.
     const isUpwards = scrollTop < lastScrollTop.current;
     lastScrollTop.current = scrollTop;
     if (scrollTop + clientHeight > scrollHeight - bottomTolerancePx) {
@@ -89,7 +90,7 @@ type BlockProps = {
   readonly nodeOrder: string;
 };
 
-/** A block of lines, memoized so that it is rendered again only when its props change. */
+/** Renders a block of log lines. Memoized, so that unchanged blocks are not rendered again. */
 function Block({ lines, filter, nodeOrder }: BlockProps) {
   return useMemo(() => {
     const terms = parseFilter(filter);

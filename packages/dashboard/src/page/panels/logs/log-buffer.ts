@@ -7,6 +7,7 @@ export type DisplayLine = {
   /** A sequence number that increases with every line. */
   readonly id: number;
   readonly node: string;
+  /** The time of day at which the line was logged, formatted for display. */
   readonly clock: string;
   /** `info` if the program did not log a level. */
   readonly level: string;

@@ -8,7 +8,7 @@ import { subscribe } from '../../common/event-stream.js';
 import { bufferedLinesMax, emptyLogBuffer, appendLines } from './log-buffer.js';
 import type { LogBuffer } from './log-buffer.js';
 
-/** Parsing more lines than this in one frame would block the browser. */
+/** The most log lines to parse per animation frame. More would block the browser. */
 const linesPerFrame = 500;
 const historyMs = 10 * 60_000;
 
@@ -27,8 +27,8 @@ export type LogStream = {
 };
 
 /**
- * Follows the logs, starting ten minutes ago. Changing the nodes or the unit restarts the stream
- * and ends a pause.
+ * Streams the logs, starting ten minutes back. Changing the nodes or the unit restarts the stream
+ * and unpauses it.
  */
 export function useLogs({ nodes, unit }: LogSelection, isPaused: Signal<boolean>): LogStream {
   const lines = useSignal(emptyLogBuffer);
@@ -57,11 +57,10 @@ export function useLogs({ nodes, unit }: LogSelection, isPaused: Signal<boolean>
       if (frameId === 0) frameId = requestAnimationFrame(flush);
     };
     const unsubscribeFromPause = isPaused.subscribe(scheduleFlush);
-    /**
-     * The timestamp of each node's last line. A new connection resends older lines, so
-     * `resumeAfter` takes a copy on connect and filters them out.
-     */
+    /** The timestamp of each node's latest line. */
     const latestTimes = new Map<string, string>();
+    // A copy of `latestTimes` from when the stream last connected. Used to skip the lines that a
+    // new connection resends.
     let resumeAfter: ReadonlyMap<string, string> = new Map();
     const getPath = (): string => {
       const since = new Date(browserClock.wallTime() - historyMs).toISOString();

@@ -1,5 +1,5 @@
-// Builds the grid of fleet units by machine, which compares each unit's desired state with its
-// actual state on each machine. Pure.
+// Builds the table of fleet units by machine, and compares each unit's desired state with its
+// actual state. Pure.
 import type { FleetStatus, FleetUnit } from '@corral/cluster';
 
 /**
@@ -18,7 +18,7 @@ export type UnitRow = {
   readonly name: string;
   readonly desiredState: string;
   readonly health: UnitHealth;
-  /** The reason why the unit is not running on any machine. Undefined if the cells need no explanation. */
+  /** Why the unit is not running on any machine. Undefined if there is nothing to explain. */
   readonly reason: string | undefined;
   /** One cell per machine, in machine order. Undefined for a machine that does not have the unit. */
   readonly cells: readonly (Cell | undefined)[];
