@@ -24,8 +24,8 @@ const median = (list) => [...list].sort((a, b) => a - b)[Math.floor(list.length 
 delete process.env.NODE_EXTRA_CA_CERTS;
 const putBody = JSON.stringify({ key: 'YQ==', value: 'YQ==' });
 
-await measure('ours', corralEtcd, 1);
-await measure('ours, --failover quick', corralEtcd, 2, ['--failover', 'quick']);
+await measure('corral', corralEtcd, 1);
+await measure('corral, --failover quick', corralEtcd, 2, ['--failover', 'quick']);
 if (spawnSync(etcd, ['--version']).status === 0) await measure('etcd', etcd, 3);
 
 /**

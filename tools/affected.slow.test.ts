@@ -107,7 +107,7 @@ describe('the nx project graph', () => {
     return closure;
   }
 
-  it('gives every package the standard targets, and five packages an image target', () => {
+  it('defines the expected targets for each package', () => {
     for (const target of ['build', 'lint', 'test', 'test-all', 'typecheck'])
       expect(listProjectsWithTarget(target), target).toEqual(
         expect.arrayContaining([...packageNames(root)]),
@@ -137,7 +137,7 @@ describe('the nx project graph', () => {
     ).toEqual([]);
   });
 
-  it('has a dependency path for every import of a Corral package, including in tests', () => {
+  it('has a dependency for every import of one Corral package by another', () => {
     // Skip the tools project, because every change affects it anyway.
     const projects = Object.entries(graph.nodes).filter(([name]) => name !== 'tools');
     const missing = projects.flatMap(([name, { data }]) => {
@@ -172,7 +172,7 @@ describe('the nx project graph', () => {
     expect(builtinPrograms.filter((program) => !dependencies.has(program.package))).toEqual([]);
   });
 
-  it('covers all of kv-raft\'s dependencies in the named input "store-program"', () => {
+  it('lists kv-raft\'s dependencies in the "store-program" input of nx.json', () => {
     const nxJson = readFileSync(join(root, 'nx.json'), 'utf8');
     const [, listedPackages = ''] =
       /"store-program": \[\s*"\{workspaceRoot\}\/packages\/\{(.*?)\}/.exec(nxJson) ?? [];

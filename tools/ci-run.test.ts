@@ -33,7 +33,7 @@ function runOn(machine: { readonly uid: number; readonly osRelease: string }): {
 describe('.ci/run', () => {
   const debian = 'NAME="Debian GNU/Linux"\nID=debian\nVERSION_ID="12"';
 
-  it('starts as root on Debian', () => {
+  it('runs its first step when started as root on Debian', () => {
     expect(runOn({ uid: 0, osRelease: debian }).status).toBe(firstStepExitCode);
   });
 

@@ -31,7 +31,7 @@ describe('built entry points', () => {
     'dist/doors.js',
     'dist/page.js',
     'dist/stand-in.js',
-  ])('keep the released path %s', (path) => {
+  ])('still include the released path %s', (path) => {
     expect(existsSync(join(root, path))).toBe(true);
   });
 });
@@ -40,7 +40,7 @@ describe('the client proxy worker', () => {
   it.each([
     ['a clone', 'packages/cluster/dist/nodes/doors/doors.worker.js'],
     ['the npm package', 'dist/doors.js'],
-  ])('of %s loads the fault proxy without reading another file', async (_, path) => {
+  ])('is self-contained in %s, including the fault proxy', async (_, path) => {
     const worker = new Worker(copyAlone(join(root, path)), { execArgv: [] });
     onTestFinished(async () => void (await worker.terminate()));
 
@@ -49,7 +49,7 @@ describe('the client proxy worker', () => {
     expect(await once(worker, 'message')).toEqual([{ id: 1 }]);
   });
 
-  it('of an earlier release finds a fault proxy that needs none of the packages it has loaded', async () => {
+  it('resolves a self-contained fault proxy when it is from an earlier release', async () => {
     const importer = join(root, 'packages/cluster/dist/nodes/doors/door-witness.js');
     const faultProxy = copyAlone(createRequire(importer).resolve('@corral/witness'));
 

@@ -63,7 +63,7 @@ describe('the current build', () => {
     current = { exports, programs, answers: responses };
   }, 180_000);
 
-  it.each(readContracts())('keeps everything in the contract of release %s', (_name, released) => {
+  it.each(readContracts())('is backward compatible with release %s', (_name, released) => {
     expect(findBreakingChanges(released, current)).toEqual([]);
   });
 });

@@ -28,7 +28,7 @@ it('sums the counts of two runs and prints each skip reason once', () => {
   expect(formatSummary(mergeResults([]), false)).toBe('0 passed, 0 failed\n');
 });
 
-it('tells how to run the remaining tests after a partial run', () => {
+it('prints how to run the remaining tests after a partial run', () => {
   expect(formatSummary(passingRun, true)).toMatch(
     /\n.*`npm run test:all`.*\n2 passed, 0 failed, 1 skipped\n$/,
   );

@@ -92,7 +92,7 @@ describe('files', () => {
     expect(importedSources.filter((path) => !trackedFiles.includes(path))).toEqual([]);
   });
 
-  it('bins have mode 755, and JavaScript bins are stubs that check the Node version first', () => {
+  it('bins are executable, and JavaScript bins are only launcher stubs', () => {
     const bins = trackedFiles.filter((path) =>
       /^packages\/[^/]+\/bin\/(?!package\.json)/.test(path),
     );
@@ -131,7 +131,7 @@ describe('Markdown files', () => {
     expect(deadLinks).toEqual([]);
   });
 
-  it('are all linked from the README if they are in docs/', () => {
+  it('in docs/ are all linked from the README', () => {
     const readme = read('README.md');
     const inDocs = markdownFiles.filter((path) => path.startsWith('docs/'));
     expect(inDocs.filter((path) => !readme.includes(`(${path})`))).toEqual([]);
@@ -191,7 +191,7 @@ describe('code', () => {
     );
   });
 
-  it('mocks modules or changes process state only in isolated test files', () => {
+  it('keeps module mocks and process-wide changes in *.isolated test files', () => {
     const nonIsolatedTests = sourceFiles.filter((path) =>
       /^packages\/.*(?<!\.isolated|\.isolated\.slow)\.test\.ts$/.test(path),
     );
@@ -210,7 +210,7 @@ describe('code', () => {
     expect(grep(sourceFiles, /^export \*|^(export )?(declare )?(const )?enum /)).toEqual([]);
   });
 
-  it('does not spread object or array literals just to save lines', () => {
+  it('never spreads an inline object or array literal', () => {
     const files = trackedFiles.filter(
       (path) => /\.[jt]sx?$/.test(path) && path !== 'tools/tidy.test.ts',
     );
@@ -237,7 +237,7 @@ describe('code', () => {
     expect(findCycles(toDirectoryGraph(imports))).toEqual(['src -> src/c -> src']);
   });
 
-  it('imports only downward between the layers of the cluster package', () => {
+  it('has no import from a lower to a higher layer of the cluster package', () => {
     const layers = ['client', 'daemon', 'nodes', 'model'];
     const layerIndex = (path: string): number => layers.indexOf(path.split('/')[3] ?? '');
     const files = productionFiles.filter((path) => layerIndex(path) >= 0);
@@ -368,7 +368,7 @@ describe.each(packages)('package %s', (name) => {
     expect(text).toMatch(/\]\(\.\.\/\.\.\/docs\/[a-z-]+\.md/);
   });
 
-  it('has tsconfig references to exactly the Corral packages that it depends on', () => {
+  it('references exactly its Corral dependencies in tsconfig.build.json', () => {
     const manifest = readJson(`${packageDir}/package.json`) as {
       dependencies: Record<string, string>;
     };
@@ -383,7 +383,7 @@ describe.each(packages)('package %s', (name) => {
     );
   });
 
-  it('has each of its error codes covered by a test', () => {
+  it('has a test for each of its error codes', () => {
     const files = productionFiles.filter((path) => path.startsWith(`${packageDir}/src/`));
     const codes = new Set(files.flatMap((path) => read(path).match(/'E_[A-Z0-9_]+'/g) ?? []));
     const testSource = testFiles.map(read).join('\n');

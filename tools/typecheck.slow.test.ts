@@ -67,7 +67,7 @@ beforeEach(() => {
 
 afterEach(() => rmSync(fixtureRoot, { recursive: true }));
 
-it('reports an error caused by a change in a dependency, and writes no dist directory', () => {
+it('reports a type error caused by a dependency without writing dist/', () => {
   const before = runTypecheck();
   write('packages/a/src/index.ts', `export const count = 'one';\n`);
   const after = runTypecheck();

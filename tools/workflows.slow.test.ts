@@ -122,7 +122,7 @@ it('the release workflow runs the test workflow before it publishes anything', (
   expect(listReleaseJobsIndependentOf('test')).toEqual(['name', 'test']);
 });
 
-it('the release workflow uses trusted publishing, with Node 24.15 or later for npm 11.5.1', () => {
+it('the release workflow uses npm trusted publishing instead of a token', () => {
   const [, major = '', minor = ''] =
     /node-version: (\d+)\.(\d+)/.exec(getReleaseJob('package')) ?? [];
 
@@ -133,7 +133,7 @@ it('the release workflow uses trusted publishing, with Node 24.15 or later for n
 });
 
 describe('publish.sh', () => {
-  it('creates the npm package without a git tag, under a prerelease version', () => {
+  it('publishes a first prerelease version without requiring a git tag', () => {
     expect(publish('first', { tag: '' })).toMatchObject({
       code: 0,
       calls: `npm pkg set name=corral-cluster repository.url=git+https://github.com/Some/Corral.git
@@ -165,7 +165,7 @@ npm publish --tag first --access public
       /version .* is already published/,
     ],
     ['cannot be looked up', npmErrorScript('E503'), 1, /E503/],
-  ])('checks an npm package that %s', (_, view, code, stderrPattern) => {
+  ])('checks the name of an npm package that %s', (_, view, code, stderrPattern) => {
     expect(publish('name', { view })).toEqual({
       code,
       calls: '',

@@ -18,7 +18,7 @@ it('builds a commit whose dependency has since been removed', () => {
   for (const subdir of ['packages', 'then'])
     mkdirSync(join(repository, subdir), { recursive: true });
   write('then/package.json', '{"name":"then","version":"1.0.0"}');
-  write('then/index.js', 'module.exports = "of that time"');
+  write('then/index.js', 'module.exports = "old dependency"');
   write('package.json', JSON.stringify({ scripts: { build }, dependencies: { then: './then' } }));
   run(`${updateLockFile} && git init -q && git add -A`);
   run('git -c user.name=a -c user.email=a@example.org -c commit.gpgsign=false commit -qm then');
@@ -27,5 +27,5 @@ it('builds a commit whose dependency has since been removed', () => {
 
   buildCommit('HEAD', tree, repository);
 
-  expect(readFileSync(join(tree, 'built'), 'utf8')).toBe('of that time\n');
+  expect(readFileSync(join(tree, 'built'), 'utf8')).toBe('old dependency\n');
 });

@@ -14,7 +14,7 @@ it('encodes a call whose stream stays open after the first message', async () =>
   const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
   try {
     const streamEvent = once(server, 'stream') as Promise<[ServerHttp2Stream, IncomingHttpHeaders]>;
-    const message = Buffer.from('question');
+    const message = Buffer.from('request');
     socket.write(encodeOpenCall('here', '/Service/Method', message));
     const [stream, headers] = await streamEvent;
     expect(headers).toMatchObject({

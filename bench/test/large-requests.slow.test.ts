@@ -23,7 +23,7 @@ beforeAll(() => {
 });
 
 it.runIf(hasH2load)(
-  'gives both sides the same work and reports a positive value for each metric',
+  'runs the same large requests against both clusters and measures them',
   async () => {
     const benchmark = largeRequestBenchmarks.find(({ id }) => id === 'v3-large-changes');
     const dir = mkdtempSync(join(tmpdir(), 'corral-bench-'));

@@ -8,7 +8,7 @@ const selectIds = (...args: string[]): readonly string[] => {
   return options === 'help' ? [] : options.benchmarks.map(({ id }) => id);
 };
 
-it('selects the short benchmarks by default, and long ones with --all or by name', () => {
+it('skips long benchmarks unless they are named or --all is set', () => {
   expect(selectIds()).toContain('put-64');
   expect(selectIds()).not.toContain('growth');
   expect(selectIds('--all')).toContain('growth');
@@ -33,7 +33,7 @@ it('points to --help after a usage error', () => {
   expect(formatUsageError(new Error('no'))).toBe('no\nSee npm run bench -- --help\n');
 });
 
-it('requires the v2 API only for the v3 benchmarks that also list through v2', () => {
+it('requires the v2 API in no v3 benchmark except the large lists', () => {
   const requiringV2 = allBenchmarks.filter(({ id, api }) => id.startsWith('v3-') && api !== 'v3');
 
   expect(requiringV2.map(({ id }) => id)).toEqual(['v3-large-lists', 'v3-larger-lists']);

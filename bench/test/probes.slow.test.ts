@@ -21,7 +21,7 @@ beforeAll(() => {
   execFileSync(process.execPath, [compiler, '-b', project], { stdio: 'inherit' });
 }, 120_000);
 
-it('--trace follows a write from socket to socket through the files that the README lists', () => {
+it('--trace shows the path of a write, and the README lists every file on it', () => {
   const readme = readFileSync(join(repoRoot, 'packages/kv-raft/src/README.md'), 'utf8');
 
   const output = runBench('--trace');

@@ -6,7 +6,7 @@ const frame = (id: number, functionName: string, url = '', lineNumber = 0) => ({
   callFrame: { functionName, url, lineNumber },
 });
 
-it('computes shares of the busy time within the analysis window', () => {
+it("computes each category's percentage of the CPU time within the analysis window", () => {
   const nodes = [
     frame(1, '(idle)'),
     frame(2, '(garbage collector)'),

@@ -128,6 +128,6 @@ it('reads saved results back with the commit that produced them', () => {
   expect(renderMarkdown(parsed, runInfo, 'results.svg')).not.toContain('earlier run');
 });
 
-it('ignores saved results that compared different sides', () => {
+it('ignores saved results from a comparison with something else', () => {
   expect(parseResults(renderJson(results, runInfo), ['corral', 'abc1234'])).toEqual([]);
 });

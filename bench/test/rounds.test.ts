@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { runRounds } from '../src/harness/benchmark.js';
 
-it("alternates which side goes first and keeps each side's results separate", async () => {
+it('alternates which side is measured first in each round', async () => {
   const order: number[] = [];
 
   const results = await runRounds({ rounds: 3, log: () => undefined }, (side, round) => {

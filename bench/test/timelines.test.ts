@@ -41,7 +41,7 @@ const otherFollower = encodeMarks(
 );
 const earlierCall = { sentAt: 1, doneAt: 2 };
 
-it('follows the member that completed the quorum and attributes each interval to one cause', () => {
+it('splits a request into steps and attributes their time to causes', () => {
   const timelines = buildTimelines(
     [servingMember, leader, otherFollower],
     [[earlierCall, { sentAt: 100, doneAt: 135 }]],

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { buildLuaScript } from '../src/clients/wrk.js';
 
-it('gives each workload and URL its own key prefix in a growing store', () => {
+it('uses a distinct key prefix for each workload and URL when `isGrowing` is set', () => {
   const keyPrefix = (name: string, urlIndex: number): string | undefined =>
     /return put\("([^"]+)"/.exec(
       buildLuaScript({ name, writeRatio: 1, isGrowing: true }, urlIndex),

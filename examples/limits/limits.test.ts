@@ -34,7 +34,7 @@ test(
 );
 
 test(
-  'ends a disconnected watch whose revisions were compacted',
+  'fails a watch that resumes after its revision was compacted',
   { timeout: 60_000 },
   async ({ cluster }) => {
     await using etcd = await cluster.etcd3();

@@ -37,32 +37,36 @@ beforeEach(({ skip }) => {
   skip(!isInstalled, 'Patroni: apt-get install patroni postgresql');
 });
 
-test('survives the loss of both leaders', { timeout: 180_000 }, async ({ cluster }) => {
-  const dir = await mkdtemp(join(tmpdir(), 'corral-patroni-'));
-  if (runAs.uid !== undefined) await chown(dir, runAs.uid, runAs.gid);
-  const { nodes: etcdNodes } = await cluster.status();
-  const hosts = etcdNodes.flatMap(({ clientUrls }) => clientUrls.map((url) => new URL(url).host));
-  const nodes = [
-    startPatroni('pg1', loopbackAddress(1), dir, hosts.join()),
-    startPatroni('pg2', loopbackAddress(2), dir, hosts.join()),
-  ] as const;
-  try {
-    const primary = await waitForPrimary(nodes);
-    await runSql(primary, 'create table accounts (id int)');
+test(
+  'keeps all data when the etcd leader and then the primary are killed',
+  { timeout: 180_000 },
+  async ({ cluster }) => {
+    const dir = await mkdtemp(join(tmpdir(), 'corral-patroni-'));
+    if (runAs.uid !== undefined) await chown(dir, runAs.uid, runAs.gid);
+    const { nodes: etcdNodes } = await cluster.status();
+    const hosts = etcdNodes.flatMap(({ clientUrls }) => clientUrls.map((url) => new URL(url).host));
+    const nodes = [
+      startPatroni('pg1', loopbackAddress(1), dir, hosts.join()),
+      startPatroni('pg2', loopbackAddress(2), dir, hosts.join()),
+    ] as const;
+    try {
+      const primary = await waitForPrimary(nodes);
+      await runSql(primary, 'create table accounts (id int)');
 
-    await cluster.kill('leader');
-    for (let id = 1; id <= 10; id += 1)
-      await runSql(primary, `insert into accounts values (${id})`);
-    expect(await waitForPrimary(nodes)).toBe(primary);
+      await cluster.kill('leader');
+      for (let id = 1; id <= 10; id += 1)
+        await runSql(primary, `insert into accounts values (${id})`);
+      expect(await waitForPrimary(nodes)).toBe(primary);
 
-    await killPatroni(primary);
-    const newPrimary = await waitForPrimary(nodes.filter((node) => node !== primary));
-    expect(await runSql(newPrimary, 'select count(*) from accounts')).toBe('10');
-  } finally {
-    for (const node of nodes) await killPatroni(node);
-    await rm(dir, { recursive: true, maxRetries: 9 });
-  }
-});
+      await killPatroni(primary);
+      const newPrimary = await waitForPrimary(nodes.filter((node) => node !== primary));
+      expect(await runSql(newPrimary, 'select count(*) from accounts')).toBe('10');
+    } finally {
+      for (const node of nodes) await killPatroni(node);
+      await rm(dir, { recursive: true, maxRetries: 9 });
+    }
+  },
+);
 
 /**
  * Returns a loopback address that is derived from the pid, so that concurrent test runs can all use

@@ -95,7 +95,7 @@ async function measureRequests(
   const baseline = toLatencyStats(
     (await backgroundClients.measureDuring(() => sleep(seconds * 1000))).latencies,
   );
-  log(`quiet: ${formatLatencyStats(baseline)}`);
+  log(`baseline: ${formatLatencyStats(baseline)}`);
   const requestResults: RoundResult['requests'][number][] = [];
   for (const { description, times, run } of requests) {
     const term = await fetchTerm(cluster);

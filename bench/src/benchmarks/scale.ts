@@ -56,7 +56,12 @@ async function runScaleBenchmark(
     const puts = await runLoad(1, urls, seconds);
     const gets = await runLoad(0, urls, seconds);
     await measureFanOut(v2Watch, cluster, 'warm', watcherCount);
-    const { durationMs: fanOutMs } = await measureFanOut(v2Watch, cluster, 'heard', watcherCount);
+    const { durationMs: fanOutMs } = await measureFanOut(
+      v2Watch,
+      cluster,
+      'measured',
+      watcherCount,
+    );
     const workers = Array.from({ length: proxyCount }, (_, i) =>
       startProxy(cluster, roundDir, `http://127.76.${i + 1}.${side + 1}:2379`, `proxy${i + 1}`),
     );

@@ -108,7 +108,7 @@ describe("the steps of etcd's authentication guide", () => {
   });
 
   it("protects v2 keys after the guest role's access is revoked", async () => {
-    expect(await etcdctl('set foo of-v2')).toEqual(successWith('of-v2\n'));
+    expect(await etcdctl('set foo v2-value')).toEqual(successWith('v2-value\n'));
 
     const result = await etcdctl('-u root role revoke guest --path /* --readwrite', {
       input: 'pw\n',
@@ -116,7 +116,7 @@ describe("the steps of etcd's authentication guide", () => {
 
     expect(result).toEqual(successWith('Password: \nRole guest updated\n'));
     await expectRejected('get foo', 'Insufficient credentials');
-    expect(await etcdctl('-u user0:123 get foo')).toEqual(successWith('of-v2\n'));
+    expect(await etcdctl('-u user0:123 get foo')).toEqual(successWith('v2-value\n'));
     await expect.poll(() => fetchAnonymousStatuses('/v2/keys/foo')).toEqual([401]);
   });
 
@@ -137,7 +137,7 @@ describe("the steps of etcd's authentication guide", () => {
     expect(await etcdctl('--user root:pw snapshot save s.db')).toMatchObject({ code: 0 });
   });
 
-  it('opens both APIs again after auth disable', async () => {
+  it('allows anonymous requests to both APIs again after auth disable', async () => {
     expect(await etcdctl('--user root:pw auth disable')).toEqual(
       successWith('Authentication Disabled\n'),
     );

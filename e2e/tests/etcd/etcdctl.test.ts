@@ -40,25 +40,30 @@ describe('corral etcdctl with all members running', () => {
   it.each([
     ['corral etcdctl', ['corral', 'etcdctl']],
     ["a worker's proxy", ['corral', 'exec', 'w1', '--', 'etcdctl', '--no-sync']],
-  ])('watches both APIs through %s and exits on a v2 change', async (_, command) => {
-    const watch = cluster.start([...command, 'watch', 'hello']);
-    let watchResult: RunResult | undefined;
-    void watch.exited.then((exitResult) => (watchResult = exitResult));
-    try {
-      // The watch prints nothing when it starts, so keep writing until it reports a change.
-      await expect
-        .poll(async () => (await etcdctl('put hello again'), watch.output.stdout))
-        .toContain('PUT\nhello\nagain\n');
-      await expect.poll(async () => (await etcdctl('set hello there'), watchResult?.code)).toBe(0);
+  ])(
+    'watches a key in both APIs through %s, and exits when the v2 key changes',
+    async (_, command) => {
+      const watch = cluster.start([...command, 'watch', 'hello']);
+      let watchResult: RunResult | undefined;
+      void watch.exited.then((exitResult) => (watchResult = exitResult));
+      try {
+        // The watch prints nothing when it starts, so keep writing until it reports a change.
+        await expect
+          .poll(async () => (await etcdctl('put hello again'), watch.output.stdout))
+          .toContain('PUT\nhello\nagain\n');
+        await expect
+          .poll(async () => (await etcdctl('set hello there'), watchResult?.code))
+          .toBe(0);
 
-      expect(watchResult?.stdout).toMatch(/^(PUT\nhello\nagain\n)+there\n$/);
-      expect(watchResult?.stderr).toBe('');
-    } finally {
-      await watch.stop();
-    }
-  });
+        expect(watchResult?.stdout).toMatch(/^(PUT\nhello\nagain\n)+there\n$/);
+        expect(watchResult?.stderr).toBe('');
+      } finally {
+        await watch.stop();
+      }
+    },
+  );
 
-  it('saves a snapshot, but rejects several explicit endpoints', async () => {
+  it('saves a snapshot, unless --endpoints lists more than one member', async () => {
     const twoEndpoints = cluster.urls.slice(1).join(',');
 
     expect(await etcdctl('snapshot save s.db')).toEqual(successWith('Snapshot saved at s.db\n'));
@@ -81,7 +86,7 @@ describe('corral etcdctl with all members running', () => {
     expect(stderr).toContain(`Cluster-Endpoints: ${url}\n`);
   });
 
-  it("moves the leader through a worker's proxy", async () => {
+  it("transfers leadership through a worker's proxy", async () => {
     const { nodes, leader } = await cluster.status();
     const follower = nodes.find(({ name, role }) => role === 'central' && name !== leader);
 
@@ -118,7 +123,7 @@ describe('corral etcdctl with the first member down', () => {
     );
   });
 
-  it('moves the leader', async () => {
+  it('transfers leadership', async () => {
     const { nodes, leader } = await cluster.status();
     const follower = nodes.find(({ name }) => name === (leader === 'n2' ? 'n3' : 'n2'));
 
@@ -146,7 +151,7 @@ describe('corral etcdctl with the first member down', () => {
 describe('corral etcdctl without a quorum', () => {
   beforeAll(() => cluster.corral('fault', 'kill', 'n2'));
 
-  it.concurrent('reports the loss of quorum for a v3 key, not a missing key', async () => {
+  it.concurrent('reports lost quorum instead of "Key not found" when reading a v3 key', async () => {
     const { code, stderr } = await etcdctl('get only-in-v3');
 
     expect(code).toBe(4);

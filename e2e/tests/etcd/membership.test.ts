@@ -82,7 +82,7 @@ describe('membership', () => {
     await expectNoDataLoss(workload);
   });
 
-  it('grows, replaces members and shrinks without failing a client write', async ({
+  it('fails no client write while members are added, replaced and removed', async ({
     bootCluster,
   }) => {
     const cluster = await bootCluster({ central: 1, workers: 0 });

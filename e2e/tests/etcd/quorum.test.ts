@@ -38,7 +38,7 @@ describe('quorum', () => {
     await expectNoDataLoss(workload);
   });
 
-  it('rejects writes with a clear error but serves local reads without a quorum', async ({
+  it('rejects writes but still serves local reads when quorum is lost', async ({
     sharedCluster,
   }) => {
     const cluster = await sharedCluster({ workers: 0 });
@@ -53,7 +53,7 @@ describe('quorum', () => {
     await cluster.kill(follower1);
     const survivorClient = await createClient(cluster, [follower2], 9_000);
     const writeError = await survivorClient.keys
-      .set('/refused', 'x')
+      .set('/rejected', 'x')
       .catch((error: unknown) => error as Error);
     const localRead = await survivorClient.keys.get('/kept');
     const { state } = await cluster.status();
@@ -71,9 +71,7 @@ describe('quorum', () => {
     await expectNoDataLoss(workload);
   });
 
-  it('acknowledges no write during a no-leader fault, although all members run', async ({
-    sharedCluster,
-  }) => {
+  it('acknowledges no writes while the cluster has no leader', async ({ sharedCluster }) => {
     const cluster = await sharedCluster({ workers: 0 });
     const workload = await startWorkload(cluster);
     await workload.progress(20, 10_000);
@@ -84,7 +82,7 @@ describe('quorum', () => {
     );
     const acknowledgedBefore = workload.counts.acknowledged;
     const client = await createClient(cluster, undefined, 1_000);
-    const writeError = await client.keys.set('/refused', 'x').catch((error: unknown) => error);
+    const writeError = await client.keys.set('/rejected', 'x').catch((error: unknown) => error);
     const acknowledgedWithoutLeader = workload.counts.acknowledged - acknowledgedBefore;
     await cluster.heal();
     await cluster.waitFor.healthy({ within: '20s' });

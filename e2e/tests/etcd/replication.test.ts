@@ -10,14 +10,14 @@ import {
 } from '../../support/helpers.js';
 
 describe('replication', () => {
-  it('delivers every write once and in order to a watch through a worker', async ({
+  it("delivers each write once and in order to a watch on a worker's proxy", async ({
     sharedCluster,
   }) => {
     const cluster = await sharedCluster({ workers: 1 });
     const reader = await createClient(cluster, ['w1']);
-    const events = reader.watch('/heard', { recursive: true, waitIndex: 1 });
+    const events = reader.watch('/watched', { recursive: true, waitIndex: 1 });
     const workload = await startWorkload(cluster, ['n1', 'n2', 'n3'], {
-      directory: '/heard',
+      directory: '/watched',
       mix: { set: 1 },
     });
     await workload.progress(60, 10_000);

@@ -27,11 +27,11 @@ let tempDir: string;
 let cluster: Cluster;
 let testbed: Testbed;
 
-describe.runIf(programs !== undefined)('API servers during a search', () => {
+describe.runIf(programs !== undefined)('API server reuse in corral try', () => {
   beforeAll(async () => {
     tempDir = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
     const spec = {
-      name: `kept-${process.pid}`,
+      name: `reuse-${process.pid}`,
       runtime: 'process',
       central: 1,
       workers: 0,
@@ -59,7 +59,7 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
     expect(leakedServers).toEqual([]);
   });
 
-  it('reuses a server without leftovers from a run that was killed', async () => {
+  it('cleans up after a killed run and reuses its API server', async () => {
     const service = objectNamed('web', {
       spec: { type: 'NodePort', clusterIP: '10.0.0.77', ports: [{ port: 80, nodePort: 30_077 }] },
     });
@@ -131,7 +131,7 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
     await recordRun(testBody);
   });
 
-  it("keeps envtest's CRDs between runs in the same directory, and removes other CRDs", async () => {
+  it("reuses envtest's CRDs only between runs in the same directory", async () => {
     const uids: string[] = [];
     const testBody = (cwd: string) => async (): Promise<void> => {
       await using env = await startEnvironment({}, cwd);
@@ -171,7 +171,7 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
     );
   });
 
-  it("uses the current run's conversion webhook for a CRD that is kept", async () => {
+  it("points a reused CRD at the current run's conversion webhook", async () => {
     const testBody = (note: string) => async (): Promise<void> => {
       await using env = await startEnvironment();
       await using webhook = await startConversionWebhook('Bun', note);
@@ -215,7 +215,7 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
     await expect.poll(listApiServerPids).toHaveLength(3);
   });
 
-  it('keeps objects across an API server restart and provides a working etcd', async () => {
+  it('keeps objects across an API server restart, and gives envtest a working etcd', async () => {
     await recordRun(async () => {
       await using env = await startEnvironment();
       await env.request('POST', configMaps, objectNamed('a'));
@@ -230,7 +230,7 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
   });
 
   it.each([false, true])(
-    'records changes in order (needsNewServer: %s)',
+    'records object changes in order (needsNewServer: %s)',
     async (needsNewServer) => {
       const {
         changes = [],
@@ -261,7 +261,7 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
     },
   );
 
-  it('records changes on the KUBECONFIG server, excluding those made by a reset', async () => {
+  it("records a test's changes on the KUBECONFIG server, but not those of a reset", async () => {
     const config = JSON.parse(readFileSync(testbed.variables['KUBECONFIG']!, 'utf8')) as Kubeconfig;
     const testBody = async (): Promise<void> => {
       const { server, 'certificate-authority-data': ca } = config.clusters[0].cluster;
@@ -287,7 +287,7 @@ describe.runIf(programs !== undefined)('API servers during a search', () => {
     }
   });
 
-  it('starts a new server and records no changes for a custom storage media type', async () => {
+  it('neither reuses a server nor records changes with a custom storage media type', async () => {
     const record = await recordRun(async () => {
       await using env = await startEnvironment({
         'storage-media-type': 'application/vnd.kubernetes.protobuf',

@@ -43,7 +43,7 @@ function buildMavenCommand(): readonly string[] {
 }
 
 describe.runIf(hasKubernetes)('corral run --kubernetes', () => {
-  it('forwards repeated headers and ends WebSocket watches as the API server would', async () => {
+  it('behaves like the real API server for repeated headers and WebSocket watches', async () => {
     const dir = createTempDir();
     cpSync(join(repoRoot, 'e2e/corpus/kubernetes/java'), dir, { recursive: true });
     const maven = buildMavenCommand();
@@ -69,7 +69,7 @@ describe.runIf(hasKubernetes)('corral run --kubernetes', () => {
     expect(maskMessages(results.expired)).toBe(maskMessages(results.reallyExpired));
   });
 
-  it('fails with --fault if the tests send no request to the API server', async () => {
+  it('fails if --fault is set and the tests never contact the API server', async () => {
     const args = [...runArgs, '--fault', 'kill n1', '--', 'echo', 'passed'];
 
     const { code, stdout, stderr } = await runCorral(createTempDir(), args);
@@ -79,7 +79,7 @@ describe.runIf(hasKubernetes)('corral run --kubernetes', () => {
     expect(stderr).toContain('DownloadBinaryAssets');
   });
 
-  it('fails with --fault if only the first run sends requests', async () => {
+  it('fails if --fault is set and a repeated run never contacts the API server', async () => {
     const cachingScript = `
       if (fs.existsSync('cached')) process.exit();
       fs.writeFileSync('cached', '');
@@ -106,7 +106,7 @@ describe.runIf(hasKubernetes)('corral run --kubernetes', () => {
     );
   });
 
-  it('does not complain about missing requests without --fault', async () => {
+  it('allows tests that never contact the API server if --fault is not set', async () => {
     const { code, stderr } = await runCorral(createTempDir(), [...runArgs, '--', 'true']);
 
     expect(code, stderr).toBe(0);

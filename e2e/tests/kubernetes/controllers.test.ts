@@ -75,7 +75,7 @@ it.runIf(hasKubernetes)('kills the processes that envtest leaves running', async
 });
 
 it.runIf(hasKubernetes)(
-  'reports no findings when a test shares the client of a correct controller',
+  'reports no findings for a correct controller that shares its client with the test',
   async () => {
     const dir = createTempDir();
     cpSync(join(repoRoot, 'examples/operator/node'), dir, { recursive: true });

@@ -16,7 +16,7 @@ type Report = Record<'findings' | 'toReview', readonly ClassifiedFault[]> & {
 };
 
 it.runIf(ginkgo !== undefined)(
-  "finds an unasserted bug, leaves short waits for review and skips the test's requests",
+  'corral try finds a bug that no assertion in a Ginkgo suite checks',
   async () => {
     const dir = createTempDir();
     cpSync(join(repoRoot, 'e2e/corpus/kubernetes/ginkgo'), dir, { recursive: true });

@@ -15,7 +15,7 @@ const hasKubernetes = findKubernetesOrReport({ hasControllers: false }) !== unde
 const runArgs = ['run', '--kubernetes', '--central', '1'];
 
 describe.runIf(hasKubernetes)('corral with a Kubernetes API server', () => {
-  it('runs envtest on the cluster through the fault proxy and preserves user identities', async () => {
+  it("routes envtest's requests through the fault proxy and preserves user identities", async () => {
     const dir = createTempDir();
     const envtest = join(repoRoot, 'e2e/corpus/kubernetes/envtest.js');
 

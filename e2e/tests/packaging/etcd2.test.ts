@@ -12,7 +12,7 @@ const readyMessage = 'ready to serve client requests';
 const distributions = useDistributions('etcd2', 'etcdctl', 'discovery-service');
 describe.each(distributions)('%s', { concurrent: true }, (_name, distribution) => {
   it.runIf(hasOpenssl)(
-    'forms a TLS cluster through HTTPS discovery, where the extra node becomes a proxy',
+    'forms a TLS cluster through HTTPS discovery and turns a surplus node into a proxy',
     async () => {
       await using tempDir = await createTempDir();
       const ca = createTestAuthority(tempDir.path);
@@ -63,7 +63,7 @@ describe.each(distributions)('%s', { concurrent: true }, (_name, distribution) =
 // Run these tests on one distribution only. The test above already covers the Node features that
 // they use.
 describe.each(distributions.slice(-1))('%s', { concurrent: true }, (_name, distribution) => {
-  it('keeps data and users across a restart, and grows a cluster restored from a backup', async () => {
+  it('keeps data and users through a restart, a restore from backup and a member add', async () => {
     await using tempDir = await createTempDir();
     const [original, restored, joiner] = await planMembers(tempDir.path, ['one', 'copy', 'joiner']);
     const rootFlags = ['--username', 'root:secret'];
@@ -130,7 +130,7 @@ describe.each(distributions.slice(-1))('%s', { concurrent: true }, (_name, distr
     ).toBe('safe');
   });
 
-  it('bootstraps from DNS SRV records and serves a proxy and a discovery service', async () => {
+  it('starts a member from DNS SRV records, then a proxy and a discovery service on top of it', async () => {
     await using tempDir = await createTempDir();
     const [memberPlan, proxyPlan] = await planMembers(tempDir.path, ['one', 'proxy']);
     const srvRecord = { name: '127.0.0.1', port: Number(new URL(memberPlan!.peerUrl).port) };

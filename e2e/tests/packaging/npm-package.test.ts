@@ -17,7 +17,7 @@ const { runtime, why: reason } = await chooseRuntime(process.env);
 if (runtime !== 'docker')
   reportNotTested(`containers of the package are not tested here: ${reason}`);
 
-it('the installed package supports vitest tests, strict type checking and its commands', async () => {
+it('the npm package works in a project that installs it', async () => {
   await using tempDir = await createTempDir();
   const { npm: npmInstall, project } = await installPackage(tempDir.path);
   const execOptions = {

@@ -111,7 +111,7 @@ describe.runIf(skipReason === undefined)(
       await run(program, args, { cwd: tempDir.path, env });
     });
 
-    it('advertises client URLs that work from the host, and exits cleanly on docker stop', async () => {
+    it('advertises client URLs that are reachable from the host, and stops cleanly', async () => {
       const docker = async (...args: string[]): Promise<string> =>
         (await run('docker', args)).stdout.trim();
       const portFlags = ports.map((port) => `-p=127.0.0.1:${port}:${port}`);

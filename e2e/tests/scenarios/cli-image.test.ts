@@ -29,7 +29,7 @@ describe.runIf(engine !== undefined && canBuild)('the cli image', () => {
     return output;
   }
 
-  it("contains a minimal Debian and Corral's dependencies, without node or test software", async () => {
+  it('contains only a minimal Debian, Corral and its runtime dependencies', async () => {
     const dpkgStatusPath = '/var/lib/dpkg/status';
     const files = await listImageFiles(engine!, imageRef('cli'), (path) => path === dpkgStatusPath);
 

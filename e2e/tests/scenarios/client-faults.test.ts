@@ -65,12 +65,10 @@ async function connectClients(cluster: Cluster): Promise<ConnectedClients> {
 
 const passThrough = (bytes: Buffer): Buffer => bytes;
 
-describe.each(runtimes)('host clients of a cluster on the %s runtime', (runtime) => {
+describe.each(runtimes)('faults between clients and a cluster on the %s runtime', (runtime) => {
   const options = { ...fastRestartOptions(runtime), enableV3: true };
 
-  it('block during a partition and resume without errors once it heals', async ({
-    sharedCluster,
-  }) => {
+  it('a partition blocks requests, which succeed once it heals', async ({ sharedCluster }) => {
     const cluster = await sharedCluster(options);
     const { node, url, put, get } = await connectClients(cluster);
 
@@ -92,7 +90,7 @@ describe.each(runtimes)('host clients of a cluster on the %s runtime', (runtime)
     expect(await pendingRequests).toEqual(['ok', 'ok']);
   });
 
-  it('lose open connections on a reset and can reconnect', async ({ sharedCluster }) => {
+  it('a reset closes open connections, and clients can reconnect', async ({ sharedCluster }) => {
     const cluster = await sharedCluster(options);
     const { node, url, put, get } = await connectClients(cluster);
     const watch = openWatch(url);
@@ -106,7 +104,7 @@ describe.each(runtimes)('host clients of a cluster on the %s runtime', (runtime)
     await expect.poll(put, { timeout: 10_000 }).toBe('ok');
   });
 
-  it('get connection refused until the refuse fault is healed', async ({ sharedCluster }) => {
+  it('a refuse fault causes "connection refused" until it is healed', async ({ sharedCluster }) => {
     const cluster = await sharedCluster(options);
     const { node, get, put } = await connectClients(cluster);
 
@@ -118,7 +116,7 @@ describe.each(runtimes)('host clients of a cluster on the %s runtime', (runtime)
     expect(await get()).toBe('ok');
   });
 
-  it('see the sum of the delays in both directions', async ({ sharedCluster }) => {
+  it('delays on both directions of a link add up', async ({ sharedCluster }) => {
     const cluster = await sharedCluster(options);
     const { get, put } = await connectClients(cluster);
 
@@ -134,7 +132,7 @@ describe.each(runtimes)('host clients of a cluster on the %s runtime', (runtime)
   });
 
   it.runIf(runtime === 'docker')(
-    'complete a request by retransmission after packet loss is healed',
+    'a request whose packets were dropped succeeds after the fault is healed',
     async ({ sharedCluster }) => {
       const cluster = await sharedCluster(options);
       const { node, get } = await connectClients(cluster);
@@ -153,7 +151,7 @@ describe.each(runtimes)('host clients of a cluster on the %s runtime', (runtime)
   );
 
   it.runIf(runtime === 'process')(
-    'get the same endpoints from /v2/machines as from Corral',
+    '/v2/machines lists the same endpoints as cluster.endpoints()',
     async ({ sharedCluster }) => {
       const cluster = await sharedCluster(options);
       const { url } = await connectClients(cluster);

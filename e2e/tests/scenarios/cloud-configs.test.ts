@@ -59,7 +59,7 @@ describe('a three-node cluster', () => {
 });
 
 describe.each(runtimes)('cloud-configs on the %s runtime', (runtime) => {
-  it("boots an etcd 0.4 config, and a worker config that lists another cluster's members", async ({
+  it('boots an etcd 0.4 config together with a worker config from another cluster', async ({
     bootCluster,
   }) => {
     const central = writeCloudConfig(
@@ -103,9 +103,7 @@ describe.each(runtimes)('cloud-configs on the %s runtime', (runtime) => {
     await expectReplicated(cluster, '/through', 'w1');
   });
 
-  it('applies an edited config on restart, ignores an invalid one and keeps the data', async ({
-    bootCluster,
-  }) => {
+  it('applies an edited config on restart, unless it is invalid', async ({ bootCluster }) => {
     const central = writeCloudConfig('  etcd2:', ...urlSettings);
     const path = central.path ?? '';
     const options = { runtime, central: 1, workers: 0, cloudConfigs: { central } };

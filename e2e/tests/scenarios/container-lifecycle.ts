@@ -43,7 +43,7 @@ export function defineContainerLifecycleTests(): void {
     });
   });
 
-  it('refuses to restart a node whose container is gone, but lets it be replaced', async ({
+  it('cannot restart a node whose container was removed, but can replace it', async ({
     sharedCluster,
   }) => {
     const cluster = await sharedCluster(fastRestartOptions('docker'));

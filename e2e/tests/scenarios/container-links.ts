@@ -65,7 +65,7 @@ async function curlVersion(cluster: Cluster, from: string, to: string): Promise<
 }
 
 export function defineContainerLinkTests(): void {
-  it('applies packet loss and a bandwidth limit to one link, and removes both on heal', async ({
+  it('applies packet loss and a bandwidth limit to a single link until they are healed', async ({
     sharedCluster,
   }) => {
     const cluster = await sharedCluster(fastRestartOptions('docker'));
@@ -140,9 +140,7 @@ export function defineContainerLinkTests(): void {
     expect(await curlVersion(cluster, follower, leader)).toBe(0);
   });
 
-  it('clears the faults of a killed daemon when the next daemon starts', async ({
-    sharedCluster,
-  }) => {
+  it("clears a killed daemon's faults when a new daemon starts", async ({ sharedCluster }) => {
     const cluster = await sharedCluster(fastRestartOptions('docker'));
     const [leader = '', follower = ''] = centralNodeNames(await cluster.status());
     await cluster.partition([follower], [leader]);

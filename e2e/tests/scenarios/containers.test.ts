@@ -172,7 +172,7 @@ coreos:
     expect(timerOutput).toBe('ticked\n');
   });
 
-  it('keeps clusters with the same name separate in two CORRAL_HOME directories', async ({
+  it('isolates two clusters with the same name in different CORRAL_HOME directories', async ({
     sharedCluster,
   }) => {
     const cluster = await sharedCluster({ runtime, central: 1, workers: 0 });
@@ -197,7 +197,7 @@ coreos:
     await expectReplicated(cluster, '/mine', 'alone');
   });
 
-  it('reports a port that was taken while the cluster was stopped, and keeps the data', async ({
+  it('fails to start while another process uses its port, without losing data', async ({
     sharedCluster,
   }) => {
     const cluster = await sharedCluster({ runtime, central: 1, workers: 0 });
@@ -220,9 +220,7 @@ coreos:
     await expectReplicated(cluster, '/kept', 'over a taken port');
   });
 
-  it('recovers a cluster whose state directory was deleted, and removes it completely', async ({
-    sharedCluster,
-  }) => {
+  it('recovers a cluster whose state directory was deleted', async ({ sharedCluster }) => {
     const cluster = await sharedCluster({ runtime, central: 1, workers: 0 });
     const { address } = await cluster.waitFor.leader();
     const client = await createClient(cluster);
@@ -251,7 +249,7 @@ coreos:
     expect(readFileSync('/proc/self/mounts', 'utf8')).not.toContain(mergedDir);
   });
 
-  it('garbage-collects the resources of a corral up that was killed with its daemon', async () => {
+  it('garbage-collects Docker resources after corral up and its daemon are killed', async () => {
     const home = mkdtempSync(join(tmpdir(), 'corral-e2e-'));
     onTestFinished(() => rmSync(home, { recursive: true, force: true }));
     const args = ['up', 'cut-short', '--runtime', 'docker', '--central', '1', '--workers', '0'];

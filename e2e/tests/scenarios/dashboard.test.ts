@@ -19,7 +19,7 @@ describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboar
   const eventLogEntry = (page: Page, text: string) => page.locator('.events').getByText(text);
 
   it.for(runtimes)(
-    'kills the leader of %s nodes on a click and keeps the events across a reload',
+    'kills the leader from a button and shows the failover after a page reload (%s)',
     async (runtime, { sharedCluster }) => {
       const cluster = await sharedCluster({ runtime });
       const page = await browser.newPage();

@@ -43,7 +43,7 @@ describe.runIf(runtimes.includes('docker'))(
   'other Docker daemon setups',
   { timeout: 600_000 },
   () => {
-    it('boots, kills, heals and restarts a cluster with cgroup v2', async ({ skip }) => {
+    it('runs a cluster through a fault and a restart with cgroup v2', async ({ skip }) => {
       const image = await findNodeImage(await connectEngine(process.env));
       const script = `set -e
       docker info --format 'cgroup v{{.CgroupVersion}}'
@@ -72,7 +72,7 @@ describe.runIf(runtimes.includes('docker'))(
       expect(result.stderr).not.toContain('killed before');
     });
 
-    it('rejects a rootless daemon without cgroups before booting', async ({ skip }) => {
+    it('rejects rootless Docker without cgroups before booting any node', async ({ skip }) => {
       const result = await runWithEngine(
         'rootless',
         'corral up r --runtime docker --central 1 --workers 0',

@@ -18,7 +18,7 @@ const cloudConfigs = {
 
 describe("the article's cluster", () => {
   it.for(runtimes)(
-    'replicates writes on %s nodes and loses none when the leader is killed',
+    'loses no writes when the leader is killed (%s runtime)',
     async (runtime, { bootCluster }) => {
       // `failover: 'etcd'` makes the followers wait for an election timeout, as in a real etcd.
       const cluster = await bootCluster({ runtime, cloudConfigs, failover: 'etcd' });

@@ -85,7 +85,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
 
   afterAll(() => destroyTestCluster(cluster));
 
-  it("see each other's container addresses, without NAT", async () => {
+  it("containers see each other's real addresses, without NAT", async () => {
     await waitUntilReachable();
     const subnet = await sh('n1', '. /run/flannel/subnet.env; echo ${FLANNEL_SUBNET%.*}.');
 
@@ -97,7 +97,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     expect(connectionLog).toContain(`from AF=2 ${subnet}`);
   });
 
-  it('are affected by a partition and a bandwidth limit between their nodes', async () => {
+  it('a partition or bandwidth limit between nodes also affects their containers', async () => {
     await waitUntilReachable();
 
     await expectPartitionBlocksTraffic();
@@ -113,7 +113,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     expect(Number(/Sent (\d+) bytes/.exec(shapingStats)?.[1])).toBeGreaterThan(100_000);
   });
 
-  it('keep their subnet after a reboot, even if Docker is started early', async () => {
+  it('a node keeps its subnet after a reboot, even if Docker starts early', async () => {
     const addressBefore = await fetchEchoAddress('w1');
     const bootId = await sh('w1', 'cat /proc/sys/kernel/random/boot_id');
     // Once enabled, docker.service starts before the cloud-config is applied.
@@ -135,7 +135,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     expect(await sh('w1', 'journalctl -b -q -o cat -u docker.service')).not.toContain('Stopping');
   });
 
-  it('move to a new subnet and to vxlan when a missing network config appears', async () => {
+  it('flanneld waits for a missing network config, then applies its subnet and backend', async () => {
     const client = await createClient(cluster, ['n1']);
     const oldSubnet = (await fetchEchoAddress('w1')).split('.', 3).join('.');
     await client.keys.delete(networkConfigKey);
@@ -167,7 +167,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     await expectPartitionBlocksTraffic();
   });
 
-  it('lose their connections when the link between their nodes is reset', async () => {
+  it('resetting the link between nodes also resets connections between containers', async () => {
     const target = `TCP:${await fetchEchoAddress('w1')}:7`;
     // Pass `-d`, because socat logs a connection reset only as a warning.
     await sh('n1', `docker run -d --name held socat /usr/bin/socat -d ${target} PIPE`);
@@ -184,7 +184,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
   });
 });
 
-it("flanneld on a process node leases a subnet but refuses to change the host's routes", async ({
+it("flanneld on the process runtime leases a subnet but does not change the host's routes", async ({
   bootCluster,
 }) => {
   const central = { file, text: text.replace('host-gw', 'alloc') };

@@ -108,7 +108,7 @@ describe.runIf(engine !== undefined)('the component images', () => {
     expect(String(await container.logs({ stdout: true, stderr: true }))).toContain('#cloud-config');
   });
 
-  it('form a cluster through discovery that keeps a write when its leader is killed', async () => {
+  it('a cluster formed from the images through discovery survives losing its leader', async () => {
     const startService = await createServiceNetwork();
     const discovery = await startService('discovery', imageRef('discovery-service'), 8087, {});
     await expect.poll(() => discovery.requestText('/health')).toContain('OK');

@@ -55,7 +55,7 @@ async function readLocalValue(url: string, key: string): Promise<string | undefi
 }
 
 it.for(configurations)(
-  '%s nodes running %s start with imported data and restore it on reset',
+  'starts from imported data and restores it on reset (%s runtime, %s store)',
   async ([runtime, store], { bootCluster }) => {
     const sourceDir = createEtcdDataDir();
     const computeChecksums = (): string =>

@@ -85,7 +85,7 @@ describe('the fault matrix', () => {
 });
 
 describe('measurements and cleanup of a matrix scenario', () => {
-  it('counts a write gap that is still open at the end of the interval', () => {
+  it('counts an ongoing gap between writes up to the end of the interval', () => {
     const now = systemClock.now();
     const history = { operations: [], marks: [] };
 
@@ -93,7 +93,7 @@ describe('measurements and cleanup of a matrix scenario', () => {
     expect(longestGapMs(history, { from: now - 5_000, to: now - 4_000 })).toBe(1_000);
   });
 
-  it('relaxes time limits on a busy host, but not count limits', () => {
+  it('scales duration limits on a busy host, but not limits on counts', () => {
     const durationMetric = { name: 'no write for', value: 5_000, unit: 'ms', max: 3_000 };
     const countMetric = { name: 'requests failed', value: 2, unit: '', max: 1 };
 
@@ -133,7 +133,7 @@ describe('the fault matrix command', () => {
   const selectIds = (...args: string[]): string[] | undefined =>
     selectScenarios(args)?.map((scenario) => scenario.id);
 
-  it('selects scenarios by ID or range, and long ones only by exact ID', () => {
+  it('selects scenarios by ID or range, and opt-in scenarios only by exact ID', () => {
     expect(selectIds('E12')).toEqual(['E12', 'E12b']);
     expect(selectIds('12b', '7')).toEqual(['E7', 'E12b']);
     expect(selectIds('E29-E30')).toEqual(['E29']);
@@ -162,7 +162,7 @@ describe('the fault matrix command', () => {
     expect(parseOrFormatError()).toContain(expectedError);
   });
 
-  it('merges the runs of a scenario into one table row and lists the failing seeds', () => {
+  it('merges repeated runs into one table row that lists the failing seeds', () => {
     const makeRun = (runSeed: number, reasons: readonly string[]): RunResult => ({
       scenario: stubScenario,
       runtime: 'process',

@@ -16,9 +16,9 @@ function makeObservations(...outcomes: readonly Outcome[]): Observations {
 }
 
 it.each([
-  ['matches identical outcomes', [timedOut, ok], [timedOut, ok], true],
+  ['treats identical outcomes as similar', [timedOut, ok], [timedOut, ok], true],
   [
-    'matches the same outcomes in different proportions',
+    'treats the same outcomes in different proportions as similar',
     [timedOut, timedOut, timedOut, ok],
     [timedOut, ok, ok, ok],
     true,
@@ -29,9 +29,9 @@ it.each([
     [ok, ok, ok, ok, ok, timedOut],
     true,
   ],
-  ['does not match an error with a success', [timedOut, timedOut], [ok, ok], false],
-  ['does not match an outcome that arrives much sooner', [ok, ok], [{ ...ok, ms: 100 }], false],
-  ['matches an outcome that arrives slightly sooner', [ok, ok], [{ ...ok, ms: 700 }], true],
+  ['treats an error and a success as different', [timedOut, timedOut], [ok, ok], false],
+  ['treats a much faster outcome as different', [ok, ok], [{ ...ok, ms: 100 }], false],
+  ['treats a slightly faster outcome as similar', [ok, ok], [{ ...ok, ms: 700 }], true],
 ])('%s', (_title, firstOutcomes, secondOutcomes, expectedMatch) => {
   const [row] = compareObservations(
     makeObservations(...firstOutcomes),

@@ -27,7 +27,7 @@ function createRelabeledImage(container: string): string {
 describe.runIf(runtimes.includes('docker'))(
   'the production architecture on the Docker runtime',
   () => {
-    it('serves containers on other workers before and after an upgrade', async ({
+    it('lets containers on different workers communicate before and after an upgrade', async ({
       bootCluster,
     }) => {
       const worker = { file: 'worker.yaml', text: readExample('worker.yaml') };

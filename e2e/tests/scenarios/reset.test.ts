@@ -52,7 +52,7 @@ describe.each(runtimes)('reset on %s nodes', (runtime) => {
     expect((await v3.call('alarm', {})).alarms).toEqual([]);
   });
 
-  it('fails and reports the error if authentication is enabled', async ({ bootCluster }) => {
+  it("rejects with etcd's error if authentication is enabled", async ({ bootCluster }) => {
     const cluster = await bootCluster({ runtime, workers: 0, central: 1 });
     await using v3 = await cluster.etcd3();
     await v3.put('key', 'x');
@@ -65,7 +65,7 @@ describe.each(runtimes)('reset on %s nodes', (runtime) => {
     expect((await cluster.contents()).refusal).toContain('user name is empty');
   });
 
-  it('starts a cluster that is stopped', async ({ bootCluster }) => {
+  it('starts the cluster if it is stopped', async ({ bootCluster }) => {
     const cluster = await bootCluster({ runtime, workers: 0, central: 1 });
     await cluster.stop();
 

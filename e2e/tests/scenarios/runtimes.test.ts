@@ -26,9 +26,7 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
   describe.runIf(runtime === 'docker')('link faults', defineContainerLinkTests);
   describe.runIf(runtime === 'docker')('container lifecycle', defineContainerLifecycleTests);
 
-  it('loses no write when the leader is killed, and keeps its member ID', async ({
-    sharedCluster,
-  }) => {
+  it('loses no writes when the leader is killed and later rejoins', async ({ sharedCluster }) => {
     const cluster = await sharedCluster(fastRestartOptions(runtime));
     const { memberId } = await cluster.waitFor.leader();
     const [leader = '', ...followers] = centralNodeNames(await cluster.status());
@@ -48,7 +46,7 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
     await expectNoDataLoss(workload);
   });
 
-  it("keeps serving and restarts etcd when the leader's etcd process is killed", async ({
+  it("restarts the leader's killed etcd process while the followers keep serving", async ({
     sharedCluster,
   }) => {
     const cluster = await sharedCluster(fastRestartOptions(runtime));
@@ -71,7 +69,7 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
     await expectNoDataLoss(workload);
   });
 
-  it('keeps serving while an isolated leader steps down and rejects writes', async ({
+  it('keeps serving through the majority when the leader is isolated', async ({
     sharedCluster,
   }) => {
     const cluster = await sharedCluster(fastRestartOptions(runtime));
@@ -96,7 +94,7 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
     await expectNoDataLoss(workload);
   });
 
-  it('restarts the leader and a worker without discovery and without failed requests', async ({
+  it('restarts nodes without failing a request while discovery is down', async ({
     sharedCluster,
   }) => {
     const cluster = await sharedCluster(fastRestartOptions(runtime));
@@ -121,9 +119,7 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
     expect(counts.unknown + counts.notTaken, workload.failures.join('; ')).toBe(0);
   });
 
-  it('exports its data under load, and a new member can start from the export', async ({
-    sharedCluster,
-  }) => {
+  it('exports data under load that a new member can start from', async ({ sharedCluster }) => {
     const cluster = await sharedCluster(fastRestartOptions(runtime));
     const sourceClient = await createClient(cluster);
     await sourceClient.keys.set('/kept/_hidden', 'too', { ttl: 3_000 });
@@ -197,7 +193,9 @@ describe.each(runtimes)('a cluster on the %s runtime', (runtime) => {
     },
   );
 
-  it('rolls out a modified store without failing a client request', async ({ sharedCluster }) => {
+  it('rolls out a modified etcd build without failing a client request', async ({
+    sharedCluster,
+  }) => {
     const cluster = await sharedCluster(fastRestartOptions(runtime));
     using tree = new TreeCopy();
     const originalLeader = await cluster.waitFor.leader();

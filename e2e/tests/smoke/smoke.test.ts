@@ -40,9 +40,7 @@ type Status = {
 
 // These tests spend most of their time waiting, so they run concurrently.
 describe.concurrent('the default cluster', () => {
-  it('keeps writes from before and after a leader failure on every member', async ({
-    onTestFinished,
-  }) => {
+  it('has all writes on every member after a leader failover', async ({ onTestFinished }) => {
     const home = createHome(onTestFinished);
     const corral = async (...args: string[]): Promise<string> => {
       const { code, stdout, stderr } = await run(home, 'corral', ...args);
@@ -104,7 +102,7 @@ describe.concurrent('corral try', () => {
     );
   }
 
-  it('finds the request that loses a job when its response is lost', async ({ onTestFinished }) => {
+  it('finds the bug in which a lost response drops a job', async ({ onTestFinished }) => {
     const { code, stdout, stderr } = await tryService(createHome(onTestFinished), false);
 
     expect(code, stderr).toBe(9);

@@ -23,7 +23,7 @@ function makeTrialWithFinding(kind: string, ...similarKinds: string[]): Trial {
 const survived = [fault('refused')];
 const program = { exposedBy: ['answer-lost'] };
 
-describe('the result for a planted bug', () => {
+describe('evaluateTrials, given the report for the buggy program', () => {
   it.each([
     ['found', 'a finding of the expected fault kind', makeTrialWithFinding('answer-lost')],
     [
@@ -37,29 +37,33 @@ describe('the result for a planted bug', () => {
       'the expected kind listed only for review',
       makeTrial(6, { toReview: [fault('answer-lost')] }),
     ],
-  ])('is "%s" with %s', (result, _, buggy) => {
+  ])('returns "%s" for %s', (result, _, buggy) => {
     expect(evaluateTrials(program, buggy, makeTrial(0, { survived }))).toBe(result);
   });
 });
 
-describe('the result for a fixed program', () => {
+describe('evaluateTrials, given the report for the fixed program', () => {
   const propagated = [fault('no-leader')];
 
   it.each([
     ['alarm', 'a finding', makeTrialWithFinding('refused')],
-    ['unproven', 'no fault injected', makeTrial(6, { verdict: 'untested' })],
-    ['unproven', 'too few faults injected', makeTrial(6, { verdict: 'untested', survived })],
+    ['unproven', 'a run with no injected faults', makeTrial(6, { verdict: 'untested' })],
     [
       'unproven',
-      'every error propagated',
+      'a run with too few injected faults',
+      makeTrial(6, { verdict: 'untested', survived }),
+    ],
+    [
+      'unproven',
+      'a run that propagated every error',
       makeTrial(0, { verdict: 'passed-up', passedUp: propagated }),
     ],
     [
       'found',
-      'some faults survived',
+      'a run that survived some faults',
       makeTrial(0, { verdict: 'passed-up', passedUp: propagated, survived }),
     ],
-  ])('is "%s" with %s', (result, _, fixed) => {
+  ])('returns "%s" for %s', (result, _, fixed) => {
     expect(evaluateTrials(program, makeTrialWithFinding('answer-lost'), fixed)).toBe(result);
   });
 
@@ -82,7 +86,7 @@ it.each<[TrialResult[], number, boolean]>([
   [['found', 'missed'], 1, true],
   [['found', 'unproven'], 1, false],
   [['found', 'alarm'], 1, false],
-  [['found', 'broke off'], 1, false],
+  [['found', 'aborted'], 1, false],
   [['not tried'], 0, false],
 ])('isSuccess(%j) with %i misses allowed is %s', (results, missedMax, expected) => {
   expect(isSuccess(results, missedMax)).toBe(expected);

@@ -101,12 +101,12 @@ function runExampleTests(
   });
 }
 
-describe.each(Object.keys(languages))('a finding pasted into a %s test', (name) => {
+describe.each(Object.keys(languages))('a corral try finding reproduced in a %s test', (name) => {
   const { isInstalled, aptPackages } = languages[name] as Language;
   if (!isInstalled)
     reportNotTested(`findings in ${name} are not tested here: apt-get install ${aptPackages}`);
 
-  it.runIf(isInstalled)('fails with the buggy service, which loses a letter', async () => {
+  it.runIf(isInstalled)('fails with the buggy service, which drops a job', async () => {
     const { code, output } = await runExampleTests(name, false);
 
     expect(code).toBe(1);
@@ -120,10 +120,10 @@ describe.each(Object.keys(languages))('a finding pasted into a %s test', (name) 
   });
 });
 
-describe('a finding pasted into a test that uses the test library', () => {
+describe('a corral try finding reproduced with the test library', () => {
   sharedTest.for([
-    ['makes the buggy service lose a letter', false, ['to Bob', 'to Cid']],
-    ['does not make the fixed service lose a letter', true, ['to Ann', 'to Bob', 'to Cid']],
+    ['makes the buggy service drop a job', false, ['to Bob', 'to Cid']],
+    ['does not make the fixed service drop a job', true, ['to Ann', 'to Bob', 'to Cid']],
   ] as const)('%s', async ([, isFixed, expectedLetters], { cluster }) => {
     const dir = copyExample('node', isFixed);
     writeFileSync(join(dir, 'package.json'), '{ "type": "module" }');

@@ -9,6 +9,9 @@ it.each([
   [[], { findingIds: [], survived: 13 }, []],
   [[], { findingIds: ['a'], survived: 12 }, ['now a']],
   [[], { findingIds: [], survived: 0 }, ['it survived nothing']],
-])('compares the known faults %j with the trial %j and reports %j', (breaks, trial, surprises) => {
-  expect(findDeviations({ breakingFaults: breaks }, trial)).toEqual(surprises);
-});
+])(
+  'for the known faults %j and the result %j, reports the deviations %j',
+  (breaks, trial, surprises) => {
+    expect(findDeviations({ breakingFaults: breaks }, trial)).toEqual(surprises);
+  },
+);

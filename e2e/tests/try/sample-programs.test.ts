@@ -20,7 +20,7 @@ describe.each([['invoices', 'Txn: if invoices/1 does not exist: put invoices/1#1
       reportNotTested(`${name} is not tested here: apt-get install ${missingPackage}`);
 
     it.runIf(missingPackage === undefined)(
-      'finds the bug, and reports nothing after the fix',
+      'reports the bug before the fix and nothing after it',
       async () => {
         const options = { repoRoot, scratchDir, flags: ['--only', faultId] };
         const buggy = await tryProgram(programDir, { ...options, isFixed: false });

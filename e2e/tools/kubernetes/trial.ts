@@ -239,7 +239,7 @@ function formatOutageResult(result: OutageResult): string {
   return `leader ${outageVerbs[kind]}: ${summary}; failed requests: ${failedAttempts}, of which applied anyway: ${failedButWritten}`;
 }
 
-const outageVerbs = { kill: 'killed', pause: 'paused', cut: 'cut off' } as const;
+const outageVerbs = { kill: 'killed', pause: 'paused', cut: 'isolated' } as const;
 
 function formatSeconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;

@@ -67,8 +67,8 @@ export async function runOutage(
   const stopController = new AbortController();
   const { signal } = stopController;
 
-  const renewedLease = await grantLease(followerUrl, 60, 'kept');
-  await grantLease(followerUrl, leaseSeconds, 'left');
+  const renewedLease = await grantLease(followerUrl, 60, 'renewed');
+  await grantLease(followerUrl, leaseSeconds, 'expiring');
   const clients = [
     ...followerUrls.flatMap((url) => startClients(url, 'at a follower', { hasV2, signal })),
     ...startClients(leaderUrl, 'at the leader', { hasV2, signal }),
@@ -83,7 +83,7 @@ export async function runOutage(
   const faultInjected = injectOutage(cluster, leader.name, kind);
   // Renew only after the fault is in effect. An earlier renewal would still reach the leader.
   const renewal = faultInjected.then(() => renewLease(followerUrl, renewedLease, signal));
-  const expiry = waitForExpiry(followerUrl, 'left');
+  const expiry = waitForExpiry(followerUrl, 'expiring');
   await systemClock.sleep(outageMs);
   stopController.abort();
   await faultInjected;

@@ -8,7 +8,7 @@ import type { Trial } from './trial.js';
  * program. `unproven` means that the fixed program had no finding, but was not shown to survive the
  * faults either.
  */
-export type TrialResult = 'found' | 'missed' | 'alarm' | 'unproven' | 'broke off' | 'not tried';
+export type TrialResult = 'found' | 'missed' | 'alarm' | 'unproven' | 'aborted' | 'not tried';
 
 export function evaluateTrials(
   { exposedBy }: Pick<SampleProgram, 'exposedBy'>,

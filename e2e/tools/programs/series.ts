@@ -114,7 +114,7 @@ async function runProgram(
     const problems = [buggy, fixed].filter((outcome) => typeof outcome === 'string');
     process.stderr.write(`${name}: ${problems.join('\n')}\n`);
     printRow(bug, 'no result', '');
-    return 'broke off';
+    return 'aborted';
   }
   const result = evaluateTrials({ exposedBy }, buggy, fixed);
   const missedNote =

@@ -15,7 +15,7 @@ describe('the per-test cluster fixture', () => {
     new ClusterState(testHome, 'left').createPlan(testPlan({ name: 'left' }), pid);
   });
 
-  test('boots the spec, removes stale clusters and stops workloads on down', async ({
+  test('boots a cluster from the spec and leaves nothing running after down()', async ({
     cluster,
   }) => {
     const workload = cluster.workload();
@@ -51,15 +51,18 @@ describe('the shared cluster fixture', () => {
     },
   );
 
-  sharedTest('reproduces a finding of corral try with failNext', async ({ cluster }) => {
-    const [url = ''] = await cluster.witnessed();
-    const put = (key: string): Promise<Response> =>
-      fetch(`${url}/v3/kv/put`, { method: 'POST', body: JSON.stringify({ key: btoa(key) }) });
-    await cluster.failNext('Put jobs/*', 'answer-lost');
+  sharedTest(
+    'drops the response to the next matching request after failNext()',
+    async ({ cluster }) => {
+      const [url = ''] = await cluster.witnessed();
+      const put = (key: string): Promise<Response> =>
+        fetch(`${url}/v3/kv/put`, { method: 'POST', body: JSON.stringify({ key: btoa(key) }) });
+      await cluster.failNext('Put jobs/*', 'answer-lost');
 
-    expect((await put('other')).ok).toBe(true);
-    await expect(put('jobs/7')).rejects.toThrow('fetch failed');
-    expect((await put('jobs/8')).ok).toBe(true);
-    expect((await cluster.contents()).v3Keys).toBe(3);
-  });
+      expect((await put('other')).ok).toBe(true);
+      await expect(put('jobs/7')).rejects.toThrow('fetch failed');
+      expect((await put('jobs/8')).ok).toBe(true);
+      expect((await cluster.contents()).v3Keys).toBe(3);
+    },
+  );
 });

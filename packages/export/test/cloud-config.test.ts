@@ -42,7 +42,7 @@ const demoCluster = createCluster({
   ],
 });
 
-test('writes one file per shared cloud-config and preserves its content', () => {
+test('writes one file per distinct cloud-config and preserves its content', () => {
   expect(cloudConfigWriter(demoCluster).files.map(({ name }) => name)).toEqual([
     'central.yaml',
     'worker.yaml',

@@ -74,7 +74,7 @@ it('runs the proxy of a real etcd as a gateway', () => {
   expect(services['n1']?.environment).toMatchObject({ ETCD_ENABLE_V2: 'true' });
 });
 
-it('mounts initial data for Corral and lists restore commands for a real etcd', () => {
+it("mounts initial data for Corral's store, and lists restore commands for a real etcd", () => {
   const corralServices = exportCompose(createCluster({ data: { folder: './try: data' } })).file
     .services;
   const data = { folder: './d', hasSnapshot: true, v2Keys: { hidden: ['/_a b'] } };
@@ -148,7 +148,7 @@ it('escapes user text that looks like YAML or variables', () => {
   expect(text).toContain('# - x\n# services: {}: y\n');
 });
 
-it('pins Swarm members by label and uses a health check without quorum', () => {
+it('pins Swarm members by label and gives them a health check that needs no quorum', () => {
   const { text, file } = exportCompose(createCluster(), 'swarm');
   const { services, volumes, networks } = file;
 
@@ -178,7 +178,7 @@ it('pins Swarm members by label and uses a health check without quorum', () => {
   expect(etcdService?.healthcheck).toEqual({ disable: true });
 });
 
-it('puts certificates from different directories into one, with unique names', () => {
+it('gives certificates from different directories unique names in one directory', () => {
   const tlsFiles = (subdir: string): TlsFiles => ({
     certificate: `/etc/${subdir}/cert.pem`,
     key: `/etc/${subdir}/key.pem`,
@@ -209,7 +209,7 @@ it('puts certificates from different directories into one, with unique names', (
   });
 });
 
-it('separates Swarm proxies with different values of one label', () => {
+it('places Swarm proxies on separate machines by giving each its own label value', () => {
   const nodes = ['n1', 'w1', 'w2'].map((name) => createNode(name));
 
   const { text, file } = exportCompose(createCluster({ nodes }), 'swarm');

@@ -57,7 +57,7 @@ test('addresses members by their stable pod names', () => {
   });
 });
 
-test('selects the member pods everywhere and allows one to be unavailable', () => {
+test('selects the member pods in every object, and lets only one pod be disrupted at a time', () => {
   const labels = getPath(getStatefulSet(createCluster()), 'spec/template/metadata/labels');
   const selectors = exportObjects(createCluster()).map(
     ({ spec }) => getPath(spec, 'selector/matchLabels') ?? getPath(spec, 'selector'),
@@ -77,7 +77,7 @@ test('names the volume claim after the token to avoid reusing old volumes', () =
   expect(getClaimName(unusualCluster)).toBe('etcd-3-of-them--1');
 });
 
-test('omits the disruption budget when no member can be lost', () => {
+test('omits the disruption budget if the cluster cannot tolerate losing a member', () => {
   const kinds = exportObjects(unusualCluster).map(({ kind }) => kind);
   expect(kinds).toEqual(['Service', 'Service', 'StatefulSet']);
 });
@@ -98,7 +98,7 @@ test('sanitizes object names and escapes user text', () => {
   });
 });
 
-test('mounts certificates from a Secret and uses no HTTP probe with client auth', () => {
+test('mounts certificates from a Secret, and avoids HTTP probes if client certificates are required', () => {
   const environment = getEnvironment(tlsCluster);
   expect(environment).toMatchObject({
     ETCD_ENABLE_V2: 'true',

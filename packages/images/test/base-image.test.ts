@@ -82,13 +82,16 @@ describe('pulling a base image', () => {
   it.each([
     [{ status: 500, json: { message: 'dial tcp: no such host' } }],
     [{ lines: [{ status: 'Pulling' }, { error: 'dial tcp: no such host' }] }],
-  ])('reports the cause and a remedy without a registry for %j', async (response) => {
-    await using fake = await FakeEngine.start({ 'POST /images/create': response });
+  ])(
+    'reports the cause and suggests a way to avoid the registry when Docker responds with %j',
+    async (response) => {
+      await using fake = await FakeEngine.start({ 'POST /images/create': response });
 
-    const error = await catchClusterError(() => pullBaseImage(fake.engine, 'node:20', {}));
+      const error = await catchClusterError(() => pullBaseImage(fake.engine, 'node:20', {}));
 
-    expect(error.code).toBe('E_IMAGE_BUILD');
-    expect(error.message).toBe('cannot pull node:20: dial tcp: no such host');
-    expect(error.remedies.join('\n')).toContain('corral image load FILE.tar');
-  });
+      expect(error.code).toBe('E_IMAGE_BUILD');
+      expect(error.message).toBe('cannot pull node:20: dial tcp: no such host');
+      expect(error.remedies.join('\n')).toContain('corral image load FILE.tar');
+    },
+  );
 });

@@ -47,7 +47,7 @@ async function readBuildContext(options: {
 }
 
 describe('the build context', () => {
-  it('has the files, units, programs and host Node binary for the node image', async () => {
+  it('contains the files, units, programs and host Node binary for the node image', async () => {
     using installation = createTestInstallation();
 
     const entries = await readBuildContext({ target: 'node', installDir: installation.dir });
@@ -64,7 +64,7 @@ describe('the build context', () => {
     expect([...entries.keys()].some((name) => name.startsWith('libs/lib'))).toBe(false);
   });
 
-  it('has the Node libraries and minimal system files for a component', async () => {
+  it("contains Node's shared libraries and minimal system files for a component image", async () => {
     using installation = createTestInstallation();
 
     const entries = await readBuildContext({ target: 'etcd2', installDir: installation.dir });
@@ -74,7 +74,7 @@ describe('the build context', () => {
     expect(entries.get('libs/etc/nsswitch.conf')?.text).toBe('hosts: files dns\n');
   });
 
-  it('links to the Node of a base image and omits its libraries', async () => {
+  it("symlinks the base image's Node instead of copying the host's libraries", async () => {
     using installation = createTestInstallation();
     const base = { name: 'node:20', id: 'sha256:b', nodePath: '/usr/local/bin/node' };
 
@@ -84,7 +84,7 @@ describe('the build context', () => {
     expect([...entries.keys()].filter((name) => name.startsWith('libs/'))).toEqual([]);
   });
 
-  it('has the installation without development files for the cli image', async () => {
+  it('contains the installation, minus development files, for the cli image', async () => {
     using installation = createTestInstallation();
 
     const entries = await readBuildContext({ target: 'cli', installDir: installation.dir });

@@ -93,7 +93,7 @@ describe('building an image', () => {
     expect(error.message).toBe('building the node image failed: no such stage');
   });
 
-  it('keeps a tagged image that is the last layer of a failed build', async () => {
+  it('does not remove the last layer of a failed build if it is a tagged image', async () => {
     await using fake = await FakeEngine.start({
       'POST /build': { lines: [{ stream: ' ---> 0123456789ab\n' }, { error: 'no' }] },
       'GET /images/0123456789ab/json': { json: { RepoTags: ['corral/root:r'] } },

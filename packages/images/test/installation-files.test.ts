@@ -31,7 +31,7 @@ it('includes the main file of every included library', () => {
   expect(missing).toEqual([]);
 });
 
-it('links the bundled Node of a release archive to that of the image', () => {
+it("replaces a release archive's bundled Node with a symlink to the image's Node", () => {
   using archive = createTestInstallation();
   rmSync(join(archive.dir, 'tools'), { recursive: true });
   archive.writeFile('dist/bin/corral', '#!/bin/sh\n');

@@ -22,7 +22,7 @@ function createEmptyDir(): string {
   return path;
 }
 
-it('needs a registry for the node image only without a bootstrap tool or mirror', async () => {
+it('needs a registry for the node image only if there is no bootstrap tool and no mirror', async () => {
   await using fake = await FakeEngine.start({});
   const PATH = createEmptyDir();
   const options = { environment: { PATH }, systemFolders: [] };
@@ -53,7 +53,7 @@ it('needs no registry for scratch images or when the root image exists', async (
   expect(await needsRegistry(fake.engine, ['node', 'cli'], installDir, options)).toBe(true);
 });
 
-it('pulls the default base image without a bootstrap tool, unless pull is false', async () => {
+it('pulls the default base image if no bootstrap tool is installed, unless pull is false', async () => {
   const registryError = 'Get "https://registry-1.docker.io/v2/": no such host';
   await using fake = await FakeEngine.start({
     'POST /images/create': { lines: [{ error: registryError }] },

@@ -60,7 +60,7 @@ describe('choosing the bootstrap tool', () => {
     expect(error.remedies).toContain('sudo corral image build');
   });
 
-  it('suggests what to install, and alternatives, when neither exists', async () => {
+  it('suggests installing mmdebstrap, pulling or loading an image when neither tool exists', async () => {
     using tool = createFakeTool('debootstrap', '');
     rmSync(join(tool.dir, 'debootstrap'));
 
@@ -105,7 +105,7 @@ describe('building a root image', () => {
       buildRootImage(fake.engine, system, tool.bootstrapper, { environment }),
     );
 
-  it('imports the output of the tool with the tag and label', async () => {
+  it("imports the tool's output as a tagged and labeled image", async () => {
     using tool = createFakeTool('mmdebstrap', 'echo "$*" >&2; printf system');
     await using fake = await FakeEngine.start(importRoutes);
     const lines: string[] = [];
@@ -158,7 +158,7 @@ describe('building a root image', () => {
     expect(error.message).toContain('Docker failed to import the Debian system');
   });
 
-  it('runs the tool with the system PATH instead of that of the user', async () => {
+  it("runs the tool with the system PATH instead of the user's", async () => {
     using tool = createFakeTool('mmdebstrap', 'echo "$PATH" >&2; printf system');
     await using fake = await FakeEngine.start(importRoutes);
     const lines: string[] = [];

@@ -77,7 +77,7 @@ describe('the content hash of an image', () => {
       'packages/cloudinit/dist/index.js',
       ['node', 'coreos-cloudinit', 'cloudinit', 'cli', 'cluster'],
     ],
-    ['the harness', 'packages/cluster/dist/index.js', ['cli', 'cluster']],
+    ['the cluster package', 'packages/cluster/dist/index.js', ['cli', 'cluster']],
     ['a node image file', 'docker/node/etc/motd', ['node']],
     ['the Debian package list', 'docker/packages.txt', ['node', 'cli']],
     ['the lockfile', 'package-lock.json', imageTargets],
@@ -86,7 +86,7 @@ describe('the content hash of an image', () => {
       'docker/component/usr/lib/corral/health.mjs',
       ['etcd2', 'discovery-service', 'coreos-cloudinit', 'proxy', 'kv-raft'],
     ],
-  ])('changes for exactly the images that contain %s', (_label, path, targets) => {
+  ])('changes for exactly the affected images after an edit to %s', (_label, path, targets) => {
     const affected = findAffectedTargets((writeFile) => writeFile(path, '{"packages":{}}\n'));
 
     expect(affected.targets).toEqual(targets);
@@ -160,7 +160,7 @@ describe('the inputs of an image', () => {
     expect(init.mode).toBe(0o755);
   });
 
-  it('starts a component without a shell', () => {
+  it('starts a component image with a Node script, which needs no shell', () => {
     const files = readContextFiles('etcd2', findInstallDir());
 
     const entry = files.find(({ path }) => path === 'entries/etcd')!;

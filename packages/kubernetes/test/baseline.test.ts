@@ -35,7 +35,7 @@ it('names the objects that keep being recreated in its error', async () => {
   await expect(baseline.restore(noPause)).rejects.toThrow(/still changing.*pods\/default\/web/);
 });
 
-it('includes objects that a controller writes just after startup', async () => {
+it('captures the baseline only after controllers have stopped writing', async () => {
   const kvs: { key: string; valueBytes: Buffer }[] = [];
   const store = { list: () => Promise.resolve({ kvs }), txn: () => Promise.resolve({}) };
   const lateWrites = ['a', 'b'].map((name) => ({

@@ -26,7 +26,7 @@ it('skips values that are not API objects', () => {
   expect(recordPuts('other', { a: 1 })).toEqual([]);
 });
 
-it('discards the recording above the limit on changes or bytes', () => {
+it('discards a recording that exceeds the limit on changes or bytes', () => {
   expect(recordPuts('configmaps/a', configMap, 20_000)).toHaveLength(20_000);
   expect(recordPuts('configmaps/a', configMap, 20_001)).toBeUndefined();
   expect(

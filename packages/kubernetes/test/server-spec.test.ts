@@ -12,7 +12,7 @@ function getSpecKey(
   extraArgs: readonly string[],
   { tokens = '', variables = {} } = {},
 ): string | undefined {
-  const cwd = mkdtempSync(join(tmpdir(), 'corral-recipe-'));
+  const cwd = mkdtempSync(join(tmpdir(), 'corral-server-spec-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   port += 1;
   writeFileSync(join(cwd, 'key'), String(port));
@@ -74,7 +74,7 @@ it.each([
   expect(getSpecKey([arg])).toBeUndefined();
 });
 
-it('requires a new server instead of comparing a file above 16 MiB', () => {
+it('requires a new server if an input file is larger than 16 MiB', () => {
   const tokens = 'a'.repeat(16 * 2 ** 20 + 1);
 
   expect(getSpecKey(['--token-auth-file=tokens'], { tokens })?.length).toBeUndefined();

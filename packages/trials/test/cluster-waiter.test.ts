@@ -37,7 +37,7 @@ async function startMembers(
   return { stores, waiter: new ClusterWaiter(() => Promise.resolve(createStatus('n1', nodes))) };
 }
 
-describe('waitFor', () => {
+describe('ClusterWaiter', () => {
   it('leader() waits for a leader other than the excluded node', async () => {
     const statuses = ['n1', null, 'n2'].map((leader) =>
       createStatus(leader, [createNode('n1'), createNode('n2')]),
@@ -96,7 +96,7 @@ describe('waitFor', () => {
     );
   });
 
-  it('shares one fresh status fetch among concurrent waits', async () => {
+  it('batches concurrent waits into one new status fetch', async () => {
     let fetchCount = 0;
     const waiter = new ClusterWaiter(() => {
       fetchCount += 1;

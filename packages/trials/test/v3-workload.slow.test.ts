@@ -124,7 +124,7 @@ describe('v3 workloads', () => {
   );
 });
 
-it('the fake store rejects a revoked lease and never reuses a lease ID', async () => {
+it('the fake store does not let a revoked lease be used or its ID be reissued', async () => {
   const store = await FakeGateway.start();
   const { etcd3 } = storeApis.v3.connect({ endpoints: [store.url] });
   const { id } = await etcd3.call('leaseGrant', { ttl: 60 });
@@ -188,7 +188,7 @@ async function startEtcd(): Promise<string> {
 }
 
 describe.skipIf(!existsSync(etcdPath))('with a real etcd', () => {
-  it('maps the response to each action to the right history outcome', async () => {
+  it('records the right outcome for each kind of action', async () => {
     const client = storeApis.v3.connect({ endpoints: [await startEtcd()] });
     const outcomes: string[] = [];
     const perform = async (action: Action): Promise<number> => {

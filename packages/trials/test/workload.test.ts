@@ -98,7 +98,7 @@ describe('Workload', () => {
     expect(await recordRequests(4)).not.toEqual(first);
   });
 
-  it('writes each fresh key once, and reads all of them back across directories', async () => {
+  it('writes each fresh key once, and reads them all back at the end', async () => {
     const { store, workload } = await startWorkload({ clients: 8, keys: 'fresh' });
 
     await workload.progress(1_100, progressTimeoutMs);
@@ -111,7 +111,7 @@ describe('Workload', () => {
   });
 
   it.each(['drop-request', 'drop-response'] as const)(
-    'records a write without a response as unknown, and switches clients (%s)',
+    'records a write with no response as unknown, and retires its client number (%s)',
     async (mode) => {
       const { store, workload } = await startWorkload({ clients: 2, mix: { set: 1 } });
 

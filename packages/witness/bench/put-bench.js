@@ -45,7 +45,7 @@ try {
     const [p10, median] = [micros[putCount / 10], micros[putCount / 2]].map((value) =>
       value?.toFixed(0),
     );
-    console.log(`${name}: median ${median} µs a put, quickest tenth ${p10} µs`);
+    console.log(`${name}: median ${median} µs per put, p10 ${p10} µs`);
   }
 } finally {
   await proxy.close();

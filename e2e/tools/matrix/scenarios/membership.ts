@@ -10,7 +10,7 @@ export const membershipScenarios: readonly Scenario[] = [
   {
     id: 'E22',
     fault:
-      'members are replaced while others are killed, paused and cut off; the leader is removed',
+      'members are replaced while others are killed, paused and isolated; the leader is removed',
     guarantee: 'every change completes; writes continue',
     async run(context) {
       const workload = await context.startWorkload();

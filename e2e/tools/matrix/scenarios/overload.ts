@@ -16,7 +16,7 @@ import type { Scenario } from './scenario.js';
 const watcherCount = 10_000;
 const idleSocketCount = 100_000;
 const slowSocketCount = 1_000;
-const watchedKey = '/bell';
+const watchedKey = '/watched';
 const eventCount = 3;
 
 /**

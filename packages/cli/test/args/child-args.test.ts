@@ -49,7 +49,7 @@ describe('ssh', () => {
     expect(args.join(' ').replaceAll('--ssh-option=', '+')).toBe(expected);
   });
 
-  it("rejects an unknown option and documents ssh's options in its help", async () => {
+  it('rejects an unknown option, and hides --ssh-option from the help', async () => {
     const home = createTempHome(onTestFinished);
     const result = await runInProcess(['ssh', '-z', 'n1'], { home });
     const help = await runInProcess(['ssh', '--help'], { home });

@@ -23,7 +23,7 @@ afterAll(async () => {
   await run('down --all');
 });
 
-describe('positions of the cluster name', () => {
+describe('ways to name the cluster', () => {
   it.each([
     ['-n second status', /^HEALTHY/],
     ['-o json -n second status', /"name":"second"/],
@@ -50,7 +50,7 @@ describe('positions of the cluster name', () => {
   });
 });
 
-describe('synonyms of commands', () => {
+describe('command synonyms', () => {
   it.each([
     ['list', /^first .*\nsecond /m],
     ['nodes -n first', /^n1 /m],
@@ -95,7 +95,7 @@ describe('an unknown cluster name', () => {
     ['stop leader', 'corral node stop leader -n first'],
     ['stop n1,n2', 'corral ls'],
     ['down secnod', 'corral ls'],
-  ])('in "%s" gets the remedy "%s" instead of corral up', async (line, remedy) => {
+  ])('in "%s" suggests "%s", not corral up', async (line, remedy) => {
     const { code, stderr } = await run(line);
 
     expect(code).toBe(3);
@@ -103,14 +103,14 @@ describe('an unknown cluster name', () => {
     expect(stderr).not.toContain('corral up');
   });
 
-  it('is treated as a new cluster if it differs only by a number', async () => {
+  it('is not treated as a typo if it only adds a number to an existing name', async () => {
     const { stderr } = await run('status first2');
 
     expect(stderr).toContain('corral up first2\n');
     expect(stderr).not.toContain('corral status first\n');
   });
 
-  it('gets one remedy per cluster that has a node of that name', async () => {
+  it('suggests one command for each cluster that has a node of that name', async () => {
     const { stderr } = await run('stop n1');
 
     expect(stderr).toContain('. n1 is a node of first, second\n');
@@ -198,14 +198,14 @@ describe('commands in hints', () => {
     expect(JSON.parse(json.stdout)).toMatchObject({ remedies: [command, expect.anything()] });
   });
 
-  it('are rewritten without affecting cluster names or paths', async () => {
+  it('get an npx prefix, but cluster names and paths do not', async () => {
     const { stdout } = await run('ls -o wide', npxEnvironment);
 
     expect(stdout).not.toContain('npx');
   });
 });
 
-it('reports the status under the new leader after the leader is removed', async () => {
+it('waits for a new leader before node rm leader prints the status', async () => {
   await run('fault pause follower -n second');
 
   const { code, stdout, stderr } = await run('node rm leader -n second');

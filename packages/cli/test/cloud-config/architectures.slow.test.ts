@@ -46,7 +46,7 @@ it.each([
   ['dev', 'machine.yaml', 'machine.yaml'],
   ['easy', 'central.yaml', 'worker.yaml'],
 ])(
-  'boots %s on process nodes, with a worker that proxies writes and has fleet',
+  'boots the %s architecture with a worker that proxies writes and runs fleet',
   async (name, ...files) => {
     const [central, worker] = files.map((file) => join(name, file));
 
@@ -66,7 +66,7 @@ it.each([
   },
 );
 
-it('boots laptop on a process node and skips its Docker daemon', async () => {
+it('boots the laptop architecture on a process node, skipping its Docker unit', async () => {
   const { state, nodes } = await boot({ central: 'laptop/machine.yaml' });
 
   const docker = nodes[0]?.units.find((unit) => unit.name === 'docker-tcp.socket');

@@ -22,7 +22,7 @@ afterAll(async () => {
   await corral('down', '--all');
 });
 
-it('lists skipped units, and suggests a restart when the file has changed', async () => {
+it('lists skipped units and suggests a node restart after the cloud-config changes', async () => {
   const args = ['up', 'c', '--central', '1', '--workers', '0', '--cloud-config'];
   const up = (): Promise<RunResult> => corral(...args, `central=${file}`);
   // Use a byte order mark and CRLF, as some editors do.
@@ -72,7 +72,7 @@ it('lists skipped units, and suggests a restart when the file has changed', asyn
   }
 });
 
-it('keeps the cluster running and asks for a fix if the changed file is invalid', async () => {
+it('leaves the cluster unchanged if the edited cloud-config is invalid', async () => {
   writeFileSync(file, text.replace('listen-client-urls', 'listen-client-url'));
   const withFlag = await corral('up', 'c', '--cloud-config', `central=${file}`);
   const withoutFlag = await corral('up', 'c');

@@ -168,7 +168,7 @@ describe('plan', () => {
     expect(stdout).not.toContain('hello');
   });
 
-  it('depends on the runtime, role and address', async () => {
+  it('adapts the plan to --runtime, --role and --address', async () => {
     const { run } = createFixture({ 'a.yaml': validConfig });
     const container = await run('plan', 'a.yaml', '--runtime', 'docker', '--address', '10.0.0.1');
     const central = await run('plan', 'a.yaml', '--role', 'central');
@@ -204,7 +204,7 @@ describe('plan', () => {
     expect([code, stderr]).toEqual([2, expect.stringContaining(message)]);
   });
 
-  it("prints a file's errors, and fails only if it cannot be parsed", async () => {
+  it('reports errors in the file, but fails only if it cannot be parsed', async () => {
     const { run } = createFixture({
       'b.yaml': '#cloud-config\nhostnam: n1\n',
       'c.yaml': '#cloud-config\n- a: b: c\n',
@@ -252,7 +252,7 @@ describe('render', () => {
 });
 
 describe('diff', () => {
-  it('compares the resulting nodes and exits like diff(1)', async () => {
+  it('prints the differences between the resulting nodes, and exits with 1 if there are some', async () => {
     const changedConfig = validConfig
       .replace('content: hello', 'content: goodbye')
       .replace('hostname: n1', 'hostname: n2');

@@ -50,7 +50,7 @@ afterAll(async () => {
 });
 
 it.runIf(hasContainers)(
-  'reports a partly applied cloud-config, and recreates the cluster as suggested',
+  'reports a partly applied cloud-config, and --recreate still works afterwards',
   async () => {
     const file = join(home, 'part.yaml');
     writeFileSync(file, config);

@@ -28,7 +28,7 @@ async function serve(
 
 it('opens the page in a browser and serves it until Ctrl-C', async () => {
   const binDir = createTempHome(onTestFinished);
-  const urlFile = join(binDir, 'told');
+  const urlFile = join(binDir, 'opened-url');
   const opener = `#!/bin/sh\necho "$1" >'${urlFile}.new' && /bin/mv '${urlFile}.new' '${urlFile}'\n`;
   writeFileSync(join(binDir, 'xdg-open'), opener, { mode: 0o755 });
   let url = '';

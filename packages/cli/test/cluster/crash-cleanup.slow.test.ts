@@ -125,9 +125,9 @@ function createHomeWithCleanup(): string {
   return home;
 }
 
-describe('killing up midway', () => {
+describe('killing corral up during the boot', () => {
   it.each(['preflight', 'discovery', 'central nodes'])(
-    'leaves no partial cluster after SIGKILL following the step "%s"',
+    'leaves no partial cluster if SIGKILL arrives after the "%s" step',
     async (step) => {
       const home = createHomeWithCleanup();
       let killed = false;
@@ -160,7 +160,7 @@ describe('killing up midway', () => {
     },
   );
 
-  it('undoes the boot on SIGTERM and reports that', async () => {
+  it('removes the partly booted cluster on SIGTERM and prints a notice', async () => {
     const home = createHomeWithCleanup();
     let isSignaled = false;
     const { code, stderr } = await runAsSubprocess(['up', ...smallCluster], {
@@ -198,7 +198,7 @@ describe('a running cluster', () => {
     for (const cleanup of cleanups) cleanup();
   });
 
-  it('is created by two concurrent up commands, which both succeed', async () => {
+  it('can be created by two concurrent up commands', async () => {
     const ups = await Promise.all([
       runAsSubprocess(upArgs, { home }),
       runAsSubprocess(upArgs, { home }),
@@ -248,7 +248,7 @@ describe('a running cluster', () => {
     );
   });
 
-  it('survives gc, which kills only the processes of a deleted cluster', async () => {
+  it('keeps running while gc kills the processes of a deleted cluster', async () => {
     await ensureUp();
     const orphan = spawn('/bin/sh', ['-c', 'exec sleep 600'], {
       env: { CORRAL_NODE: `${home}/clusters/vanished#n1` },
@@ -297,7 +297,7 @@ describe('a running cluster', () => {
     expect(recreated.stdout).toMatch(/^Ready/);
   });
 
-  it('leaves no process, port or directory after a killed daemon and down', async () => {
+  it('leaves no process, port or directory when down follows a daemon crash', async () => {
     await ensureUp();
     const urls = await fetchClientUrls(home);
 

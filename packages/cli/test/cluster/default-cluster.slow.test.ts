@@ -89,7 +89,7 @@ describe('the default cluster', () => {
   });
 
   it.each([v2, v3])(
-    'adds two unstarted members, but not a third, with ETCDCTL_API=$ETCDCTL_API',
+    'accepts two unstarted members but rejects a third, with ETCDCTL_API=$ETCDCTL_API',
     async (api) => {
       const add = (n: number) =>
         corral(
@@ -224,7 +224,7 @@ describe('the default cluster', () => {
     await corralOk(`etcdctl -u root:pw member remove ${/ID ([0-9a-f]+)/.exec(added)![1]!}`, v2);
 
     // `corral status` has no credentials, but must still recognize the learner as a non-voting member.
-    const addLearner = `member add pupil --learner --peer-urls=${unreachableUrl}7`;
+    const addLearner = `member add learner1 --learner --peer-urls=${unreachableUrl}7`;
     await corralOk(`etcdctl --user root:pw ${addLearner}`, v3);
     await expect
       .poll(status)
@@ -243,7 +243,7 @@ describe('the default cluster', () => {
     await corralOk('etcdctl --user root:pw auth disable', v3);
   });
 
-  it('requires root for a reset while authentication is enabled, and then disables it', async () => {
+  it('requires root credentials for reset, which then disables authentication', async () => {
     await send(`${workerUrl}/v2/auth/users/root`, 'DELETE');
     await corralOk('reset');
     for (const line of ['put left over', 'user add root:pw', 'auth enable']) {

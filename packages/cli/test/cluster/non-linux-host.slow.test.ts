@@ -19,7 +19,7 @@ const hideLinuxScript = [
 ].join(' && ');
 
 it.runIf(skipReason === '')(
-  'boots, breaks, heals and removes a container cluster without /proc',
+  'runs a container cluster through up, fault, heal and down on a host without /proc',
   async () => {
     const home = createTempHome(onTestFinished);
     const name = `bare-${process.pid}`;

@@ -131,7 +131,7 @@ describe('env', () => {
     );
   });
 
-  it('keeps the etcdctl command that up suggests working', () => {
+  it('prints variables under which the etcdctl command suggested by up works', () => {
     const [, write = ''] = /^ {2}next {3}corral (etcdctl .*?) {2}/m.exec(upOutput) ?? [];
     const [, variables = ''] = /^ {2}env {4}(eval .*?) {2}/m.exec(upOutput) ?? [];
     const script = `corral() { '${launcher}' "$@"; }; ${variables} && corral ${write}`;
@@ -265,7 +265,7 @@ describe('etcdctl', () => {
     expect([code, stderr]).toEqual([4, expect.stringMatching(/^Error: .*\n$/)]);
   });
 
-  it('is suggested for an etcdctl command typed without it', async () => {
+  it('is suggested when the user types "corral put"', async () => {
     const { stderr } = await corral('put', 'a', 'b');
 
     expect(stderr).toContain('Did you mean: corral etcdctl put a b\n');
@@ -273,7 +273,7 @@ describe('etcdctl', () => {
 });
 
 describe('cp', () => {
-  it('copies to a node and back, resolving paths against the working directory', async () => {
+  it('copies a file to a node and back, using relative paths', async () => {
     writeFileSync(join(home, 'tool'), '#!/bin/sh\n', { mode: 0o751 });
     mkdirSync(join(home, 'back'));
 
@@ -343,7 +343,7 @@ it('rejects exec on a killed node, but still allows cp and logs', async () => {
   expect(logs.stdout).toContain('starting member');
 });
 
-it('lets a node stop its own cluster, but not remove it', async () => {
+it('allows corral stop from inside a node, but rejects corral down', async () => {
   const runOnNode = (command: string): Promise<RunResult> =>
     runAsSubprocess(['exec', 'w1', '--', launcher, command], { home });
 

@@ -76,7 +76,7 @@ describe('up', () => {
     expect((await corralJson('status')).leader).toBe(before.leader);
   });
 
-  it('rejects different options, and shows the difference and a remedy', async () => {
+  it('rejects options that differ from the running cluster, and shows the difference', async () => {
     const { code, stderr } = await corral('up', '--central', '5');
 
     expect(code).toBe(4);
@@ -137,7 +137,7 @@ describe('commands on a running cluster', () => {
     expect(missing.stderr).toMatch(/^Error: +100: Key not found/);
   });
 
-  it("runs exec with the node's own store and root directory", async () => {
+  it("runs exec in the node's root directory, with the node's etcd endpoint", async () => {
     const viaWorker = await corral('exec', 'w1', '--', 'etcdctl', 'get', '/hello');
     const pwd = await corral('exec', 'n1', '--', 'pwd');
     const failed = await corral('exec', 'n1', '--', 'sh', '-c', 'exit 7');
@@ -271,7 +271,7 @@ describe('injecting and healing faults', () => {
     );
   });
 
-  it('rejects membership changes without a quorum, and recovers after healing', async () => {
+  it('rejects membership changes without a quorum, and names the killed nodes', async () => {
     // The previous test may already have killed a node.
     const { leader, nodes } = await corralJson('status');
     const followers = nodes.filter((node) => node.role === 'central' && node.name !== leader);
@@ -395,7 +395,7 @@ describe('injecting and healing faults', () => {
     expect((await corral('fault', 'ls')).stdout).toBe('none\n');
   });
 
-  it('slows, resets and refuses links, and heals one fault by ID', async () => {
+  it('lists several link faults and heals one of them by ID', async () => {
     const slowed = await corral('fault', 'slow', 'n1:n3', '--delay', '20ms', '--rate', '1mbit');
     const refused = await corral('fault', 'refuse', 'w1:n1', '-o', 'json');
     const reset = await corral('fault', 'reset', 'n1:n2');

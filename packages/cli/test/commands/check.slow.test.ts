@@ -25,7 +25,7 @@ afterAll(async () => {
 
 describe('check without an existing cluster', () => {
   // The v3 API also enables the watch and lock workloads.
-  it('boots a cluster, injects faults, passes and leaves only the results', async () => {
+  it('passes on a temporary cluster and leaves only the results directory', async () => {
     const args = ['--api', 'v3', '--faults', 'kill', '--time', '1s'];
     const { code, stdout, stderr } = await check(...args);
 
@@ -64,7 +64,7 @@ describe('check without an existing cluster', () => {
     expect(stderr).not.toContain('a fresh cluster');
   });
 
-  it('reaches the same verdict from the saved history', async () => {
+  it('check report reaches the same verdict from the saved history', async () => {
     const byFile = await corral('check', 'report', 'corral-check-5/history.ndjson');
     expect(byFile.stdout).toContain(' corral-check-5/timeline.html\n');
 
@@ -149,12 +149,12 @@ describe('check of an existing cluster', () => {
     expect(existsSync(join(home, 'corral-check-5-2'))).toBe(true);
   });
 
-  it('leaves no keys with --endpoints, and prints a working reproduce command', async () => {
+  it('deletes its keys with --endpoints, and prints a working reproduce command', async () => {
     const { nodes } = await Cluster.attach(home, 'one').status();
     const url = nodes[0]?.clientUrls[0] ?? '';
     const client = await Cluster.attach(home, 'one').client();
     const before = (await client.keys.get('')).node.nodes.map(({ key }) => key);
-    const args = ['--endpoints', url, '--nemesis', 'echo', '--time', '1s', '--out', 'guest'];
+    const args = ['--endpoints', url, '--nemesis', 'echo', '--time', '1s', '--out', 'external'];
     const first = await check(...args);
     const repeated = await corral(
       ...(/ reproduce +corral (.*)/.exec(first.stdout)?.[1] ?? '').split(' '),
@@ -169,8 +169,8 @@ describe('check of an existing cluster', () => {
     expect(first.stdout).toMatch(/\n faults +nemesis 1, in /);
     expect(repeated.code, repeated.stdout + repeated.stderr).toBe(0);
     expect(after).toEqual(before);
-    expect(readFileSync(join(home, 'guest/events.ndjson'), 'utf8')).toContain('"text":"start"');
-    expect(readFileSync(join(home, 'guest/nemesis.log'), 'utf8')).toMatch(/\nstop\n$/);
+    expect(readFileSync(join(home, 'external/events.ndjson'), 'utf8')).toContain('"text":"start"');
+    expect(readFileSync(join(home, 'external/nemesis.log'), 'utf8')).toMatch(/\nstop\n$/);
   });
 
   it.each([

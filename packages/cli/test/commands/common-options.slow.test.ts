@@ -87,7 +87,7 @@ it('leaves no data behind after a rejected export', async () => {
   expect(existsSync(dataDir)).toBe(false);
 });
 
-it('exports an absolute data path on stdout, and a relative one with --out', async () => {
+it('writes an absolute data path when exporting to stdout, and a relative one with --out', async () => {
   const [dataDir, outDir] = [join(home, 'my data'), join(home, 'machines')];
   const onStdout = await corral('export', 'compose', 'ops', '--data', dataDir);
   rmSync(dataDir, { recursive: true });
@@ -97,7 +97,7 @@ it('exports an absolute data path on stdout, and a relative one with --out', asy
   expect(readFileSync(join(outDir, 'compose.yaml'), 'utf8')).toContain('source: "../my data", ');
 });
 
-it('keeps volume names stable across exports, unless they include data', async () => {
+it('reuses volume names across exports, except for an export with --data', async () => {
   const exportVolumes = async (...args: readonly string[]): Promise<string> => {
     const { stdout } = await corral('export', 'compose', 'ops', ...args);
     return stdout.slice(stdout.indexOf('\nvolumes:\n'));
@@ -109,7 +109,7 @@ it('keeps volume names stable across exports, unless they include data', async (
   expect(await exportVolumes('--data', join(home, 'newer'))).not.toBe(volumes);
 });
 
-it("prints the command that builds an export's image", async () => {
+it('tells the user how to build the image that an export needs', async () => {
   const { stdout, stderr } = await corral('export', 'compose', 'ops');
 
   const [, image] = /^ {2}image: (\S+)$/m.exec(stdout)!;
@@ -121,7 +121,7 @@ it("prints the command that builds an export's image", async () => {
 it.each(['corral', 'etcd'])(
   'exports only the data for a %s store, and boots a cluster from it',
   async (store) => {
-    const dataDir = join(home, `alone-${store}`);
+    const dataDir = join(home, `data-only-${store}`);
     await corral('etcdctl', '-n', 'ops', 'put', 'kept', 'here');
 
     const written = await corral('export', '-n', 'ops', '--store', store, '--data', dataDir);
@@ -191,7 +191,7 @@ describe('cluster selection', () => {
 });
 
 describe('destructive commands', () => {
-  it('describe their effect with --dry-run and change nothing', async () => {
+  it('--dry-run describes the effect and changes nothing', async () => {
     const down = await corral('down', 'ops', '--dry-run');
     const rm = await corral('node', 'rm', 'w1', '--dry-run', '-n', 'ops');
     const recreate = await corral('up', 'ops', '--recreate', '--dry-run');
@@ -208,7 +208,7 @@ describe('destructive commands', () => {
     expect((await corral('status', '-o', 'json')).stdout).toContain('"state":"healthy"');
   });
 
-  it('validate up --dry-run like a real up, and support -o json', async () => {
+  it('up --dry-run reports the same errors and warnings as a real up', async () => {
     const badName = await corral('up', 'BAD NAME', '--dry-run');
     const tooMany = await corral('up', 'new', '--central', '500', '--dry-run');
     const conflicting = await corral('up', 'ops', '--central', '3', '--dry-run');
@@ -229,7 +229,7 @@ describe('destructive commands', () => {
     expect(JSON.parse(fresh.stdout)).toMatchObject({ name: 'new', would: 'boot', central: 3 });
   });
 
-  it('prompt before up --recreate, and keep the cluster on an empty reply', async () => {
+  it('up --recreate asks for confirmation, and an empty reply keeps the cluster', async () => {
     const questions: string[] = [];
     const prompt = (question: string): Promise<string> => {
       questions.push(question);
@@ -249,7 +249,7 @@ describe('destructive commands', () => {
     expect((await corral('status', '-o', 'json')).stdout).toContain('"state":"healthy"');
   });
 
-  it('remove nothing if up --recreate gets an invalid cloud-config', async () => {
+  it('up --recreate removes nothing if the cloud-config is invalid', async () => {
     const file = join(home, 'bad.yaml');
     writeFileSync(file, '#cloud-config\ncoreos:\n  etcd2: [1, 2\n');
 
@@ -365,8 +365,8 @@ describe('timeouts and long-running commands', () => {
     expect(output.pipe).not.toMatch(/^--/m);
   });
 
-  it('passes the browser a private file instead of a URL with the token', async () => {
-    const [browser, argsFile] = [join(home, 'browser'), join(home, 'words')];
+  it('passes the browser a private redirect file, so that the token is not on its command line', async () => {
+    const [browser, argsFile] = [join(home, 'browser'), join(home, 'browser-args')];
     writeFileSync(browser, `#!/bin/sh\necho "$@" >'${argsFile}'\n`, { mode: 0o700 });
     const environment = { BROWSER: browser };
     const terminal = { screen: true };

@@ -223,7 +223,7 @@ describe('corral dev', () => {
     expect(await fetchVersion('n1')).toBe(before);
   });
 
-  it('resets one node or all nodes, restarting each store only once', async () => {
+  it('restores the installed code with --reset, restarting each member only once', async () => {
     setVersion('kv-raft', '3.5.50');
     await corral('dev', 'kv-raft', '--from', tree);
     const deployed = await corral('dev', 'cloudinit', 'n1', '--from', tree);
@@ -256,7 +256,7 @@ describe('corral dev', () => {
     expect(await fetchVersion('n1')).toBe('3.6.14');
   });
 
-  it('installs etcdctl for exec without restarting anything', async () => {
+  it('deploys etcdctl to the nodes without restarting any process', async () => {
     const before = (await corral('status', '-o', 'json')).stdout;
     const which = (): Promise<RunResult> => corral('exec', 'n1', '--', 'which', 'etcdctl');
     setVersion('etcdctl', '2.3.58');
@@ -338,7 +338,7 @@ describe('corral dev --watch', () => {
 });
 
 describe('corral upgrade', () => {
-  it('shows the plan, upgrades all nodes from a tree, and restores the installed programs', async () => {
+  it('upgrades all nodes from a working tree, and back to the installed programs', async () => {
     setVersion('kv-raft', '3.5.61');
     const args = ['upgrade', '--from', tree, '-o', 'json'];
 

@@ -69,11 +69,11 @@ describe('an invalid command line', () => {
     ['dashboard', 'open'],
     ['up --nodes 3', '--central or --workers'],
     ['up --nodes=3', '--central or --workers'],
-  ])('responds to "%s" by suggesting "%s"', async (line, equivalent) => {
+  ])('suggests a replacement for "%s": "%s"', async (line, equivalent) => {
     expect((await run(...line.split(' '))).stderr).toContain(`. Did you mean ${equivalent}?\n`);
   });
 
-  it('gets a suggestion even if the clusters cannot be listed', async () => {
+  it('still gets a suggestion if the clusters cannot be listed', async () => {
     const home = createTempHome(onTestFinished);
     writeFileSync(join(home, 'clusters'), '');
 
@@ -93,7 +93,7 @@ describe('an invalid command line', () => {
 
 describe('a missing resource', () => {
   it.each(['status', 'stop', 'start', 'env', 'wait'])(
-    'fails %s if there is no cluster',
+    'makes corral %s fail if there is no cluster',
     async (verb) => {
       const { code, stderr } = await run(verb);
 
@@ -105,8 +105,8 @@ describe('a missing resource', () => {
     },
   );
 
-  it('makes a shell that evaluates corral env fail too', () => {
-    const script = 'set -e; eval "$("$0" "$1" env -n nowhere)"; echo went on';
+  it('makes eval "$(corral env)" fail if the cluster does not exist', () => {
+    const script = 'set -e; eval "$("$0" "$1" env -n nowhere)"; echo continued';
     const corral = join(import.meta.dirname, '../../bin/corral.js');
     const args = ['-c', script, process.execPath, corral];
     const env = { ...process.env, CORRAL_HOME: createTempHome(onTestFinished) };
@@ -176,7 +176,7 @@ describe('a cluster with a corrupt plan', () => {
     expect(existsSync(clusterDir)).toBe(false);
   });
 
-  it('must be named in down if there are several clusters', async () => {
+  it('is not removed by a bare down if there are several clusters', async () => {
     const home = createTempHome(onTestFinished);
     for (const name of ['a', 'b']) {
       mkdirSync(join(home, 'clusters', name), { recursive: true });

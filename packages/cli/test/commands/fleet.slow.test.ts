@@ -100,7 +100,7 @@ describe('fleet units', () => {
     });
   });
 
-  it('can be waited for, and a timeout explains why one is unscheduled', async () => {
+  it('wait succeeds for a running unit, and explains a timeout for an unscheduled one', async () => {
     await fleetctl('start --no-block ./web@2');
 
     const running = await corral('wait', '--for', 'unit/web@1=running');

@@ -27,7 +27,7 @@ describe('corral help', () => {
     },
   );
 
-  it('says under E_FAILED what to do if corral try saw no request', async () => {
+  it('explains under E_FAILED what to do if no request reaches the cluster in corral try', async () => {
     const { stdout } = await run('help', 'E_FAILED');
 
     expect(stdout).toMatch(/corral try[^]+\nWhat to do\n[^]+ETCD_ENDPOINTS/);
@@ -76,7 +76,7 @@ describe('corral help', () => {
     );
   });
 
-  it('is suggested by text errors, but not by JSON or YAML errors', async () => {
+  it('is suggested after errors in text output, but not in JSON or YAML', async () => {
     const text = await run('status');
     const json = await run('up', '--centrl', '3', '-o', 'json');
     const yaml = await run('status', '-o', 'yaml');
@@ -141,7 +141,7 @@ it.each([
   ['port', []],
   ['xy', []],
   ['wholly-other', []],
-])('matches %s to %j by prefix or by edit distance', (input, expected) => {
+])('findSimilar maps "%s" to %j', (input, expected) => {
   expect(findSimilar(input, commands)).toEqual(expected);
 });
 

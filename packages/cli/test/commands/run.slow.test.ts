@@ -90,7 +90,7 @@ describe('corral run', () => {
     expect([code, lines.at(-1)]).toEqual([0, '30000']);
   });
 
-  it('warns if only one of the faults came too late', async () => {
+  it('warns but passes if the command exits between two planned faults', async () => {
     const faults = ['--fault', 'pause n1 --for 10ms @0s', '--fault', 'kill n1 @1h'];
     const { code, stderr } = await corral(...runSmall, ...faults, '--', 'sleep', '1');
 
@@ -113,7 +113,7 @@ describe('corral run', () => {
     expect([result.code, result.stdout]).toEqual([code, '']);
   });
 
-  it('does not count a fault that the command injects itself', async () => {
+  it('does not mistake a fault that the command injects for the planned one', async () => {
     const script = `${corralCommand} fault pause n1 --for 10ms`;
 
     expect(
@@ -135,7 +135,7 @@ describe('corral run', () => {
     expect(code).toBe(0);
   });
 
-  it('lets the command slow all client links and inject a fault with --no-wait', async () => {
+  it('lets the command inject faults itself with corral fault', async () => {
     const script = `${corralCommand} fault slow client --delay 1ms; ${corralCommand} fault kill leader --no-wait -o json`;
     const { code, stdout } = await corral(
       'run',
@@ -230,24 +230,27 @@ describe('the timeline of a failed run', () => {
 it.each([
   [999, false],
   [1_000, true],
-])('counts a fault that is active after 1 s in a run of %i ms: %s', (durationMs, isInjected) => {
-  const spec = { kind: 'stop', node: 'n1' } as const;
-  const events = [{ id: 1, at: 200, tookMs: 800, kind: 'fault', fault: 1, spec } as const];
-  const faults = [readPlannedFault('stop n1 @200ms')];
-  const run = {
-    startWallTime: 0,
-    events,
-    output: [],
-    code: 0,
-    faults,
-    missedFaults: [],
-    faultExitCode: 0,
-  };
+])(
+  'wasFaultInjected for a fault that takes effect at 1000 ms in a %i ms run returns %s',
+  (durationMs, isInjected) => {
+    const spec = { kind: 'stop', node: 'n1' } as const;
+    const events = [{ id: 1, at: 200, tookMs: 800, kind: 'fault', fault: 1, spec } as const];
+    const faults = [readPlannedFault('stop n1 @200ms')];
+    const run = {
+      startWallTime: 0,
+      events,
+      output: [],
+      code: 0,
+      faults,
+      missedFaults: [],
+      faultExitCode: 0,
+    };
 
-  expect(wasFaultInjected({ ...run, durationMs })).toBe(isInjected);
-});
+    expect(wasFaultInjected({ ...run, durationMs })).toBe(isInjected);
+  },
+);
 
-it('records output as it would finally appear on a screen', () => {
+it('strips colors and overwritten progress text from recorded output', () => {
   const recorded = new RecordedOutput();
   recorded.stdio.stdout.write('\u001b[31mred\u001b[0m\r\n  10 %\r  99 %\r\n\r\nlast');
   recorded.finish();

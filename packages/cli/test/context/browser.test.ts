@@ -12,9 +12,12 @@ it.each([
   ['wslview', {}, true],
   ['viewer', { BROWSER: 'viewer' }, true],
   ['none', { DISPLAY: ':0' }, false],
-])('with %s installed and %j, opens a browser: %s', async (name, variables, isOpened) => {
-  const PATH = createTempHome(onTestFinished);
-  writeFileSync(join(PATH, name), '#!/bin/sh\n', { mode: 0o755 });
+])(
+  'openInBrowser with %s installed and the environment %j returns %s',
+  async (name, variables, isOpened) => {
+    const PATH = createTempHome(onTestFinished);
+    writeFileSync(join(PATH, name), '#!/bin/sh\n', { mode: 0o755 });
 
-  expect(await openInBrowser('page.html', { PATH, ...variables })).toBe(isOpened);
-});
+    expect(await openInBrowser('page.html', { PATH, ...variables })).toBe(isOpened);
+  },
+);

@@ -82,7 +82,7 @@ it.skipIf(!hasPtySupport)('undoes up when its terminal is closed', async () => {
   expect(existsSync(join(home, 'clusters', 'half'))).toBe(false);
 });
 
-it('keeps the cluster if nothing reads the result of up', async () => {
+it('keeps the new cluster if the stdout of up is a closed pipe', async () => {
   const line = `'${launcher}' up unread --central 1 --workers 0 | true`;
 
   const { stderr } = await runAsSubprocess(['-c', line], { home, command: ['bash'] });

@@ -38,25 +38,28 @@ describe('before a cluster boots', () => {
     ['run', '127.0.0.1'],
     ['try', hasIpv6 ? '::1' : '127.0.0.1'],
     ['up', '0.0.0.0'],
-  ])('makes %s reject a port in use on %s without connecting to it', async (subcommand, host) => {
-    const listener = await occupyPort(host);
-    const command = subcommand === 'up' ? [] : ['--', 'echo', 'ran'];
-    const { code, stdout, stderr } = await corral(
-      subcommand,
-      '--port',
-      String(listener.port),
-      ...command,
-    );
+  ])(
+    '%s rejects a port that is in use on %s, and never connects to it',
+    async (subcommand, host) => {
+      const listener = await occupyPort(host);
+      const command = subcommand === 'up' ? [] : ['--', 'echo', 'ran'];
+      const { code, stdout, stderr } = await corral(
+        subcommand,
+        '--port',
+        String(listener.port),
+        ...command,
+      );
 
-    expect(stderr.replace(/\s+/g, ' ')).toMatch(
-      /is in use by .* your own etcd, and test suites delete keys/,
-    );
-    expect(code).not.toBe(0);
-    expect([stdout, listener.connections, Cluster.list(home)]).toEqual(['', 0, []]);
-  });
+      expect(stderr.replace(/\s+/g, ' ')).toMatch(
+        /is in use by .* your own etcd, and test suites delete keys/,
+      );
+      expect(code).not.toBe(0);
+      expect([stdout, listener.connections, Cluster.list(home)]).toEqual(['', 0, []]);
+    },
+  );
 });
 
-it('disconnects a single-address client when the leader is killed, and lets it reconnect', async () => {
+it('lets a client of --port reconnect after the leader is killed', async () => {
   const port = await findFreePort();
   const command = writeSuite(
     home,
@@ -108,7 +111,7 @@ it('serves TLS on --port with run --tls, and keeps the stored GOFLAGS', async ()
   expect(stdout).toContain(` https://127.0.0.1:${port} -tags=integration -count=1\n`);
 });
 
-it('injects faults into requests to the single address with try', async () => {
+it('try injects faults into requests to the {url} address of --env', async () => {
   const log = join(home, 'errors');
   const command = writeSuite(
     home,
@@ -138,7 +141,7 @@ it('injects faults into requests to the single address with try', async () => {
   expect(readFileSync(log, 'utf8')).toContain('ECONNRESET ECONNREFUSED\n');
 });
 
-it('routes up --port around a paused member, also after stop and start', async () => {
+it('up --port forwards to a live member after a pause or a cluster restart', async () => {
   const port = await findFreePort();
   const url = `http://127.0.0.1:${port}`;
   const memberName = async (): Promise<string> => {

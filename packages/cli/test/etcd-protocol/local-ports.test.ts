@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { chooseAddresses } from '../../src/protocols/etcd/addresses.js';
 import { LocalPorts } from '../../src/protocols/etcd/local-ports.js';
 
-it('rebinds a suspended port before the next run, but not when an outage ends', async () => {
+it('rebinds a suspended port only on LocalPorts.reopen, not when an outage ends', async () => {
   const port = await findFreePort();
   const ports = await LocalPorts.bind([port]);
   onTestFinished(() => ports.close());

@@ -75,7 +75,7 @@ it('proxies servers that are configured by flags, variables and a config file', 
 });
 
 it.each(hasEtcd ? ['corral', 'etcd'] : ['corral'])(
-  "expires a lease on the suite's own %s server, but does not kill its leader",
+  'injects lease-expired but not leader-killed into a %s server that the suite starts',
   async (store) => {
     const [url, peer] = await freeUrls(2);
     const command = writeSuite(
@@ -102,7 +102,7 @@ it.each(hasEtcd ? ['corral', 'etcd'] : ['corral'])(
   },
 );
 
-it("warns that run --fault misses the suite's own etcd, and stops that server", async () => {
+it('warns that run --fault does not affect an etcd that the suite starts', async () => {
   const [url, peer] = await freeUrls(2);
   const command = writeSuite(
     home,

@@ -32,7 +32,7 @@ beforeAll(async () => {
   return () => testEnvironment.close();
 });
 
-it('runs an invocation instead of the default command', async () => {
+it('runs the given command line and environment instead of the default command', async () => {
   const [cwd, stdoutFile] = [join(home, 'below'), join(home, 'stdout')];
   mkdirSync(cwd);
   const argv = ['sh', '-c', 'echo "${PWD##*/} $A $B ${PATH%%:*}"; echo to stderr >&2'];
@@ -56,7 +56,7 @@ it('counts requests separately for each run', async () => {
   expect(await runAndCount('true')).toEqual([0, false]);
 });
 
-it('starts an outage only when a client connects, and ends it with the run', async () => {
+it('starts a late-start outage at the first connection, and ends it with the run', async () => {
   const fault = { name: '', count: 1, kind: 'late-start' } as const;
   expect(await testEnvironment.run({ ...shell('true'), failure: fault })).not.toHaveProperty(
     'outage',
@@ -68,7 +68,7 @@ it('starts an outage only when a client connects, and ends it with the run', asy
   expect((await testEnvironment.run(shell(put))).code).toBe(0);
 });
 
-it('keeps its port when it replaces its cluster', async () => {
+it('keeps its port when a membership change forces a new cluster', async () => {
   const addMember = `curl -sf localhost:${port}/v3/cluster/member/add -d '{"peerURLs":["http://127.0.0.1:${await findFreePort()}"],"isLearner":true}'`;
   const before = await testEnvironment.run(shell(`echo $CORRAL_NAME; ${addMember}`));
   const after = await testEnvironment.run(shell(`echo $CORRAL_NAME; ${put}`));

@@ -21,7 +21,7 @@ afterAll(async () => {
 });
 
 describe.runIf(hasContainers)('remedies for container nodes', () => {
-  it.each(containerCases())('runs "$remedy", as suggested by "$trigger"', (testCase) =>
+  it.each(containerCases())('the remedy "$remedy" works after "$trigger"', (testCase) =>
     runRemedyCase(testCase, testEnv),
   );
 

@@ -29,6 +29,6 @@ afterAll(async () => {
   await runCommandLine('corral down --all', testEnv);
 });
 
-it.each(processCases(dir, repository))('runs "$remedy", as suggested by "$trigger"', (testCase) =>
+it.each(processCases(dir, repository))('the remedy "$remedy" works after "$trigger"', (testCase) =>
   runRemedyCase(testCase, testEnv),
 );

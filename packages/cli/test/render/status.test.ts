@@ -199,7 +199,7 @@ describe('members that are slow to respond', () => {
     expect(text).not.toMatch(/^ {2}n3 .*fix:/m);
   });
 
-  it('may restore the quorum, so writes are not called impossible', () => {
+  it('keep the headline from claiming that writes are impossible', () => {
     const text = render(
       'no-quorum',
       member('n1', 'follower'),
@@ -244,7 +244,7 @@ describe('on an 80-column terminal', () => {
   const storeFields = { clientUrls: ['http://127.107.123.101:2379'], units: [] };
   const faultyStatus: ClusterStatus = {
     ...status,
-    name: 'a-cluster-with-a-long-name-of-39-signs-x',
+    name: 'a-cluster-with-a-long-name-of-39-chars-x',
     nodes: [
       {
         ...node('n1', 'running'),
@@ -269,7 +269,7 @@ describe('on an 80-column terminal', () => {
   });
 
   it('does not truncate a suggested command', () => {
-    expect(text).toMatch(/fix: corral fault heal 2 -n a-cluster-with-a-long-name-of-39-signs-x$/m);
+    expect(text).toMatch(/fix: corral fault heal 2 -n a-cluster-with-a-long-name-of-39-chars-x$/m);
   });
 });
 

@@ -20,11 +20,14 @@ const context = { terminal: nonInteractiveTerminal } as Context;
 it.each([
   ['E_FAILED', 1, 'UNDECIDED', 'unknown'],
   ['E_TIMEOUT', 6, 'FAIL', 'no'],
-])('maps the recovery error %s to exit code %i and %s', (troubleId, exitCode, label, converged) => {
-  const metadata = { trouble: 'b is away', troubleId };
-  const text = renderVerdict(passedResult, metadata, 'page', context);
+])(
+  'reports the recovery error %s with exit code %i and the verdict %s',
+  (troubleId, exitCode, label, converged) => {
+    const metadata = { trouble: 'b is unreachable', troubleId };
+    const text = renderVerdict(passedResult, metadata, 'page', context);
 
-  expect(verdictExitCode(passedResult, metadata)).toBe(exitCode);
-  expect(text.split('\n')[0]).toBe(`${label}  b is away`);
-  expect(text).toMatch(new RegExp(`\\n members converged +${converged}\\n`));
-});
+    expect(verdictExitCode(passedResult, metadata)).toBe(exitCode);
+    expect(text.split('\n')[0]).toBe(`${label}  b is unreachable`);
+    expect(text).toMatch(new RegExp(`\\n members converged +${converged}\\n`));
+  },
+);

@@ -33,7 +33,7 @@ it.each([
   [3, 'survived', 'corral'],
   ...(hasEtcd ? [[1, 'findings', 'etcd'] as const] : []),
 ] as const)(
-  'lists an application that knows %i of 3 addresses under %s with the %s store',
+  'a client that knows %i of 3 members is reported under "%s" (store: %s)',
   async (count, section, store) => {
     const options = ['-o', 'json', '--store', store, '--only', 'Put a#1=leader-killed'];
     const command = [process.execPath, application, String(count)];

@@ -51,7 +51,7 @@ it.each([
   const watcher = watch(dir, () => controller.abort());
   onTestFinished(() => watcher.close());
 
-  const script = "trap '' TERM; touch begun; while :; do sleep 1; done";
+  const script = "trap '' TERM; touch started; while :; do sleep 1; done";
   const { code, isHung } = await runCommandUnderTest(['sh', '-c', script], {
     cwd: dir,
     env: process.env,

@@ -28,7 +28,7 @@ function copyShopProject(): string {
   return dir;
 }
 
-it("finds a library's bug and does not report propagated errors as findings", async () => {
+it("reports a library's bug, but not errors that are only propagated to the test", async () => {
   const [projectDir, port] = [copyShopProject(), String(await findFreePort())];
   const environment = { PATH, SHOP_PORT: port };
   const args = ['try', '--port', port, '-o', 'json', '--', 'npm', 'test'];
@@ -79,7 +79,7 @@ if (!canIsolate)
   reportNotTested('corral try on port 2379 is not tested here: it needs a network namespace');
 
 it.runIf(canIsolate)(
-  'binds port 2379 automatically, and exits with 0 if errors are only propagated',
+  'listens on port 2379 automatically, for tests that hard-code it',
   () => {
     const args = ['try', '--central', '1', '--test', 'suite.mjs > stores tea', '--', 'npm', 'test'];
     const options = {
@@ -124,7 +124,7 @@ if (!hasTooz) {
 }
 
 it.runIf(hasTooz)(
-  "reports no findings for the tests of Debian's tooz, which propagate errors",
+  'reports no findings for the tooz library, which propagates errors to its tests',
   async () => {
     const addressArgs = ['--env', 'TOOZ_TEST_URL=etcd3://{host}:{port}'];
     const filters = [

@@ -128,7 +128,7 @@ describe('code under test in a working tree', () => {
   });
 });
 
-it('reports whatever code is running when the installation has no sources', async () => {
+it('reports the code hashes of running nodes if the installation has no sources', async () => {
   rmSync(join(dir, 'packages/kv-raft/src'), { recursive: true });
   const nodes = [{ code: 'a' }, { dev: { etcd2: 'b' } }, { state: 'killed', code: 'c' }] as const;
 

@@ -47,7 +47,7 @@ it('matches each heal to its fault when fault IDs repeat after a restart', async
 
 // The timeline mark must span the whole change, or the checkers would treat part of it as a
 // fault-free period.
-it('marks the full duration of a membership change', async () => {
+it('records the full duration of a membership change on the timeline', async () => {
   const timeline = new Timeline();
   const added = { kind: 'member', node: 'n2', role: 'central', change: 'added' } as const;
   const events = [{ ...added, id: 1, at: systemClock.wallTime() + 1_000, tookMs: 13_000 }];

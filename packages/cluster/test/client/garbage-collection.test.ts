@@ -25,7 +25,7 @@ async function spawnOrphan(dir: string): Promise<ChildProcess> {
 }
 
 describe('leftover processes', () => {
-  it('finds processes by cluster or parent directory, not by name prefix', async () => {
+  it('finds the processes under a directory, without confusing cluster "a" with "ab"', async () => {
     const home = createTempDir();
     const orphanA = await spawnOrphan(join(home, 'clusters/a'));
     const orphanAb = await spawnOrphan(join(home, 'clusters/ab'));
@@ -39,7 +39,7 @@ describe('leftover processes', () => {
     expect(findPids(join(home, 'elsewhere'))).toEqual([]);
   });
 
-  it('kills them with SIGKILL', async () => {
+  it('kills leftover processes with SIGKILL', async () => {
     const home = createTempDir();
     const child = await spawnOrphan(join(home, 'clusters/a'));
     const exited = once(child, 'exit');
@@ -52,7 +52,7 @@ describe('leftover processes', () => {
 });
 
 describe('garbage collection', () => {
-  it('kills orphaned processes and removes never-started clusters, except in a dry run', async () => {
+  it('removes orphaned processes and never-started clusters, except in a dry run', async () => {
     const home = createTempDir();
     const dir = join(home, 'clusters/unfinished');
     mkdirSync(dir, { recursive: true });
@@ -117,7 +117,7 @@ describe('garbage collection of unfinished work', () => {
     expect(readdirSync(home).sort()).toEqual(names.slice(1).sort());
   });
 
-  it('kills the processes of a killed test, but not others that read its directory', async () => {
+  it('kills the processes of a killed test, but spares one that only names its directory', async () => {
     const home = createTempDir();
     const [deadPid, livePid] = [spawnSync('true').pid, process.pid];
     const [abandonedDir, activeDir] = [deadPid, livePid].map((pid) =>

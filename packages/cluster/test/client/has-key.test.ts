@@ -25,7 +25,7 @@ it.each([
   ['hallo', true, false],
   ['hello', false, false],
 ])(
-  'looks up /hello with v3 key %s stored and enableV3=%s, and returns %s',
+  'with stored v3 key %s and enableV3=%s, looking up /hello returns %s',
   async (name, enableV3, expected) => {
     const plan = testPlan({ name: 'k', enableV3 });
     const stopped = stoppedStatus(plan);

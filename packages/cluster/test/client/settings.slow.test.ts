@@ -43,7 +43,7 @@ coreos:
 describe('the set option', () => {
   test.override('spec', { central: 1, set: { 'max-txn-ops': 3 } });
 
-  test('applies to initial and added members, and survives a restart', async ({ cluster }) => {
+  test('configures initial and added members, also after a restart', async ({ cluster }) => {
     await cluster.addNode('central');
     expect(await measureTxnLimits(cluster)).toEqual([3, 3]);
 

@@ -42,7 +42,7 @@ function createUnitLogs(chunks: ChunksByNode, queries: LogQuery[] = []): UnitLog
 
 const chunks = { n1: [[1, 4], [5], [9]], n2: [[2, 3, 6, 7, 8]] };
 
-it('returns lines only as far as their order is certain', async () => {
+it('holds back a line while another node could still return an earlier one', async () => {
   const logs = createUnitLogs(chunks);
   const batches: string[][] = [];
   for (;;) {
@@ -60,7 +60,7 @@ it('returns all lines at once from more()', async () => {
   expect(lines.map(({ text }) => text).join('')).toBe('123456789');
 });
 
-it('ends a read even while a log keeps growing', async () => {
+it("returns from more() even if a node's log keeps growing", async () => {
   const logs = createUnitLogs({ n1: [[1], [], [5]], n2: [[2], [3], [4], []] });
 
   const batches = [await logs.more(), await logs.more()];
@@ -68,7 +68,7 @@ it('ends a read even while a log keeps growing', async () => {
   expect(batches.map((lines) => lines.map(({ text }) => text).join(''))).toEqual(['1234', '5']);
 });
 
-it('passes the last option to the log query of every node', async () => {
+it('passes the line limit to the log query of every node', async () => {
   const queries: LogQuery[] = [];
   await createUnitLogs(chunks, queries).next();
 

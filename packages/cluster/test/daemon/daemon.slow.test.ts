@@ -57,7 +57,7 @@ describe('a daemon that exits during a request', () => {
     return { state, cluster: Cluster.attach(join(state.dir, '../..'), 'k') };
   }
 
-  it('reports the cluster as stopped instead of throwing', async () => {
+  it('makes status() report a stopped cluster instead of throwing', async () => {
     const { cluster } = await attachToExitingDaemon();
 
     expect(await cluster.status()).toMatchObject({ name: 'k', state: 'stopped' });

@@ -74,7 +74,7 @@ it('closes waiting connections when the server exits', async () => {
   expect(await Promise.all(visits)).toEqual(['', '', '']);
 });
 
-it('reuses its port after a restart if free, but generates a new token', async () => {
+it('keeps its port across restarts unless it is taken, and always generates a new token', async () => {
   const { dir, options } = createFixture();
   const addresses: DashboardAddress[] = [];
   const restart = async (): Promise<void> => {

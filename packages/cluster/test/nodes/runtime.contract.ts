@@ -115,7 +115,7 @@ export function describeRuntime(
       expect((await other.inspect()).state).toBe(before.state);
     });
 
-    it('restarts a unit more often than its start limit allows', async () => {
+    it('can restart a unit more times than its systemd start limit', async () => {
       const [node] = await startFirstNodeOnly();
       const pids = new Set([(await node.inspect()).pid]);
 
@@ -132,7 +132,7 @@ export function describeRuntime(
       expect(info.units).toContainEqual(activeStore);
     });
 
-    it('runs code from the dev directory until it is removed, and reports its failure', async () => {
+    it('runs development code until it is removed, even if it crashes', async () => {
       const [node] = await startFirstNodeOnly();
       const devFile = join(node.devDir, 'etcd2.mjs');
       mkdirSync(node.devDir, { recursive: true });
@@ -190,7 +190,7 @@ export function describeRuntime(
       expect(await probeAfterEachRule(runtime, forward, backward)).toEqual(expectedProbeResults);
     });
 
-    it('fails to probe a node that is down', async () => {
+    it('reports a link to a node that is down as unreachable', async () => {
       const [first, second] = await startBothNodes();
 
       await second.kill();

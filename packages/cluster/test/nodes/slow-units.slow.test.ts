@@ -40,7 +40,7 @@ const expectedResult = {
 };
 
 describe('stopping a node with a slow unit and a stuck unit', () => {
-  it.concurrent('waits for the slow unit and reports killing the stuck one, on a process node', async () => {
+  it.concurrent('waits for the slow unit and kills the stuck one (process node)', async () => {
     const { runtime, plan, close } = await startProcessRuntime('slow', { ...spec, cloudConfigs });
     await runtime.setPlan(plan);
     const node = runtime.create(plan.nodes[0]!);
@@ -52,7 +52,7 @@ describe('stopping a node with a slow unit and a stuck unit', () => {
     }
   });
 
-  it.concurrent('waits for the slow unit and reports killing the stuck one, on a container node', async ({
+  it.concurrent('waits for the slow unit and kills the stuck one (container node)', async ({
     skip,
   }) => {
     const containers = await detectContainerSupport();

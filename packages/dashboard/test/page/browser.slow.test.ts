@@ -62,7 +62,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
   const button = (name: string) => page.getByRole('button', { name, exact: true });
   const node = (name: string) => page.getByRole('option', { name: new RegExp(`^${name} `) });
 
-  it('kills the leader on click, then shows the failover and the command', async () => {
+  it('shows the failover and the CLI command after "Kill the leader" is clicked', async () => {
     await button('Kill the leader').click();
 
     await verdict('Degraded: n1 killed').waitFor();
@@ -177,7 +177,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     problems.splice(0);
   });
 
-  it('suggests corral open and stops reconnecting after the token changes', async () => {
+  it('stops reconnecting and suggests `corral open` when the token changes', async () => {
     const port = Number(new URL(server.url).port);
     await page.clock.install();
     await server.close();
@@ -200,15 +200,15 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
         what: `${count} watchers`,
         timeoutMs: 10_000,
       });
-    source.emit({ kind: 'rollout', text: 'seen' });
-    await eventEntry('seen').waitFor();
+    source.emit({ kind: 'rollout', text: 'received' });
+    await eventEntry('received').waitFor();
     await setHidden(true);
     await waitForWatchers(0);
-    for (const text of ['forgotten', 'remembered']) source.emit({ kind: 'rollout', text });
+    for (const text of ['evicted', 'still in history']) source.emit({ kind: 'rollout', text });
     source.history.splice(0, 2);
     await setHidden(false);
 
-    await eventEntry('remembered').waitFor();
+    await eventEntry('still in history').waitFor();
     await eventEntry('Some events before this one are no longer retained.').waitFor();
     expect(await page.locator('.event').count()).toBe(2);
     await waitForWatchers(1);

@@ -18,7 +18,7 @@ describe('computeLayout', () => {
     [5, 55, 300],
     [5, 55, 900],
   ])(
-    'keeps %i central nodes and %i workers apart in a width of %i pixels',
+    'lays out %i central nodes and %i workers without overlap in %i pixels',
     (central, workers, width) => {
       const { height, positions } = computeLayout(
         createNames('n', central),
@@ -70,7 +70,7 @@ describe('findFaultyLinks', () => {
     ]);
   });
 
-  it('keeps directions with different faults apart, and shows the worse fault', () => {
+  it('draws each direction of a link with its own most severe fault', () => {
     const oneWay = { kind: 'cut', links: [{ from: 'n2', to: 'n1' }] } as const;
     const describeLinks = (...specs: readonly Fault[]): readonly string[] =>
       findFaultyLinks(toRecords(...specs), []).map(

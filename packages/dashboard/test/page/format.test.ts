@@ -49,7 +49,7 @@ describe('describeElection', () => {
     );
   });
 
-  it("finds a cause whose event ID is higher than the election's", () => {
+  it('finds the cause of an election even if it was recorded after the election', () => {
     const killed = { kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n2' } } as const;
     const events = [
       { ...killed, id: 3, at: 1_000, tookMs: 400 },
@@ -110,7 +110,7 @@ describe('fault descriptions', () => {
       ...(['n1 ⇄ n3 loses 30%', 'The link between n1 and n3 was made lossy'] as const),
     ],
     [{ kind: 'discovery' }, 'discovery service down', 'The discovery service was taken down'],
-  ])('gives %j a title and a sentence', (spec, title, description) => {
+  ])('formats the label and the event title for %j', (spec, title, description) => {
     expect(formatFaultLabel(spec)).toBe(title);
     const [event] = createEvents([1, { kind: 'fault', fault: 1, spec }]);
     expect(formatEventTitle(event!)).toBe(description);
@@ -153,7 +153,7 @@ describe('buildHeadline', () => {
     expect(headline(degraded, [kill(1, 'n2')])).toBe('Degraded: n2 killed');
   });
 
-  it('names an alarm, or a member that is waiting for quorum', () => {
+  it('mentions alarms and members that are waiting for quorum', () => {
     const alarms = ['a1', 'b2'].map((memberId) => ({ alarm: 'NOSPACE', memberId, node: null }));
     expect(headline({ ...healthy, state: 'degraded', alarms })).toBe('Degraded: alarm NOSPACE');
     const nodes = withKilledNodes('n2', 'n3').map((node) =>

@@ -19,7 +19,7 @@ const createStep = (
   at: 0,
 });
 
-it('targets the current leader and waits for the recorded cluster states', () => {
+it('generates a test that kills the current leader and waits for the failover', () => {
   const steps = [
     createStep({ kind: 'fault', spec: { kind: 'kill', node: 'n1' } }, n1Leads, 1),
     createStep({ kind: 'heal', target: { id: 1 } }, { leader: 'n2', state: 'degraded' }),
@@ -114,7 +114,7 @@ it('refers to central nodes by role and to workers by name', () => {
   `);
 });
 
-it("keeps a fault's duration, and skips healing a fault injected elsewhere", () => {
+it('preserves fault durations and skips heals of faults that were not recorded', () => {
   const steps = [
     createStep({ kind: 'fault', spec: { kind: 'no-leader' }, forMs: 5_000 }, n1Leads, 1),
     createStep({ kind: 'heal', target: { id: 9 } }, n1Leads),

@@ -49,7 +49,7 @@ describe('buildLanes', () => {
     expect(gap).toMatchObject({ text: 'writes are waiting', from: 310, to: Infinity });
   });
 
-  it('starts the gap only after a stop fault has completed', () => {
+  it('starts the leaderless gap only once the leader has finished stopping', () => {
     const spec = { kind: 'stop', node: 'n2' } as const;
     const stopFault = { kind: 'fault', fault: 4, spec, id: 99, at: 400, tookMs: 200 } as const;
     const [leaderLane] = buildLanes([...events, stopFault], {
@@ -127,7 +127,7 @@ describe('time range', () => {
     expect(panRange({ from: 0, to: 1_000 }, -0.5)).toEqual({ from: -500, to: 500 });
   });
 
-  it('places ticks at round times, more precisely for shorter ranges', () => {
+  it('places ticks at round times, with finer labels for shorter ranges', () => {
     const from = new Date(2026, 0, 1, 12, 0, 0, 250).getTime();
     const tickLabels = (length: number) =>
       computeTicks({ from, to: from + length }, 400).map(({ text }) => text);

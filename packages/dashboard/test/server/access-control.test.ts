@@ -122,7 +122,7 @@ describe('request validation', () => {
   });
 });
 
-it('serves the dashboard with a strict Content-Security-Policy that allows the validator', async () => {
+it('serves the dashboard with a strict Content-Security-Policy', async () => {
   const { headers, body } = await rawFetch(server.url);
   const policy = String(headers['content-security-policy']);
 

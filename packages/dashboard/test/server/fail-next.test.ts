@@ -26,7 +26,7 @@ async function call(
   return [status, JSON.parse(body)];
 }
 
-it('returns a fault ID and reports the fault as undone after DELETE', async () => {
+it('cancels a pending request fault on DELETE', async () => {
   const created = await call('POST', '', faultRequest);
   // This request has a content type but no body.
   const [deleteStatus] = await call('DELETE', '');
@@ -57,7 +57,7 @@ it.each([
   expect((await call('GET', suffix))[0]).toBe(status);
 });
 
-it('rejects a body over 2 MiB on both servers, naming the limit', async () => {
+it('rejects a body over 2 MiB on both the dashboard and the fail-next server', async () => {
   const { requests } = source;
   const failNextServer = await startFailNextServer({
     page: server.url,
@@ -80,7 +80,7 @@ it('rejects a body over 2 MiB on both servers, naming the limit', async () => {
   }
 });
 
-it('accepts a POST with a content type but no body, as Go sends it', async () => {
+it('accepts a POST with a content type but no body, as Go clients send', async () => {
   const { status } = await fetch(`${server.url}api/v1/heal`, { method: 'POST', headers });
 
   expect(status).toBe(200);

@@ -67,7 +67,7 @@ it('reports node states, failovers and the metrics of running members', async ()
   expect(new Set(typeLines).size).toBe(typeLines.length);
 });
 
-it('counts a failover whose cause has a higher event ID', async () => {
+it('counts a failover even if its cause was recorded after the election', async () => {
   const source = new FakeSource({ workers: 0 });
   const server = await startDashboard({ source, token: 'secret' });
   onTestFinished(() => server.close());

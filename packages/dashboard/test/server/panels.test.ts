@@ -45,7 +45,7 @@ describe('keys proxy', () => {
     expect(JSON.parse(missing.body)).toMatchObject({ errorCode: 100, cause: '/none' });
   });
 
-  it("sends a watch's index header before the first event", async () => {
+  it('sends the X-Etcd-Index header of a watch before the first event', async () => {
     const controller = new AbortController();
     const watchResponse = await fetch(apiUrl('keys/watched?wait=true'), {
       signal: controller.signal,

@@ -17,7 +17,7 @@ export async function serveFake(port: number, isLarge: boolean): Promise<string>
   const etcd = await source.client();
   await etcd.keys.set('/app/web/config', '{"workers":4}');
   await etcd.keys.set('/app/web/leader', 'n2', { ttl: 3_600 });
-  await etcd.keys.set('/_hidden', 'seen when asked for');
+  await etcd.keys.set('/_hidden', 'shown only when opened by path');
   const lock = new RebootLock({ etcd, clock: systemClock, prng: randomPrng() });
   await lock.lock(source.plan.nodes[1]?.machineId ?? '', 'update to 2303.4.0');
   source.fleetStatus = {

@@ -146,7 +146,7 @@ describe('choosing Docker endpoints', () => {
     expect(endpoints).toEqual([{ source: 'context "far"', address: 'unix:///far.sock' }]);
   });
 
-  it('skips a daemon inside a node that corral env has selected', () => {
+  it('ignores DOCKER_HOST while corral env has pointed it at a daemon inside a node', () => {
     const nodeEngine = 'tcp://127.0.0.1:23308';
 
     const withoutOuter = candidateEndpoints(

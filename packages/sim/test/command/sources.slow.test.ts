@@ -30,7 +30,7 @@ beforeAll(() => {
 
 afterAll(() => rmSync(repositoryCopy, { recursive: true }));
 
-it('picks up a source change without a build and names the changed file', () => {
+it('runs edited sources without a build, and names the edited file in its output', () => {
   const text = readFileSync(electionFile, 'utf8');
   const changed = text.replace(/ = canVote && core\.log\.isUpToDate\(.*;/, ' = canVote;');
   expect(changed).not.toBe(text);

@@ -29,7 +29,7 @@ it('loses data whose sync failed, even after other pages are synced', () => {
   expect(file.read(0, 4).toString()).toBe('more');
 });
 
-it('persists a whole page when a later write to it is synced', () => {
+it('persists a page whose sync failed once it is written and synced again', () => {
   const file = createFileWithPages('old', 'old');
   file.write(Buffer.alloc(2 * pageBytes, 'n'), 0);
   file.markSyncFailed();

@@ -6,7 +6,7 @@ import { profile } from '../../src/options/profiles.js';
 const fleet = { machines: 4, ttlMs: 6_000, isFencing: true } as const;
 const noStoreFaults = { everyMs: {}, clients: 0, faultyMs: 40_000 };
 
-it('runs every unit as desired after the faults, and never on two machines', async () => {
+it('restores all units after faults, and never runs one on two machines', async () => {
   const { failure, counts } = await runSeed(8, { change: profile('fleet', { faultyMs: 40_000 }) });
 
   expect(failure).toBeUndefined();
@@ -22,7 +22,7 @@ it('produces the same run twice from one seed', async () => {
   expect([second.trace, second.events]).toEqual([first.trace, first.events]);
 });
 
-it('stops units in time when fleetd restarts during a partition', async () => {
+it('fences units in time when fleetd restarts during a partition', async () => {
   const faults = ['fleetd killed while cut off'] as const;
   // With this seed, a unit would run on two machines if the restarted fleetd waited another full
   // TTL before stopping it.
@@ -34,7 +34,7 @@ it('stops units in time when fleetd restarts during a partition', async () => {
   expect(counts.get(faults[0])).toBeGreaterThan(0);
 });
 
-it("reschedules a lost machine's units within 5 seconds after its TTL", async () => {
+it("reschedules a lost machine's units within 5 seconds of its TTL expiring", async () => {
   const faults = ['machine lost'] as const;
   const { failure, counts } = await runSeed(15, {
     change: profile('fleet', { ...noStoreFaults, faultyMs: 20_000, fleet: { ...fleet, faults } }),

@@ -14,7 +14,7 @@ const idleSettings = {
   failover: 'quick',
 } as const;
 
-it('keeps responding until requests stop arriving, so that none is lost', async () => {
+it('keeps responding with 503 during shutdown while requests still arrive', async () => {
   const sim = new Simulation({
     seed: 1,
     change: (base) => ({ ...base, ...idleSettings, clockSpread: 0 }),

@@ -37,7 +37,7 @@ it("delivers a connection's frames in order after cuts are healed", async () => 
   }
 });
 
-it('reports a close soon after a cut heals, despite a long silence timeout', async () => {
+it('notices a closed connection soon after a cut heals, without waiting for the timeout', async () => {
   const loop = new EventLoop();
   const network = new Network(loop, {
     prng: seededPrng(1),

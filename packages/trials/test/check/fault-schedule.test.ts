@@ -28,12 +28,12 @@ function generate(
 const baseFault: PlannedFault = { kind: 'kill', victims: [0], restMs: 1, holdMs: 1, degree: 0.2 };
 
 describe('generateRandomFaults', () => {
-  it('generates the same faults for the same seed only', () => {
+  it('generates the same faults for the same seed, and different ones for another', () => {
     expect(generate(1, 50)).toEqual(generate(1, 50));
     expect(generate(1, 50)).not.toEqual(generate(2, 50));
   });
 
-  it('covers every node and fault kind, and targets the leader most often', () => {
+  it('spreads faults over all kinds and nodes, favoring the leader', () => {
     const faults = generate(3, 400);
 
     const targetCounts = [0, 1, 2, 3, 4].map(
@@ -52,20 +52,23 @@ describe('generateRandomFaults', () => {
     expect(generate(4, 50, 3, 3).some(({ victims: targets }) => targets.length === 3)).toBe(true);
   });
 
-  it.each(checkLinkFaultKinds)('affects every link for %s if all nodes are targets', (kind) => {
-    const names = ['n2', 'n1', 'n3'];
+  it.each(checkLinkFaultKinds)(
+    'applies a %s fault to every link if all central nodes are targets',
+    (kind) => {
+      const names = ['n2', 'n1', 'n3'];
 
-    const [spec] = toFaultSpecs({ ...baseFault, kind, victims: [0, 1, 2] }, names, [
-      ...names,
-      'w1',
-    ]);
+      const [spec] = toFaultSpecs({ ...baseFault, kind, victims: [0, 1, 2] }, names, [
+        ...names,
+        'w1',
+      ]);
 
-    const links = spec !== undefined && 'links' in spec ? spec.links : [];
-    const pairs = new Set(links.map(({ from, to }) => [from, to].sort().join()));
-    expect(pairs).toEqual(new Set(['n1,n2', 'n2,n3', 'n1,n3']));
-  });
+      const links = spec !== undefined && 'links' in spec ? spec.links : [];
+      const pairs = new Set(links.map(({ from, to }) => [from, to].sort().join()));
+      expect(pairs).toEqual(new Set(['n1,n2', 'n2,n3', 'n1,n3']));
+    },
+  );
 
-  it('resolves targets to the nodes that currently have those roles', () => {
+  it('maps target indexes to node names, leader first', () => {
     const names = ['n2', 'n1', 'n3'];
     const allNames = ['n1', 'n2', 'n3', 'w1'];
 
@@ -90,7 +93,7 @@ describe('planInitialFaults', () => {
   const initialKinds = (timeMs: number): readonly string[] =>
     planInitialFaults(kinds, timeMs).map(({ kind }) => kind);
 
-  it('injects each kind once against the leader within ten seconds', () => {
+  it('plans one fault of each kind against the leader in a ten-second check', () => {
     const faults = planInitialFaults(kinds, 10_000);
 
     expect(faults.map(({ kind, victims: targets }) => [kind, ...targets])).toEqual([

@@ -43,7 +43,7 @@ describe('readResults', () => {
 });
 
 describe('readLines', () => {
-  it('joins lines and characters that span chunks, up to exactly the limits', async () => {
+  it('reassembles lines across chunks in a file that is exactly at the limits', async () => {
     const expected = ['a', '€'.repeat(50_000), '', 'no line ending'];
     const text = expected.join('\n');
     const limits = { bytesMax: Buffer.byteLength(text), lineBytesMax: 150_000 };

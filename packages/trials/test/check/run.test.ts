@@ -10,34 +10,37 @@ import type { Workload } from '../../src/workload/workload.js';
 it.each([
   ['E_TIMEOUT', ['stop within 10000']],
   ['E_FAILED', ['stop within 60000', 'converged']],
-] as const)('after a fault fails with %s, waits for %j', async (code, expected) => {
-  const waits: string[] = [];
-  const steps: string[] = [];
-  const workload = {
-    directory: '/check',
-    history: { operations: [], marks: [] },
-    start: () => Promise.resolve(),
-    progress: () => Promise.resolve(void waits.push('progress')),
-    stop: (ms: number) => Promise.resolve(void waits.push(`stop within ${ms}`)),
-    halt: () => Promise.resolve(),
-  };
-  const cluster = {
-    workload: () => workload as unknown as Workload,
-    heal: () => Promise.resolve(),
-    waitFor: { converged: () => Promise.reject(new Error(String(waits.push('converged')))) },
-  } satisfies CheckedCluster;
-  const error = new ClusterError(code, 'b did not come back');
-  const plan = {
-    first: [{ kind: 'kill', victims: [0], restMs: 0, holdMs: 0, degree: 0 }],
-    nameOf: () => 'nemesis',
-    strike: () => Promise.reject(error),
-  } as const;
-  const onProgress = (step: Step): void => void steps.push(`${step.name} ${step.state}`);
-  const options = { workload: 'register', timeMs: 1, seed: 1, clients: 1, onProgress } as const;
-  const run = await runCheck(cluster, options, plan);
+] as const)(
+  'after a fault cycle fails with %s, performs only these waits: %j',
+  async (code, expected) => {
+    const waits: string[] = [];
+    const steps: string[] = [];
+    const workload = {
+      directory: '/check',
+      history: { operations: [], marks: [] },
+      start: () => Promise.resolve(),
+      progress: () => Promise.resolve(void waits.push('progress')),
+      stop: (ms: number) => Promise.resolve(void waits.push(`stop within ${ms}`)),
+      halt: () => Promise.resolve(),
+    };
+    const cluster = {
+      workload: () => workload as unknown as Workload,
+      heal: () => Promise.resolve(),
+      waitFor: { converged: () => Promise.reject(new Error(String(waits.push('converged')))) },
+    } satisfies CheckedCluster;
+    const error = new ClusterError(code, 'b did not come back');
+    const plan = {
+      first: [{ kind: 'kill', victims: [0], restMs: 0, holdMs: 0, degree: 0 }],
+      nameOf: () => 'nemesis',
+      strike: () => Promise.reject(error),
+    } as const;
+    const onProgress = (step: Step): void => void steps.push(`${step.name} ${step.state}`);
+    const options = { workload: 'register', timeMs: 1, seed: 1, clients: 1, onProgress } as const;
+    const run = await runCheck(cluster, options, plan);
 
-  expect(run.trouble).toBe(error);
-  expect(waits).toEqual(expected);
-  // The step never reaches 'done', so the progress output shows it as failed.
-  expect(steps).toEqual(['nemesis started']);
-});
+    expect(run.trouble).toBe(error);
+    expect(waits).toEqual(expected);
+    // The step never reaches 'done', so the progress output shows it as failed.
+    expect(steps).toEqual(['nemesis started']);
+  },
+);

@@ -33,7 +33,7 @@ describe('evaluateHistory', () => {
     expect(explainFailure(result)).toMatch(/^\/corral-check\/\w+\/0\/k\d+: .*(absent|not found)/);
   });
 
-  it('is undecided if a write was never read back, or the search gave up', () => {
+  it('returns undecided if a write was not read back or the linearizability search gave up', () => {
     const node = { value: 'v', modifiedIndex: 3, createdIndex: 3 };
     const outcome = { kind: 'ok', node, previous: undefined, index: 3 } as const;
     const write = { client: 1, key: '/a', action: { kind: 'set', value: 'v' } } as const;
@@ -60,7 +60,7 @@ describe('evaluateHistory', () => {
 });
 
 describe('results directory', () => {
-  it('saves a history that evaluates the same, the report and the repro script', async () => {
+  it('saves the history, the HTML report and the repro script', async () => {
     const dir = join(createTempDir(), 'new');
     const history = shiftToZero(await recordHistory('lose-writes'));
     const result = evaluateHistory(history);
@@ -123,7 +123,7 @@ describe('results directory', () => {
     );
   });
 
-  it('rejects a non-empty or uncreatable directory, and an unreadable history', async () => {
+  it('throws a descriptive error for an unusable directory or history file', async () => {
     const dir = createTempDir();
     assertEmptyDir(dir);
     writeFileSync(join(dir, 'history.ndjson'), 'x\n');

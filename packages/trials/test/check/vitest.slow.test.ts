@@ -15,7 +15,7 @@ describe('expect matchers', () => {
     expect(() => expect(history).not.toBeLinearizable()).toThrow('is not linearizable');
   });
 
-  test('fails a history that proves nothing', async () => {
+  test('fails a history that has no acknowledged or verified writes', async () => {
     onTestFinished(() => rmSync('test-results', { recursive: true, force: true }));
     const emptyHistory = { operations: [], marks: [] };
     const { operations, marks } = await recordHistory('healthy');
@@ -33,7 +33,9 @@ describe('expect matchers', () => {
     );
   });
 
-  test("reports the problem, the report's path and how to reproduce it", async ({ seed }) => {
+  test('includes the report path and the reproduce command in a failure message', async ({
+    seed,
+  }) => {
     onTestFinished(() => rmSync('test-results', { recursive: true, force: true }));
     const history = await recordHistory('lose-writes');
     const message = getErrorMessage(() => expect(history).toBeLinearizable());

@@ -58,7 +58,7 @@ describe('endpoints', () => {
 });
 
 describe('resolveCluster', () => {
-  it('chooses v3 if all members serve it, and lists members without an endpoint', () => {
+  it('chooses v3 by default if all members serve it', () => {
     expect(resolveCluster([createEndpoint('b'), createEndpoint('a')], undefined)).toMatchObject({
       api: 'v3',
       members: [{ name: 'n-b' }, { name: 'n-a' }],
@@ -67,7 +67,7 @@ describe('resolveCluster', () => {
     expect(resolveCluster([createEndpoint('a')], 'v2').api).toBe('v2');
   });
 
-  it('falls back to v2 if v3 is missing, but not if it rejects the request', () => {
+  it('falls back to v2 only if a member does not serve v3 at all', () => {
     expect(
       resolveCluster(
         [createEndpoint('a'), createEndpointWithV3Error('b', '404: 404 page not found')],

@@ -72,7 +72,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
   });
 
   it.each(['answer-lost', 'refused'] as const)(
-    '%s reaches a client that has shrunk its HPACK table',
+    'delivers the %s error to a client that has shrunk its HPACK table',
     async (kind) => {
       proxy.begin({ failure: { name: 'Put a', count: 1, kind } });
       const session = connect(url, { settings: { headerTableSize: 0 } });
@@ -105,7 +105,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     },
   );
 
-  it('refused fails the call without applying the request', async () => {
+  it('the refused fault fails the call without applying the request', async () => {
     using client = startRun('refused', 'Put a');
 
     const refused = client.call('put', { key: 'a', value: '1' });
@@ -116,7 +116,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(proxy.seen.map(({ answer }) => answer)).toEqual([undefined, 'taken']);
   });
 
-  it('overtaken delays a write until another client writes the same key', async () => {
+  it('the overtaken fault delays a write until another client writes the same key', async () => {
     using client = startRun('overtaken', 'Put a');
     using other = new GrpcClient(url);
 
@@ -134,7 +134,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(proxy.seen[0]).toMatchObject({ answer: 'taken', failure: 'overtaken' });
   });
 
-  it('overtaken can delay a write until another client reads its key', async () => {
+  it('the overtaken fault can delay a write until another client reads its key', async () => {
     const fault = { name: 'Put a', count: 1, kind: 'overtaken', withinMs: 60_000 } as const;
     proxy.begin({ failure: { ...fault, until: 'read' } });
     using client = new GrpcClient(url);
@@ -152,7 +152,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(proxy.seen.map(({ connection }: EtcdRequestRecord) => connection)).toEqual([1, 1, 2, 2]);
   });
 
-  it('overtaken releases a v2 write after a read of its missing key', async () => {
+  it('the overtaken fault releases a delayed v2 write when a read returns 404', async () => {
     const fault = {
       name: 'PUT /v2/keys/r',
       count: 1,
@@ -169,7 +169,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(proxy.seen[0]?.failure).toBe('overtaken');
   });
 
-  it('overtaken does not count the retry of an abandoned request', async () => {
+  it('does not mistake the retry of an abandoned request for a competing write', async () => {
     proxy.begin({ failure: { name: 'Put a', count: 1, kind: 'overtaken' } });
     const body = JSON.stringify({ key: 'YQ==', value: 'MQ==' });
     const controller = new AbortController();
@@ -183,7 +183,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(proxy.seen.map(({ failure: fault }) => fault)).toEqual([undefined, undefined]);
   });
 
-  it('failNext injects faults in a run that is not recorded', async () => {
+  it('failNext injects faults even when recording is disabled', async () => {
     proxy.begin({ isNoted: false });
     using client = new GrpcClient(url);
     const [first, second] = [
@@ -203,7 +203,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(proxy.seen).toEqual([]);
   });
 
-  it('overtaken reports a problem if no competing request arrives', async () => {
+  it('the overtaken fault reports a problem if no competing request arrives', async () => {
     const fault = { name: 'Put a', count: 1, kind: 'overtaken', withinMs: 20 } as const;
     proxy.begin({ failure: fault });
     using client = new GrpcClient(url);
@@ -274,18 +274,21 @@ describe.each(stores)('faults in front of %s', (_, start) => {
   it.each([
     ['lock', ['Put a']],
     ['unlock', []],
-  ])('after a %s call to the Lock service, flags these puts: %j', async (lastCall, expected) => {
-    using client = startRun('lease-expired', 'Put a');
-    const { id: lease } = await client.call('leaseGrant', { ttl: 60 });
-    const { key } = await client.call('lock', { name: 'lock', lease });
-    if (lastCall === 'unlock') await client.call('unlock', { key });
+  ])(
+    'if the last Lock service call was %s, flags %j as written after lease loss',
+    async (lastCall, expected) => {
+      using client = startRun('lease-expired', 'Put a');
+      const { id: lease } = await client.call('leaseGrant', { ttl: 60 });
+      const { key } = await client.call('lock', { name: 'lock', lease });
+      if (lastCall === 'unlock') await client.call('unlock', { key });
 
-    await client.call('put', { key: 'a' });
+      await client.call('put', { key: 'a' });
 
-    expect(writesAfterLeaseLoss()).toEqual(expected);
-  });
+      expect(writesAfterLeaseLoss()).toEqual(expected);
+    },
+  );
 
-  it('flags a put over another HTTP/1.1 connection of the process that lost its lease', async () => {
+  it('flags a put after lease loss even on another HTTP/1.1 connection of the process', async () => {
     startRun('lease-expired', 'Put b').close();
     const post = (path: string, body: string): Promise<unknown> =>
       rawFetch(`${url}/v3/${path}`, { method: 'POST', body });
@@ -300,7 +303,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(writesAfterLeaseLoss()).toEqual(['Put b']);
   });
 
-  it('watch-ended closes the watch instead of an event, and spares other calls', async () => {
+  it('watch-ended closes the watch stream without affecting other calls', async () => {
     using client = startRun('watch-ended', 'Watch all below w/: put w/a', 2);
     const watch = client.open('watch');
     watch.send({ createRequest: { key: 'w/', rangeEnd: 'w0' } });
@@ -315,7 +318,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect((await client.call('range', { key: 'w/a' })).kvs[0]?.value).toBe('2');
   });
 
-  it('watch-compacted closes the watch and compacts its next event', async () => {
+  it('watch-compacted closes the watch and compacts past the undelivered event', async () => {
     using client = startRun('watch-compacted', 'Watch c: put c');
     const watch = client.open('watch');
     watch.send({ createRequest: { key: 'c' } });
@@ -385,7 +388,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(kvs.length).toBe(20);
   });
 
-  it('answer-lost and refused close an HTTP/1.1 connection', async () => {
+  it('the answer-lost and refused faults close an HTTP/1.1 connection', async () => {
     const put = (value: string): Promise<unknown> => {
       const body = JSON.stringify({ key: 'YQ==', value });
       return rawFetch(`${url}/v3/kv/put`, { method: 'POST', body }).catch(

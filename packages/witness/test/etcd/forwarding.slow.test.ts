@@ -57,7 +57,7 @@ describe.each(stores)('forwarding to %s', (_, start) => {
     await client.call('unlock', { key });
   });
 
-  it('forwards auth tokens, and uses them when it injects faults', async () => {
+  it("uses the client's auth token for the requests that inject a fault", async () => {
     await client.call('userAdd', { name: 'root', password: 'secret' });
     await client.call('roleAdd', { name: 'root' });
     await client.call('userGrantRole', { user: 'root', role: 'root' });
@@ -129,7 +129,7 @@ describe.each(stores)('forwarding to %s', (_, start) => {
   });
 });
 
-it('refuses connections for as long as the member does', async () => {
+it('refuses connections while the member is down', async () => {
   const store = await startCorralStore();
   await using proxy = await FaultProxy.open({ members: [store.url], clock: systemClock });
   const url = proxy.urls[0]!;

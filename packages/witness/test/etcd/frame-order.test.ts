@@ -71,22 +71,19 @@ it.each([
   ['refused', frameType.headers],
   ['no-leader', frameType.headers],
   ['unavailable', 'end'],
-] as const)(
-  "delays the %s error for a first request until after the member's SETTINGS",
-  (kind, lastFrame) => {
-    const { member, toClient } = sendEarlyRequest(kind, [['hasleader', 'true']]);
-    const framesBeforeSettings = [...toClient];
+] as const)("sends the member's SETTINGS to the client before the %s error", (kind, lastFrame) => {
+  const { member, toClient } = sendEarlyRequest(kind, [['hasleader', 'true']]);
+  const framesBeforeSettings = [...toClient];
 
-    member.emit('data', settingsFrame);
+  member.emit('data', settingsFrame);
 
-    expect(framesBeforeSettings).toEqual([]);
-    expect(toClient[0]).toBe(frameType.settings);
-    expect(toClient).toContain(frameType.headers);
-    expect(toClient.at(-1)).toBe(lastFrame);
-  },
-);
+  expect(framesBeforeSettings).toEqual([]);
+  expect(toClient[0]).toBe(frameType.settings);
+  expect(toClient).toContain(frameType.headers);
+  expect(toClient.at(-1)).toBe(lastFrame);
+});
 
-it("drops the member's frames for a call that a fault has failed", () => {
+it("drops the member's frames for a call that a fault has already ended", () => {
   const { client, member, toClient } = sendEarlyRequest('refused');
   member.emit('data', settingsFrame);
   const initialFrames = toClient.splice(0);
@@ -98,7 +95,7 @@ it("drops the member's frames for a call that a fault has failed", () => {
   expect(toClient).toEqual([]);
 });
 
-it('does not end a held call again after the member has reset it', async () => {
+it('does not send an error for a delayed call that the member has reset', async () => {
   const { member, toClient, clock } = sendEarlyRequest('no-leader');
 
   member.emit('data', Buffer.concat([settingsFrame, uint32Frame(frameType.reset, 1, 8)]));

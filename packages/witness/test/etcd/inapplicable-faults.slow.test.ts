@@ -73,21 +73,24 @@ it('does not inject lease-expired if the lease cannot be revoked', async () => {
 it.each([
   ['watch-compacted', 'no member responded'],
   ['leader-killed', 'there is no leader'],
-] as const)('only ends the watch if %s cannot be injected at an event', async (kind, problem) => {
-  const [proxy, client] = await startProxyWithoutStoreAccess();
-  const { came: triggered } = proxy.failNext('Watch a: put a', kind, 1);
-  const watch = client.open('watch');
-  watch.send({ createRequest: { key: 'a' } });
-  await waitUntil(() => watch.responses.length === 1);
+] as const)(
+  'falls back to watch-ended if %s cannot be injected at a watch event',
+  async (kind, problem) => {
+    const [proxy, client] = await startProxyWithoutStoreAccess();
+    const { came: triggered } = proxy.failNext('Watch a: put a', kind, 1);
+    const watch = client.open('watch');
+    watch.send({ createRequest: { key: 'a' } });
+    await waitUntil(() => watch.responses.length === 1);
 
-  await client.call('put', { key: 'a' });
+    await client.call('put', { key: 'a' });
 
-  expect(await watch.ended).toMatchObject({ code: 14 });
-  expect((await triggered).failure).toBe('watch-ended');
-  expect((await triggered).problem).toContain(problem);
-});
+    expect(await watch.ended).toMatchObject({ code: 14 });
+    expect((await triggered).failure).toBe('watch-ended');
+    expect((await triggered).problem).toContain(problem);
+  },
+);
 
-it('injects unavailable without access to the store', async () => {
+it('injects the unavailable fault without access to the store', async () => {
   const [proxy, client] = await startProxyWithoutStoreAccess();
   const { came: triggered } = proxy.failNext('Put a', 'unavailable', 1);
 

@@ -44,7 +44,7 @@ const sendOverHttp1 = (): Promise<unknown> => rawFetch(`${url}/v2/keys/a`);
 it.each([
   ['gRPC', sendOverGrpc],
   ['HTTP/1.1', sendOverHttp1],
-])('rethrows an internal error over %s from `seen` until the next run', async (_, send) => {
+])('throws from `seen` after an internal error on a %s connection', async (_, send) => {
   proxy.begin();
   plantBug();
 
@@ -56,7 +56,7 @@ it.each([
   expect(proxy.seen).toEqual([]);
 });
 
-it('emits an internal error as a warning if the run is not recorded', async () => {
+it('emits an internal error as a warning if recording is disabled', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
   proxy.begin({ isNoted: false });
   proxy.failNext('*', 'refused');

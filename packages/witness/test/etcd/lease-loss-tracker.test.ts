@@ -14,7 +14,7 @@ it.each([
   ['during', 2n, undefined],
   ['after', 2n, undefined],
 ])(
-  'after a put acknowledged %s the expiry of lease 1, with lease %s, flags the next write: %s',
+  'put acknowledged %s the expiry of lease 1, using lease %s: isAfterLeaseLoss is %s',
   async (when, lease, isFlagged) => {
     const tracker = new LeaseLossTracker();
     const [lock, write] = [createEntry(), createEntry()];

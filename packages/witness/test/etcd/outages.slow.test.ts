@@ -88,7 +88,7 @@ describe('no-leader', () => {
     expect(proxy.seen[0]).toMatchObject({ failure: 'no-leader', answer: 'taken' });
   });
 
-  it('fails the first linearizable read with "leader changed", and delays the next', async () => {
+  it('fails the first linearizable read and delays the second', async () => {
     using client = startRun('no-leader', 'Get a');
 
     const first = catchError(client.call('range', { key: 'a' }));
@@ -102,7 +102,7 @@ describe('no-leader', () => {
     expect(faultedRequests()).toEqual(['Get a', 'Get b']);
   });
 
-  it('rejects new hasleader calls immediately, but keeps open streams', async () => {
+  it('rejects new calls with hasleader metadata, but keeps existing streams open', async () => {
     using client = startRun('no-leader', 'Put a');
     const [openWatch, newWatch] = [
       client.open('watch', hasLeader),
@@ -181,7 +181,7 @@ describe('no-leader', () => {
     expect(faultedRequests()).toEqual(['PUT /v2/keys/a', 'GET /v2/keys/']);
   });
 
-  it('reports a read that fails with "leader changed" to failNext', async () => {
+  it('resolves the failNext promise for a read that fails with "leader changed"', async () => {
     proxy.begin({ isNoted: false });
     using client = new GrpcClient(url);
     const { came: triggered } = proxy.failNext('Get a', 'no-leader');
@@ -196,7 +196,7 @@ describe('no-leader', () => {
 });
 
 describe('unavailable', () => {
-  it('closes all connections to all members, and refuses new ones for two seconds', async () => {
+  it('closes all connections and refuses new ones for two seconds', async () => {
     using client = startRun('unavailable', 'Put a');
     using other = new GrpcClient(proxy.urls[1]!);
     const idleSocket = connect(Number(new URL(url).port), '127.0.0.1').on('error', () => undefined);

@@ -40,7 +40,7 @@ it('keeps the key segments that occur in every run', () => {
   expect(selectedNames(runs[1]!, runs)).toEqual(['Put hosts/*/state']);
 });
 
-it('keeps numbers only if all runs have exactly the same ones', () => {
+it('keeps numeric key segments only if they are the same in all runs', () => {
   const sequentialRuns = [
     recordRun('Put `job/1`', 'Put `job/2`'),
     recordRun('Put `job/2`', 'Put `job/1`'),
@@ -106,7 +106,7 @@ it('selects one fault per kind and request class, most promising first', () => {
   ]);
 });
 
-it('targets the first killable request, skipping an earlier one from the test', () => {
+it('targets the first killable request with a kill fault', () => {
   const [testPut, workerPut] = recordRun('Put `stock`', 'Put `stock`') as [
     EtcdRequestRecord,
     EtcdRequestRecord,
@@ -153,7 +153,7 @@ it('classifies requests by the key segment below their common root directory', (
   ]);
 });
 
-it('lists the remaining requests of each class, smallest classes first', () => {
+it('selectSimilarFaults lists the remaining requests, smallest class first', () => {
   const baseline = recordRun(
     'Put `jobs/1`',
     'Put `jobs/2`',
@@ -174,7 +174,7 @@ it('lists the remaining requests of each class, smallest classes first', () => {
   ]);
 });
 
-it('selects a race for each write or watch that another write could overtake', () => {
+it('selects a race for each write or watch whose key is written later', () => {
   const jobs = { from: 'jobs/', to: 'jobs0' };
   const rows = [
     { text: 'Get `count`', sort: 'read', keys: [singleKeyRange('count')] },
@@ -198,7 +198,7 @@ it('selects a race for each write or watch that another write could overtake', (
   ]);
 });
 
-it('finds races with a client that wrote elsewhere, and with an unacknowledged write', () => {
+it('finds a race with a client that read the same key, or whose write got no response', () => {
   const [room10, room11] = [[singleKeyRange('rooms/10')], [singleKeyRange('rooms/11')]];
   const booking = (
     client: string,

@@ -27,7 +27,7 @@ it.each([
   expect(isTestRunner(parseProcess(line), undefined)).toBe(false);
 });
 
-it('treats a cargo test binary that started itself as the application', () => {
+it("does not treat a cargo test binary's child copy of itself as a test runner", () => {
   expect(isTestRunner(parseProcess(`${cargoTest}|worker`), parseProcess(cargoTest))).toBe(false);
 });
 

@@ -159,7 +159,7 @@ it.for([
   expect(JSON.parse(output)).toEqual({ pid: 1, code: 0, failure: fault });
 });
 
-it('skips the slow process lookup if nothing is to be killed', async () => {
+it('skips the slow process lookup if the kill option is not set', async () => {
   proxy.begin({ clients: {} });
 
   await runCommand('sh', 'program.sh');
@@ -167,7 +167,7 @@ it('skips the slow process lookup if nothing is to be killed', async () => {
   expect(proxy.seen.map(({ process }) => process)).toEqual([undefined, undefined]);
 });
 
-it('distinguishes clients by process and by connection to the same member', async () => {
+it('assigns a different client ID to each process and each concurrent connection', async () => {
   proxy.begin({ clients: { kill: 'worker' } });
   using first = new GrpcClient(proxy.urls[0]!);
   using second = new GrpcClient(proxy.urls[0]!);

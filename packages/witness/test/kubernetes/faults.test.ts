@@ -142,7 +142,7 @@ describe.each([
     expect(await text(body)).toMatch(/"message":"[^"]+ \(injected by corral\)"/);
   });
 
-  it('rethrows an internal error from `seen`', async () => {
+  it('throws from `seen` after an internal error', async () => {
     const spares = (): boolean => {
       throw new Error('planted');
     };
@@ -194,17 +194,20 @@ describe.each([
   it.each([
     ['refused', 503, undefined],
     ['throttled', 429, '1'],
-  ] as const)('%s rejects a request without forwarding it', async (kind, code, retryAfter) => {
-    await startRun('create pod in default', kind);
+  ] as const)(
+    'the %s fault rejects a request without forwarding it',
+    async (kind, code, retryAfter) => {
+      await startRun('create pod in default', kind);
 
-    const { status, headers, body } = await send('POST', url);
+      const { status, headers, body } = await send('POST', url);
 
-    expect([status, headers['retry-after']]).toEqual([code, retryAfter]);
-    expect(JSON.parse(await text(body))).toMatchObject({ kind: 'Status', code });
-    expect(serverRequests).toEqual([]);
-  });
+      expect([status, headers['retry-after']]).toEqual([code, retryAfter]);
+      expect(JSON.parse(await text(body))).toMatchObject({ kind: 'Status', code });
+      expect(serverRequests).toEqual([]);
+    },
+  );
 
-  it("neither fails nor counts the test's own requests", async () => {
+  it("exempts the test's own requests from faults", async () => {
     await startRun('create pod in default', 'refused');
 
     const testResponses = [
@@ -216,7 +219,7 @@ describe.each([
     expect((await send('POST', url)).status).toBe(503);
   });
 
-  it('conflict modifies the object just before an update', async () => {
+  it('the conflict fault modifies the object just before an update', async () => {
     await startRun('update status of pod a', 'conflict');
 
     await send('PUT', `${url}/a/status`);
@@ -224,7 +227,7 @@ describe.each([
     expect(serverRequests).toEqual(['PATCH pods/a by corral', 'PUT pods/a/status by nobody']);
   });
 
-  it('overtaken delays a write until the test has written the same object', async () => {
+  it('the overtaken fault delays a write until the test has written the same object', async () => {
     await startRun('update pod a', 'overtaken');
 
     const held = send('PUT', `${url}/a`);
@@ -266,26 +269,29 @@ describe.each([
   it.each([
     ['watch-ended', ['4', '5', '6']],
     ['watch-expired', ['4', '6']],
-  ] as const)('%s lets only watches from versions %j reach the server', async (kind, versions) => {
-    await startRun('watch pods in default: added b', kind);
-    const { body } = await send('GET', `${url}?watch=1&resourceVersion=4`);
+  ] as const)(
+    'after %s, forwards only watches that start at resource versions %j',
+    async (kind, versions) => {
+      await startRun('watch pods in default: added b', kind);
+      const { body } = await send('GET', `${url}?watch=1&resourceVersion=4`);
 
-    sendEvent('a', '5');
-    sendEvent('b', '6');
-    const events = await text(body);
-    const expiredWatch = await send('GET', `${url}?watch=1&resourceVersion=5`);
-    // Read immediately, because on Node 24 a closed HTTP/2 stream can no longer be read.
-    const rejection = kind === 'watch-expired' ? await text(expiredWatch.body) : '';
-    const newWatch = await send('GET', `${url}?watch=1&resourceVersion=6`);
+      sendEvent('a', '5');
+      sendEvent('b', '6');
+      const events = await text(body);
+      const expiredWatch = await send('GET', `${url}?watch=1&resourceVersion=5`);
+      // Read immediately, because on Node 24 a closed HTTP/2 stream can no longer be read.
+      const rejection = kind === 'watch-expired' ? await text(expiredWatch.body) : '';
+      const newWatch = await send('GET', `${url}?watch=1&resourceVersion=6`);
 
-    expect(events.match(/"name":"\w"/g)).toEqual(['"name":"a"']);
-    expect(serverRequests.map((line) => /Version=(\d)/.exec(line)?.[1])).toEqual(versions);
-    if (kind === 'watch-expired') {
-      const object = { code: 410, reason: 'Expired', message: 'too old resource version: 5 (6)' };
-      expect(JSON.parse(rejection)).toMatchObject({ type: 'ERROR', object });
-    }
-    for (const watch of [expiredWatch, newWatch]) watch.body.destroy();
-  });
+      expect(events.match(/"name":"\w"/g)).toEqual(['"name":"a"']);
+      expect(serverRequests.map((line) => /Version=(\d)/.exec(line)?.[1])).toEqual(versions);
+      if (kind === 'watch-expired') {
+        const object = { code: 410, reason: 'Expired', message: 'too old resource version: 5 (6)' };
+        expect(JSON.parse(rejection)).toMatchObject({ type: 'ERROR', object });
+      }
+      for (const watch of [expiredWatch, newWatch]) watch.body.destroy();
+    },
+  );
 
   it("starts the next run only after the previous run's writes have completed", async () => {
     await proxy.begin();
@@ -302,7 +308,7 @@ describe.each([
     expect(order).toEqual(['responded', 'started']);
   });
 
-  it('restarted refuses connections for two seconds, except on the direct port', async () => {
+  it('the restarted fault refuses connections for two seconds, except on the direct port', async () => {
     await startRun('create pod in default', 'restarted');
 
     await expect(send('POST', url)).rejects.toThrow();
@@ -313,7 +319,7 @@ describe.each([
     await expect.poll(async () => (await send('POST', url)).status).toBe(200);
   });
 
-  it('restarted keeps the port open for a test that shares it', async () => {
+  it('the restarted fault keeps the port open if the test shares it', async () => {
     const asTest = { headers: { 'user-agent': 'test' } };
     await startRun('create pod in default', 'restarted');
     await send('GET', url, asTest);

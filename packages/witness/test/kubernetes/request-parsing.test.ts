@@ -45,7 +45,7 @@ describe('parseRequest', () => {
     expect(parseRequest('GET', target)).toBeUndefined(),
   );
 
-  it('returns the object path for a subresource, and treats a dry run as a read', () => {
+  it('parses a dry-run update of a subresource as a read of the object', () => {
     const apiRequest = parseRequest('PUT', `${apps}/shop/deployments/web/scale?dryRun=All`)!;
 
     expect([apiRequest.path, getRequestType(apiRequest)]).toEqual([

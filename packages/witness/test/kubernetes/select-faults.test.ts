@@ -77,7 +77,7 @@ describe('inferRoles', () => {
       [],
     ],
     [
-      'tells the operator from the test in one process by user agent',
+      'distinguishes operator and test by user agent when they share a process',
       `${operatorInTestProcess}\na.test/own POST pods`,
       {},
       ['a.test/manager'],
@@ -91,7 +91,7 @@ describe('inferRoles', () => {
       ['a.test/kubernetes/$Format'],
     ],
     [
-      'treats the client as shared if the test writes through no other',
+      'treats the operator client as shared if the test has no client of its own',
       `${operatorInTestProcess}\na.test/election PUT events/a`,
       {},
       ['a.test/manager'],
@@ -150,7 +150,7 @@ it("selects the operator's first and last request of each class", () => {
   expect(similar).toContain('update pod a#2=conflict');
 });
 
-it('selects only requests that occur in every run, and masks generated names', () => {
+it('selects only requests that occur in every run, ignoring generated names', () => {
   const recordRunWithPod = (name: string, extraLines = ''): readonly KubernetesRequestRecord[] =>
     recordRun(`op/go GET secrets?watch=1\nop/go PUT pods/web-${name}${extraLines}`);
 
@@ -164,7 +164,7 @@ it('selects only requests that occur in every run, and masks generated names', (
   ]);
 });
 
-it("skips setup, polling and restarts if the test shares the operator's client", () => {
+it("skips setup requests, gets and restarts if the test shares the operator's client", () => {
   const { cases, shared } = selectFaultIds(
     recordRun(`
       a.test/go POST secrets
@@ -177,7 +177,7 @@ it("skips setup, polling and restarts if the test shares the operator's client",
   expect(shared).toContain('create pod in default');
 });
 
-it("skips envtest's setup requests through the manager's client", () => {
+it("skips setup requests that envtest sends through the operator's client", () => {
   const { cases, shared } = selectFaultIds(
     recordRun(`
       a.test/go POST secrets
@@ -207,7 +207,7 @@ it.each([undefined, 'op/'])(
   },
 );
 
-it("selects the operator's reads if senders are known, and defers its cleanup writes", () => {
+it('selects faults by the recorded sender, and ranks cleanup writes last', () => {
   const origins = [
     { sender: 'operator' },
     { sender: 'test' },

@@ -84,7 +84,7 @@ it("inspects again if the test's stack shows no verb", async () => {
   expect(await detector.detectOrigin(podRequest('PUT'))).toMatchObject({ sender: 'operator' });
 });
 
-it("attributes a request to the operator while the test's identical one is held", async () => {
+it('attributes a request to the operator if the test is blocked on an earlier one', async () => {
   const { detector } = createDetector(typedClientStack('Get'));
   for (let i = 0; i < 5; i += 1) await detector.detectOrigin(podRequest('GET'));
 

@@ -88,7 +88,7 @@ it('does not wait for an operator that the test has stopped', async () => {
   expect((await send('test', 'DELETE', 'pods/a')).heldMs).toBe(0);
 });
 
-it('waits longer, up to a limit, for a watch that the fault ended', async () => {
+it('waits up to the longer limit for the operator to resume an ended watch', async () => {
   const fault = {
     name: 'watch pods in default: added a',
     count: 1,
@@ -103,7 +103,7 @@ it('waits longer, up to a limit, for a watch that the fault ended', async () => 
   expect((await send('test', 'DELETE', 'pods/a')).heldMs).toBe(6_300);
 });
 
-it('pauses once, at the first read after the last write and the fault', async () => {
+it('pauses the test once, at its first read after its writes and the fault', async () => {
   const fault = { name: 'update pod b', count: 1, kind: 'refused' } as const;
   const { send } = await startRun({ failure: fault, pause: { afterWrites: 2, quietMs: 1_000 } });
   const read = async (): Promise<number> => (await send('test', 'GET', 'pods/a')).heldMs;

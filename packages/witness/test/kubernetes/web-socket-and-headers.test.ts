@@ -107,7 +107,7 @@ async function getRejection(suffix: string, options: ClientOptions = {}): Promis
 }
 
 describe('WebSocket watch', () => {
-  it('records the watch and its events, and identifies its client as an operator', async () => {
+  it('records the watch and its events', async () => {
     const { messages } = await openWatch('?watch=true', { headers: { 'user-agent': 'fabric8' } });
     const large = encodeEvent('b', '6', 'é'.repeat(1_000_000));
 
@@ -152,7 +152,7 @@ describe('WebSocket watch', () => {
     expect(expiredWatch.messages).toEqual([Buffer.from(expired, 'latin1')]);
   });
 
-  it('preserves the URL, origin and subprotocols, and disables compression', async () => {
+  it("forwards the handshake's URL, origin and subprotocols, but not compression", async () => {
     const token = `a.${Buffer.from('{"sub":"ann"}').toString('base64url')}.c`;
     const bearer = `base64url.bearer.authorization.k8s.io.${Buffer.from(token).toString('base64url')}`;
     const suffix = '?labelSelector=a%3Db&watch=true';
@@ -178,7 +178,7 @@ describe('WebSocket watch', () => {
     ['1001 bye', (socket: WebSocket) => socket.close(1001, 'bye')],
     ['1005', (socket: WebSocket) => socket.close()],
     ['1006', (socket: WebSocket) => socket.terminate()],
-  ])('closes with %s when the server does', async (code, close) => {
+  ])('passes close code %s from the server to the client', async (code, close) => {
     const { messages, closed } = await openWatch();
     serverSockets[0]!.send(encodeEvent('a', '5'));
     await expect.poll(() => messages.length).toBe(1);
@@ -199,7 +199,7 @@ describe('WebSocket watch', () => {
     expect([await first.closed, await second.closed]).toEqual(['1000', '1006']);
   });
 
-  it("forwards the server's rejection, and hangs up if the server is down", async () => {
+  it('fails the handshake if the server rejects it or is down', async () => {
     const rejection = await getRejection('?watch=true&forbidden');
     expect([rejection.statusCode, await text(rejection)]).toEqual([403, '{}']);
     server.close();
@@ -213,7 +213,7 @@ describe('WebSocket watch', () => {
     ['refused', 503, undefined],
     ['throttled', 429, '1'],
   ] as const)(
-    'injects %s at the upgrade, and lets the retry succeed',
+    'the %s fault rejects the handshake, and a retry succeeds',
     async (kind, code, retryAfter) => {
       await startRun(watchName, kind);
 
@@ -239,18 +239,21 @@ describe('WebSocket watch', () => {
     ['watch-ended', '1000'],
     ['watch-expired', '1000'],
     ['restarted', '1006'],
-  ] as const)('%s closes with %s instead of delivering the event', async (kind, code) => {
-    await startRun(`${watchName}: added b`, kind);
-    const { messages, closed } = await openWatch();
-    serverSockets[0]!.send(encodeEvent('a', '5'));
-    await expect.poll(() => messages.length).toBe(1);
+  ] as const)(
+    'the %s fault closes the socket with code %s instead of delivering the event',
+    async (kind, code) => {
+      await startRun(`${watchName}: added b`, kind);
+      const { messages, closed } = await openWatch();
+      serverSockets[0]!.send(encodeEvent('a', '5'));
+      await expect.poll(() => messages.length).toBe(1);
 
-    serverSockets[0]!.send(encodeEvent('b', '6'));
+      serverSockets[0]!.send(encodeEvent('b', '6'));
 
-    expect(await closed).toBe(code);
-    expect(messages).toEqual([encodeEvent('a', '5')]);
-    expect(proxy.seen.at(-1)?.failure).toBe(kind);
-  });
+      expect(await closed).toBe(code);
+      expect(messages).toEqual([encodeEvent('a', '5')]);
+      expect(proxy.seen.at(-1)?.failure).toBe(kind);
+    },
+  );
 
   it('sends a single 410 event when resuming from an expired version', async () => {
     await startRun(`${watchName}: added b`, 'watch-expired');
@@ -355,7 +358,7 @@ describe('repeated headers', () => {
       async () => (await getRejection('?watch=1&forbidden', options)).rawHeaders,
     ],
     ['another upgrade', async () => (await getRejection('/a/exec?forbidden', options)).rawHeaders],
-  ])('preserves them in both directions for %s', async (_, send) => {
+  ])('preserves repeated request and response headers for %s', async (_, send) => {
     expect(getWarnings(await send())).toEqual(warnings);
     expect({ ...serverRequests[0]!.headersDistinct }).toMatchObject(repeated);
   });

@@ -53,7 +53,7 @@ describe('building a component', () => {
     expect(runProgram(join(dir, 'node'), 'etcd2', bundle.text)).toBe('object\nclosed\n');
   });
 
-  it('derives the hash from the code, and builds reproducibly', async () => {
+  it('produces identical output for identical sources, and a new hash after a change', async () => {
     const { dir, write } = createTestTree();
 
     const first = await buildComponent(storeComponent, dir);
@@ -136,7 +136,7 @@ describe('building a component', () => {
 
 describe('the components of this repository', () => {
   it.each(components.map((component) => [component.name, component] as const))(
-    'builds %s, which runs as a program and, if a library, loads without starting',
+    'builds %s into a bundle that prints its usage and can be imported if it is a library',
     async (name, component) => {
       // Write the bundle under node_modules, because vitest transforms files loaded from anywhere
       // else, which is slow.
@@ -183,7 +183,7 @@ describe('finding the working tree', () => {
 });
 
 describe('type checking', () => {
-  it('reports errors with their location and cancels a superseded check', async () => {
+  it('reports type errors with their location, and cancels a superseded check', async () => {
     const { dir, write } = createTestTree();
     using checker = new TypeChecker(storeComponent, dir, { isAwaited: true });
 

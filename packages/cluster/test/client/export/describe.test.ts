@@ -41,7 +41,7 @@ coreos:
   units: [{name: web.service, command: start, content: "[Service]\\nExecStart=/bin/true"}]
 `;
 
-it('exports cloud-config settings and TLS files, and lists machine-only parts', () => {
+it('exports cloud-config settings and TLS paths, and lists what cannot be exported', () => {
   const set = { 'max-txn-ops': 9 };
   const plan = createPlan({
     workers: 0,
@@ -80,7 +80,7 @@ it('exports cloud-config settings and TLS files, and lists machine-only parts', 
   expect(etcdCluster.omissions.map(({ what }) => what)).toEqual(['ETCD_DEBUG on n1']);
 });
 
-it('separates explicitly requested settings from those in the cloud-config', () => {
+it('lists the settings from the set option separately from those of the cloud-config', () => {
   const set = { 'max-txn-ops': 9, 'auth-token': 'simple', 'watch-history': 5000 };
   const plan = createPlan({
     cloudConfigs: { central: { file: 'c.yaml', text: cloudConfig } },
@@ -97,7 +97,7 @@ it('separates explicitly requested settings from those in the cloud-config', () 
   expect(requestedSettings('etcd')).toEqual([sharedSettings, {}]);
 });
 
-it('treats a setting that refers to a file on the node as machine-only', () => {
+it('does not export a setting that refers to a file on the node', () => {
   const unit = `  units:
     - name: etcd2.service
       command: start

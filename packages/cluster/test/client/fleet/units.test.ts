@@ -52,7 +52,7 @@ function getUnit(snapshot: Snapshot, fleetNodes = nodes): FleetUnit {
 }
 
 describe('fleet unit status', () => {
-  it('places a unit on the node with the matching machine ID', () => {
+  it('shows a unit on the node that has its machine ID', () => {
     const unit = getUnit(createSnapshot(toMachineId('w1')));
 
     expect(unit).toEqual({
@@ -63,7 +63,7 @@ describe('fleet unit status', () => {
     expect(describeUnit(unit)).toBe('web.service is active (running) on w1');
   });
 
-  it('does not place a unit on a killed node, despite the registry', () => {
+  it('does not show a unit on a killed node, even if the registry still lists it there', () => {
     const nodesAfterKill = nodes.map((node) =>
       node.name === 'w1' ? { ...node, state: 'killed' as const } : node,
     );

@@ -95,7 +95,7 @@ describe('Controller', () => {
     expect(runtime.nodes.get('w1')!.state).toBe(state);
   });
 
-  it('clears the node fault on a manual start, but keeps link faults', async () => {
+  it("clears a node's kill fault when it is started manually, but keeps its link faults", async () => {
     const { controller, runtime } = createFixture();
     for (const node of runtime.nodes.values()) await node.start();
     await controller.inject({ kind: 'kill', node: 'n1' }, 0);
@@ -107,7 +107,7 @@ describe('Controller', () => {
     expect(n1).toMatchObject({ state: 'running', faults: ['cut:n1>n2'] });
   });
 
-  it('reports a unit as active, or as skipped on a stopped node', async () => {
+  it('reports a unit as active on a running node and as skipped on a stopped one', async () => {
     const { controller, runtime } = createFixture();
     await runtime.nodes.get('n1')!.start();
 
@@ -117,7 +117,7 @@ describe('Controller', () => {
     expect(n2?.units).toEqual([{ name: 'etcd2.service', state: 'skipped', reason: 'stopped' }]);
   });
 
-  it('marks an unresponsive member as slow, unless it was paused meanwhile', async () => {
+  it('marks an unresponsive member as slow, unless it is paused during the status query', async () => {
     const clock = new ManualClock();
     const { controller, runtime } = createFixture(clock);
     const requestedPaths = new Set<string>();
@@ -182,7 +182,7 @@ describe('Controller', () => {
     expect((await controller.status()).nodes.map((node) => node.name)).toEqual(['n1', 'n2', 'n3']);
   });
 
-  it('starts stopped nodes, and killed ones only when the whole cluster is down', async () => {
+  it('starts stopped nodes, but starts killed nodes only if the whole cluster is down', async () => {
     const { controller, runtime } = createFixture();
     const states = (): string => [...runtime.nodes.values()].map(({ state }) => state).join(' ');
     const startStoppedNodes = async (): Promise<string> => {
@@ -237,7 +237,7 @@ describe('Controller', () => {
     await expect(shutdown).resolves.toBeUndefined();
   });
 
-  it('does not count slow unit shutdown against the boot timeout of a reboot', async () => {
+  it('does not time out a reboot while it waits for a slow unit to stop', async () => {
     const clock = new ManualClock();
     const { controller, runtime } = createFixture(clock);
     const node = runtime.nodes.get('n1')!;

@@ -51,7 +51,7 @@ it.each([
   expect(events).toMatchObject([{ kind: 'fault', at: 1_000 }]);
 });
 
-it('ends a replaced fault at the time that its replacement starts', async () => {
+it('records a replaced fault as healed at the moment its replacement starts', async () => {
   const { controller, clock, events, node } = await createFixture();
   await controller.inject({ kind: 'pause', node: 'w1' }, 0);
   await clock.advance(100);
@@ -68,7 +68,7 @@ it('ends a replaced fault at the time that its replacement starts', async () => 
   ]);
 });
 
-it('never ends a fault before its start, even if an earlier injection replaces it', async () => {
+it('does not date a heal before its fault when an older, slower injection replaces it', async () => {
   const { controller, clock, events, node } = await createFixture();
 
   const stopping = controller.inject({ kind: 'stop', node: 'w1' }, 0);
@@ -85,7 +85,7 @@ it('never ends a fault before its start, even if an earlier injection replaces i
   ]);
 });
 
-it('never ends a fault before it was reinstated by a failed heal', async () => {
+it('does not date a heal before the time at which a failed heal restored the fault', async () => {
   const { controller, clock, events, node } = await createFixture();
   await controller.inject({ kind: 'kill', node: 'w1' }, 0);
   node.startError = new Error('stopped while it started');

@@ -54,7 +54,7 @@ async function createFixture(): Promise<{
   };
 }
 
-describe('Faults', () => {
+describe('FaultManager', () => {
   it('keeps a node fault active and listed until it is healed', async () => {
     const { faults, states } = await createFixture();
 
@@ -77,7 +77,7 @@ describe('Faults', () => {
     expect(faults.list()).toEqual([]);
   });
 
-  it('reports a pending injection on a node, even after a concurrent one finishes', async () => {
+  it('reports a node as being injected until all concurrent injections have finished', async () => {
     const { faults, runtime } = await createFixture();
     const node = runtime.nodes.get('n1')!;
     node.slowUnits = ['db.service'];
@@ -128,7 +128,7 @@ describe('Faults', () => {
     expect(faults.list().map(({ spec }) => spec.kind)).toEqual(['kill']);
   });
 
-  it('verifies a fault while it is active, and counts that time toward its duration', async () => {
+  it('counts the time spent verifying a fault toward its duration', async () => {
     const { faults, clock, runtime, rule } = await createFixture();
     const probe = runtime.probeLink.bind(runtime);
     const injectCut = async (probeMs: number): Promise<unknown> => {
@@ -199,7 +199,7 @@ describe('Faults', () => {
     expect(states()).toBe('killed running running');
   });
 
-  it('rejects an unknown node or unavailable kind without side effects', async () => {
+  it('rejects a fault with an unknown node or an unavailable kind, and changes nothing', async () => {
     const { faults, runtime } = await createFixture();
     const links = [{ from: 'n1', to: 'n9' }];
 
@@ -254,7 +254,7 @@ describe('link faults', () => {
     expect(faults.labelsOf('n1')).toEqual(['cut:n1>n3', 'cut:n3>n1']);
   });
 
-  it('cuts all links between members for the duration of no-leader', async () => {
+  it('cuts all links between members while a no-leader fault is active', async () => {
     const { faults, clock, runtime } = await createFixture();
     const countCuts = (): number => [...runtime.rules.values()].filter(({ cut }) => cut).length;
 
@@ -272,7 +272,7 @@ describe('link faults', () => {
     expect(faults.list()).toEqual([]);
   });
 
-  it('ends no-leader entirely when one node is healed, but keeps other cuts', async () => {
+  it('heals a whole no-leader fault when one node is healed, but keeps other cuts', async () => {
     const { faults, rule } = await createFixture();
     await faults.inject({ kind: 'cut', links: [{ from: 'n1', to: 'n2' }] }, 0);
     await faults.inject({ kind: 'no-leader' }, 0);
@@ -287,7 +287,7 @@ describe('link faults', () => {
     expect(faults.list().map(({ spec }) => spec.kind)).toEqual(['cut']);
   });
 
-  it('resets open connections for refuse and reset, but keeps only refuse active', async () => {
+  it('drops open connections for both refuse and reset faults, but only refuse persists', async () => {
     const { faults, runtime, rule } = await createFixture();
     const links = [{ from: 'n1', to: 'n2' }];
 

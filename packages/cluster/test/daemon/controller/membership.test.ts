@@ -60,7 +60,7 @@ describe('adding a member', () => {
     expect(environment['ETCD_NAME']).toBe('n4');
   });
 
-  it('listens on the advertised peer port of a real etcd with a custom port', async () => {
+  it('makes a new real etcd member listen on the custom peer port that it advertises', async () => {
     const text = '#cloud-config\ncoreos:\n  etcd2:\n    listen-peer-urls: http://0.0.0.0:12380\n';
     const cloudConfigs = { central: { file: 'own.yaml', text } };
     const etcd = { file: '/usr/bin/etcd', version: '3.4.23' };
@@ -95,7 +95,7 @@ describe('adding a member', () => {
     });
   });
 
-  it('retries while the running members have not been connected long enough', async () => {
+  it('retries when the cluster rejects the add because its members connected too recently', async () => {
     const rejection = [
       500,
       '{"message":"unhealthy cluster: 1 connected for five seconds"}',
@@ -138,7 +138,7 @@ describe('adding a member', () => {
    */
   const busy = [503, 'busy'] as const;
 
-  it('removes the new member again when the members cannot be listed', async () => {
+  it('rolls back the new member if listing the members fails', async () => {
     const { requests, error } = await addMember([busy, busy, busy, [204, '']]);
 
     expect(requests.at(-1)).toBe('DELETE /v2/members/d4');
@@ -193,14 +193,14 @@ describe('removing a member', () => {
     );
   }
 
-  it('retries with another member down only if a quorum would remain', async () => {
+  it('retries while another member is down, but only if a quorum would remain', async () => {
     expect(await removeWithMemberDown(5)).toBe('removed');
     expect(await removeWithMemberDown(3)).toBe(
       'the cluster refused to remove n3: unhealthy cluster',
     );
   });
 
-  it('fails when the members cannot be listed to confirm the membership', async () => {
+  it('fails if it cannot list the members', async () => {
     const { url } = await serve((_request, response) => response.writeHead(503).end('busy'));
 
     const view = { status: healthyStatus(url), faults: [], wallTime: 0 };

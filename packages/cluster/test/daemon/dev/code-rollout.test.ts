@@ -76,7 +76,7 @@ describe('rolling out code', () => {
     });
   });
 
-  it('skips a node that is down, but fails if it was named', async () => {
+  it('skips a node that is down, but fails if that node was explicitly requested', async () => {
     const cluster = await FakeCluster.start(3, 0);
     await cluster.node('n3').kill();
 
@@ -139,7 +139,7 @@ describe('rolling out code', () => {
     ]);
   });
 
-  it('reboots the node for cloudinit and restarts nothing for etcdctl', async () => {
+  it('reboots the node to update cloudinit, but restarts nothing to update etcdctl', async () => {
     const cluster = await FakeCluster.start(3, 0);
 
     await cluster.rollOut('x', ['n2'], 'cloudinit');
@@ -257,7 +257,7 @@ describe('rolling out unhealthy code', () => {
 });
 
 describe('rolling out on a busy host', () => {
-  it('does not blame the code while other members are slow too', async () => {
+  it('does not fail the health check while other members are slow too', async () => {
     const cluster = await FakeCluster.start(3, 0);
     const { onEvent } = cluster.node('n2');
     cluster.node('n2').onEvent = (event) => {
@@ -271,7 +271,7 @@ describe('rolling out on a busy host', () => {
     expect(nodes.map(({ node, now }) => [node, now])).toEqual([['n2', goodCode.hash]]);
   });
 
-  it('counts a slow member as healthy in the state before the rollout', async () => {
+  it('counts a slow member as healthy when recording the health before the rollout', async () => {
     const cluster = await FakeCluster.start(3, 0);
     cluster.slowPolls.set('n3', 5);
     cluster.node('n2').onEvent = () => void (cluster.node('n3').crashed = true);

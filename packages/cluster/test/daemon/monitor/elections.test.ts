@@ -58,7 +58,7 @@ describe('elections in member logs', () => {
     ]);
   });
 
-  it('infers a killed first leader from the logs of its followers', () => {
+  it("infers the election of a leader that was later killed from its followers' logs", () => {
     const followerLogLine = (
       ms: number,
       term: number,
@@ -100,7 +100,7 @@ describe('elections in member logs', () => {
     expect(findElections(n3, noKnownLeader)).toEqual([]);
   });
 
-  it('omits leader losses that are unrelated to the election', () => {
+  it('omits "lost leader" log entries that are unrelated to the election', () => {
     const n2 = [
       logLine(1_000, 'lost leader', { term: 2, leader: 'a1' }),
       logLine(5_000, 'leader elected', { term: 2, leader: 'a1', role: 'follower' }),
@@ -169,21 +169,25 @@ describe('the start of an outage', () => {
     faultEvent({ kind: 'cut', links: to.map((name) => ({ from: name, to: 'n1' })) });
 
   it.each([
-    ['the leader is killed', faultEvent({ kind: 'kill', node: 'n1' }), 1_000],
-    ['a follower is killed', faultEvent({ kind: 'kill', node: 'n3' }), 1_020],
-    ['the leader is cut off from all', cutLeaderFrom('n2', 'n3'), 1_000],
-    ['the leader keeps a majority', cutLeaderFrom('n2'), 1_020],
-  ])('is the time of the fault or else of the leader loss when %s', (_label, fault, startMs) => {
+    ['the fault when it kills the leader', faultEvent({ kind: 'kill', node: 'n1' }), 1_000],
+    [
+      'the leader loss when the fault kills a follower',
+      faultEvent({ kind: 'kill', node: 'n3' }),
+      1_020,
+    ],
+    ['the fault when it isolates the leader', cutLeaderFrom('n2', 'n3'), 1_000],
+    ['the leader loss when the fault leaves the leader a majority', cutLeaderFrom('n2'), 1_020],
+  ])('is the time of %s', (_label, fault, startMs) => {
     expect(findOutageStart(election, [fault], members)).toBe(timestamp(startMs));
   });
 
-  it('ignores a graceful stop, during which the leader keeps serving', () => {
+  it('is not the time of a graceful stop, during which the leader keeps serving', () => {
     const stopEvent = { ...faultEvent({ kind: 'stop', node: 'n1' }), tookMs: 500 };
 
     expect(findOutageStart(election, [stopEvent], members)).toBe(timestamp(1_020));
   });
 
-  it('ignores a fault that was already healed', () => {
+  it('is not the time of a fault that was already healed', () => {
     const spec = { kind: 'pause', node: 'n1' } as const;
     const paused = faultEvent(spec);
     const healed = { kind: 'healed', fault: 1, spec, id: 2, at: timestamp(1_010) } as const;
@@ -191,7 +195,7 @@ describe('the start of an outage', () => {
     expect(findOutageStart(election, [paused, healed], members)).toBe(timestamp(1_020));
   });
 
-  it('uses the earlier fault while its replacement is still being injected', () => {
+  it('is the time of the first fault while a second one is still replacing it', () => {
     const spec = { kind: 'pause', node: 'n1' } as const;
     const slowTiming = { at: timestamp(1_010), tookMs: 400 };
     const healed = { kind: 'healed', fault: 1, spec, id: 2, ...slowTiming } as const;

@@ -130,7 +130,7 @@ describe('cluster monitor', () => {
     unwatch();
   });
 
-  it('reports only the fault, not the node stop that it causes', async () => {
+  it('reports a kill fault without a separate event for the stopped node', async () => {
     const fixture = new Fixture();
     const unwatch = await fixture.watch();
     fixture.updates.length = 0;
@@ -155,7 +155,7 @@ describe('cluster monitor', () => {
     unwatch();
   });
 
-  it('reports only the fault even if stopping the node took a long time', async () => {
+  it('reports a stop fault without a separate node event, even if the stop is slow', async () => {
     const fixture = new Fixture();
     const unwatch = await fixture.watch();
     const startTime = fixture.clock.wallTime();
@@ -175,7 +175,7 @@ describe('cluster monitor', () => {
     unwatch();
   });
 
-  it('computes rates over the polling interval, even with slow responses', async () => {
+  it('computes the write rate correctly when members are slow to return metrics', async () => {
     const fixture = new Fixture();
     const unwatch = await fixture.watch();
     await fixture.clock.advance(2_000);
@@ -189,7 +189,7 @@ describe('cluster monitor', () => {
     expect(second!.writesPerSecond * seconds).toBeCloseTo(50);
   });
 
-  it('shares one poll among watchers and stops polling without any', async () => {
+  it('shares one polling loop among watchers, and stops it when the last one leaves', async () => {
     const fixture = new Fixture();
     fixture.elect('n1');
     const [unwatchFirst, unwatchSecond] = [await fixture.watch(), await fixture.watch()];
@@ -203,7 +203,7 @@ describe('cluster monitor', () => {
     expect(fixture.pollCount).toBe(pollsWhileWatching);
   });
 
-  it('replays past events in time order with safe resume IDs', async () => {
+  it('replays past events in time order, with resume IDs that skip no event', async () => {
     const fixture = new Fixture();
     fixture.observer.record({ kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n1' } });
     await fixture.clock.advance(10);
@@ -272,7 +272,7 @@ describe('cluster monitor', () => {
     unwatch();
   });
 
-  it('includes a just-finished election in a query while a watcher is active', async () => {
+  it('includes an election that has just finished in the history while a watcher is active', async () => {
     const fixture = new Fixture();
     fixture.elect('n1');
     const unwatch = await fixture.watch();
@@ -284,7 +284,7 @@ describe('cluster monitor', () => {
     expect(events.map((event) => event.kind === 'election' && event.leader)).toEqual(['n1', 'n2']);
   });
 
-  it('does not duplicate node commands that ran while nothing was polling', async () => {
+  it('does not add a state event for a node command that ran while nobody was watching', async () => {
     const fixture = new Fixture();
     fixture.elect('n1');
     fixture.observer.record({ kind: 'order', node: 'n3', action: 'stop' });

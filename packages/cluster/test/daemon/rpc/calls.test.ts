@@ -23,7 +23,7 @@ describe('daemon RPC dispatch', () => {
     expect(await send('shutdown', { remove: true })).toEqual({ remove: true, orderly: false });
   });
 
-  it('treats null as an omitted parameter, as older versions send it', async () => {
+  it('treats a null parameter, which older versions send, as omitted', async () => {
     const params = { component: 'kv-raft', text: null, nodes: null };
 
     expect(await send('dev', params)).toEqual({ component: 'kv-raft', bootLater: [] });
@@ -40,7 +40,7 @@ describe('daemon RPC dispatch', () => {
     await expect(send(method, params)).rejects.toThrow(message);
   });
 
-  it('attributes an unknown method to a version mismatch', () => {
+  it('reports an unknown method as a version mismatch', () => {
     expect(() => parseCallName('toString')).toThrow(
       'it was started by a different version of Corral',
     );

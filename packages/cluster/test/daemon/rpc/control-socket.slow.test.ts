@@ -293,7 +293,7 @@ const server = createServer((socket) => {
 server.listen({ path: '\\0' + path }, () => console.log('here'));
 `;
 
-it('sends the secret to a legacy daemon only if its command line matches', async () => {
+it('sends the secret to a legacy daemon only if its command line names the cluster directory', async () => {
   const state = createState();
   writeFileSync(join(state.dir, 'secret'), `${'f00d'.repeat(8)}\n`);
   const script = join(createTempDir(), 'daemon.cjs');

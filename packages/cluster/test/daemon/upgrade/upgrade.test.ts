@@ -78,7 +78,7 @@ describe('rolling upgrade', () => {
     });
   });
 
-  it('skips nodes that are up to date, unless the installed programs changed', async () => {
+  it('skips nodes that already run the requested code', async () => {
     const fixture = await UpgradeFixture.start();
     const system = createSystem('good');
     await fixture.run(system);
@@ -187,7 +187,7 @@ describe('rolling upgrade', () => {
 });
 
 describe('an upgrade that fails the health check', () => {
-  it('rolls back the first node and retries only if the system is named', async () => {
+  it('rolls back the first node, and refuses to retry unless that version is requested explicitly', async () => {
     const fixture = await UpgradeFixture.start();
     await fixture.run(createSystem('good'));
     fixture.cluster.leader = 'n1';
@@ -255,7 +255,7 @@ describe('an upgrade whose daemon was killed', () => {
     expect(fixture.getCode('n2')).toBe(stampCode('better').text);
   });
 
-  it('restores the last good system before the node boots again', async () => {
+  it('restores the last good version before the node boots again', async () => {
     const fixture = await startInterruptedUpgrade();
     const node = fixture.cluster.node('n2');
     await node.stop();

@@ -34,7 +34,7 @@ describe('code files', () => {
     expect(listCode(dir)).toEqual({ etcd2: stamped.hash });
   });
 
-  it('writes an executable file and replaces it on the next write', () => {
+  it('writes the code as an executable file, and replaces it on the next write', () => {
     const dir = createDevDir();
 
     writeCode(dir, 'etcd2', stampCode('first').text);
@@ -45,7 +45,7 @@ describe('code files', () => {
     expect(Object.keys(listCode(dir))).toEqual(['etcd2']);
   });
 
-  it('provides a command of the same name until the code is removed', () => {
+  it('provides a command named after the program until its code is removed', () => {
     const dir = createDevDir();
     writeCode(dir, 'etcdctl', stampCode(`console.log('from the tree');\n`).text);
 
@@ -56,7 +56,7 @@ describe('code files', () => {
     expect(readdirSync(codeBinDir(dir))).toEqual([]);
   });
 
-  it('lists unstamped code as unknown and ignores other files', () => {
+  it('lists code without a hash as "unknown", and ignores unrelated files', () => {
     const dir = createDevDir();
     writeCode(dir, 'etcd2', 'no stamp');
     writeFileSync(join(dir, 'notes.txt'), '');

@@ -6,7 +6,7 @@ import { lastLines } from '../../../src/model/logs/last-lines.js';
 import { createTempDir } from '../../support/temp-dir.js';
 
 it.each([0, 2 ** 36])(
-  'reads only one block when %i bytes precede the last lines',
+  'reads only the last block of a file with a prefix of %i bytes',
   (prefixBytes) => {
     const path = join(createTempDir(), 'a.log');
     writeFileSync(path, '');

@@ -26,7 +26,7 @@ it.each([
   expect(describeData(info)).toBe(text);
 });
 
-it('passes the data path only to central nodes, as their runtime sees it', () => {
+it('gives only central nodes the data path, translated for containers', () => {
   const plan = testPlan({ name: 'one', central: 2, workers: 1 });
   const data = { ...emptyData, path: '/old' };
   const dataPaths = ({ nodes }: typeof plan) =>

@@ -54,7 +54,7 @@ describe.each(architectures)('the %s preset', (preset, spec) => {
     }
   });
 
-  it('plans without warnings and reproduces its corral up command', () => {
+  it('plans without warnings, and can be turned back into its corral up command', () => {
     const { plan, warnings } = makePlan(spec, planInputs);
 
     expect(warnings).toEqual([]);
@@ -63,7 +63,7 @@ describe.each(architectures)('the %s preset', (preset, spec) => {
     expect(formatUpCommand(planToSpec(plan))).toBe(`corral up x --preset ${preset}${runtimeFlag}`);
   });
 
-  it('reports no differences after a Corral update changes its cloud-configs', () => {
+  it('reports no differences when a newer Corral has changed the built-in cloud-configs', () => {
     const { plan } = makePlan(spec, planInputs);
     const nodes = plan.nodes.map((node) => ({
       ...node,
@@ -112,7 +112,7 @@ describe('presets', () => {
     },
   );
 
-  it('enforces its node count limits when a node is added', () => {
+  it("rejects an added node that exceeds the preset's node count", () => {
     const { plan } = makePlan(specs.easy, planInputs);
 
     expect(planAddedNode(plan, 'worker').name).toBe('w3');

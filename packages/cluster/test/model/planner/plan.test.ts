@@ -120,7 +120,7 @@ describe('planning a cluster', () => {
     expect(planAddedNode(plan, 'central').name).toBe('n4');
   });
 
-  it('derives the first cluster number to try, 2 to 250, from the name', () => {
+  it('hashes the name to a preferred cluster number between 2 and 250', () => {
     const numbers = Array.from(
       { length: 500 },
       (_, i) => candidateClusterNumbers(`cluster-${i}`)[0]!,
@@ -175,7 +175,7 @@ describe('planning an invalid cluster', () => {
     'discovery',
     '12',
     'x'.repeat(64),
-  ])('rejects the hostname %s as a node and directory name', (hostname) => {
+  ])('rejects the hostname %s, which is not a valid node name', (hostname) => {
     const central = cloudConfigFile(`hostname: "${hostname}"\n`);
     const error = planError({ central: 1, cloudConfigs: { central } });
 

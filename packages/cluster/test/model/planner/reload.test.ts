@@ -41,7 +41,7 @@ describe('reading a cloud-config file', () => {
     expect(readCloudConfig(path).text).toBe(originalText);
   });
 
-  it('keeps no path for a file passed as a file descriptor', () => {
+  it('does not record a path for a file that is passed as /dev/fd/N', () => {
     const { path } = createFixture();
     const fd = openSync(path, 'r');
     onTestFinished(() => closeSync(fd));
@@ -144,7 +144,7 @@ describe('reloading the cloud-config on a node restart', () => {
 });
 
 describe('corral up on an existing cluster', () => {
-  it('reports a changed file and the nodes that have not read it', () => {
+  it('reports a changed cloud-config and the nodes that must restart to apply it', () => {
     const { path, plan, spec } = createFixture();
     writeFileSync(path, etcd2Config('heartbeat-interval: 50'));
     const requestedSpec = { ...spec, cloudConfigs: { central: readCloudConfig(path) } };
@@ -161,7 +161,7 @@ describe('corral up on an existing cluster', () => {
     );
   });
 
-  it('reports changes to a file from an earlier run, unless it was deleted', () => {
+  it('warns when a cloud-config from an earlier corral up is edited, but not when it is deleted', () => {
     const { path, plan, spec } = createFixture();
     const beforeEdit = warnOfChangedFiles({ ...spec, kept: ['central'] }, plan);
     writeFileSync(path, etcd2Config('heartbeat-interval: 50'));

@@ -25,7 +25,7 @@ async function stopSlowNode(
   return messages;
 }
 
-it('reports the units that a stopping node waits for whenever they change', async () => {
+it('reports the units that a stopping node is waiting for, each time that list changes', async () => {
   const messages = await stopSlowNode(cleanStop, (seconds) =>
     seconds < 10 ? ['db.service', 'web.service'] : seconds < 15 ? ['db.service'] : [],
   );

@@ -43,7 +43,7 @@ describe('the cluster state directory', () => {
     },
   );
 
-  it('allocates addresses for a new cluster despite a corrupt plan of another', async () => {
+  it("allocates addresses for a new cluster even if another cluster's plan is corrupt", async () => {
     const { home, state } = createState();
     writeFileSync(join(state.dir, 'plan.json'), '');
 

@@ -22,7 +22,7 @@ describe('explaining a boot timeout', () => {
     });
   });
 
-  it('reports that all stores are running if none is at fault', async () => {
+  it('says that all stores are running if none of them caused the timeout', async () => {
     const nodes = plan.nodes.map((node) => new MemoryNode(node));
     for (const node of nodes) await node.start();
 

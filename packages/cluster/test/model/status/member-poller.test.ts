@@ -32,7 +32,7 @@ const nodeMembers = [
   { id: 'c3', name: 'n3', peerURLs: [nodePeerUrl(2)], clientURLs: [] },
 ];
 
-describe('members outside the cluster nodes', () => {
+describe('external members', () => {
   it('lists members that match no node by address or ID, with their Raft status', async () => {
     const raftStatus = { id: 'd4', term: 2, commit: 5, lead: 'a1', raftState: 'StateFollower' };
     const externalUrl = await startFakeStore({

@@ -85,7 +85,7 @@ describe('explaining missing nodes', () => {
     });
   });
 
-  it('reports partitioned nodes, and heals by node name if several faults apply', () => {
+  it('suggests healing a partitioned node by name if several faults isolate it', () => {
     const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'].map((name) => nodeStatus(name));
     const cutN4 = faultRecord(4, {
       kind: 'cut',
@@ -109,7 +109,7 @@ describe('explaining missing nodes', () => {
     ]);
   });
 
-  it('does not report workers or nodes that are still indirectly reachable', () => {
+  it('does not report workers, or members that are reachable through another member', () => {
     const nodes = [
       nodeStatus('n1'),
       nodeStatus('n2'),

@@ -124,7 +124,7 @@ describe('cluster health with a learner', () => {
   });
 });
 
-describe('cluster health with a member outside the nodes', () => {
+describe('cluster health with an external member', () => {
   const externalMember = (shorthand: string, overrides: Partial<OtherMember> = {}): OtherMember => {
     const { name, raft } = createNode('n4', shorthand);
     return { id: 'd4', name, peerUrls: [], clientUrls: [], raft, ...overrides };
@@ -146,7 +146,7 @@ describe('cluster health with a member outside the nodes', () => {
     },
   );
 
-  it('counts the member when deciding whether an election can finish', () => {
+  it('counts the external member when deciding whether an election can finish', () => {
     const leaderless = {
       nodes: createNodes('killed', 'C3', 'C3') as unknown as NodeStatus[],
       leader: null,
@@ -182,7 +182,7 @@ describe('the commit index', () => {
     return { ...summary, raft: summary.raft && { ...summary.raft, commit: applied, applied } };
   };
 
-  it('must be applied by every running follower without a fault', () => {
+  it('counts as applied once every running, fault-free follower has reached it', () => {
     const [leader, follower] = [nodeAtIndex('n1', 'L2', 9), nodeAtIndex('n2', 'F2', 9)];
 
     expect(commitIndexOf([leader, follower, nodeAtIndex('n3', 'C9', 40)])).toBe(9);
@@ -220,7 +220,7 @@ describe('whether a cluster has settled', () => {
     expect(checkSettled(createNodes('killed', 'L3', 'F2'), 'n0')).toBe(false);
   });
 
-  it('is false while the lost leader still appears to lead', () => {
+  it('is false while the leader that was lost is still reported as the leader', () => {
     expect(checkSettled(createNodes('L2', 'F2', 'F2'), 'n0')).toBe(false);
     expect(checkSettled(createNodes('L2', 'F2', 'F2'))).toBe(true);
   });
@@ -229,7 +229,7 @@ describe('whether a cluster has settled', () => {
     expect(checkSettled(createNodes('killed', 'killed', 'C3'), 'n0')).toBe(true);
   });
 
-  it('waits for partitioned members to lose the leader, and the others to follow', () => {
+  it('is true only once cut-off members have lost the leader and all others follow it', () => {
     const cutLabels = ['cut:n0>n1', 'cut:n1>n0', 'cut:n0>n2', 'cut:n2>n0'];
     const withN0Isolated = (n0State: string, n2State = 'F2'): NodeSummary[] => [
       createNode('n0', n0State, cutLabels),
@@ -248,7 +248,7 @@ describe('whether a cluster has settled', () => {
     expect(checkSettled(withN0Isolated('C2', 'C2'))).toBe(false);
   });
 
-  it('accepts any role for a member behind a slow or one-way link', () => {
+  it('is true whatever the role of a member behind a slow link or a one-way cut', () => {
     const slowLink = [
       createNode('n0', 'L2'),
       createNode('n1', 'C2', ['slow:n0>n1']),
@@ -284,7 +284,10 @@ describe('whether an election is in progress', () => {
     [['C3', 'killed', 'killed'], 'no-quorum', false],
     [['C3', 'paused', 'killed', 'worker'], 'no-quorum', false],
     [['L2', 'F2', 'F2'], 'healthy', false],
-  ] as const)('for %j in a %s cluster is %s', (shorthands, state, expected) => {
-    expect(isElecting({ nodes: createNodes(...shorthands), state })).toBe(expected);
-  });
+  ] as const)(
+    'for the nodes %j and the cluster state %s, returns %s',
+    (shorthands, state, expected) => {
+      expect(isElecting({ nodes: createNodes(...shorthands), state })).toBe(expected);
+    },
+  );
 });

@@ -23,21 +23,21 @@ async function startOneShotServer(): Promise<{ readonly url: string; readonly me
   const { url } = await serve((request, response) => {
     methods.push(request.method ?? '');
     if (usedSockets.has(request.socket)) request.socket.destroy();
-    else response.end('well');
+    else response.end('ok');
     usedSockets.add(request.socket);
   });
   return { url: `${url}/`, methods };
 }
 
-it('retries a read on a stale connection, but sends a write only once', async () => {
+it('retries a read on a closed keep-alive connection, but sends a write only once', async () => {
   const { url, methods } = await startOneShotServer();
 
-  expect((await httpProbe(url))?.body).toBe('well');
-  expect((await httpProbe(url))?.body).toBe('well');
+  expect((await httpProbe(url))?.body).toBe('ok');
+  expect((await httpProbe(url))?.body).toBe('ok');
   expect(methods).toEqual(['GET', 'GET', 'GET']);
 
   methods.length = 0;
-  expect((await httpProbe(url, { method: 'PUT', body: 'value=1' }))?.body).toBe('well');
+  expect((await httpProbe(url, { method: 'PUT', body: 'value=1' }))?.body).toBe('ok');
   expect(methods).toEqual(['PUT']);
 });
 
@@ -52,15 +52,15 @@ it('returns "none" when nothing is listening', async () => {
 
 it('accepts an https member regardless of who signed its certificate', async () => {
   const { server } = issueCertificates({ authorityName: 'a', hosts: ['n1'], now: Date.now() });
-  const member = createSecureServer(server, (_request, response) => response.end('well'));
+  const member = createSecureServer(server, (_request, response) => response.end('ok'));
   member.listen(0, '127.0.0.1');
   onTestFinished(() => void member.close());
   await once(member, 'listening');
   const { port } = member.address() as AddressInfo;
 
-  expect((await httpProbe(`https://127.0.0.1:${port}/`))?.body).toBe('well');
+  expect((await httpProbe(`https://127.0.0.1:${port}/`))?.body).toBe('ok');
   expect((await httpProbe(`https://127.0.0.1:${port}/`, { method: 'PUT', body: 'a' }))?.body).toBe(
-    'well',
+    'ok',
   );
 });
 

@@ -30,7 +30,7 @@ it.each<['v2' | 'v3', string, FakeResponse]>([
   ['v3', '/v3/kv/range', missingUser],
   ['v3', '/v3/kv/range', [503, '{"error":"etcdserver: no leader","code":14}']],
   ['v2', '/v2/keys/', [401, '{"errorCode":110,"message":"The request requires user"}']],
-])('treats an error response as proof of the %s API (%s)', async (api, path, reply) => {
+])('treats the %s API as present when %s returns an error', async (api, path, reply) => {
   const { url } = await serve(fakeStore({ [path]: reply }));
 
   await expect(requireApi(plan, url, api)).resolves.toBeUndefined();

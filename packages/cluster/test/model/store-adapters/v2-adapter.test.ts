@@ -169,7 +169,7 @@ const serverWorkerSource = `
 `;
 
 describe('querying several members', () => {
-  it('keeps a slow leader as leader only while its followers confirm it', async () => {
+  it('reports an unresponsive leader as the leader only while a follower confirms it', async () => {
     const clock = new ManualClock();
     const leaderStatus = { id: 'a1', term: 4, commit: 12, leader: 'a1', role: 'leader' };
     const followerStatus = { ...leaderStatus, role: 'follower' };

@@ -88,7 +88,7 @@ describe('etcd defaults of a new cluster', () => {
     expect(() => checkSpec(spec)).toThrow('--set defaults=: must be 3.6 or 2.3');
   });
 
-  it('exports the defaults setting, except for a real etcd', () => {
+  it('exports ETCD_DEFAULTS, unless the export targets a real etcd', () => {
     const plan = testPlan({ central: 1, workers: 0 });
     const etcdExport = describeForExport(plan, { store: 'etcd' });
 
@@ -133,7 +133,7 @@ describe('settings that have no effect', () => {
     expect(planWarnings({ set: { [name]: true } })).toEqual([]);
   });
 
-  it('warns about a setting that only proxies or the disabled v3 API read', () => {
+  it('warns about a setting that applies only to proxies or to a disabled v3 API', () => {
     expect(planWarnings({ set: { 'proxy-dial-timeout': 5 } })).toEqual([
       expect.stringMatching(/^--set proxy-dial-timeout=5 has no effect: .*only proxies read/),
     ]);
@@ -148,11 +148,14 @@ describe('settings that have no effect', () => {
     ['client-cert-auth', true, 'no member listens on an https URL'],
     ['peer-auto-tls', true, 'no member listens on an https URL'],
     ['bump-revision', 1000, 'it only applies to data imported with --from'],
-  ])('warns about %s when the cluster lacks what it applies to', (name, value, reason) => {
-    expect(planWarnings({ set: { [name]: value } })).toEqual([
-      expect.stringContaining(`--set ${name}=${value} has no effect: ${reason}`),
-    ]);
-  });
+  ])(
+    'warns that %s has no effect if the cluster does not use the related feature',
+    (name, value, reason) => {
+      expect(planWarnings({ set: { [name]: value } })).toEqual([
+        expect.stringContaining(`--set ${name}=${value} has no effect: ${reason}`),
+      ]);
+    },
+  );
 
   it('warns about ineffective settings in a cloud-config', () => {
     const line = 'Environment=ETCD_ENABLE_V2=false ETCD_ENABLE_V3=false ETCD_MAX_TXN_OPS=5';

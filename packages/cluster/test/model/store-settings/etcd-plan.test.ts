@@ -36,7 +36,7 @@ it('gives each node a separate address for every link to another node', () => {
   ]);
 });
 
-it('runs a worker as an etcd gateway to the member host names', () => {
+it("runs a worker as an etcd gateway whose endpoints are the members' host names", () => {
   expect(etcdCommand(plan, w1!, plan.nodes).slice(1)).toEqual([
     'gateway',
     'start',

@@ -45,7 +45,7 @@ describe('a cluster with quick failover', () => {
 describe('a cluster booted without a failover setting', () => {
   const { plan } = makePlan(baseSpec, planInputs);
 
-  it('leaves ETCD_FAILOVER unset, which is equivalent to etcd', () => {
+  it('leaves ETCD_FAILOVER unset, which is equivalent to --failover etcd', () => {
     expect(nodeFailovers(plan)).toEqual([undefined, undefined]);
     expect(getStoreInfo(plan).failover).toBeUndefined();
     expect(listDifferences({ ...baseSpec, failover: 'etcd' }, plan)).toEqual([]);

@@ -72,7 +72,7 @@ describe('a cluster-wide setting', () => {
     expect(formatUpCommand(planToSpec(builtinPlan))).toContain(' --set max-txn-ops=64 ');
   });
 
-  it('is not confused with the join settings of the only remaining member', () => {
+  it('excludes the join settings of an added member, even if it is the only member left', () => {
     const { plan: oldPlan } = planWithSettings({ 'max-txn-ops': 64 }, { central: 1 });
     const added = planAddedNode(oldPlan, 'central');
     const joinEnvironment = {
@@ -128,7 +128,7 @@ describe('a cluster-wide setting', () => {
     );
   });
 
-  it('warns with a reason when it has no effect', () => {
+  it('warns about a setting that has no effect, and gives the reason', () => {
     const text = '--set backend-batch-limit=5 has no effect: Corral has no bbolt database';
 
     expect(planWithSettings({ 'backend-batch-limit': 5 }).warnings).toContainEqual({
@@ -143,7 +143,7 @@ describe('a cluster-wide setting', () => {
 });
 
 describe('a setting in a cloud-config', () => {
-  it('omits line numbers from warnings once there are more settings than etcd has', () => {
+  it('omits line numbers from later warnings if a file has hundreds of settings', () => {
     const warnings = dropInWarnings(
       Array.from({ length: 300 }, (_, i) => `Environment=ETCD_X${i}=1`),
     );

@@ -54,7 +54,7 @@ describe('a central cloud-config', () => {
     ]);
   });
 
-  it('adds a discovery URL if there is none, and points to the commented-out line', () => {
+  it('adds a missing discovery URL, and warns at the line where it is commented out', () => {
     const lines = ['name: a', '# discovery: https://discovery.etcd.io/<token>'];
     const { plan, warnings } = planCluster({
       central: 1,
@@ -88,7 +88,7 @@ coreos:
     }
   });
 
-  it('replaces an initial-cluster of foreign hosts with discovery, and warns', () => {
+  it('uses discovery and warns if initial-cluster lists hosts outside the cluster', () => {
     const initialCluster =
       'a=http://$private_ipv4:2380,b=http://192.0.2.5:2380,c=http://192.0.2.6:2380';
     const lines = ['name: a', `initial-cluster: ${initialCluster}`];
@@ -131,7 +131,7 @@ coreos:
     expect(warnings).toEqual([]);
   });
 
-  it('replaces a foreign advertised address with that of the node', () => {
+  it("replaces an advertised address of another host with the node's address", () => {
     const lines = [
       'discovery: https://discovery.etcd.io/abc',
       'advertise-client-urls: http://192.0.2.9:2379,http://192.0.2.9:4001',
@@ -164,7 +164,7 @@ coreos:
     ['listen-client-urls', 'http://a:2379, http://0.0.0.0', 'has no port', /:2379, or :2380/],
     ['initial-advertise-peer-urls', 'http://a:2380/v2', 'has a path', 'use http://a:2380'],
     ['listen-client-urls', 'tcp://0.0.0.0:2379', 'begins with tcp://', /supports only http/],
-  ])('rejects %s: %s and reports its line', (option, url, message, remedy) => {
+  ])('rejects the invalid %s value %s and reports its line', (option, url, message, remedy) => {
     const central = etcd2Config('c', ['name: a', `${option}: ${url}`]);
     const expectedError: unknown = expect.objectContaining({
       code: 'E_CLOUD_CONFIG',
@@ -307,7 +307,7 @@ describe('a worker cloud-config', () => {
     }
   });
 
-  it('silently adopts a custom central discovery URL if it is the built-in one', () => {
+  it('gives built-in workers the discovery URL of a custom central cloud-config', () => {
     const { plan, warnings } = planCluster({ central: 1, workers: 1, cloudConfigs: { central } });
 
     expect(plan.nodes[1]?.store).toEqual({ ETCD_DISCOVERY: url });
@@ -315,7 +315,7 @@ describe('a worker cloud-config', () => {
     expect(planAddedNode(plan, 'worker').store).toEqual({ ETCD_DISCOVERY: url });
   });
 
-  it('silently adopts the discovery URL of built-in central nodes', () => {
+  it("uses the cluster's discovery URL without a warning if the central cloud-config is built in", () => {
     const { store, warnings } = planWorker([`discovery: ${url}`], {});
 
     expect(store).toMatchObject({ ETCD_DISCOVERY: clusterDiscoveryUrl });

@@ -60,14 +60,14 @@ describe('the v3 API of a new cluster', () => {
 describe('a cluster that was booted without the v3 API', () => {
   const { plan } = makePlan(legacySpec, planInputs);
 
-  it('keeps it disabled, including on added nodes', () => {
+  it('keeps the v3 API disabled, including on added nodes', () => {
     expect(nodesEnableV3(plan)).toEqual([false, false]);
     expect(nodesEnableV3({ nodes: [planAddedNode(plan, 'central')] })).toEqual([false]);
     expect(listDifferences(baseSpec, plan)).toEqual([]);
     expect(nodesEnableV3(withCloudConfigs(plan, baseSpec).plan)).toEqual([false, false]);
   });
 
-  it('requires a restart to enable it', () => {
+  it('requires a restart to enable the v3 API', () => {
     const newPlan = withCloudConfigs(plan, v3Spec).plan;
 
     expect(listDifferences(v3Spec, plan)).toEqual(['v3 API: off -> on']);
@@ -79,13 +79,13 @@ describe('a cluster that was booted without the v3 API', () => {
     expect(listDifferences(v3Spec, newPlan)).toEqual([]);
   });
 
-  it('explains how to enable it when a v3 client is requested', () => {
+  it('explains how to enable the v3 API when a v3 client is requested', () => {
     const connect = (): unknown => connectV3(plan, stoppedStatus(plan), {});
 
     expect(connect).toThrow(/^"x" has no v3 API: boot it with enableV3: true, or with --enable-v3/);
   });
 
-  it('reports no difference if its cloud-config enables it', () => {
+  it('reports no difference from --enable-v3 if its cloud-config enables the API', () => {
     const customPlan = makePlan(specWithEnableV3('1'), planInputs).plan;
 
     expect(servesV3(customPlan)).toBe(true);

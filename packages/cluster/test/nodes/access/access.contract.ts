@@ -171,7 +171,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
       expect(readlinkSync(join(copy, 'sub', 'link'))).toBe('../plain');
     });
 
-    it('uses a target that does not exist as the name of the copy', async () => {
+    it('renames the copy if the target path does not exist', async () => {
       const [source, nodeDir, downloadDir] = [
         createSampleDir(),
         await createNodeTempDir(),
@@ -187,7 +187,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
       expect(readlinkSync(join(downloadDir, 'link'))).toBe('../plain');
     });
 
-    it('copies the contents of SRC/. into a directory without changing its mode', async () => {
+    it("copies the contents of SRC/. and keeps the target directory's mode", async () => {
       const [source, nodeDir] = [createSampleDir(), await createNodeTempDir()];
       const stdio = captureStdio();
 
@@ -356,7 +356,7 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
       expect(texts(after).filter((text) => text.includes('line '))).toEqual([]);
     });
 
-    it('lists units that have a log, and returns nothing for others', async () => {
+    it('returns no lines for a unit that has no log', async () => {
       const { access, writeLog } = getFixture();
       await writeLog('named.service', [logLine('x')]);
       const source = access.log({ unit: 'none.service', follow: false });

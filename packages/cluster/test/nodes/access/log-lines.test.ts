@@ -22,7 +22,7 @@ it('parses the timestamps of etcd log lines and converts them to UTC', () => {
   expect(texts.map(parseLogTime)).toEqual([time, time, time, undefined]);
 });
 
-it('merges logs by time and keeps an untimed line with its predecessor', async () => {
+it('merges logs by time, keeping a line without a timestamp after its predecessor', async () => {
   const [firstLog, secondLog] = [tempLogPath(), tempLogPath()];
   writeFileSync(firstLog, `${jsonLine(1, 'a')}\n  stack of a\n${jsonLine(4, 'd')}\n`);
   writeFileSync(secondLog, `banner\n${jsonLine(2, 'b')}\n${jsonLine(3, 'c')}\n`);

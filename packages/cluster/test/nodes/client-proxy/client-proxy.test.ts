@@ -97,7 +97,7 @@ describe.each([
     ['toward the node', { ...openState, there: cutRule }],
     ['toward clients', { ...openState, back: cutRule }],
     ['while the node is down', { isUp: false, there: cutRule, back: cutRule }],
-  ])('lets connection attempts hang until healed when cut %s', async (_, state) => {
+  ])('makes new connections hang when the link is cut %s', async (_, state) => {
     const { proxy, dial, connectionCount } = await startEchoBehindProxy();
 
     await proxy.setState(state);
@@ -130,7 +130,7 @@ describe.each([
     expect(probeResult).toBe('silent');
   });
 
-  it('can be opened again after applying a cut has failed', async () => {
+  it('accepts connections again after a failed attempt to cut the link', async () => {
     const { proxy, dial } = await startEchoBehindProxy();
     vi.stubEnv('PATH', '/nowhere');
     onTestFinished(() => void vi.unstubAllEnvs());
@@ -158,7 +158,7 @@ describe.each([
     expect([respondedDuringCut, String((await response)[0])]).toEqual([false, 'during']);
   });
 
-  it('refuses new connections if told to or if the node is down, keeping existing ones', async () => {
+  it('refuses only new connections under a refuse rule or while the node is down', async () => {
     const { proxy, dial } = await startEchoBehindProxy();
     const socket = dial();
     await expectEcho(socket, 'before');
@@ -187,7 +187,7 @@ describe.each([
     await expectEcho(dial(), 'again');
   });
 
-  it('ends in the last of several concurrently requested states', async () => {
+  it('applies the last state when several are set concurrently', async () => {
     const { proxy, dial } = await startEchoBehindProxy();
 
     await Promise.all(

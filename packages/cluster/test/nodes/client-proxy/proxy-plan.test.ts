@@ -28,11 +28,11 @@ it('forwards to the published ports of a container node, if it has some', () => 
   expect(clientProxyUrls(cluster, node!)).toEqual([]);
 });
 
-it('plans no proxy on a host with a single loopback address', () => {
+it('plans no proxy on macOS, which has only one loopback address', () => {
   expect(planClientProxy({ runtime: 'process', number: 7 }, node!, 'darwin')).toBeUndefined();
 });
 
-it('listens on all addresses if clients reach the host by name', () => {
+it('listens on all addresses if the node has a public port', () => {
   const publicProxies = [{ host: 'etcd.test', port: 22_379 }];
   const { nodes } = testPlan({ central: 1, openDoors: publicProxies });
   const cluster = { runtime: 'process', number: 7 } as const;

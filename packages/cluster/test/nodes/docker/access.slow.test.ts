@@ -24,7 +24,7 @@ import { detectContainerSupport } from './detect-containers.js';
 
 const containers = await detectContainerSupport();
 const home = mkdtempSync(join(tmpdir(), 'corral-access-'));
-const authorizedKey = ensureSshKey(join(home, 'own'));
+const authorizedKey = ensureSshKey(join(home, 'authorized'));
 const central =
   singleMemberConfig(`  # The port of a socket unit is published even if nothing listens on it.
   units:
@@ -138,7 +138,7 @@ describe.runIf(containers !== undefined)('running a command in a container', () 
     expect(stdout.listenerCount('resize')).toBe(0);
   });
 
-  it('forwards Ctrl-C to the shell and returns the shell exit code', async () => {
+  it('forwards Ctrl-C to the command running in the shell', async () => {
     const { stdio, stdin, captured } = createFakeTerminal();
 
     const shell = openNode('n1', 'running').shell(stdio);
@@ -188,7 +188,7 @@ describe.runIf(containers !== undefined)('the journal of a container', () => {
     ]);
   });
 
-  it('can be read if the node stopped after its status was taken', async () => {
+  it("reads a stopped node's journal even if its status still says running", async () => {
     const [withStaleState, withCurrentState] = await Promise.all(
       (['running', 'killed'] as const).map((nodeState) => openNode('w1', nodeState).loggedUnits()),
     );
@@ -250,7 +250,7 @@ describe.runIf(containers !== undefined)('ssh and Docker access from the host', 
 
   it('accepts an ssh key from the cloud-config and rejects an unknown key', async () => {
     const { host, port, user } = await openNode('n1', 'running').ssh();
-    const unknownKey = ensureSshKey(join(home, 'stranger'));
+    const unknownKey = ensureSshKey(join(home, 'unknown'));
     const settings = ['BatchMode=yes', 'IdentitiesOnly=yes', 'StrictHostKeyChecking=no'];
     const options = [...settings, 'UserKnownHostsFile=/dev/null'].flatMap((setting) => [
       '-o',
@@ -268,7 +268,7 @@ describe.runIf(containers !== undefined)('ssh and Docker access from the host', 
     };
 
     expect(unknownKey.publicKey).not.toBe(authorizedKey.publicKey);
-    expect([await login('own'), await login('stranger')]).toEqual([9, 255]);
+    expect([await login('authorized'), await login('unknown')]).toEqual([9, 255]);
   });
 
   it('rejects ssh and Docker access to a paused or killed node', async () => {
@@ -276,7 +276,7 @@ describe.runIf(containers !== undefined)('ssh and Docker access from the host', 
     await expect(openNode('n1', 'killed').dockerHost()).rejects.toMatchObject({ code: 'E_FAILED' });
   });
 
-  it('returns the published port of 2375 as DOCKER_HOST', async () => {
+  it('returns the host port that forwards to 2375 as DOCKER_HOST', async () => {
     const port = fixture.plan.nodes[0]!.published?.['2375'];
 
     expect(await openNode('n1', 'running').dockerHost()).toBe(`tcp://127.0.0.1:${port}`);
@@ -296,7 +296,7 @@ describe.runIf(containers !== undefined)('ssh and Docker access from the host', 
 
 // This test must run last, because it kills the node.
 it.runIf(containers !== undefined)(
-  'reads the log of a killed node and resumes following after a restart',
+  'keeps following a log after the node is killed and restarted',
   async () => {
     const source = openNode('n1', 'running').log({ unit: 'etcd2.service', follow: true });
     const linesBefore = await source.more();

@@ -73,7 +73,7 @@ describe('portsToPublish', () => {
 });
 
 describe('published ports', () => {
-  it('appear in the host URLs with the scheme of the store', () => {
+  it('keep the URL scheme that etcd listens on', () => {
     const text = `#cloud-config
 coreos:
   etcd2:

@@ -46,13 +46,13 @@ describe('preflight', () => {
     expect(error.remedies[0]).toBe(`stop pid ${process.pid}`);
   });
 
-  it('passes when several preflights check the same ports concurrently', async () => {
+  it('does not report a conflict between concurrent preflights of the same ports', async () => {
     const preflights = Array.from({ length: 3 }, () => preflight(planWithNumber(247), tmpdir()));
 
     expect(await Promise.all(preflights)).toHaveLength(3);
   });
 
-  it('does not blame a process that has the port on another address', async () => {
+  it('finds the owner of a port by its exact address', async () => {
     const child = spawn(process.execPath, [
       '-e',
       "require('net').createServer().listen(2380, '127.248.0.9', () => console.log('up'))",

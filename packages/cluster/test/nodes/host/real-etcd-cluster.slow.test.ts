@@ -82,9 +82,7 @@ describe.skipIf(skipReason !== undefined)(
       expect(await etcd.get('/kept')).toMatchObject({ value: 'yes' });
     });
 
-    test('reports an alarm, and requires root to remove a member with auth enabled', async ({
-      cluster,
-    }) => {
+    test('reports alarms and honors etcd authentication', async ({ cluster }) => {
       const { memberId } = await cluster.resolve('n1');
       const alarm = { memberID: String(BigInt(`0x${memberId!}`)), alarm: 'NOSPACE' };
       await postV3(cluster, 'n1', 'maintenance/alarm', { action: 'ACTIVATE', ...alarm });
@@ -113,11 +111,13 @@ describe.skipIf(skipReason !== undefined)(
       socket.end('GET /version HTTP/1.0\r\n\r\n');
       const outcome = await Promise.race([
         once(socket, 'data').then(() => 'a response'),
-        cluster.waitFor.until('a second', () => undefined, { within: '1s' }).catch(() => 'silence'),
+        cluster.waitFor
+          .until('a second', () => undefined, { within: '1s' })
+          .catch(() => 'no response'),
       ]);
       socket.destroy();
 
-      expect(outcome).toBe('silence');
+      expect(outcome).toBe('no response');
       await cluster.heal();
       expect(await postV3(cluster, 'w1', 'kv/range', { key })).toContain('"header"');
     });

@@ -33,7 +33,7 @@ it('runs one start for concurrent callers', async () => {
   expect(startCount()).toBe(1);
 });
 
-it('fails a canceled start, and resolves a start that a reboot replaces', async () => {
+it('rejects a canceled start, but not one that a reboot replaces', async () => {
   const canceled = createFixture();
   const rebooted = createFixture();
   const first = canceled.start();

@@ -56,7 +56,7 @@ describeAccess('process', () => ({
 }));
 
 describe('access to a process node', () => {
-  it('runs commands in the node root with the link address in the environment', async () => {
+  it("runs commands in the node's root, with CORRAL_DIAL and CORRAL_NAME set", async () => {
     const stdio = captureStdio();
 
     await openNode().run(['sh', '-c', 'pwd; echo $CORRAL_DIAL $CORRAL_NAME'], stdio);
@@ -64,7 +64,7 @@ describe('access to a process node', () => {
     expect(stdio.out()).toBe(`${root}\n7.1 a\n`);
   });
 
-  it('shows the node files but keeps the user home and working directory', async () => {
+  it("shows the node's files along with the user's home and working directory", async () => {
     const stdio = captureStdio();
     const dir = createTempDir();
     writeFileSync(join(dir, 'mine'), 'mine\n');
@@ -80,7 +80,7 @@ describe('access to a process node', () => {
     expect(existsSync('/etc/written')).toBe(false);
   });
 
-  it('uses the node systemctl and journalctl instead of those of the host', async () => {
+  it("uses the node's systemctl and journalctl instead of the host's", async () => {
     const stdio = captureStdio();
 
     await openNode().run(['systemctl', 'is-active', 'a'], stdio);
@@ -94,11 +94,11 @@ describe('access to a process node', () => {
   it('does not overwrite the programs that the units use', async () => {
     const unitProgram = join(root, '..', 'inside', 'usr', 'bin', 'etcdctl');
     mkdirSync(join(unitProgram, '..'), { recursive: true });
-    writeFileSync(unitProgram, 'of the units\n');
+    writeFileSync(unitProgram, 'unit program\n');
 
     await openNode().run(['sh', '-c', 'etcdctl --version'], captureStdio());
 
-    expect(readFileSync(unitProgram, 'utf8')).toBe('of the units\n');
+    expect(readFileSync(unitProgram, 'utf8')).toBe('unit program\n');
   });
 
   it('runs a host-only program outside the sandbox', async () => {
@@ -111,7 +111,7 @@ describe('access to a process node', () => {
     expect(stdio.out()).toBe(`${root}\n#!/bin/sh\npwd; cat "$0"\n`);
   });
 
-  it('points fleetctl at the node fleetd, ignoring the user settings', async () => {
+  it("points fleetctl at the node's fleetd and ignores the user's FLEETCTL_ settings", async () => {
     const stdio = captureStdio();
     const dir = createTempDir();
     const script = 'env | sed -n "s/^FLEETCTL_//p"';
@@ -139,7 +139,7 @@ describe('access to a process node', () => {
     await expect(openNode().dockerHost()).rejects.toMatchObject({ code: 'E_NODE_LACKS' });
   });
 
-  it('runs the user bash and sets the prompt after loading .bashrc', async () => {
+  it('prefixes the bash prompt with the node name after loading ~/.bashrc', async () => {
     writeFileSync(join(home, '.bashrc'), 'PS1="mine> "; echo started\n');
     const stdio = captureStdio('echo "$0 $CORRAL_NODE_NAME"\nexit 4\n');
     const interactive = captureStdio();
@@ -176,7 +176,7 @@ describe('access to a process node', () => {
     expect(await files.kindOf('/../etc/hostname', { follow: true })).toBe('file');
   });
 
-  it('rejects an archive entry that would be written through an escaping symlink', async () => {
+  it('refuses to extract through a symlink that points outside the node', async () => {
     const { files } = openNode();
     const dir = createTempDir();
     mkdirSync(join(dir, 'from', 'data'), { recursive: true });
@@ -199,7 +199,7 @@ describe('access to a process node', () => {
     expect(readdirSync(join(root, 'in', 'real'))).toEqual(['a']);
   });
 
-  it('extracts sparse files and non-UTF-8 names, and rejects non-tar input', async () => {
+  it('extracts sparse files and non-UTF-8 names, but not data that is not tar', async () => {
     const { files } = openNode();
     const dir = createTempDir();
     const name = Buffer.from('gr\xfcn', 'latin1');

@@ -43,7 +43,7 @@ describe('development code for the discovery service', () => {
     });
   }
 
-  it('restarts the service with the new code, and again when it is removed', async () => {
+  it('restarts the service when development code is installed or removed', async () => {
     const { runtime } = await createFixture();
     const initialUrl = runtime.discovery.url;
     const events: RolloutEvent[] = [];
@@ -111,7 +111,7 @@ describe('development code for the discovery service', () => {
 });
 
 describe('development code for coreos-cloudinit', () => {
-  it('applies the cloud-config when a node boots', async () => {
+  it('is used to apply the cloud-config when a node boots', async () => {
     const { runtime, plan } = await createFixture();
     const node = runtime.create(plan.nodes[0]!);
     const code = `export const parseUserData = () => { throw new Error('other code'); };\n`;

@@ -22,7 +22,7 @@ async function openTunnel(port: number, host: string): Promise<Socket> {
 }
 
 describe('the certificates of a cluster', () => {
-  it('form a valid chain, name the hosts and last ten years', () => {
+  it('are signed by the CA and valid for the given hosts for ten years', () => {
     const { authority: caCert, server } = issueCertificates({
       authorityName: 'Corral demo',
       hosts: [publicHost, 'other.example'],
@@ -68,7 +68,7 @@ describe('the discovery proxy', () => {
     expect(text).toContain('asked for /token');
   });
 
-  it('fails verification against the CA of another cluster', async () => {
+  it("has a certificate that another cluster's CA does not verify", async () => {
     const clusterCerts = issueCertificates({
       authorityName: 'a',
       hosts: [publicHost],

@@ -11,7 +11,7 @@ import { createTempDir } from '../../support/temp-dir.js';
 const texts = (lines: readonly LogLine[]): string[] => lines.map(({ text }) => text);
 const tempLogPath = (): string => join(createTempDir(), 'a.log');
 describe('LogTail', () => {
-  it('holds back a partial line, even in the middle of a character', async () => {
+  it('holds back a partial line that ends inside a multibyte character', async () => {
     const file = tempLogPath();
     const tail = new LogTail('n1', file);
     const paddingBytes = Buffer.from('né\n');
@@ -199,7 +199,7 @@ describe('LogTail on a large file', () => {
     ]);
   });
 
-  it('skips existing lines with a count of 0, but keeps a partial line', async () => {
+  it('skips existing lines if count is 0, except for an unfinished last line', async () => {
     const file = tempLogPath();
     writeFileSync(file, 'one\nha');
     const tail = new LogTail('n1', file, { last: { count: 0 } });

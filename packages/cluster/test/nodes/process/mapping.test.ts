@@ -98,7 +98,7 @@ describe('a path in the node environment', () => {
 });
 
 describe('resolveExecutable', () => {
-  it('prefers the node file, then the Corral program, then the host file', () => {
+  it("looks in the node first, then in Corral's programs, then on the host", () => {
     const root = createTempDir();
     mkdirSync(join(root, 'opt/bin'), { recursive: true });
     writeFileSync(join(root, 'opt/bin/tool'), '');

@@ -50,7 +50,7 @@ it('reuses a released number, but not one that a daemon has locked', async () =>
   expect(third.number).not.toBe(first.number);
 });
 
-it('chooses a number on other platforms too, so that a plan can be shown', async () => {
+it('chooses a number on macOS too, so that a plan can be shown', async () => {
   const home = createTempDir();
   const { number } = await chooseNumber(home);
   const { platform } = process;

@@ -197,7 +197,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('keys panel in a browser', () =
     serverWithoutV2.close();
   });
 
-  it('reloads after missing too many events, and renders only visible rows', async () => {
+  it('reloads the tree after missing more events than the store retains', async () => {
     await treeItem('app').click();
     await treeItem('port').click();
     await page.context().setOffline(true);

@@ -66,12 +66,12 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('panels in a browser', () => {
   const button = (name: string | RegExp) => page.getByRole('button', { name, exact: true });
   const logLine = (text: string) => page.getByRole('log').getByText(text);
 
-  it('follows the logs with a text filter, a pause and a node filter', async () => {
+  it('streams log lines, and can pause them or filter them by text and node', async () => {
     log('n1', 'lost leader', 'warn');
-    log('n2', 'stood for election');
+    log('n2', 'started an election');
     await openView('Logs');
     await logLine('warn lost leader').waitFor();
-    await logLine('stood for election').waitFor();
+    await logLine('started an election').waitFor();
     log('n2', 'won <b>the</b> election');
     await logLine('won <b>the</b> election').waitFor();
 
@@ -80,9 +80,9 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('panels in a browser', () => {
     await page.getByRole('searchbox').fill('');
 
     await button('Pause').click();
-    log('n1', 'said during the pause');
+    log('n1', 'logged during the pause');
     await button('Pause (1 new)').click();
-    await logLine('said during the pause').waitFor();
+    await logLine('logged during the pause').waitFor();
 
     await button('n1').click();
     await logLine('won').waitFor({ state: 'detached' });

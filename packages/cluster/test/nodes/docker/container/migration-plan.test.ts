@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import { planMigration } from '../../../../src/nodes/docker/archive/migration-plan.js';
 import { terminateArchive, pickEntries } from '../../../../src/nodes/docker/archive/tar.js';
 
-it('groups the changed files into archives that contain no volume', () => {
+it('groups the changed files into archives that exclude mounted volumes', () => {
   const changed = ['/etc', '/etc/own', '/etc/hosts', '/etc/resolv.conf', '/usr/bin/own', '/run/x'];
   const changedInVar = [
     '/var',
@@ -56,7 +56,7 @@ it('copies the selected entries unchanged from an archive that arrives in chunks
   );
   archive.entry({ name: `${longName}-not` }, 'no');
   archive.entry({ name: 'link', type: 'link', linkname: longName });
-  archive.entry({ name: 'behind' }, 'no');
+  archive.entry({ name: 'trailing' }, 'no');
   archive.finalize();
   const chunks: Buffer[] = [];
   for await (const chunk of archive) chunks.push(chunk as Buffer);

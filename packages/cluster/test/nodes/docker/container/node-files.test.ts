@@ -84,7 +84,7 @@ describe('nodeFiles', () => {
     ['[{name: flanneld.service, enable: true}]', '[Unit]\nWants=flanneld.service\n'],
     ['[{name: flanneld.service, mask: true, command: start}]', '[Unit]\n'],
     ['[{name: flanneld.service, command: stop}, {name: a.service, command: start}]', '[Unit]\n'],
-  ])('makes Docker want flanneld only if the units start or enable it: %s', (units, text) => {
+  ])('makes Docker depend on flanneld only if it is started or enabled: %s', (units, text) => {
     const cloudConfig = { file: 'x.yaml', text: `#cloud-config\ncoreos: {units: ${units}}\n` };
 
     const files = generateFiles({ cloudConfig });
@@ -92,7 +92,7 @@ describe('nodeFiles', () => {
     expect(files.get('/etc/systemd/system/docker.service.d/20-flannel.conf')).toBe(text);
   });
 
-  it('writes store overrides with unit file escaping', () => {
+  it("escapes special characters in the etcd drop-in's variables", () => {
     const path = '/etc/systemd/system/etcd2.service.d/99-corral.conf';
 
     const files = generateFiles({ environment: { ETCD_INITIAL_CLUSTER: 'a%m="b"\\c' } });

@@ -66,7 +66,7 @@ it('uploads the cloud-config before a restart even if it is unchanged', async ()
   expect(uploads).toEqual([expect.stringContaining(options.node.cloudConfig.text)]);
 });
 
-it('gives a restarting worker of a real etcd cluster the current member list', async () => {
+it("updates a worker's member list when it restarts in a real etcd cluster", async () => {
   const uploads: string[] = [];
   const options = createNodeOptions({ Status: 'exited' }, recordUploads(uploads));
   const etcd = { file: '/usr/bin/etcd', version: '3.4.23' };

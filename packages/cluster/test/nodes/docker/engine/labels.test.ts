@@ -24,7 +24,7 @@ describe('cluster labels', () => {
     expect(planFromLabels(networkLabels(key, plan), nodes)).toEqual(plan);
   });
 
-  it('do not turn the discovery container into a node', () => {
+  it('ignore the discovery container when rebuilding the node list', () => {
     const discovery = { 'io.corral.cluster': 'x', 'io.corral.home': key.home };
 
     expect(planFromLabels(networkLabels(key, plan), [discovery]).nodes).toEqual([]);

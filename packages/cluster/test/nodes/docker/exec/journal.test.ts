@@ -57,7 +57,7 @@ it('throws if journalctl fails in a running container', async () => {
   await expect(journal.lastLines('web.service', 5)).rejects.toThrow('journalctl exited with 1');
 });
 
-it('tolerates a removed container while following, but reports other Docker errors', async () => {
+it('ignores only "no such container" errors while following', async () => {
   const container = createFakeContainer(0, Infinity);
   const query = { unit: 'web.service', follow: true };
 

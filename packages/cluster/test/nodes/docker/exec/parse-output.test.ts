@@ -14,9 +14,9 @@ const units = [
   'stopped.service\tinactive\tdead\tsuccess\tyes\t0\tsimple',
   'done.service\tinactive\tdead\tsuccess\tyes\t0\toneshot',
   'broken.service\tfailed\tfailed\texit-code\tyes\t0',
-  'again.service\tactivating\tauto-restart\texit-code\tyes\t0',
+  'restarting.service\tactivating\tauto-restart\texit-code\tyes\t0',
   'late.service\tactivating\tauto-restart\ttimeout\tyes\t0\tnotify\twaits for x',
-  'telling.service\tactive\trunning\tsuccess\tyes\t8\tnotify\thas no z yet',
+  'status.service\tactive\trunning\tsuccess\tyes\t8\tnotify\thas no z yet',
   'waiting.service\tactivating\tstart\tsuccess\tyes\t7\tnotify\twaits for y',
   "!\tline 4: creating user 'x' failed: no such group",
   '',
@@ -30,7 +30,7 @@ it('parses unit states and omits units that were never started', () => {
     { name: 'done.service', state: 'inactive', detail: 'done' },
     { name: 'broken.service', state: 'failed', reason: 'failed, exit-code' },
     {
-      name: 'again.service',
+      name: 'restarting.service',
       state: 'activating',
       detail: 'restarting',
       reason: 'it exited (exit-code)',
@@ -41,7 +41,7 @@ it('parses unit states and omits units that were never started', () => {
       detail: 'restarting',
       reason: 'it exited (timeout): waits for x',
     },
-    { name: 'telling.service', state: 'active', reason: 'has no z yet' },
+    { name: 'status.service', state: 'active', reason: 'has no z yet' },
     { name: 'waiting.service', state: 'activating', reason: 'waits for y' },
   ]);
 });
@@ -56,11 +56,11 @@ it('returns the main PID of a unit, or null if it has none', () => {
   expect(parseMainPid(units, 'nosuch.service')).toBeNull();
 });
 
-it('keeps JSON journal messages unchanged and prefixes others with time and source', () => {
+it('adds a time and source prefix only to journal messages that are not JSON', () => {
   const commonFields = { __REALTIME_TIMESTAMP: '1700000000123456', SYSLOG_IDENTIFIER: 'app' };
   const entries = [
-    { ...commonFields, __CURSOR: 'a', MESSAGE: '{"time":"x","msg":"ours"}', _PID: '7' },
-    { ...commonFields, __CURSOR: 'b', MESSAGE: 'theirs', _PID: '7' },
+    { ...commonFields, __CURSOR: 'a', MESSAGE: '{"time":"x","msg":"structured"}', _PID: '7' },
+    { ...commonFields, __CURSOR: 'b', MESSAGE: 'plain text', _PID: '7' },
     { ...commonFields, __CURSOR: 'c', MESSAGE: ['first', 'last'] },
     { ...commonFields, __CURSOR: 'd', MESSAGE: [195, 164] },
   ];
@@ -69,8 +69,8 @@ it('keeps JSON journal messages unchanged and prefixes others with time and sour
 
   const time = '2023-11-14T22:13:20.123Z';
   expect(parseEntries(text, 'n1')).toEqual([
-    { node: 'n1', time, cursor: 'a', text: '{"time":"x","msg":"ours"}' },
-    { node: 'n1', time, cursor: 'b', text: `${time} app[7]: theirs` },
+    { node: 'n1', time, cursor: 'a', text: '{"time":"x","msg":"structured"}' },
+    { node: 'n1', time, cursor: 'b', text: `${time} app[7]: plain text` },
     { node: 'n1', time, cursor: 'c', text: `${time} app: last` },
     { node: 'n1', time, cursor: 'd', text: `${time} app: ä` },
   ]);

@@ -13,7 +13,7 @@ it('retries setting the terminal size until Docker accepts it', async () => {
       resizeCalls.push(size);
       if (resizeCalls.length < 3)
         return Promise.reject(new Error('cannot resize a stopped container'));
-      stream.end('told\n');
+      stream.end('resized\n');
       return Promise.resolve();
     },
     inspect: () => Promise.resolve({ Running: false, ExitCode: 0 }),
@@ -29,6 +29,6 @@ it('retries setting the terminal size until Docker accepts it', async () => {
     { environment: {}, cwd: '/', tty: true },
   );
 
-  expect(captured.out()).toBe('told\n');
+  expect(captured.out()).toBe('resized\n');
   expect(resizeCalls).toEqual(Array(3).fill({ h: 40, w: 100 }));
 });

@@ -186,7 +186,7 @@ core
     expect(route).toMatch(/^203\.0\.113\.5 via 198\.51\.100\.1 dev lan0 src 198\.51\.100\.7 /);
   });
 
-  it('restores the flushed node address when systemd-networkd restarts', async () => {
+  it('restores a flushed node address when systemd-networkd restarts', async () => {
     const showNetwork = 'ip -brief -4 address show eth0; ip route show default';
     const before = await node.exec('sh', '-c', showNetwork);
 
@@ -218,7 +218,7 @@ core
     expect(output).toContain('Taking down interface "lan1"\n');
   });
 
-  it('shows CoreOS in the login banners and no distribution in the ssh greeting', async () => {
+  it('identifies the system as CoreOS, and not Debian, in its login banners', async () => {
     const banners = ['/etc/issue', '/etc/issue.net', '/etc/motd'];
     const name = (await node.exec('sh', '-c', '. /etc/os-release; echo "$PRETTY_NAME"')).trim();
     const texts = await Promise.all(banners.map((file) => node.exec('cat', file)));

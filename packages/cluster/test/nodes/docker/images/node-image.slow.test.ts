@@ -81,7 +81,7 @@ describe.runIf(containers !== undefined)('the node image', () => {
     },
   );
 
-  it('adds extra certificates to the bundle even without a trailing newline', async () => {
+  it('adds certificates that lack a trailing newline to the CA bundle', async () => {
     const output = await shell(`cd /etc/ssl/certs; bundle=ca-certificates.crt
       printf %s "$(sed '/END/q' $bundle)" | tee a.pem >b.pem
       /etc/ca-certificates/update.d/corral

@@ -31,7 +31,7 @@ describe.runIf(containers !== undefined)('systemd', () => {
 
   it.each(managerContractTests)('$name', ({ check }) => check(systemctlUnitManager(run)));
 
-  it('enables a unit with [Install] and leaves no file for an invalid unit', async () => {
+  it("installs a unit's [Install] links, and leaves no files for an invalid unit", async () => {
     const manager = systemctlUnitManager(run);
     const wants = '/run/systemd/system/multi-user.target.wants';
     const text = '[Service]\nExecStart=/bin/true\n[Install]\nWantedBy=multi-user.target\n';

@@ -24,9 +24,9 @@ it.each(['bash', 'sh'])('opens %s and passes its stderr and exit code through', 
 
   const { status, stderr } = spawnSync(toolbox, {
     encoding: 'utf8',
-    input: 'echo "told by $0" >&2; exit 3\n',
+    input: 'echo "error from $0" >&2; exit 3\n',
     env: { HOME: dir, INSIDE: containerBinDir, PATH: `${dir}${delimiter}${process.env['PATH']}` },
   });
 
-  expect([status, stderr]).toEqual([3, expect.stringMatching(`told by -?${shell}\n$`)]);
+  expect([status, stderr]).toEqual([3, expect.stringMatching(`error from -?${shell}\n$`)]);
 });

@@ -94,7 +94,7 @@ describe('trafficScript', () => {
     expect(script).not.toContain('netem');
   });
 
-  it('configures netem for latencies from the delay to the delay plus jitter', () => {
+  it('centers the netem delay between delayMs and delayMs + jitterMs', () => {
     const out = rule({ delayMs: 80, jitterMs: 20 });
 
     const script = trafficScript([{ peer, out, in: undefined }]);

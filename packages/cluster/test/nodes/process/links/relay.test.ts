@@ -111,7 +111,7 @@ async function waitForRoundTrips(dial: () => Promise<Client>): Promise<void> {
 }
 
 describe('LinkRelay', () => {
-  it('relays data and closes in both directions', async () => {
+  it('relays both data and the end of the stream', async () => {
     const { dial } = await startEchoBehindRelay();
     const client = await dial();
 
@@ -256,7 +256,7 @@ describe('LinkRelay', () => {
     expect(targets[0]?.bytesRead ?? 0).toBe(0);
   });
 
-  it('passes a probe even if the store responds slowly', async () => {
+  it('reports the link as working even if the store responds slowly', async () => {
     const clock = new ManualClock();
     const { relay, targets, waitForRequests } = await startEchoBehindRelay({ clock, isMute: true });
 
@@ -269,7 +269,7 @@ describe('LinkRelay', () => {
     expect(await probing).toBe('passes');
   });
 
-  it('passes a probe even if this process is blocked for a while', async () => {
+  it('reports the link as working even if the event loop was blocked', async () => {
     const { relay, targets, waitForRequests } = await startEchoBehindRelay({ isMute: true });
 
     const bothRequests = waitForRequests(2);
@@ -300,7 +300,7 @@ describe('LinkRelay', () => {
     await client.waitForText('a');
   });
 
-  it('keeps refusing connections when the target comes up', async () => {
+  it('keeps applying a refuse rule when the target comes up', async () => {
     const { relay, dial } = await startEchoBehindRelay();
     relay.markDown();
     await relay.setRules({ ...passRule, refuse: true }, passRule);

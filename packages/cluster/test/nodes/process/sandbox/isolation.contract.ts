@@ -97,7 +97,7 @@ export function describeIsolation(userDescription: string, startNode: StartNode)
       );
     });
 
-    it('includes the message of a shim in the failure reason', async () => {
+    it("includes a shim's error message in the unit's failure reason", async () => {
       const lookalikeMessage = 'docker: process nodes have no engine; use --runtime docker';
       const { unit } = await startNode({
         direct: oneshot('/usr/bin/timedatectl set-ntp true'),

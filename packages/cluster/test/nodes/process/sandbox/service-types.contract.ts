@@ -6,7 +6,7 @@ import type { StartNode } from '../../../support/process-node.js';
 
 export function describeServiceTypes(userDescription: string, startNode: StartNode): void {
   describe(`a sandboxed service, run by ${userDescription}`, () => {
-    it('supports forking, readiness notifications, limits and runtime directories', async () => {
+    it('supports Type=forking, Type=notify, resource limits and RuntimeDirectory=', async () => {
       const daemon = `setsid sh -c 'echo $$$$ >/run/forking.pid; exec sleep 600' >/dev/null 2>&1 &`;
       const { unit, log, root } = await startNode({
         forking: `Type=forking\nPIDFile=/run/forking.pid\nExecStart=/bin/sh -c "${daemon}"`,

@@ -73,7 +73,7 @@ describe('a store that runs on the host', () => {
     expect(existsSync(join(root, hostDir, 'mine.etcd', 'member'))).toBe(true);
   });
 
-  it('fails to start if a symlink in its data leaves the node', async () => {
+  it('fails to start if its data directory contains a symlink that leaves the node', async () => {
     const hostDir = createTempDir();
     const { unit } = await startNode({ a: storeUnitText('-data-dir /srv/data') }, '', {
       prepareFiles: (nodeRoot) => {

@@ -85,7 +85,7 @@ export function describeUnitLifecycle(
       expect(log('a')).toBe('/bin/sleep 1000 \n');
     });
 
-    it('pauses and resumes with the node, and kills detached processes with it', async () => {
+    it('is paused, resumed and killed with the node, including detached processes', async () => {
       const [mainCommand, detached] = [longSleep(), longSleep()];
       const { node, waitForLog } = await startNode({
         a: `ExecStart=/bin/sh -c 'setsid ${detached} & echo up; exec ${mainCommand}'`,
@@ -110,7 +110,7 @@ export function describeUnitLifecycle(
       );
     });
 
-    it('restarts after the node restarts and after its process is killed', async () => {
+    it('is restarted after a node restart or a SIGKILL', async () => {
       const mainCommand = longSleep();
       const { node } = await startNode({
         a: `Restart=always\nRestartSec=100ms\nExecStart=/bin/${mainCommand}`,
@@ -135,7 +135,7 @@ export function describeUnitLifecycle(
       );
     });
 
-    it('keeps the sandbox alive when a unit signals all its processes', async () => {
+    it('keeps the sandbox alive when a unit runs kill -1', async () => {
       const { log } = await startNode({
         a: oneshot(
           '/bin/readlink /proc/self/ns/pid',
@@ -170,13 +170,13 @@ export function describeUnitLifecycle(
     const printIdentity =
       'echo $(id -u) $(id -un) $(id -g) $HOME $USER $LOGNAME; pwd; touch /tmp/$(id -un)';
 
-    it('follows User= and Group=, with the IDs from the node', async () => {
+    it("is set by User= and Group=, using the node's accounts", async () => {
       const { log, unit } = await startNode({
         none: oneshot(`/bin/sh -c '${printIdentity}'`),
         core: `User=core\nWorkingDirectory=~\n${oneshot(`/bin/sh -c '${printIdentity}'`)}`,
         group: `User=232\nGroup=core\n${oneshot(`/bin/sh -c '${printIdentity}'`)}`,
         pre: `User=core\nPermissionsStartOnly=true\nExecStartPre=/usr/bin/id -u\n${oneshot('/usr/bin/id -u')}`,
-        nobody: `User=unheard\n${oneshot('/bin/true')}`,
+        nobody: `User=missing\n${oneshot('/bin/true')}`,
       });
 
       expect(log('none')).toBe('0 root 0 /root root root\n/\n');
@@ -186,7 +186,7 @@ export function describeUnitLifecycle(
       expect(await unit('nobody')).toMatchObject({
         state: 'failed',
         reason: expect.stringMatching(
-          /User=unheard does not exist on this node \(217\/USER\)/,
+          /User=missing does not exist on this node \(217\/USER\)/,
         ) as string,
       });
     });

@@ -89,9 +89,9 @@ describe('explainNamespaceError', () => {
 });
 
 describe('a node without namespaces', () => {
-  const reason = 'they are refused: allow them';
+  const reason = 'namespaces are disabled';
 
-  it('runs safe clients and node binaries, and skips all other units', async () => {
+  it("runs only safe Corral clients and the node's own binaries", async () => {
     const { unit, log } = await startNode(
       {
         client: oneshot('/usr/bin/etcdctl --version'),
@@ -175,28 +175,31 @@ describe('a node whose root file system cannot be created', () => {
 });
 
 describe('a running unit after namespaces become unavailable', () => {
-  it.each(['stop', 'restart'])('runs nothing on the host on %s', async (action) => {
-    const hostDir = createTempDir();
-    const touch = `/bin/sh -c 'touch ${hostDir}/mark'`;
-    const mainCommand = longSleep();
-    const { node, namespaceSupport, unit } = await startNode({
-      a: `Restart=always\nExecStart=/bin/sh -c 'touch ${hostDir}/mark; exec ${mainCommand}'
+  it.each(['stop', 'restart'])(
+    'runs none of its commands on the host during a %s',
+    async (action) => {
+      const hostDir = createTempDir();
+      const touch = `/bin/sh -c 'touch ${hostDir}/mark'`;
+      const mainCommand = longSleep();
+      const { node, namespaceSupport, unit } = await startNode({
+        a: `Restart=always\nExecStart=/bin/sh -c 'touch ${hostDir}/mark; exec ${mainCommand}'
 ExecStop=${touch}\nExecStopPost=${touch}`,
-    });
-    await waitUntil('the unit to start', () => findProcesses(mainCommand).length === 1);
-    const [pid = 0] = findProcesses(mainCommand);
-    namespaceSupport.deniedReason = 'they are refused: allow them';
+      });
+      await waitUntil('the unit to start', () => findProcesses(mainCommand).length === 1);
+      const [pid = 0] = findProcesses(mainCommand);
+      namespaceSupport.deniedReason = 'namespaces are disabled';
 
-    if (action === 'restart') {
-      process.kill(findInitPid(pid), 'SIGKILL');
-      await waitUntil('the restart to be rejected', async () =>
-        /needs an isolated root file system: they are refused/.test(
-          (await unit('a'))?.reason ?? '',
-        ),
-      );
-    }
-    await node.stop();
+      if (action === 'restart') {
+        process.kill(findInitPid(pid), 'SIGKILL');
+        await waitUntil('the restart to be rejected', async () =>
+          /needs an isolated root file system: namespaces are disabled/.test(
+            (await unit('a'))?.reason ?? '',
+          ),
+        );
+      }
+      await node.stop();
 
-    expect(readdirSync(hostDir)).toEqual([]);
-  });
+      expect(readdirSync(hostDir)).toEqual([]);
+    },
+  );
 });

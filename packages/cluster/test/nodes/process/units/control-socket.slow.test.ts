@@ -8,7 +8,7 @@ import { controlSocketPath } from '../../../../src/nodes/process/environment/nod
 import { oneshot, startNode, waitUntil } from '../../../support/process-node.js';
 
 describe('the control socket of a node', () => {
-  it('is available to units and host programs while the node is running', async () => {
+  it('is available to units and host programs only while the node is running', async () => {
     const { node, root, log } = await startNode({
       a: oneshot('/bin/sh -c "test -S $$CORRAL_UNITS && echo $$CORRAL_UNITS"'),
     });
@@ -63,7 +63,7 @@ describe('systemctl and journalctl', () => {
   });
 
   it('work on a host that does not allow namespaces', async () => {
-    const deniedReason = 'they are refused: allow them';
+    const deniedReason = 'namespaces are disabled';
     const { log } = await startNode({ a: oneshot('/usr/bin/systemctl is-failed a') }, '', {
       sandboxError: deniedReason,
     });

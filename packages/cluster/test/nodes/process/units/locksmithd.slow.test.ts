@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { startNode } from '../../../support/process-node.js';
 
-it('requests the reboot lock from the node store with the cloud-config settings', async () => {
+it("requests the reboot lock using the cloud-config's strategy and group", async () => {
   // Take the lock for another machine first, so that this node does not reboot.
   const requestRebootUnit = `[Unit]
 After=etcd2.service
