@@ -16,7 +16,7 @@ import './tools/test-temp-dir.js';
 const testGroup = process.env['CORRAL_TESTS'] ?? 'all';
 /** Resolves Corral's packages to their sources, both in tests and in the code under test. */
 const ssr = { resolve: { conditions: ['@corral/source', ...defaultServerConditions] } };
-const excludedFromSearch = ['**/node_modules/**', '**/dist/**', '**/dist-test/**'];
+const excludedDirs = ['**/node_modules/**', '**/dist/**', '**/dist-test/**'];
 /** Tests that start programs, need programs installed on the host, or take longer than a few seconds. */
 const slowGlob = '**/*.slow.test.ts';
 /** Tests that change the state of their process or mock modules. */
@@ -34,7 +34,7 @@ const defaults = {
   // longer than most tests.
   isolate: false,
   unstubEnvs: true,
-  exclude: [...excludedFromSearch, isolatedGlob, slowIsolatedGlob],
+  exclude: [...excludedDirs, isolatedGlob, slowIsolatedGlob],
   retry: 0,
   // These timeouts only stop hung tests. A test that boots nodes takes about 30 seconds, and
   // several times as long on a busy machine.
@@ -106,7 +106,7 @@ function project(
   return { extends: false, resolve, ssr, test };
 }
 
-const isolatedOptions = { isolate: true, exclude: excludedFromSearch };
+const isolatedOptions = { isolate: true, exclude: excludedDirs };
 /** Adds the setup file that makes a quick test fail if it starts one of Corral's programs. */
 const quickTestOptions = { setupFiles: ['./tools/quick-tests.ts'] };
 const clusterTestOptions = { setupFiles: ['./e2e/support/destroy-shared-cluster.ts'] };

@@ -66,7 +66,7 @@ async function measure(dataDir) {
   const client = new EtcdClient({ endpoints });
   const registry = new Registry({ etcd: client, logger });
   const countRunning = async () => {
-    const states = await Promise.all(fleet.map(({ list }) => list.states()));
+    const states = await Promise.all(fleet.map(({ fakeUnits }) => fakeUnits.states()));
     return states.flat().filter(({ activeState }) => activeState === 'active').length;
   };
   while ((await registry.assignments()).machines.size < machines) await clock.sleep(20);
@@ -99,7 +99,7 @@ async function measure(dataDir) {
 
 /** @param {string} machineId @param {ConstructorParameters<typeof Fleetd>[0]['etcd']} etcd */
 function startFleetd(machineId, etcd) {
-  const list = new FakeUnits();
+  const fakeUnits = new FakeUnits();
   const daemon = new Fleetd({
     config: {
       keyPrefix: '/_coreos.com/fleet/',
@@ -117,9 +117,9 @@ function startFleetd(machineId, etcd) {
     machineId,
     clock,
     logger,
-    units: list,
+    units: fakeUnits,
     publicIp: () => `10.0.0.${machineId.slice(1)}`,
     fenceMemory: { ageMs: () => undefined, keep: () => undefined },
   });
-  return { daemon, list };
+  return { daemon, fakeUnits };
 }

@@ -17,7 +17,8 @@ const args = process.argv.slice(2);
  * The path of the real browser. The tests start this script as if it were the browser, so they pass
  * the path as a flag.
  */
-const program = args.find((arg) => arg.startsWith(programFlag))?.slice(programFlag.length) ?? '';
+const browserPath =
+  args.find((arg) => arg.startsWith(programFlag))?.slice(programFlag.length) ?? '';
 const unshareFlags = [...(process.getuid?.() === 0 ? [] : ['--map-root-user']), '--net'];
 /**
  * File descriptors 3 and 4 are the pipes to the process that launched the browser.
@@ -29,7 +30,7 @@ const stdio = ['inherit', 'inherit', 'inherit', 3, 4];
 if (process.send !== undefined) startBrowserInNamespace();
 else if (spawnSync('unshare', [...unshareFlags, 'ip', 'link', 'set', 'lo', 'up']).status === 0)
   startNamespace();
-else exitWithChild(spawn(program, args, { stdio }));
+else exitWithChild(spawn(browserPath, args, { stdio }));
 
 function startNamespace() {
   const proxy = createServer(forward);
@@ -51,7 +52,7 @@ function startBrowserInNamespace() {
       process.disconnect();
       listener.close();
       const proxyFlags = [`--proxy-server=127.0.0.1:${port}`, '--proxy-bypass-list=<-loopback>'];
-      exitWithChild(spawn(program, [...proxyFlags, ...args], { stdio }));
+      exitWithChild(spawn(browserPath, [...proxyFlags, ...args], { stdio }));
     });
   });
 }

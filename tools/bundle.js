@@ -57,11 +57,11 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
 });
 if (values.out === undefined) {
-  await bundleInPlace('etcd2', 'kv-raft', 'main.js');
-  await bundleInPlace('etcd', 'kv-raft', 'etcd-main.js', 'etcd/bundle');
-  await bundleInPlace('corral', 'cli', 'main.js');
-  await bundleInPlace('coreos-cloudinit', 'cloudinit', 'main.js');
-  await bundleInPlace('daemon', 'cluster', 'daemon/main.js');
+  await bundleIntoDist('etcd2', 'kv-raft', 'main.js');
+  await bundleIntoDist('etcd', 'kv-raft', 'etcd-main.js', 'etcd/bundle');
+  await bundleIntoDist('corral', 'cli', 'main.js');
+  await bundleIntoDist('coreos-cloudinit', 'cloudinit', 'main.js');
+  await bundleIntoDist('daemon', 'cluster', 'daemon/main.js');
   await writeEntryPoints();
 } else for (const name of positionals) await bundleProgram(name, values.out);
 
@@ -135,7 +135,7 @@ async function bundleModule(input, file, { external = [], plugins = [] } = {}) {
  *
  * @param {string} name @param {string} packageName @param {string} main
  */
-async function bundleInPlace(name, packageName, main, subdir = 'bundle') {
+async function bundleIntoDist(name, packageName, main, subdir = 'bundle') {
   const dist = join(packagesDir, packageName, 'dist');
   const bundleDir = join(dist, subdir);
   const { dir, base } = parse(join(dist, main));

@@ -12,7 +12,7 @@ const firstStepExitCode = 42;
  * Runs the script with only fake programs on PATH. The script's first step calls `mktemp`, whose
  * fake fails and so stops it.
  */
-function runOn(machine: { readonly uid: number; readonly osRelease: string }): {
+function runOnFakeMachine(machine: { readonly uid: number; readonly osRelease: string }): {
   readonly status: number | null;
   readonly stderr: string;
 } {
@@ -34,7 +34,7 @@ describe('.ci/run', () => {
   const debian = 'NAME="Debian GNU/Linux"\nID=debian\nVERSION_ID="12"';
 
   it('runs its first step when started as root on Debian', () => {
-    expect(runOn({ uid: 0, osRelease: debian }).status).toBe(firstStepExitCode);
+    expect(runOnFakeMachine({ uid: 0, osRelease: debian }).status).toBe(firstStepExitCode);
   });
 
   it.each([
@@ -42,7 +42,7 @@ describe('.ci/run', () => {
     ['Ubuntu', { uid: 0, osRelease: 'ID=ubuntu\nID_LIKE=debian' }, 'this system is not Debian'],
     ['a system without /etc/os-release', { uid: 0, osRelease: '' }, 'this system is not Debian'],
   ])('rejects %s and suggests a Debian container', (_, machine, reason) => {
-    const { status, stderr } = runOn(machine);
+    const { status, stderr } = runOnFakeMachine(machine);
 
     expect(status).toBe(1);
     expect(stderr).toContain(reason);

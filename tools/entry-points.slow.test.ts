@@ -12,7 +12,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 const root = join(import.meta.dirname, '..');
 
 /** Copies a module to an empty directory, where it cannot import anything but Node's built-in modules. */
-function copyAlone(module: string): string {
+function copyToEmptyDir(module: string): string {
   const dir = mkdtempSync(join(tmpdir(), 'corral-entry-'));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
   const copy = join(dir, 'module.mjs');
@@ -41,7 +41,7 @@ describe('the client proxy worker', () => {
     ['a clone', 'packages/cluster/dist/nodes/doors/doors.worker.js'],
     ['the npm package', 'dist/doors.js'],
   ])('is self-contained in %s, including the fault proxy', async (_, path) => {
-    const worker = new Worker(copyAlone(join(root, path)), { execArgv: [] });
+    const worker = new Worker(copyToEmptyDir(join(root, path)), { execArgv: [] });
     onTestFinished(async () => void (await worker.terminate()));
 
     worker.postMessage({ id: 1, order: { kind: 'watch' } });
@@ -51,7 +51,7 @@ describe('the client proxy worker', () => {
 
   it('resolves a self-contained fault proxy when it is from an earlier release', async () => {
     const importer = join(root, 'packages/cluster/dist/nodes/doors/door-witness.js');
-    const faultProxy = copyAlone(createRequire(importer).resolve('@corral/witness'));
+    const faultProxy = copyToEmptyDir(createRequire(importer).resolve('@corral/witness'));
 
     expect(await import(pathToFileURL(faultProxy).href)).toHaveProperty('LinkWitness');
   });

@@ -19,8 +19,8 @@ Fuzzes the cloud-config parser with random mutations of the files in examples/. 
 Prints the seed. If an input fails, prints the smallest version of it that still fails, and exits with 1.
 `;
 /** An input that takes longer than this to process counts as a failure. */
-const slowMs = 3_000;
-const hangMs = 20_000;
+const slowInputMs = 3_000;
+const hangTimeoutMs = 20_000;
 
 const exampleDirs = ['article', 'recipes'].map((name) =>
   join(import.meta.dirname, '../examples', name),
@@ -148,7 +148,7 @@ function findProblem(text) {
     return error instanceof Error ? (error.stack ?? error.message) : String(error);
   }
   const elapsedMs = performance.now() - startMs;
-  return elapsedMs > slowMs ? `parsing took ${Math.round(elapsedMs)} ms` : undefined;
+  return elapsedMs > slowInputMs ? `parsing took ${Math.round(elapsedMs)} ms` : undefined;
 }
 
 /**
@@ -208,7 +208,7 @@ function main() {
   const watchdog = setInterval(() => {
     const index = progress[0] ?? 0;
     if (index !== lastProgress.index) lastProgress = { index, timeMs: Date.now() };
-    else if (Date.now() - lastProgress.timeMs > hangMs) {
+    else if (Date.now() - lastProgress.timeMs > hangTimeoutMs) {
       process.stdout.write(
         `the parser hangs on this input:\n${JSON.stringify(generateInput(seed, index))}\n`,
       );

@@ -315,7 +315,7 @@ describe('terminology', () => {
   }
 
   /** Returns the nonstandard words in those parts of the code files that match `pattern`. */
-  function checkCode(pattern: RegExp): string[] {
+  function findNonstandardWordsInCode(pattern: RegExp): string[] {
     return codeFiles.flatMap((path) =>
       findNonstandardWords(path, read(path).match(pattern)?.join('\n') ?? ''),
     );
@@ -331,16 +331,20 @@ describe('terminology', () => {
   });
 
   it('is standard in comments', () => {
-    expect(checkCode(/^ *\/\*[^]*?\*\/|(^| )\/\/ .*/gm)).toEqual([]);
+    expect(findNonstandardWordsInCode(/^ *\/\*[^]*?\*\/|(^| )\/\/ .*/gm)).toEqual([]);
   });
 
   it('is standard in test titles', () => {
-    expect(checkCode(/\b(it|test|describe)(\.\w+\(.*\))?\(\s*(['"]).*\3/g)).toEqual([]);
+    expect(
+      findNonstandardWordsInCode(/\b(it|test|describe)(\.\w+\(.*\))?\(\s*(['"]).*\3/g),
+    ).toEqual([]);
   });
 
   it('is standard in the names of variables, functions and types', () => {
     expect(
-      checkCode(/\b(const|let|function\*?|class|interface) \w+|^(export )?type \w+/gm),
+      findNonstandardWordsInCode(
+        /\b(const|let|function\*?|class|interface) \w+|^(export )?type \w+/gm,
+      ),
     ).toEqual([]);
   });
 

@@ -103,12 +103,14 @@ function getReleaseJob(name: string): string {
 
 /** Returns the jobs in release.yml that do not wait for `prerequisite`, directly or through other jobs. */
 function listReleaseJobsIndependentOf(prerequisite: string): readonly string[] {
-  const waits = (job: string): boolean => {
+  const dependsOnPrerequisite = (job: string): boolean => {
     const [, needs = ''] = /^ {4}needs: (.*)$/m.exec(getReleaseJob(job)) ?? [];
-    return (needs.match(/\w+/g) ?? []).some((needed) => needed === prerequisite || waits(needed));
+    return (needs.match(/\w+/g) ?? []).some(
+      (needed) => needed === prerequisite || dependsOnPrerequisite(needed),
+    );
   };
   const [, jobs = ''] = releaseWorkflow.split('\njobs:\n');
-  return (jobs.match(/(?<=^ {2})\w+(?=:$)/gm) ?? []).filter((job) => !waits(job));
+  return (jobs.match(/(?<=^ {2})\w+(?=:$)/gm) ?? []).filter((job) => !dependsOnPrerequisite(job));
 }
 
 it('the release workflow checks the npm package name before it publishes anything', () => {

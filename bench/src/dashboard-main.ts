@@ -42,8 +42,8 @@ async function main(): Promise<void> {
   try {
     if (values.picture !== undefined) await takeScreenshot(cluster, browser, values.picture);
     else {
-      await measure(cluster, browser);
-      await measureLarge(browser);
+      await measureRealCluster(cluster, browser);
+      await measureLargeCluster(browser);
     }
   } finally {
     await browser.close();
@@ -52,7 +52,7 @@ async function main(): Promise<void> {
   }
 }
 
-async function measure(cluster: Cluster, browser: Browser): Promise<void> {
+async function measureRealCluster(cluster: Cluster, browser: Browser): Promise<void> {
   await systemClock.sleep(settleMs);
   const coresWithoutDashboard = await measureCoreUsage(cluster.folder);
   const page = await openDashboard(cluster, browser);
@@ -74,7 +74,7 @@ async function measure(cluster: Cluster, browser: Browser): Promise<void> {
  * Measures the longest main-thread task while the dashboard shows a large fake cluster. There is no
  * user input, but new metrics arrive every second.
  */
-async function measureLarge(browser: Browser): Promise<void> {
+async function measureLargeCluster(browser: Browser): Promise<void> {
   const server = spawn(process.execPath, [fakeServer, '0', 'large'], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });

@@ -28,8 +28,8 @@ export type RunInfo = {
 };
 
 type TableLine = {
-  readonly row: string;
-  readonly what: string;
+  readonly benchmarkLabel: string;
+  readonly metricLabel: string;
   readonly values: PerSide<string>;
   readonly ratio: string;
   readonly goal: string;
@@ -40,38 +40,38 @@ const barWidth = 300;
 const lineHeight = 22;
 const labelWidth = 560;
 /** Bars in the chart are capped at this ratio. */
-const ratioMax = 8;
+const chartRatioMax = 8;
 
 /**
  * Returns the median of the per-round ratios of Corral to the other side. Noise that affects both
  * sides in a round cancels out.
  */
-export function medianRatio({ values: [ours, theirs] }: Metric): number {
-  return median(ours.map((value, i) => value / (theirs[i] ?? Number.NaN)));
+export function medianRatio({ values: [corralValues, otherValues] }: Metric): number {
+  return median(corralValues.map((value, i) => value / (otherValues[i] ?? Number.NaN)));
 }
 
 /** Returns whether the metric meets its goal, or undefined if it has no goal. */
 export function isGoalMet(metric: Metric): boolean | undefined {
-  const { ratioLeast, ratioMost, most } = metric.goal ?? {};
+  const { ratioLeast: ratioMin, ratioMost: ratioMax, most: valueMax } = metric.goal ?? {};
   const ratio = medianRatio(metric);
-  const met = [
-    ratioLeast === undefined ? undefined : ratio >= ratioLeast,
-    ratioMost === undefined ? undefined : ratio <= ratioMost,
-    most === undefined ? undefined : median(metric.values[0]) <= most,
+  const checks = [
+    ratioMin === undefined ? undefined : ratio >= ratioMin,
+    ratioMax === undefined ? undefined : ratio <= ratioMax,
+    valueMax === undefined ? undefined : median(metric.values[0]) <= valueMax,
   ].filter((check) => check !== undefined);
-  return met.length === 0 ? undefined : met.every((check) => check);
+  return checks.length === 0 ? undefined : checks.every((check) => check);
 }
 
 export function renderTable(results: readonly BenchmarkResult[], sides: PerSide<string>): string {
   const headings = ['', '', ...formatSideNames(results, sides), 'ratio', 'goal', ''];
   const table = [headings, ...results.flatMap(toTableLines).map(toCells)];
   const widths = headings.map((_, i) => Math.max(...table.map((cells) => cells[i]?.length ?? 0)));
-  const isNumber = (i: number): boolean => i >= 2 && i <= 4;
+  const isNumericColumn = (i: number): boolean => i >= 2 && i <= 4;
   return table
     .map((cells) =>
       cells
         .map((cell, i) =>
-          isNumber(i) ? cell.padStart(widths[i] ?? 0) : cell.padEnd(widths[i] ?? 0),
+          isNumericColumn(i) ? cell.padStart(widths[i] ?? 0) : cell.padEnd(widths[i] ?? 0),
         )
         .join('  ')
         .trimEnd(),
@@ -86,12 +86,12 @@ export function renderTable(results: readonly BenchmarkResult[], sides: PerSide<
  */
 function formatSideNames(
   results: readonly BenchmarkResult[],
-  [ours, theirs]: PerSide<string>,
+  [corralName, otherName]: PerSide<string>,
 ): PerSide<string> {
   const [version, ...otherVersions] = new Set(results.map(({ etcd }) => etcd));
   return [
-    ours,
-    version === undefined || otherVersions.length > 0 ? theirs : `${theirs} ${version}`,
+    corralName,
+    version === undefined || otherVersions.length > 0 ? otherName : `${otherName} ${version}`,
   ];
 }
 
@@ -123,21 +123,23 @@ ${table.map((cells) => `| ${cells.join(' | ')} |`).join('\n')}
 }
 
 export function renderJson(results: readonly BenchmarkResult[], runInfo: RunInfo): string {
-  const rows = results.map(({ id, what, etcd, figures: metrics, commit = runInfo.commit }) => ({
-    id,
-    what,
-    etcd,
-    commit,
-    figures: metrics.map((metric) => ({
-      what: metric.what,
-      unit: metric.unit,
-      ours: metric.values[0],
-      theirs: metric.values[1],
-      ratio: medianRatio(metric),
-      goal: metric.goal,
-      met: isGoalMet(metric),
-    })),
-  }));
+  const rows = results.map(
+    ({ id, what: description, etcd, figures: metrics, commit = runInfo.commit }) => ({
+      id,
+      what: description,
+      etcd,
+      commit,
+      figures: metrics.map((metric) => ({
+        what: metric.what,
+        unit: metric.unit,
+        ours: metric.values[0],
+        theirs: metric.values[1],
+        ratio: medianRatio(metric),
+        goal: metric.goal,
+        met: isGoalMet(metric),
+      })),
+    }),
+  );
   return `${JSON.stringify({ schema: 1, ...runInfo, rows }, undefined, 2)}\n`;
 }
 
@@ -155,19 +157,19 @@ export function parseResults(json: string, sides: PerSide<string>): readonly Ben
   type JsonFile = Pick<RunInfo, 'sides' | 'commit'> & { readonly rows: readonly JsonRow[] };
   const { sides: savedSides, commit: fileCommit, rows } = JSON.parse(json) as JsonFile;
   if (savedSides.join() !== sides.join()) return [];
-  return rows.map(({ id, what, etcd, figures: metrics, commit = fileCommit }) => ({
+  return rows.map(({ id, what: description, etcd, figures: metrics, commit = fileCommit }) => ({
     id,
-    what,
+    what: description,
     etcd,
     commit,
     figures: metrics.map((metric) => {
-      const { ours, theirs, unit, goal } = metric;
+      const { ours: corralValues, theirs: otherValues, unit, goal } = metric;
       // JSON stores Infinity as null.
       const nullToInfinity = (value: number | null): number => value ?? Infinity;
       return {
         what: metric.what,
         unit,
-        values: [ours.map(nullToInfinity), theirs.map(nullToInfinity)],
+        values: [corralValues.map(nullToInfinity), otherValues.map(nullToInfinity)],
         goal,
       };
     }),
@@ -179,7 +181,7 @@ export function parseResults(json: string, sides: PerSide<string>): readonly Ben
  * line marks parity.
  */
 export function renderChart(results: readonly BenchmarkResult[], sides: PerSide<string>): string {
-  const bars = results.flatMap(({ what, figures: metrics }) =>
+  const bars = results.flatMap(({ what: description, figures: metrics }) =>
     metrics
       .filter(({ goal, values }) => goal !== undefined && values[1].length > 0)
       .filter(({ goal }) => goal?.ratioLeast !== undefined || goal?.ratioMost !== undefined)
@@ -187,19 +189,19 @@ export function renderChart(results: readonly BenchmarkResult[], sides: PerSide<
         const ratio = medianRatio(metric);
         const speedup = metric.goal?.ratioLeast === undefined ? 1 / ratio : ratio;
         return {
-          label: `${what}: ${metric.what}`,
-          better: speedup,
+          label: `${description}: ${metric.what}`,
+          speedup,
           isMet: isGoalMet(metric) === true,
         };
       }),
   );
   const height = (bars.length + 2) * lineHeight;
-  const scale = barWidth / ratioMax;
-  const rows = bars.map(({ label, better: speedup, isMet: met }, i) => {
+  const scale = barWidth / chartRatioMax;
+  const rows = bars.map(({ label, speedup, isMet }, i) => {
     const y = (i + 1) * lineHeight;
-    const width = Math.max(1, Math.min(ratioMax, speedup) * scale);
+    const width = Math.max(1, Math.min(chartRatioMax, speedup) * scale);
     return `  <text x="${labelWidth - 8}" y="${y + 15}" text-anchor="end">${escapeXml(label)}</text>
-  <rect x="${labelWidth}" y="${y + 4}" width="${width.toFixed(1)}" height="14" fill="${met ? '#2a7f62' : '#c0653a'}"/>
+  <rect x="${labelWidth}" y="${y + 4}" width="${width.toFixed(1)}" height="14" fill="${isMet ? '#2a7f62' : '#c0653a'}"/>
   <text x="${(labelWidth + width + 6).toFixed(1)}" y="${y + 15}">${formatNumber(speedup)}x</text>`;
   });
   const parityX = labelWidth + scale;
@@ -256,36 +258,43 @@ function formatEarlierRuns(results: readonly BenchmarkResult[], current: string)
     .join('');
 }
 
-function toTableLines({ what, figures: metrics }: BenchmarkResult): TableLine[] {
+function toTableLines({ what: description, figures: metrics }: BenchmarkResult): TableLine[] {
   return metrics.map((metric, i) => {
-    const [ours, theirs] = metric.values;
+    const [corralValues, otherValues] = metric.values;
     const unit = metric.unit === '' ? '' : ` ${metric.unit}`;
-    const met = isGoalMet(metric);
+    const isMet = isGoalMet(metric);
     return {
-      row: i === 0 ? what : '',
-      what: metric.what,
+      benchmarkLabel: i === 0 ? description : '',
+      metricLabel: metric.what,
       values: [
-        `${formatNumber(median(ours))}${unit}`,
-        theirs.length === 0 ? '' : formatNumber(median(theirs)),
+        `${formatNumber(median(corralValues))}${unit}`,
+        otherValues.length === 0 ? '' : formatNumber(median(otherValues)),
       ],
       // Leave the ratio empty if it is undefined, as for 0 divided by 0.
       ratio: Number.isFinite(medianRatio(metric)) ? medianRatio(metric).toFixed(2) : '',
       goal: formatGoal(metric.goal, unit),
-      verdict: met === undefined ? '' : met ? 'met' : 'missed',
+      verdict: isMet === undefined ? '' : isMet ? 'met' : 'missed',
     };
   });
 }
 
-function toCells({ row, what, values, ratio, goal, verdict }: TableLine): string[] {
-  return [row, what, ...values, ratio, goal, verdict];
+function toCells({
+  benchmarkLabel,
+  metricLabel,
+  values,
+  ratio,
+  goal,
+  verdict,
+}: TableLine): string[] {
+  return [benchmarkLabel, metricLabel, ...values, ratio, goal, verdict];
 }
 
 function formatGoal(goal: Goal | undefined, unit: string): string {
-  const { ratioLeast, ratioMost, most } = goal ?? {};
+  const { ratioLeast: ratioMin, ratioMost: ratioMax, most: valueMax } = goal ?? {};
   return [
-    ...(ratioLeast === undefined ? [] : [`>= ${ratioLeast}x`]),
-    ...(ratioMost === undefined ? [] : [`<= ${ratioMost}x`]),
-    ...(most === undefined ? [] : [`<= ${most}${unit}`]),
+    ...(ratioMin === undefined ? [] : [`>= ${ratioMin}x`]),
+    ...(ratioMax === undefined ? [] : [`<= ${ratioMax}x`]),
+    ...(valueMax === undefined ? [] : [`<= ${valueMax}${unit}`]),
   ].join(', ');
 }
 

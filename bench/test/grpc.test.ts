@@ -5,7 +5,7 @@ import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
-import { frameMessage, encodeOpenCall } from '../src/clients/grpc-encoding.js';
+import { frameMessage, encodeStreamingCall } from '../src/clients/grpc-encoding.js';
 import { parseSummary } from '../src/clients/h2load.js';
 
 it('encodes a call whose stream stays open after the first message', async () => {
@@ -15,7 +15,7 @@ it('encodes a call whose stream stays open after the first message', async () =>
   try {
     const streamEvent = once(server, 'stream') as Promise<[ServerHttp2Stream, IncomingHttpHeaders]>;
     const message = Buffer.from('request');
-    socket.write(encodeOpenCall('here', '/Service/Method', message));
+    socket.write(encodeStreamingCall('here', '/Service/Method', message));
     const [stream, headers] = await streamEvent;
     expect(headers).toMatchObject({
       ':path': '/Service/Method',

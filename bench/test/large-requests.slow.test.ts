@@ -45,14 +45,14 @@ it.runIf(hasH2load)(
       'one: transaction of 10,000 operations: 30 x',
       'other: transaction of 10,000 operations: 30 x',
     ]);
-    const valuesByName = new Map(metrics.map(({ what, values }) => [what, values]));
+    const valuesByName = new Map(metrics.map(({ what: name, values }) => [name, values]));
     expect(valuesByName.get('snapshot for a new member')).toEqual([
       [expect.any(Number)],
       [expect.any(Number)],
     ]);
-    for (const { what, values } of metrics) {
-      if (!what.startsWith('elections'))
-        expect(Math.min(...values.flat()), what).toBeGreaterThan(0);
+    for (const { what: name, values } of metrics) {
+      if (!name.startsWith('elections'))
+        expect(Math.min(...values.flat()), name).toBeGreaterThan(0);
     }
   },
   180_000,

@@ -25,7 +25,7 @@ it("computes each category's percentage of the CPU time within the analysis wind
     { fromEndMs: 690, toEndMs: 10 },
   );
 
-  expect(shares.map(({ what, values: [[share]] }) => [what, share])).toEqual([
+  expect(shares.map(({ what: name, values: [[share]] }) => [name, share])).toEqual([
     ['idle', 50],
     ['of busy time: system calls', 40],
     ['garbage collector', 10],

@@ -3,12 +3,12 @@ import { expect, it } from 'vitest';
 import { findRegressions, formatRegression } from '../src/regressions.js';
 import type { BenchmarkResult } from '../src/report.js';
 
-const makeResult = (id: string, ours: number, theirs: number): BenchmarkResult => ({
+const makeResult = (id: string, corralMicros: number, otherMicros: number): BenchmarkResult => ({
   id,
   what: id.toUpperCase(),
   figures: [
     { what: 'requests', unit: '/s', values: [[1], [9]] },
-    { what: 'CPU', unit: 'µs/request', values: [[ours], [theirs]] },
+    { what: 'CPU', unit: 'µs/request', values: [[corralMicros], [otherMicros]] },
   ],
 });
 

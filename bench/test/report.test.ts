@@ -115,7 +115,7 @@ it('formats numbers with three significant digits', () => {
 });
 
 it('picks an actual value as a quantile instead of interpolating', () => {
-  expect([0.5, 0.99].map((share) => quantile([3, 1, 2], share))).toEqual([2, 3]);
+  expect([0.5, 0.99].map((q) => quantile([3, 1, 2], q))).toEqual([2, 3]);
 });
 
 it('reads saved results back with the commit that produced them', () => {

@@ -25,7 +25,7 @@ type Fixtures = {
 export const runtimes = await detectRuntimes();
 
 /** The cluster that the tests of the current file share. */
-let shared: TestCluster | undefined;
+let currentCluster: TestCluster | undefined;
 
 export const it = test.extend<Fixtures>({
   bootCluster: async ({ signal }, use) => {
@@ -39,21 +39,22 @@ export const it = test.extend<Fixtures>({
   },
   sharedCluster: async ({ signal }, use) => {
     await use(async (options = {}) => {
-      if (shared !== undefined && (await resetForReuse(shared, options))) return shared;
+      if (currentCluster !== undefined && (await resetForReuse(currentCluster, options)))
+        return currentCluster;
       await destroySharedCluster();
-      shared = await bootTestCluster(options, signal);
-      return shared;
+      currentCluster = await bootTestCluster(options, signal);
+      return currentCluster;
     });
     // Do not reuse the cluster after a timeout, because the test's code may still be using it.
     if (signal.aborted) await destroySharedCluster();
-    else if (shared !== undefined) await stopClients(shared);
+    else if (currentCluster !== undefined) await stopClients(currentCluster);
   },
 });
 
 /** Removes the shared cluster. destroy-shared-cluster.ts calls this at the end of each test file. */
 export async function destroySharedCluster(): Promise<void> {
-  const cluster = shared;
-  shared = undefined;
+  const cluster = currentCluster;
+  currentCluster = undefined;
   if (cluster !== undefined) await destroyTestCluster(cluster);
 }
 

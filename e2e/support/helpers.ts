@@ -49,15 +49,15 @@ export async function createClient(
  */
 export async function startWorkload(
   cluster: Cluster,
-  through?: readonly string[],
+  pinnedNodes?: readonly string[],
   options: WorkloadOptions = {},
 ): Promise<Workload> {
-  const clients = through?.length ?? unpinnedClientCount;
+  const clients = pinnedNodes?.length ?? unpinnedClientCount;
   const workload = cluster.workload({
     timeoutMs: 10_000,
     clients,
-    rate: clients * (through === undefined ? unpinnedClientRate : pinnedClientRate),
-    ...(through === undefined ? {} : { through }),
+    rate: clients * (pinnedNodes === undefined ? unpinnedClientRate : pinnedClientRate),
+    ...(pinnedNodes === undefined ? {} : { through: pinnedNodes }),
     ...options,
   });
   workloadsByCluster.set(cluster, [...(workloadsByCluster.get(cluster) ?? []), workload]);

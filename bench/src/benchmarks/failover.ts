@@ -99,9 +99,11 @@ async function runFailoverBenchmark(
     await measureFailovers(context, 0, options),
     await measureFailovers(context, 1, options),
   ] as const;
-  const quantiles = (share: number, select = ({ waitMs }: FailoverTimes): number => waitMs) => {
-    const [ours, theirs] = sides.map((failovers) => [quantile(failovers.map(select), share)]);
-    return [ours ?? [], theirs ?? []] as const;
+  const quantiles = (fraction: number, select = ({ waitMs }: FailoverTimes): number => waitMs) => {
+    const [corralValues, otherValues] = sides.map((failovers) => [
+      quantile(failovers.map(select), fraction),
+    ]);
+    return [corralValues ?? [], otherValues ?? []] as const;
   };
   return [
     { what: `p50 of ${failoverCount}`, unit: 'ms', values: quantiles(0.5), goal: options.p50Goal },

@@ -11,12 +11,12 @@ import { measureRestart } from './memory.js';
 const keyCount = 500_000;
 const flags = ['--snapshot-count', '10000'];
 const probeIntervalMs = 2;
-const snapshotCount = 5;
+const measuredSnapshotCount = 5;
 
 type GrowthResult = {
   readonly perSecond: number;
   /** The write rate in the last fifth of the run, divided by the rate in the first fifth. */
-  readonly flatness: number;
+  readonly rateRetention: number;
   readonly p99Ms: number;
   readonly rssMib: number;
   readonly restartMs: number;
@@ -44,16 +44,16 @@ export const growthBenchmarks: readonly Benchmark[] = [
 ];
 
 async function runGrowthBenchmark(context: BenchContext): Promise<readonly Metric[]> {
-  const ours = await measureGrowth(context, 0);
-  const theirs = await measureGrowth(context, 1);
-  const results = [[ours], [theirs]] as const;
+  const corralResult = await measureGrowth(context, 0);
+  const otherResult = await measureGrowth(context, 1);
+  const results = [[corralResult], [otherResult]] as const;
   return [
     toMetric(results, 'requests', '/s', ({ perSecond }) => perSecond, { ratioLeast: 3 }),
     toMetric(
       results,
       'throughput of the last fifth over the first',
       '',
-      ({ flatness }) => flatness,
+      ({ rateRetention }) => rateRetention,
     ),
     toMetric(results, 'p99', 'ms', ({ p99Ms }) => p99Ms),
     toMetric(results, 'memory of a member', 'MiB', ({ rssMib }) => rssMib, { ratioMost: 0.5 }),
@@ -77,7 +77,7 @@ async function measureGrowth(context: BenchContext, sideIndex: 0 | 1): Promise<G
   const rssMib = cluster.rssBytes() / 2 ** 20;
   return {
     perSecond: requests / sum(loadResults, (result) => result.requests / result.perSecond),
-    flatness: median(rates.slice(-fifth)) / median(rates.slice(0, fifth)),
+    rateRetention: median(rates.slice(-fifth)) / median(rates.slice(0, fifth)),
     p99Ms: Math.max(...loadResults.map(({ p99Ms }) => p99Ms)),
     rssMib,
     restartMs: await measureRestart(cluster),
@@ -102,7 +102,7 @@ async function measureSnapshotLatencies(
   const workload = { name: 'grow', writeRatio: 1, isGrowing: true };
   await writeAtLeast(context, cluster, { countMin: keyCount * scale, workload });
   const slowestMs: number[] = [];
-  while (slowestMs.length < snapshotCount)
+  while (slowestMs.length < measuredSnapshotCount)
     slowestMs.push(await measureSlowestProbe(context, cluster));
   return slowestMs;
 }

@@ -166,7 +166,7 @@ function toMetrics(
   ];
   const memoryMetric = (
     description: string,
-    select: (memoryMetric: RoundResult['memory']) => number,
+    select: (memory: RoundResult['memory']) => number,
   ): Metric =>
     toMetric(results, description, 'MiB', (round) => select(round.memory), { ratioMost: 1 });
   return [

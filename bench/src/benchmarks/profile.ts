@@ -142,7 +142,7 @@ export function computeTimeShares(
   }
   const totalUs = [...usByCategory.values()].reduce((sum, time) => sum + time, 0);
   const idleUs = usByCategory.get('idle') ?? 0;
-  const share = (
+  const toShareMetric = (
     name: string,
     time = usByCategory.get(name) ?? 0,
     baseUs = totalUs - idleUs,
@@ -150,12 +150,12 @@ export function computeTimeShares(
     return { what: name, unit: '%', values: [[(100 * time) / baseUs], []] };
   };
   return [
-    share('idle', idleUs, totalUs),
-    share('of busy time: system calls'),
-    share('garbage collector'),
-    share("Node's code"),
-    share("Corral's code"),
-    share("Corral's most expensive function", Math.max(0, ...usByFunction.values())),
+    toShareMetric('idle', idleUs, totalUs),
+    toShareMetric('of busy time: system calls'),
+    toShareMetric('garbage collector'),
+    toShareMetric("Node's code"),
+    toShareMetric("Corral's code"),
+    toShareMetric("Corral's most expensive function", Math.max(0, ...usByFunction.values())),
   ];
 }
 

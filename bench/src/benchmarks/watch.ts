@@ -3,7 +3,7 @@
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { watchRequest, watchResponse } from '@corral/etcd3';
-import { encodeOpenCall } from '../clients/grpc-encoding.js';
+import { encodeStreamingCall } from '../clients/grpc-encoding.js';
 import { sendRequest, putOverJson } from '../harness/http.js';
 import { toMetric, runRounds } from '../harness/benchmark.js';
 import type { BenchContext, Metric, PerSide, Benchmark } from '../harness/benchmark.js';
@@ -51,7 +51,7 @@ const v3Watch: WatchProtocol = {
   getClusters: (context) => context.getSharedClusters('v3'),
   encodeWatch: (host, key) => {
     const request = watchRequest.encode({ createRequest: { key, watchId } });
-    return encodeOpenCall(host, '/etcdserverpb.Watch/Watch', request);
+    return encodeStreamingCall(host, '/etcdserverpb.Watch/Watch', request);
   },
   startedMarker: Buffer.from(watchResponse.encode({ watchId })).toString('latin1'),
   eventMarker: (key) => key,
@@ -122,12 +122,12 @@ export async function measureFanOut(
     await Promise.all(batch.map((socket) => waitForText(socket, protocol.startedMarker)));
     events.push(...batch.map((socket) => waitForText(socket, protocol.eventMarker(key))));
   }
-  const cpuMs = cluster.cpuMs();
+  const cpuMsBefore = cluster.cpuMs();
   const startMs = performance.now();
   await protocol.write(leader.clientUrl, key);
   await Promise.all(events);
   const durationMs = performance.now() - startMs;
-  const cpuMicros = ((cluster.cpuMs() - cpuMs) * 1000) / watcherCount;
+  const cpuMicros = ((cluster.cpuMs() - cpuMsBefore) * 1000) / watcherCount;
   for (const socket of sockets) socket.destroy();
   const elections = (await cluster.waitForLeader()) === leader ? 0 : 1;
   return { durationMs, cpuMicros, elections };

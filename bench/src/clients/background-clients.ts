@@ -11,7 +11,7 @@ import type { BenchCluster } from '../harness/bench-cluster.js';
  * The script of the child process. The path points into dist/, because Node cannot run the
  * TypeScript source from which tests import this module.
  */
-const program = join(import.meta.dirname, '../../dist/clients/background-clients-main.js');
+const childScript = join(import.meta.dirname, '../../dist/clients/background-clients-main.js');
 
 /** The minimum duration of a measurement. A shorter one might contain no requests. */
 const windowMinMs = 150;
@@ -24,7 +24,7 @@ export class BackgroundClients implements Disposable {
 
   constructor(cluster: BenchCluster) {
     const urls = cluster.members.map(({ clientUrl }) => clientUrl);
-    this.#child = trackChild(fork(program, urls, { env: environment, execArgv: [] }));
+    this.#child = trackChild(fork(childScript, urls, { env: environment, execArgv: [] }));
   }
 
   /** Runs `work`, and returns its result with the clients' latencies during that time. */

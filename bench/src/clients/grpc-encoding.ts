@@ -11,7 +11,7 @@ export function frameMessage(message: Uint8Array): Buffer {
 }
 
 /** Encodes the HTTP/2 connection preface and a streaming call that sends `message` and then stays open. */
-export function encodeOpenCall(host: string, path: string, message: Uint8Array): Buffer {
+export function encodeStreamingCall(host: string, path: string, message: Uint8Array): Buffer {
   const headers = Object.entries({
     ':method': 'POST',
     ':scheme': 'http',

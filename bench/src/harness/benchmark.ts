@@ -82,10 +82,10 @@ export async function runRounds<T>(
 /** Builds a metric by selecting one value from each round's result. */
 export function toMetric<T>(
   results: PerSide<readonly T[]>,
-  what: string,
+  name: string,
   unit: string,
   select: (result: T) => number,
   goal?: Goal,
 ): Metric {
-  return { what, unit, values: [results[0].map(select), results[1].map(select)], goal };
+  return { what: name, unit, values: [results[0].map(select), results[1].map(select)], goal };
 }

@@ -8,9 +8,9 @@ export function median(numbers: readonly number[]): number {
  * Returns the `q`-quantile of `numbers`, such as the median for 0.5. It rounds up to an actual
  * value, without interpolating.
  */
-export function quantile(numbers: readonly number[], share: number): number {
+export function quantile(numbers: readonly number[], q: number): number {
   const sorted = [...numbers].sort((a, b) => a - b);
-  return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN;
+  return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * q))] ?? Number.NaN;
 }
 
 export function sum<T>(items: readonly T[], valueOf: (item: T) => number): number {

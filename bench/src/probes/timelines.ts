@@ -154,12 +154,12 @@ function overlapMs(
   marks: readonly Mark[],
   from: number,
   to: number,
-  rangeOf: (mark: Mark) => readonly [begin: number, end: number],
+  getTimeRange: (mark: Mark) => readonly [begin: number, end: number],
 ): number {
   let ms = 0;
-  for (let i = binarySearch(marks, (mark) => rangeOf(mark)[1] > from); ; i += 1) {
+  for (let i = binarySearch(marks, (mark) => getTimeRange(mark)[1] > from); ; i += 1) {
     const mark = marks[i];
-    const [start, end] = mark === undefined ? [to, to] : rangeOf(mark);
+    const [start, end] = mark === undefined ? [to, to] : getTimeRange(mark);
     if (start >= to) return Math.min(ms, to - from);
     ms += Math.max(0, Math.min(end, to) - Math.max(start, from));
   }

@@ -37,8 +37,12 @@ it(`a single member responds like etcd ${referenceEtcd?.version ?? recordedVersi
 // Boot a new cluster for each request file, because the expected responses contain revision numbers.
 it.for(readdirSync(join(toolDir, 'requests')))(
   `the default cluster responds to %s like etcd ${recordedVersion}, except for known differences`,
-  async (only) => {
-    const options = { corral: corralServers.cluster, referenceVersion: recordedVersion, only };
+  async (requestFile) => {
+    const options = {
+      corral: corralServers.cluster,
+      referenceVersion: recordedVersion,
+      requestFile,
+    };
 
     const exchanges = await compareResponses(toolDir, options);
 

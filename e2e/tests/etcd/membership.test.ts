@@ -57,9 +57,9 @@ describe('membership', () => {
     await cluster.waitFor.healthy({ within: '20s' });
 
     const after = await cluster.status();
-    const identities = (status: typeof after): unknown =>
+    const listMemberIds = (status: typeof after): unknown =>
       status.nodes.map((node) => [node.name, node.memberId]);
-    expect(identities(after)).toEqual(identities(before));
+    expect(listMemberIds(after)).toEqual(listMemberIds(before));
     await expectNoDataLoss(workload);
   });
 
@@ -77,8 +77,9 @@ describe('membership', () => {
     await cluster.waitFor.healthy({ within: '20s' });
 
     const after = await cluster.status();
-    const identities = (status: typeof after): unknown => status.nodes.map((node) => node.memberId);
-    expect(identities(after)).toEqual(identities(before));
+    const listMemberIds = (status: typeof after): unknown =>
+      status.nodes.map((node) => node.memberId);
+    expect(listMemberIds(after)).toEqual(listMemberIds(before));
     await expectNoDataLoss(workload);
   });
 

@@ -17,7 +17,7 @@ import {
 } from '../../tools/kubernetes/extensions.js';
 import { findKubernetesOrReport } from '../../support/kubernetes/find-binaries.js';
 
-const programs = findKubernetesOrReport({ hasControllers: false });
+const binaries = findKubernetesOrReport({ hasControllers: false });
 const configMaps = '/api/v1/namespaces/default/configmaps';
 const services = '/api/v1/namespaces/default/services';
 const cakes = '/apis/shop.test/v1/cakes';
@@ -27,7 +27,7 @@ let tempDir: string;
 let cluster: Cluster;
 let testbed: Testbed;
 
-describe.runIf(programs !== undefined)('API server reuse in corral try', () => {
+describe.runIf(binaries !== undefined)('API server reuse in corral try', () => {
   beforeAll(async () => {
     tempDir = mkdtempSync(join(tmpdir(), `corral-e2e-${process.pid}-`));
     const spec = {
@@ -42,7 +42,7 @@ describe.runIf(programs !== undefined)('API server reuse in corral try', () => {
     });
     const members = await cluster.endpoints();
     testbed = await Testbed.start({
-      programs: programs!,
+      programs: binaries!,
       files: findInstallation(),
       etcdServers: members,
       members,
@@ -219,7 +219,7 @@ describe.runIf(programs !== undefined)('API server reuse in corral try', () => {
     await recordRun(async () => {
       await using env = await startEnvironment();
       await env.request('POST', configMaps, objectNamed('a'));
-      await env.restartServer();
+      await env.restartApiServer();
       expect((await env.request('GET', `${configMaps}/a`)).status).toBe(200);
 
       const callEtcd = (name: string): Promise<Response> =>
@@ -335,7 +335,7 @@ function listApiServerPids(): readonly string[] {
   return readdirSync('/proc').filter((pid) => {
     try {
       const [program, ...args] = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
-      return program === programs?.apiServer && args.join().includes(tempDir);
+      return program === binaries?.apiServer && args.join().includes(tempDir);
     } catch {
       return false;
     }

@@ -3,9 +3,9 @@ import { it } from 'vitest';
 import { findKubernetesOrReport } from '../../support/kubernetes/find-binaries.js';
 import { runTrial } from '../../tools/kubernetes/trial.js';
 
-const programs = findKubernetesOrReport({ hasControllers: true });
+const binaries = findKubernetesOrReport({ hasControllers: true });
 
-it.runIf(programs !== undefined)(
+it.runIf(binaries !== undefined)(
   'Kubernetes loses no data when the etcd leader is killed',
   async () => {
     const outages = ['kill'] as const;
@@ -13,6 +13,13 @@ it.runIf(programs !== undefined)(
 
     // `runTrial` rejects if any data is lost, so no assertion is needed.
     const { signal } = new AbortController();
-    await runTrial({ programs: programs!, store: 'corral', outages, objects: 200, log, signal });
+    await runTrial({
+      binaries: binaries!,
+      store: 'corral',
+      outages,
+      objectCount: 200,
+      log,
+      signal,
+    });
   },
 );

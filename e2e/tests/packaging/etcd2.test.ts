@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePort, createTestAuthority, hasOpenssl, startDns } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
-import { initialClusterFlag, planMembers } from './support/member-flags.js';
+import { initialClusterFlag, createMemberConfigs } from './support/member-flags.js';
 import { useDistributions, createTempDir } from './support/distributions.js';
 
 const readyMessage = 'ready to serve client requests';
@@ -27,7 +27,7 @@ describe.each(distributions)('%s', { concurrent: true }, (_name, distribution) =
         `--${prefix}client-cert-auth`,
       ];
       const address = `127.0.0.1:${await freePort()}`;
-      const plans = await planMembers(tempDir.path, ['a', 'b', 'late'], 'https');
+      const configs = await createMemberConfigs(tempDir.path, ['a', 'b', 'late'], 'https');
       const args = ['--discovery', `https://${address}/t`, ...tlsFlags(''), ...tlsFlags('peer-')];
       const trustEnv = { SSL_CERT_FILE: ca.cert };
 
@@ -44,17 +44,23 @@ describe.each(distributions)('%s', { concurrent: true }, (_name, distribution) =
         key,
       ]);
       await service.waitForStderr('discovery service is ready');
-      await using memberA = distribution.start('etcd2', [...plans[0]!.args, ...args], trustEnv);
-      await using memberB = distribution.start('etcd2', [...plans[1]!.args, ...args], trustEnv);
+      await using memberA = distribution.start('etcd2', [...configs[0]!.args, ...args], trustEnv);
+      await using memberB = distribution.start('etcd2', [...configs[1]!.args, ...args], trustEnv);
       await Promise.all([memberA.waitForStderr(readyMessage), memberB.waitForStderr(readyMessage)]);
-      await using proxy = distribution.start('etcd2', [...plans[2]!.args, ...args], trustEnv);
+      await using proxy = distribution.start('etcd2', [...configs[2]!.args, ...args], trustEnv);
       await proxy.waitForStderr('proxy: listening');
       const clientTlsFlags = ['--cert-file', cert, '--key-file', key, '--ca-file', ca.cert];
-      const proxyFlags = [...clientTlsFlags, '--no-sync', '--endpoints', plans[2]!.url];
+      const proxyFlags = [...clientTlsFlags, '--no-sync', '--endpoints', configs[2]!.url];
 
       expect(await distribution.etcdctl([...proxyFlags, 'set', '/a', '1'])).toBe('1');
       expect(
-        await distribution.etcdctl([...clientTlsFlags, '--endpoints', plans[0]!.url, 'get', '/a']),
+        await distribution.etcdctl([
+          ...clientTlsFlags,
+          '--endpoints',
+          configs[0]!.url,
+          'get',
+          '/a',
+        ]),
       ).toBe('1');
     },
   );
@@ -65,7 +71,11 @@ describe.each(distributions)('%s', { concurrent: true }, (_name, distribution) =
 describe.each(distributions.slice(-1))('%s', { concurrent: true }, (_name, distribution) => {
   it('keeps data and users through a restart, a restore from backup and a member add', async () => {
     await using tempDir = await createTempDir();
-    const [original, restored, joiner] = await planMembers(tempDir.path, ['one', 'copy', 'joiner']);
+    const [original, restored, joiner] = await createMemberConfigs(tempDir.path, [
+      'one',
+      'copy',
+      'joiner',
+    ]);
     const rootFlags = ['--username', 'root:secret'];
     const firstRun = distribution.start('etcd2', [
       ...original!.args,
@@ -132,24 +142,24 @@ describe.each(distributions.slice(-1))('%s', { concurrent: true }, (_name, distr
 
   it('starts a member from DNS SRV records, then a proxy and a discovery service on top of it', async () => {
     await using tempDir = await createTempDir();
-    const [memberPlan, proxyPlan] = await planMembers(tempDir.path, ['one', 'proxy']);
-    const srvRecord = { name: '127.0.0.1', port: Number(new URL(memberPlan!.peerUrl).port) };
+    const [memberConfig, proxyConfig] = await createMemberConfigs(tempDir.path, ['one', 'proxy']);
+    const srvRecord = { name: '127.0.0.1', port: Number(new URL(memberConfig!.peerUrl).port) };
     await using dns = await startDns({ srv: { '_etcd-server._tcp.corral.test': [srvRecord] } });
     const discoveryAddress = `127.0.0.1:${await freePort()}`;
 
     await using member = distribution.start(
       'etcd2',
-      [...memberPlan!.args, '--discovery-srv', 'corral.test'],
+      [...memberConfig!.args, '--discovery-srv', 'corral.test'],
       await useDnsServer(dns.server, tempDir.path),
     );
     await member.waitForStderr(readyMessage);
     await using proxyProcess = distribution.start('etcd2', [
-      ...proxyPlan!.args,
-      ...initialClusterFlag(memberPlan!),
+      ...proxyConfig!.args,
+      ...initialClusterFlag(memberConfig!),
       '--proxy=on',
     ]);
     await proxyProcess.waitForStderr('proxy: listening');
-    const args = ['--addr', discoveryAddress, '--etcd', proxyPlan!.url, '--token', 't=1'];
+    const args = ['--addr', discoveryAddress, '--etcd', proxyConfig!.url, '--token', 't=1'];
     await using discoveryService = distribution.start('discovery-service', args);
     await discoveryService.waitForStderr('discovery service is ready');
     const response = await fetch(`http://${discoveryAddress}/t/_config/size`);

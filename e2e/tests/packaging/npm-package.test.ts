@@ -8,7 +8,7 @@ import { chooseRuntime } from '@corral/cluster';
 import { reportNotTested } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { generateServiceVariants } from './support/service-variants.js';
-import { runOnOldNodes } from './support/old-nodes.js';
+import { runOnOldNodeVersions } from './support/old-nodes.js';
 import { createTempDir } from './support/distributions.js';
 
 const repoRoot = join(import.meta.dirname, '../../..');
@@ -60,7 +60,7 @@ it('the npm package works in a project that installs it', async () => {
   const oldNodeResults = await Promise.all(
     commands
       .filter((name) => !name.endsWith('.js'))
-      .map((name) => runOnOldNodes(join(project, 'node_modules/.bin', name), ['--version'])),
+      .map((name) => runOnOldNodeVersions(join(project, 'node_modules/.bin', name), ['--version'])),
   );
   const typeCheck = await node('node_modules/typescript/bin/tsc').catch((error: unknown) => error);
   // Use four workers, because these tests spend most of their time waiting.

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { programNamesIn } from '@corral/kit/own-programs';
 import { expect, it } from 'vitest';
-import { runOnOldNodes } from './support/old-nodes.js';
+import { runOnOldNodeVersions } from './support/old-nodes.js';
 import { createTempDir } from './support/distributions.js';
 
 const binDir = join(import.meta.dirname, '../../../node_modules/.bin');
@@ -16,7 +16,7 @@ it.each([
 ])('%s reports the required Node version on an old Node', async (commandLine) => {
   const [name = '', ...args] = commandLine.split(' ');
 
-  const results = await runOnOldNodes(join(binDir, name), args);
+  const results = await runOnOldNodeVersions(join(binDir, name), args);
 
   for (const { code, stdout, stderr, expectedStderr } of results) {
     expect({ code, stdout, stderr }).toEqual({

@@ -20,7 +20,7 @@ const dropInPath = '/etc/systemd/system/flanneld.service.d/50-network-config.con
  * A script that builds an image from the node's socat binary, and starts a container that runs a
  * TCP echo server.
  */
-const startEchoServer = `set -e
+const echoServerScript = `set -e
 tar -chf - -C / usr/bin/socat $(ldd /usr/bin/socat | grep -o '/[^ ]*' | cut -c 2-) | docker import - socat
 docker run -d --name echo --restart always --stop-signal KILL socat /usr/bin/socat -d -d TCP-LISTEN:7,fork,reuseaddr PIPE`;
 
@@ -80,7 +80,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
       workers: 1,
       cloudConfigs,
     });
-    await Promise.all(['n1', 'w1'].map((node) => sh(node, startEchoServer)));
+    await Promise.all(['n1', 'w1'].map((node) => sh(node, echoServerScript)));
   }, 180_000);
 
   afterAll(() => destroyTestCluster(cluster));

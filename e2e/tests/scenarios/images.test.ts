@@ -234,14 +234,14 @@ class Service {
    * fetch(), whose first request hangs if Docker accepts and closes the connection before the
    * server is listening.
    */
-  async requestText(path: string, form?: string): Promise<string> {
+  async requestText(path: string, formBody?: string): Promise<string> {
     const httpRequest = request(this.#url + path, {
-      method: form === undefined ? 'GET' : 'PUT',
+      method: formBody === undefined ? 'GET' : 'PUT',
       headers: { 'Content-Type': 'application/x-www-form-urlencoded' },
       agent: false,
       signal: AbortSignal.timeout(20_000),
     });
-    const [response] = (await once(httpRequest.end(form), 'response')) as [IncomingMessage];
+    const [response] = (await once(httpRequest.end(formBody), 'response')) as [IncomingMessage];
     return readText(response);
   }
 
@@ -255,8 +255,8 @@ class Service {
   }
 
   /** Returns the key's value, or the complete response body if it contains no value. */
-  async #requestValue(key: string, form?: string): Promise<string> {
-    const text = await this.requestText(`/v2/keys/${key}`, form);
+  async #requestValue(key: string, formBody?: string): Promise<string> {
+    const text = await this.requestText(`/v2/keys/${key}`, formBody);
     return /"value":"(\w+)"/.exec(text)?.[1] ?? text;
   }
 

@@ -32,13 +32,13 @@ it.each([
   ['treats an error and a success as different', [timedOut, timedOut], [ok, ok], false],
   ['treats a much faster outcome as different', [ok, ok], [{ ...ok, ms: 100 }], false],
   ['treats a slightly faster outcome as similar', [ok, ok], [{ ...ok, ms: 700 }], true],
-])('%s', (_title, firstOutcomes, secondOutcomes, expectedMatch) => {
+])('%s', (_title, firstOutcomes, secondOutcomes, isSimilar) => {
   const [row] = compareObservations(
     makeObservations(...firstOutcomes),
     makeObservations(...secondOutcomes),
   );
 
-  expect(row?.isSimilar).toBe(expectedMatch);
+  expect(row?.isSimilar).toBe(isSimilar);
 });
 
 it('formats a table with the common outcomes and their durations', () => {

@@ -58,10 +58,10 @@ describe.each(releases)('data stored by release %s', (release) => {
     const auth = { method: 'PUT', headers: { authorization: `Basic ${btoa('root:pw-root')}` } };
     const enabled = await fetch(`${url}/v2/auth/enable`, auth);
     const users = await fetchText(`${url}/v2/auth/users`, 'root:pw-root');
-    const annAsAnn = await fetchText(`${url}/v2/auth/users/ann`, 'ann:pw-ann');
+    const responseToAnn = await fetchText(`${url}/v2/auth/users/ann`, 'ann:pw-ann');
     expect([200, 409]).toContain(enabled.status);
     expect(users).toMatch(/"ann".*"root"/s);
-    expect(annAsAnn).not.toContain('"user":"ann"');
+    expect(responseToAnn).not.toContain('"user":"ann"');
     expect(await fetchText(`${url}/v2/auth/users/ann`, 'root:pw-root')).toContain('"user":"ann"');
     expect(await fetchText(`${url}/v2/auth/users/ann`, 'root:wrong')).not.toContain('"user":"ann"');
   });

@@ -25,8 +25,8 @@ function killDockerDaemon(): void {
   process.kill(Number(readFileSync('/var/run/docker.pid', 'utf8')), 'SIGKILL');
 }
 
-function controlDockerDaemon(verb: 'start' | 'restart'): void {
-  execFileSync(engineScript ?? '', [verb], { stdio: 'ignore' });
+function controlDockerDaemon(action: 'start' | 'restart'): void {
+  execFileSync(engineScript ?? '', [action], { stdio: 'ignore' });
 }
 
 describe.runIf(canRestart)('a Docker cluster', () => {

@@ -11,7 +11,7 @@ it.each([
   [[], { findingIds: [], survived: 0 }, ['it survived nothing']],
 ])(
   'for the known faults %j and the result %j, reports the deviations %j',
-  (breaks, trial, surprises) => {
-    expect(findDeviations({ breakingFaults: breaks }, trial)).toEqual(surprises);
+  (breakingFaults, trial, expectedDeviations) => {
+    expect(findDeviations({ breakingFaults }, trial)).toEqual(expectedDeviations);
   },
 );

@@ -27,7 +27,7 @@ describe.each([['invoices', 'Txn: if invoices/1 does not exist: put invoices/1#1
         const fixed = await tryProgram(programDir, { ...options, isFixed: true });
 
         expect(buggy.findingIds).toEqual([faultId]);
-        expect(fixed).toMatchObject({ found: [], survived: 1 });
+        expect(fixed).toMatchObject({ findingIds: [], survived: 1 });
       },
       240_000,
     );

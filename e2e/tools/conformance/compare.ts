@@ -49,7 +49,7 @@ export type CompareOptions = {
   readonly corral: Server;
   readonly referenceVersion: string;
   /** The only request file to send. By default, all files are sent. */
-  readonly only?: string | undefined;
+  readonly requestFile?: string | undefined;
 };
 
 /**
@@ -68,7 +68,7 @@ export async function compareResponses(
 ): Promise<readonly Comparison[]> {
   const knownDifferences = readKnownDifferences(toolDir, options);
   const files = readdirSync(join(toolDir, 'requests')).sort();
-  const selectedFiles = options.only === undefined ? files : [options.only];
+  const selectedFiles = options.requestFile === undefined ? files : [options.requestFile];
   const comparisons: Comparison[] = [];
   for (const file of selectedFiles) {
     const lines = readScript(join(toolDir, 'requests'), file);

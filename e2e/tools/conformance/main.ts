@@ -63,7 +63,7 @@ async function main(): Promise<number> {
       reference,
       corral,
       referenceVersion: version,
-      only: values.only,
+      requestFile: values.only,
     });
     if (values.record) saveRecording(toolDir, comparisons);
     problemCount += printReport(comparisons, `${corral.name} and etcd ${version}`, values.all);

@@ -35,8 +35,8 @@ export class ScriptClient implements Disposable {
   #clusterId = '';
   /** The name and URLs that the member advertises. */
   #self = { name: '', peerUrl: '', clientUrl: '' };
-  #otherIds: readonly bigint[] = [];
-  #addedId = '$ADDED';
+  #otherMemberIds: readonly bigint[] = [];
+  #lastAddedMemberId = '$ADDED';
 
   constructor(url: string) {
     this.#url = url;
@@ -54,7 +54,7 @@ export class ScriptClient implements Disposable {
     const [, user, requestText = ''] = /^(?:([\w.-]+)> )?(.*)$/.exec(line) ?? [];
     const text = requestText
       .replaceAll('$MEMBER', this.#memberId)
-      .replaceAll('$ADDED', this.#addedId)
+      .replaceAll('$ADDED', this.#lastAddedMemberId)
       .replaceAll('$PEER', this.#self.peerUrl)
       .replace(/\$LONG\((\d+)\)/g, (_, length: string) => 'x'.repeat(Number(length)))
       .replace(/\$REPEAT\((\d+)\)(\{.*?\}(?=\]))/g, (_, count: string, element: string) =>
@@ -69,7 +69,7 @@ export class ScriptClient implements Disposable {
     const self = members.find(({ id }) => id === header?.memberId);
     const { name = '', peerUrls = [], clientUrls = [] } = self ?? {};
     this.#self = { name, peerUrl: peerUrls[0] ?? '', clientUrl: clientUrls[0] ?? '' };
-    this.#otherIds = members.filter((member) => member !== self).map(({ id }) => id);
+    this.#otherMemberIds = members.filter((member) => member !== self).map(({ id }) => id);
     this.#memberId = String(header?.memberId);
     this.#clusterId = String(header?.clusterId);
   }
@@ -95,7 +95,8 @@ export class ScriptClient implements Disposable {
     openStream.stream.end();
     const response = (await this.#readToEnd(openStream)).replace(/\nend$/, '');
     if (name === 'memberAdd')
-      this.#addedId = /member: \{ID: (\d+)/.exec(response)?.[1] ?? this.#addedId;
+      this.#lastAddedMemberId =
+        /member: \{ID: (\d+)/.exec(response)?.[1] ?? this.#lastAddedMemberId;
     // Follow each membership change with a linearizable read, which waits until the change is
     // applied. etcd 3.5 responds before that point, and would drop a second change that arrives too
     // early.
@@ -224,7 +225,7 @@ export class ScriptClient implements Disposable {
 
   /** Rewrites member lists to look like those of a single-member cluster whose member is named "one". */
   #hideOtherMembers(response: string): string {
-    const withoutOthers = this.#otherIds.reduce((text, id) => {
+    const withoutOthers = this.#otherMemberIds.reduce((text, id) => {
       const member = `\\{"?ID"?: ?"?${id}[^}]*\\}`;
       return text.replace(new RegExp(`${member}, ?|, ?${member}`, 'g'), '');
     }, response);
@@ -235,7 +236,7 @@ export class ScriptClient implements Disposable {
     const placeholders = {
       MEMBER: this.#memberId,
       CLUSTER: this.#clusterId,
-      ADDED: this.#addedId,
+      ADDED: this.#lastAddedMemberId,
       PEER: this.#self.peerUrl,
       CLIENT: this.#self.clientUrl,
     };

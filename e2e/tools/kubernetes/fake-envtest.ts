@@ -60,7 +60,7 @@ export class FakeEnvtest implements AsyncDisposable {
       'listen-peer-urls': `http://127.0.0.1:${peerPort}`,
     });
     await waitUntil(async () => (await fetch(`${etcdUrl}/health`)).ok);
-    await environment.#startServer();
+    await environment.#startApiServer();
     return environment;
   }
 
@@ -111,9 +111,9 @@ export class FakeEnvtest implements AsyncDisposable {
     return { status: response.statusCode ?? 0, body: await text(response) };
   }
 
-  async restartServer(): Promise<void> {
+  async restartApiServer(): Promise<void> {
     await stopProcesses(this.#processes.splice(0, 1), 'SIGTERM');
-    await this.#startServer();
+    await this.#startApiServer();
   }
 
   async stop(signal: NodeJS.Signals): Promise<void> {
@@ -125,7 +125,7 @@ export class FakeEnvtest implements AsyncDisposable {
     return this.stop('SIGTERM');
   }
 
-  async #startServer(): Promise<void> {
+  async #startApiServer(): Promise<void> {
     this.#spawn('TEST_ASSET_KUBE_APISERVER', {
       'authorization-mode': 'RBAC',
       'bind-address': '127.0.0.1',

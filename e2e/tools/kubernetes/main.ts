@@ -28,21 +28,21 @@ async function main(): Promise<void> {
     return;
   }
   const store = parseChoice('--store', values.store, ['corral', 'etcd'] as const);
-  const objects = parsePositive('--objects', values.objects);
-  const programs = findBinaries(process.env, { hasControllers: true });
+  const objectCount = parsePositive('--objects', values.objects);
+  const binaries = findBinaries(process.env, { hasControllers: true });
   if (store === 'etcd') process.env['PATH'] = findNewestEtcd(process.env['PATH']).path;
-  const interruption = new AbortController();
+  const abortController = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     // Handle only the first signal. A second one of the same kind kills the process without cleanup.
-    process.once(signal, () => interruption.abort(new Error('interrupted')));
+    process.once(signal, () => abortController.abort(new Error('interrupted')));
   }
   const log = (line: string): void => console.log(line);
-  const { signal } = interruption;
+  const { signal } = abortController;
   const hasFailed = await runTrial({
-    programs,
+    binaries,
     store,
     outages: outageKinds,
-    objects,
+    objectCount,
     log,
     signal,
   }).then(

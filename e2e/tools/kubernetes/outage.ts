@@ -13,13 +13,13 @@ export type OutageResult = {
   readonly names: readonly string[];
   /** The time until all objects were created. */
   readonly durationMs: number;
-  readonly longestMs: number;
+  readonly slowestWriteMs: number;
   readonly failedAttempts: number;
   /** The number of objects that were created even though their create request returned an error. */
   readonly failedButWritten: number;
 };
 
-type WriteStats = { longestMs: number; failedAttempts: number; failedButWritten: number };
+type WriteStats = { slowestWriteMs: number; failedAttempts: number; failedButWritten: number };
 
 const writerCount = 16;
 /** How long the fault on the leader lasts. */
@@ -37,11 +37,11 @@ export const configMapsPath = '/api/v1/namespaces/default/configmaps';
 export async function writeDuringOutage(
   cluster: Cluster,
   controlPlane: ControlPlane,
-  { kind, objects: objectCount }: { readonly kind: OutageKind; readonly objects: number },
+  { kind, objectCount }: { readonly kind: OutageKind; readonly objectCount: number },
 ): Promise<OutageResult> {
   const names = Array.from({ length: objectCount }, (_, i) => `${kind}-${i + 1}`);
-  const third = Math.ceil(objectCount / 3);
-  const stats: WriteStats = { longestMs: 0, failedAttempts: 0, failedButWritten: 0 };
+  const batchSize = Math.ceil(objectCount / 3);
+  const stats: WriteStats = { slowestWriteMs: 0, failedAttempts: 0, failedButWritten: 0 };
   const finished = new AbortController();
   const write = (from: number, to: number): Promise<unknown> => {
     const pendingNames = names.slice(from, to).values();
@@ -53,11 +53,11 @@ export async function writeDuringOutage(
   };
   const startMs = systemClock.now();
   try {
-    await write(0, third);
+    await write(0, batchSize);
     const faultInjected = injectLeaderFault(cluster, kind);
     const writeRemaining = async (): Promise<number> => {
-      await Promise.all([faultInjected, write(third, 2 * third)]);
-      await write(2 * third, objectCount);
+      await Promise.all([faultInjected, write(batchSize, 2 * batchSize)]);
+      await write(2 * batchSize, objectCount);
       return systemClock.now() - startMs;
     };
     const healed = faultInjected.then((leader) => healAfterOutage(cluster, leader));
@@ -96,7 +96,7 @@ async function createWithRetry(
       await systemClock.sleep(retryDelayMs);
     }
   }
-  stats.longestMs = Math.max(stats.longestMs, systemClock.now() - startMs);
+  stats.slowestWriteMs = Math.max(stats.slowestWriteMs, systemClock.now() - startMs);
 }
 
 /** Injects a fault into the leader, and returns the leader's name once the fault is verified. */

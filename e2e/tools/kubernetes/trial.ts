@@ -16,11 +16,11 @@ import type { OutageKind, OutageResult } from './outage.js';
 import type { KubernetesBinaries } from '@corral/kubernetes';
 
 export type TrialOptions = {
-  readonly programs: KubernetesBinaries;
+  readonly binaries: KubernetesBinaries;
   readonly store: 'corral' | 'etcd';
   /** The outages to inject, in order. An equal share of the objects is written during each. */
   readonly outages: readonly OutageKind[];
-  readonly objects: number;
+  readonly objectCount: number;
   readonly log: (line: string) => void;
   /** If this signal aborts, the trial stops everything that it started and then rejects. */
   readonly signal: AbortSignal;
@@ -80,7 +80,7 @@ type TrialEnvironment = {
  * the trial is interrupted.
  */
 async function withKubernetes<T>(
-  { programs, log, signal: interruptSignal }: TrialOptions,
+  { binaries, log, signal: interruptSignal }: TrialOptions,
   clusterOptions: ClusterOptions,
   dir: string,
   work: (environment: TrialEnvironment) => Promise<T>,
@@ -88,7 +88,11 @@ async function withKubernetes<T>(
   await using cluster = await bootTestCluster({ workers: 0, ...clusterOptions }, interruptSignal);
   const startMs = systemClock.now();
   const etcdServers = await cluster.endpoints();
-  await using controlPlane = await ControlPlane.start({ programs, etcdServers, folder: dir });
+  await using controlPlane = await ControlPlane.start({
+    programs: binaries,
+    etcdServers,
+    folder: dir,
+  });
   log(`the API server is ready after ${formatSeconds(systemClock.now() - startMs)}`);
   const finished = new AbortController();
   const interruption = new Promise<never>((_, reject) => {
@@ -111,7 +115,7 @@ async function withKubernetes<T>(
  * the snapshot should contain.
  */
 async function runOutages(
-  { outages, objects, log }: TrialOptions,
+  { outages, objectCount, log }: TrialOptions,
   { cluster, controlPlane, signal }: TrialEnvironment,
   snapshot: string,
 ): Promise<readonly string[]> {
@@ -127,10 +131,10 @@ async function runOutages(
   for (const [i, kind] of outages.entries()) {
     const replicas = (i + 2) * replicasPerStep;
     await api.ask('PATCH', `${deploymentsPath}/web`, { spec: { replicas } });
-    const objectsPerOutage = Math.ceil(objects / outages.length);
+    const objectsPerOutage = Math.ceil(objectCount / outages.length);
     const result = await writeDuringOutage(cluster, controlPlane, {
       kind,
-      objects: objectsPerOutage,
+      objectCount: objectsPerOutage,
     });
     written.push(...result.names);
     log(formatOutageResult(result));
@@ -229,13 +233,13 @@ function makeDeployment(replicas: number): object {
 function formatOutageResult(result: OutageResult): string {
   const {
     kind,
-    names: { length },
+    names: { length: objectCount },
     durationMs,
-    longestMs,
+    slowestWriteMs,
     failedAttempts,
     failedButWritten,
   } = result;
-  const summary = `${length} objects in ${formatSeconds(durationMs)}, the slowest in ${formatSeconds(longestMs)}`;
+  const summary = `${objectCount} objects in ${formatSeconds(durationMs)}, the slowest in ${formatSeconds(slowestWriteMs)}`;
   return `leader ${outageVerbs[kind]}: ${summary}; failed requests: ${failedAttempts}, of which applied anyway: ${failedButWritten}`;
 }
 

@@ -55,15 +55,15 @@ function writeMarkdown(dir: string, options: MatrixOptions, summaries: readonly 
 
 async function main(options: MatrixOptions): Promise<number> {
   const { json, runtime, target, seed } = options;
-  const interruption = new AbortController();
+  const abortController = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     // Handle only the first signal. A second one of the same kind kills the process without cleanup.
     process.once(signal, () => {
       stderr.write('interrupted; cleaning up\n');
-      interruption.abort(new Error('interrupted'));
+      abortController.abort(new Error('interrupted'));
     });
   }
-  const summaries = await runScenarios(options, interruption.signal);
+  const summaries = await runScenarios(options, abortController.signal);
   if (json) {
     const jsonRows = summaries.map(({ scenario: { id, fault, guarantee }, ...rest }) => ({
       id,
@@ -77,7 +77,7 @@ async function main(options: MatrixOptions): Promise<number> {
   } else stdout.write(`\n${renderTable(summaries, stdout.columns || 120)}`);
   if (options.markdownDir !== undefined) writeMarkdown(options.markdownDir, options, summaries);
   // Exit explicitly, because an interrupted scenario may still have pending waits.
-  if (interruption.signal.aborted) process.exit(130);
+  if (abortController.signal.aborted) process.exit(130);
   return summaries.some(({ verdict }) => verdict === 'broken') ? 9 : 0;
 }
 

@@ -33,7 +33,7 @@ export const operators: readonly SampleProgram[] = [
     name: 'accounts',
     bug: 'cleans up only after deletions that it has seen',
     exposedBy: ['killed-before', 'killed-after'],
-    kill: 'accounts.js',
+    killPattern: 'accounts.js',
   },
   {
     name: 'addresses',

@@ -9,8 +9,8 @@ import { systemClock } from '@corral/kit';
 /** The outcome of one request. `result` is `ok` or an error message. The times are from `systemClock`. */
 export type RequestResult = {
   readonly result: string;
-  readonly from: number;
-  readonly to: number;
+  readonly startedAt: number;
+  readonly endedAt: number;
   /** The key that the request tried to write. It is set only for v3 puts. */
   readonly key?: string;
 };
@@ -39,7 +39,7 @@ export function createV3Client(url: string, operation: Operation, defaultKey: st
       : call(client, rpcs.range.path, rpcs.range.request.encode({ key }));
   return {
     send: async (key = defaultKey) => {
-      const response = await timed(async () => {
+      const response = await timeRequest(async () => {
         const error = await send(key);
         return error === undefined ? 'ok' : formatGrpcStatus(error);
       });
@@ -76,7 +76,7 @@ export function createV2Client(url: string, operation: Operation, key: string): 
       });
       httpRequest.end(isPut ? 'value=v' : undefined);
     });
-  return { send: () => timed(send), close: () => agent.destroy() };
+  return { send: () => timeRequest(send), close: () => agent.destroy() };
 }
 
 /** Watches a key that never changes, until the stream ends or `signal` aborts. */
@@ -87,7 +87,7 @@ export function watchIdleKey(
   const metadata = new Metadata();
   if (requiresLeader) metadata.set('hasleader', 'true');
   const firstMessage = rpcs.watch.request.encode({ createRequest: { key: 'silent' } });
-  return timed(() =>
+  return timeRequest(() =>
     runStream(url, { path: rpcs.watch.path, firstMessage, metadata, signal }, () => false),
   );
 }
@@ -124,7 +124,7 @@ export async function hasKey(url: string, key: string, isLinearizable = false): 
 export function renewLease(url: string, id: bigint, signal: AbortSignal): Promise<RequestResult> {
   const { path, request, response } = rpcs.leaseKeepAlive;
   const options = { path, firstMessage: request.encode({ id }), metadata: new Metadata(), signal };
-  return timed(async () => {
+  return timeRequest(async () => {
     let ttl = 0;
     const streamResult = await runStream(url, options, (message) => {
       ttl = response.decode(message).ttl;
@@ -188,9 +188,9 @@ function connect(url: string): Client {
   });
 }
 
-async function timed(run: () => Promise<string>): Promise<RequestResult> {
-  const from = systemClock.now();
-  return { result: await run(), from, to: systemClock.now() };
+async function timeRequest(run: () => Promise<string>): Promise<RequestResult> {
+  const startedAt = systemClock.now();
+  return { result: await run(), startedAt, endedAt: systemClock.now() };
 }
 
 function formatGrpcStatus({ code, details }: Pick<StatusObject, 'code' | 'details'>): string {

@@ -91,12 +91,15 @@ export async function runOutage(
   await cluster.act(leader.name, 'start');
   await cluster.waitFor.healthy({ within: '60s' });
 
-  const sinceOutageStart = ({ result, to }: RequestResult): Outcome => ({
+  const sinceOutageStart = ({ result, endedAt }: RequestResult): Outcome => ({
     result,
-    ms: Math.max(0, to - outageStartMs),
+    ms: Math.max(0, endedAt - outageStartMs),
   });
-  const toDuration = ({ result, from, to }: RequestResult): Outcome => ({ result, ms: to - from });
-  const [plainWatch, requireLeaderWatch] = await Promise.all(watches);
+  const toDuration = ({ result, startedAt, endedAt }: RequestResult): Outcome => ({
+    result,
+    ms: endedAt - startedAt,
+  });
+  const [defaultWatch, requireLeaderWatch] = await Promise.all(watches);
   const observations = new Map<string, Outcome[]>();
   for (const { label, results } of clients) {
     const worst = findWorstOutcome(await results, outageStartMs);
@@ -110,7 +113,7 @@ export async function runOutage(
   return new Map<string, readonly Outcome[]>([
     ...observations,
     ['next write at a follower', [findLongestGap(await successTimes, outageStartMs)]],
-    ['watch at the leader', plainWatch === undefined ? [] : [sinceOutageStart(plainWatch)]],
+    ['watch at the leader', defaultWatch === undefined ? [] : [sinceOutageStart(defaultWatch)]],
     [
       'watch at the leader that asks for one',
       requireLeaderWatch === undefined ? [] : [sinceOutageStart(requireLeaderWatch)],
@@ -145,7 +148,7 @@ async function runClient(
   while (!signal.aborted) {
     // Use a unique key, so that a later read can tell whether this write was applied.
     const response = await client.send(randomUUID());
-    if (response.result !== 'ok' || response.to - response.from > slowThresholdMs)
+    if (response.result !== 'ok' || response.endedAt - response.startedAt > slowThresholdMs)
       results.push(response);
     await systemClock.sleep(requestIntervalMs);
   }
@@ -156,8 +159,12 @@ async function runClient(
 /** Returns the first request that failed during the outage, or else the slowest one. */
 function findWorstOutcome(results: readonly RequestResult[], outageStartMs: number): ClientOutcome {
   const outcomes: readonly ClientOutcome[] = results
-    .filter(({ to }) => to > outageStartMs)
-    .map(({ result, from, to, key }) => ({ result, ms: to - Math.max(outageStartMs, from), key }));
+    .filter(({ endedAt }) => endedAt > outageStartMs)
+    .map(({ result, startedAt, endedAt, key }) => ({
+      result,
+      ms: endedAt - Math.max(outageStartMs, startedAt),
+      key,
+    }));
   const longest = outcomes.reduce(
     (slowest, outcome) => (outcome.ms > slowest.ms ? outcome : slowest),
     unaffected,
@@ -173,8 +180,8 @@ async function writeAtFixedRate(url: string, signal: AbortSignal): Promise<reado
   const client = createV3Client(url, 'put', 'steady');
   const successTimes: number[] = [];
   while (!signal.aborted) {
-    void client.send().then(({ result, to }) => {
-      if (result === 'ok') successTimes.push(to);
+    void client.send().then(({ result, endedAt }) => {
+      if (result === 'ok') successTimes.push(endedAt);
     });
     await systemClock.sleep(50);
   }
@@ -191,7 +198,7 @@ function findLongestGap(successTimes: readonly number[], outageStartMs: number):
 }
 
 async function waitForExpiry(url: string, key: string): Promise<RequestResult> {
-  const from = systemClock.now();
+  const startedAt = systemClock.now();
   const expired = poll(async () => ((await hasKey(url, key)) ? undefined : true), {
     clock: systemClock,
     what: 'the lease to expire',
@@ -201,7 +208,7 @@ async function waitForExpiry(url: string, key: string): Promise<RequestResult> {
     () => 'ends',
     () => 'stays',
   );
-  return { result, from, to: systemClock.now() };
+  return { result, startedAt, endedAt: systemClock.now() };
 }
 
 async function injectOutage(cluster: Cluster, node: string, kind: OutageKind): Promise<void> {

@@ -9,7 +9,7 @@ export type SampleProgram = {
   /** The fault kinds that expose the bug. A finding of any other kind does not count. */
   readonly exposedBy: readonly string[];
   /** The value for `corral try --kill`. Only processes with this word in their command line may be killed. */
-  readonly kill?: string;
+  readonly killPattern?: string;
 };
 
 const github = 'https://github.com';
@@ -116,34 +116,34 @@ export const programs: readonly (SampleProgram & { readonly reportUrl: string })
     bug: 'locks without a lease',
     exposedBy: killFaults,
     reportUrl: `${github}/hashicorp/vault/pull/2526`,
-    kill: 'digest.js',
+    killPattern: 'digest.js',
   },
   {
     name: 'pictures',
     bug: 'never finishes work that it started before a crash',
     exposedBy: killFaults,
     reportUrl: `${github}/GeorgeMac/adagio/issues/28`,
-    kill: 'pictures.py',
+    killPattern: 'pictures.py',
   },
   {
     name: 'songs',
     bug: 'writes a record without its entry in an index',
     exposedBy: killFaults,
     reportUrl: `${github}/criticalstack/e2d/issues/5`,
-    kill: 'songs.js',
+    killPattern: 'songs.js',
   },
   {
     name: 'pages',
     bug: 'deletes the old name of a page before it writes the new one',
     exposedBy: killFaults,
     reportUrl: `${github}/sensu/sensu-go/issues/540`,
-    kill: 'rename',
+    killPattern: 'rename',
   },
   {
     name: 'lockers',
     bug: 'leaks a reservation when it crashes',
     exposedBy: killFaults,
     reportUrl: `${github}/dotmesh-io/dotmesh/issues/62`,
-    kill: 'lockers.js',
+    killPattern: 'lockers.js',
   },
 ];

@@ -91,7 +91,7 @@ async function runPrograms(series: Series, names: readonly string[]): Promise<nu
 
 /** Tests the buggy and the fixed version of a program, and prints a table row for each. */
 async function runProgram(
-  { name, bug, exposedBy, kill }: SampleProgram,
+  { name, bug, exposedBy, killPattern }: SampleProgram,
   series: Series,
   scratchDir: string,
 ): Promise<TrialResult> {
@@ -105,9 +105,13 @@ async function runProgram(
     return 'not tried';
   }
   const runVersion = (isFixed: boolean): Promise<Trial | string> =>
-    tryProgram(programDir, { isFixed, repoRoot, scratchDir, kill, flags: series.flags }).catch(
-      errorMessage,
-    );
+    tryProgram(programDir, {
+      isFixed,
+      repoRoot,
+      scratchDir,
+      killPattern,
+      flags: series.flags,
+    }).catch(errorMessage);
   // Run both concurrently, because they spend most of their time waiting.
   const [buggy, fixed] = await Promise.all([runVersion(false), runVersion(true)]);
   if (typeof buggy === 'string' || typeof fixed === 'string') {

@@ -102,12 +102,12 @@ export async function tryProgram(
     /** A temporary directory, which the caller must remove. */
     readonly scratchDir: string;
     /** The value for `corral try --kill`. */
-    readonly kill?: string | undefined;
+    readonly killPattern?: string | undefined;
     /** Extra flags for `corral try`. */
     readonly flags?: readonly string[];
   },
 ): Promise<Trial> {
-  const { isFixed, repoRoot, scratchDir, kill, flags = [] } = options;
+  const { isFixed, repoRoot, scratchDir, killPattern, flags = [] } = options;
   const { language, testFile } = detectLanguage(programDir);
   const workDir = join(scratchDir, `${basename(programDir)}${isFixed ? '-fixed' : ''}`);
   cpSync(programDir, workDir, { recursive: true });
@@ -122,7 +122,7 @@ export async function tryProgram(
   };
   const [buildProgram, ...buildArgs] = language.build ?? [];
   if (buildProgram !== undefined) execFileSync(buildProgram, buildArgs, { cwd: workDir, env });
-  const killFlags = kill === undefined ? [] : ['--kill', kill];
+  const killFlags = killPattern === undefined ? [] : ['--kill', killPattern];
   const args = ['try', '-q', '-o', 'json', '--time', '10m', ...killFlags, ...flags];
   const startMs = systemClock.now();
   const child = spawn(

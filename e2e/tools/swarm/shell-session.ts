@@ -7,7 +7,7 @@ export class ShellSession {
   exitCode = 0;
   readonly #cwd: string;
   readonly #environment: NodeJS.ProcessEnv;
-  readonly #interruption = new AbortController();
+  readonly #abortController = new AbortController();
   #processGroupId: number | undefined;
 
   constructor(cwd: string, environment: NodeJS.ProcessEnv) {
@@ -17,7 +17,7 @@ export class ShellSession {
 
   /** Runs a shell command and returns its stdout. Rejects if it fails. */
   async run(command: string): Promise<string> {
-    const { signal } = this.#interruption;
+    const { signal } = this.#abortController;
     signal.throwIfAborted();
     const { code, output } = await this.#spawn(command);
     signal.throwIfAborted();
@@ -34,7 +34,7 @@ export class ShellSession {
 
   interrupt(): void {
     this.exitCode = 130;
-    this.#interruption.abort(new Error('interrupted; cleaning up'));
+    this.#abortController.abort(new Error('interrupted; cleaning up'));
     if (this.#processGroupId !== undefined) process.kill(-this.#processGroupId, 'SIGINT');
   }
 

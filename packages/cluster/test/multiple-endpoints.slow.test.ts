@@ -16,7 +16,7 @@ async function withEtcd3(options: IOptions, use: (etcd: Etcd3) => Promise<void>)
   await use(etcd).finally(() => etcd.close());
 }
 
-async function retry<T>(request: () => PromiseLike<T>): Promise<T> {
+async function retryUntilSuccess<T>(request: () => PromiseLike<T>): Promise<T> {
   for (;;) {
     try {
       return await request();
@@ -27,14 +27,15 @@ async function retry<T>(request: () => PromiseLike<T>): Promise<T> {
 }
 
 async function writeAndRead(etcd: Etcd3): Promise<void> {
-  for (const i of [1, 2, 3, 4, 5, 6]) await retry(() => etcd.put(`jobs/${i}`).value('x'));
-  await retry(() => etcd.getAll().prefix('jobs/').count());
+  for (const i of [1, 2, 3, 4, 5, 6])
+    await retryUntilSuccess(() => etcd.put(`jobs/${i}`).value('x'));
+  await retryUntilSuccess(() => etcd.getAll().prefix('jobs/').count());
 }
 
 const applications: Readonly<Record<string, Application>> = {
   'is configured with all members': (urls) => withEtcd3({ hosts: [...urls] }, writeAndRead),
   'discovers the other members through one': async ([firstUrl = '']) => {
-    const response = await retry(() =>
+    const response = await retryUntilSuccess(() =>
       fetch(`${firstUrl}/v3/cluster/member/list`, { method: 'POST', body: '{}' }),
     );
     const { members } = (await response.json()) as { members: { clientURLs: string[] }[] };
@@ -48,8 +49,9 @@ const applications: Readonly<Record<string, Application>> = {
       await fetch(`${url}/v3/kv/${path}`, { method: 'POST', body: JSON.stringify(body) });
       failedCount -= 1;
     };
-    for (const i of [1, 2, 3, 4, 5, 6]) await retry(post('put', { key: btoa(`jobs/${i}`) }));
-    await retry(post('range', { key: btoa('jobs/'), range_end: btoa('jobs0') }));
+    for (const i of [1, 2, 3, 4, 5, 6])
+      await retryUntilSuccess(post('put', { key: btoa(`jobs/${i}`) }));
+    await retryUntilSuccess(post('range', { key: btoa('jobs/'), range_end: btoa('jobs0') }));
   },
 };
 
@@ -75,11 +77,11 @@ describe('fault injection with several endpoints', () => {
           baselineRuns.push([...proxy.seen]);
         }
         const vocabulary = learnVocabulary(baselineRuns);
-        const cases = selectFaults(baselineRuns[2]!, vocabulary).filter(
+        const faults = selectFaults(baselineRuns[2]!, vocabulary).filter(
           ({ kind }) => kind === 'answer-lost',
         );
         const hits: (readonly Partial<RequestFault>[])[] = [];
-        for (const fault of cases) {
+        for (const fault of faults) {
           proxy.begin({ failure: fault, vocabulary });
           await application(proxy.urls);
           const faultedRequests = proxy.seen.filter((request) => request.failure !== undefined);
@@ -96,8 +98,8 @@ describe('fault injection with several endpoints', () => {
         expect(formatRequests(baselineRuns[0]!).filter((name) => name.startsWith('Put'))).toEqual(
           [1, 2, 3, 4, 5, 6].map((i) => `Put jobs/${i}#1`),
         );
-        expect(cases.length).toBeGreaterThan(1);
-        expect(hits).toEqual(cases.map((fault) => [fault]));
+        expect(faults.length).toBeGreaterThan(1);
+        expect(hits).toEqual(faults.map((fault) => [fault]));
       },
     );
   }

@@ -2,9 +2,9 @@
 // etcd in a container, because current Linux distributions no longer ship etcd2.
 import { quoteUnitFileWord, shellQuote } from '@corral/kit';
 import { Scalar, YAMLMap, YAMLSeq, isMap, isSeq, parseAllDocuments } from 'yaml';
-import { copyKeysUsage, omitData } from './key-import.js';
+import { copyKeysUsage, dataOmissions } from './key-import.js';
 import type { ExportedCluster, ExportedNode, Omission, Writer } from './exported-cluster.js';
-import { rewriteDiscovery, omitPublicDiscovery } from './discovery.js';
+import { rewriteDiscovery, publicDiscoveryOmissions } from './discovery.js';
 import { formatHeader } from './header.js';
 import { copyCommand, machineDataDir, dataDirToMount, initialDataDir } from './initial-data.js';
 import { apiSettings, clientUrl, membersOf, proxiesOf } from './store-settings.js';
@@ -29,10 +29,10 @@ type FileBody = {
 };
 
 export const cloudConfigWriter: Writer = (cluster) => {
-  const omissions: Omission[] = [...cluster.omissions, ...omitData(cluster)];
+  const omissions: Omission[] = [...cluster.omissions, ...dataOmissions(cluster)];
   const files = groupByCloudConfig(cluster).map((group) => {
     const body = rewriteCloudConfig(cluster, group);
-    omissions.push(...body.omissions, ...omitPublicDiscovery(body.text, group.file));
+    omissions.push(...body.omissions, ...publicDiscoveryOmissions(body.text, group.file));
     return { group, body };
   });
   const [first, ...others] = files.map(({ group, body }) => ({
@@ -159,7 +159,7 @@ function rewriteCloudConfig(
   const section = coreos.get('etcd2');
   if (!isMap(section)) return leaveUnchanged('it has no etcd2 section');
   const discoveryUsage = rewriteDiscovery(section, cluster, node);
-  const omissions = omitUndefinedUnits(coreos, file);
+  const omissions = undefinedUnitOmissions(coreos, file);
   if (node.role === 'proxy' && cluster.store.kind === 'etcd' && !cluster.store.servesV2) {
     omissions.push({
       what: `the proxy in ${file}`,
@@ -183,7 +183,7 @@ function rewriteCloudConfig(
  * Reports the units that the file lists without defining their content. The export does not provide
  * them, so they must already exist on the machine.
  */
-function omitUndefinedUnits(coreos: YAMLMap, file: string): Omission[] {
+function undefinedUnitOmissions(coreos: YAMLMap, file: string): Omission[] {
   const units = coreos.get('units');
   const names = (isSeq(units) ? units.items : []).flatMap((unit) => {
     if (!isMap(unit) || unit.has('content')) return [];

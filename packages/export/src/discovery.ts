@@ -40,7 +40,7 @@ export function rewriteDiscovery(
  * Reports that `text` still mentions the public discovery service. This happens when the user's own
  * units or files do, because the export does not rewrite those.
  */
-export function omitPublicDiscovery(text: string, file: string): readonly Omission[] {
+export function publicDiscoveryOmissions(text: string, file: string): readonly Omission[] {
   if (!text.includes(publicDiscoveryHost)) return [];
   const instead = "use your own service instead, such as Corral's discovery-service";
   return [

@@ -39,7 +39,7 @@ export function copyKeysUsage(cluster: ExportedCluster, endpoint: string): reado
 }
 
 /** Reports that members of a real etcd start without the exported data. Used together with `copyKeysUsage`. */
-export function omitData({ store, data }: ExportedCluster): readonly Omission[] {
+export function dataOmissions({ store, data }: ExportedCluster): readonly Omission[] {
   if (store.kind === 'corral' || data === undefined) return [];
   if (data.hasSnapshot !== true && data.v2Keys === undefined) return [];
   const caveat = data.hasSnapshot === true ? ' (this omits v3 leases, users and revisions)' : '';

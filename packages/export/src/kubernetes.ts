@@ -1,7 +1,7 @@
 // Exports a cluster as Kubernetes objects: a StatefulSet of members, the Services that route to
 // them, and a PodDisruptionBudget that protects their quorum.
 import { shellQuote } from '@corral/kit';
-import { copyKeysUsage, omitData } from './key-import.js';
+import { copyKeysUsage, dataOmissions } from './key-import.js';
 import type { ExportedCluster, ExportedNode, Omission, Writer } from './exported-cluster.js';
 import { formatHeader } from './header.js';
 import { dataDirToMount, initialDataDir } from './initial-data.js';
@@ -25,10 +25,10 @@ export const kubernetesWriter: Writer = (cluster) => {
   const omissions = [
     ...cluster.omissions,
     ...cluster.machineParts,
-    ...omitNames(members, objectName(cluster.name)),
-    ...omitProxies(cluster),
-    ...omitDifferences(members),
-    ...omitData(cluster),
+    ...memberNameOmissions(members, objectName(cluster.name)),
+    ...proxyOmissions(cluster),
+    ...differingSettingOmissions(members),
+    ...dataOmissions(cluster),
   ];
   const documents = [
     formatHeader(cluster, 'Kubernetes 1.21 or later', usageLines(cluster, first), omissions) +
@@ -54,7 +54,7 @@ function objectName(clusterName: string): string {
  */
 const claimName = ({ token }: ExportedCluster): string => objectName(token);
 
-function omitNames(members: readonly ExportedNode[], name: string): readonly Omission[] {
+function memberNameOmissions(members: readonly ExportedNode[], name: string): readonly Omission[] {
   const names = members.map((member) => member.name);
   const podNames = names.map((_, i) => `${name}-${i}`);
   return [
@@ -66,7 +66,7 @@ function omitNames(members: readonly ExportedNode[], name: string): readonly Omi
   ];
 }
 
-function omitProxies(cluster: ExportedCluster): readonly Omission[] {
+function proxyOmissions(cluster: ExportedCluster): readonly Omission[] {
   const proxies = proxiesOf(cluster).map(({ name }) => name);
   if (proxies.length === 0) return [];
   return [
@@ -82,7 +82,7 @@ function omitProxies(cluster: ExportedCluster): readonly Omission[] {
  * Returns an omission for each setting that differs between members, because all pods of a
  * StatefulSet are identical.
  */
-function omitDifferences(members: readonly ExportedNode[]): readonly Omission[] {
+function differingSettingOmissions(members: readonly ExportedNode[]): readonly Omission[] {
   const [first, ...others] = members;
   const variables = new Set(members.flatMap(({ settings }) => Object.keys(settings)));
   return [...variables].flatMap((variable) => {

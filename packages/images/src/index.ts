@@ -130,12 +130,12 @@ export async function buildImages(
   }
   const base = baseName === undefined ? undefined : await inspectBaseImage(engine, baseName);
   const state: BuildState = { engine, installDir, options, base };
-  const built: BuiltImage[] = [];
+  const images: BuiltImage[] = [];
   for (const target of targets) {
     signal?.throwIfAborted();
-    built.push(await buildImage(state, target));
+    images.push(await buildImage(state, target));
   }
-  return built;
+  return images;
 }
 
 async function buildImage(state: BuildState, target: ImageTarget): Promise<BuiltImage> {

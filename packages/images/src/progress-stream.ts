@@ -15,7 +15,7 @@ export type ProgressMessage = {
  */
 export async function followProgress(
   response: NodeJS.ReadableStream,
-  onMessage: (line: ProgressMessage) => void,
+  onMessage: (message: ProgressMessage) => void,
 ): Promise<void> {
   let partialLine = '';
   const handleLine = (text: string): void => {

@@ -12,7 +12,7 @@ export type RecordedRequest = {
   readonly route: string;
   readonly query: Readonly<Record<string, string>>;
   readonly body: Buffer;
-  readonly complete: boolean;
+  readonly isBodyComplete: boolean;
 };
 
 export type FakeResponse =
@@ -27,7 +27,7 @@ export type FakeResponse =
 export class FakeEngine implements AsyncDisposable {
   readonly requests: RecordedRequest[] = [];
   /** The number of accepted connections, including those without a request. */
-  connections = 0;
+  connectionCount = 0;
   readonly engine: Engine;
   readonly #server: ReturnType<typeof createServer>;
 
@@ -54,7 +54,7 @@ export class FakeEngine implements AsyncDisposable {
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
     const fake = new FakeEngine(server, (server.address() as AddressInfo).port);
-    server.on('connection', () => (fake.connections += 1));
+    server.on('connection', () => (fake.connectionCount += 1));
     server.on('request', (request: IncomingMessage, response: ServerResponse) => {
       void fake.#handleRequest(request, response, responses);
     });
@@ -84,14 +84,14 @@ export class FakeEngine implements AsyncDisposable {
       return;
     }
     const chunks: Buffer[] = [];
-    let complete = true;
+    let isBodyComplete = true;
     try {
       for await (const chunk of request) chunks.push(chunk as Buffer);
     } catch {
-      complete = false;
+      isBodyComplete = false;
     }
     const query = Object.fromEntries(url.searchParams);
-    this.requests.push({ route, query, body: Buffer.concat(chunks), complete });
+    this.requests.push({ route, query, body: Buffer.concat(chunks), isBodyComplete });
     const reply = responses[`${route}?path=${query['path'] ?? ''}`] ??
       responses[route] ?? { status: 404, json: { message: `no response for ${route}` } };
     if (reply === 'no-response' || reply === 'disconnect') return;

@@ -129,8 +129,8 @@ describe('loading an archive', () => {
    * Returns the responses of a Docker daemon that loads corral/node:latest, labeled with the
    * content hash `hash`.
    */
-  const loadRoutes = (content: string): Parameters<typeof FakeEngine.start>[0] => {
-    const labels = { 'io.corral.image': 'node', 'io.corral.image.content': content };
+  const loadRoutes = (hash: string): Parameters<typeof FakeEngine.start>[0] => {
+    const labels = { 'io.corral.image': 'node', 'io.corral.image.content': hash };
     return {
       'POST /images/load': { lines: [{ stream: 'Loaded image: corral/node:latest\n' }] },
       'GET /images/corral/node:latest/json': {

@@ -120,7 +120,7 @@ describe('building a root image', () => {
       { query: { fromSrc: '-', repo, tag, changes: 'LABEL io.corral.image=root' } },
     ]);
     expect(fake.requests[0]!.body.toString()).toBe('system');
-    expect(fake.requests[0]!.complete).toBe(true);
+    expect(fake.requests[0]!.isBodyComplete).toBe(true);
     expect(lines[0]).toMatch(/--include=systemd,curl .*bookworm - http:\/\/m\/debian$/);
   });
 
@@ -141,7 +141,7 @@ describe('building a root image', () => {
     // The server accepts connections in order, so once this ping returns, any earlier connection
     // has been counted. The ping itself counts as one.
     await fake.engine.docker.ping().catch(() => undefined);
-    const connectionsBeforeOutput = fake.connections;
+    const connectionsBeforeOutput = fake.connectionCount;
     writeFileSync(join(tool.dir, 'made'), '');
     await building;
 
@@ -194,7 +194,7 @@ describe('building a root image', () => {
       'cannot build the node image: bootstrapping Debian failed (exit code 25)',
     );
     expect(error.details['log']).toEqual(['E: no such package: curl']);
-    expect(fake.requests.filter(({ complete }) => complete)).toEqual([]);
+    expect(fake.requests.filter(({ isBodyComplete }) => isBodyComplete)).toEqual([]);
   });
 
   it.each([

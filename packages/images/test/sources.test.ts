@@ -26,7 +26,7 @@ const targetsWithStore = [
 
 /** Applies `change` to a test installation, and returns the targets whose content hash changed. */
 function findAffectedTargets(
-  change: (writeFile: (path: string, readText: string) => void, dir: string) => void,
+  change: (writeFile: (path: string, text: string) => void, dir: string) => void,
 ): {
   readonly targets: readonly ImageTarget[];
 } {

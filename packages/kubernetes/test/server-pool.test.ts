@@ -7,7 +7,7 @@ import { ServerPool } from '../src/pool/server-pool.js';
  * Acquires a server three times, and returns whether each attempt succeeded. `failures[i]` says
  * whether the first reset of the i-th new server fails.
  */
-async function leaseThreeTimes(failures: readonly boolean[]): Promise<boolean[]> {
+async function acquireThreeTimes(failures: readonly boolean[]): Promise<boolean[]> {
   onTestFinished(() => void vi.restoreAllMocks());
   const remaining = [...failures];
   vi.spyOn(PooledServer.prototype, 'boot').mockResolvedValue();
@@ -18,18 +18,18 @@ async function leaseThreeTimes(failures: readonly boolean[]): Promise<boolean[]>
   const options = { folder: 'unused', store: { delete: () => Promise.resolve() } };
   const pool = new ServerPool(options as unknown as ConstructorParameters<typeof ServerPool>[0]);
   const spec = { key: 'a', flags: [], variables: {} };
-  const leases = [];
+  const servers = [];
   for (let i = 0; i < 3; i += 1) {
-    leases.push(await pool.lease(spec, '.', new AbortController().signal));
+    servers.push(await pool.acquire(spec, '.', new AbortController().signal));
   }
   await pool.close();
-  return leases.map((server) => server !== undefined);
+  return servers.map((server) => server !== undefined);
 }
 
 it('boots another server after a single failure', async () => {
-  expect(await leaseThreeTimes([true, false, true])).toEqual([true, true, true]);
+  expect(await acquireThreeTimes([true, false, true])).toEqual([true, true, true]);
 });
 
 it('gives up after two failures in a row', async () => {
-  expect(await leaseThreeTimes([true, true])).toEqual([false, false, false]);
+  expect(await acquireThreeTimes([true, true])).toEqual([false, false, false]);
 });

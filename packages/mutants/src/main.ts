@@ -6,15 +6,15 @@ import { runCommand } from './command/command.js';
 
 const parsed = parseCommand(process.argv.slice(2), mutants);
 if (parsed.kind === 'command') {
-  const interrupted = new AbortController();
-  process.once('SIGINT', () => interrupted.abort());
-  const code = await runCommand(parsed.command, {
+  const abortController = new AbortController();
+  process.once('SIGINT', () => abortController.abort());
+  const exitCode = await runCommand(parsed.command, {
     out: (text) => void process.stdout.write(text),
     err: (text) => void process.stderr.write(text),
-    signal: interrupted.signal,
-    code: process.env['CORRAL_JUDGED_CODE'] ?? 'unknown',
+    signal: abortController.signal,
+    codeVersion: process.env['CORRAL_JUDGED_CODE'] ?? 'unknown',
   });
-  process.exitCode = interrupted.signal.aborted ? 130 : code;
+  process.exitCode = abortController.signal.aborted ? 130 : exitCode;
 } else if (parsed.kind === 'list') {
   const lines = parsed.selected.map(
     ({ rule, name, does: description }) => `${rule.padEnd(3)} ${name.padEnd(27)} ${description}\n`,

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { mutationKey, readAccepted, formatMutation } from '../src/survivors/accepted.js';
 import { instrument, addStepCounters } from '../src/survivors/instrument.js';
 import { StepLimitError, MutationSwitch } from '../src/survivors/mutation-switch.js';
-import { repository } from '../src/trial/plant.js';
+import { repoRoot } from '../src/trial/plant.js';
 
 /** Runs a JavaScript function unmodified and with each mutation that it reaches, and returns the results. */
 function runWithMutations(source: string, ...args: readonly unknown[]): Record<string, unknown> {
@@ -111,10 +111,10 @@ it('identifies an accepted survivor by the text of its source line', () => {
 });
 
 it('finds the quoted line of every accepted survivor in its source file', () => {
-  const accepted = readAccepted(join(repository, 'packages/mutants/accepted-survivors.txt'));
+  const accepted = readAccepted(join(repoRoot, 'packages/mutants/accepted-survivors.txt'));
 
   const outdated = accepted.filter(({ file, key }) => {
-    const lines = readFileSync(join(repository, file), 'utf8').split('\n');
+    const lines = readFileSync(join(repoRoot, file), 'utf8').split('\n');
     return !lines.some((line) => line.trim() === key.split('\n')[1]);
   });
 

@@ -4,7 +4,7 @@ import { mutants } from '../src/index.js';
 import type { Mutant } from '../src/index.js';
 import { runMutant } from '../src/trial/run-mutant.js';
 
-const options = { budgetS: 60, signal: new AbortController().signal };
+const options = { budgetSeconds: 60, signal: new AbortController().signal };
 
 // Each test needs a few seconds of CPU time, and the host may be busy.
 describe('runMutant', { timeout: 300_000 }, () => {
@@ -27,7 +27,10 @@ describe('runMutant', { timeout: 300_000 }, () => {
       to: text,
     };
 
-    const verdict = await runMutant({ ...noOpMutant, violates: /./ }, { ...options, budgetS: 1 });
+    const verdict = await runMutant(
+      { ...noOpMutant, violates: /./ },
+      { ...options, budgetSeconds: 1 },
+    );
 
     expect(verdict).toMatchObject({ outcome: 'survived' });
   });

@@ -7,8 +7,10 @@ import type { ProfileName } from '../src/options/profiles.js';
 /** Runs one seed and returns its failure, if there is one. An empty `profileName` selects the default profile. */
 export async function findFailure(
   seed: number,
-  aim: string,
+  profileName: string,
 ): Promise<{ readonly invariant: string; readonly message: string } | undefined> {
-  const { failure } = await runSeed(seed, { change: profile((aim || 'swarm') as ProfileName) });
+  const { failure } = await runSeed(seed, {
+    change: profile((profileName || 'swarm') as ProfileName),
+  });
   return failure;
 }

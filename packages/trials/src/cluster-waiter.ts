@@ -18,7 +18,7 @@ export type WaitOptions = {
 export class ClusterWaiter<View extends ClusterView> {
   readonly #fetchStatus: () => Promise<View>;
   readonly #api: () => ApiName;
-  readonly #canShortenLimits: () => boolean;
+  readonly #canSpeedUpFailover: () => boolean;
 
   /**
    * `api` returns the API version that the cluster serves. If `canSpeedUpFailover` returns true,
@@ -27,11 +27,11 @@ export class ClusterWaiter<View extends ClusterView> {
   constructor(
     fetchStatus: () => Promise<View>,
     api: () => ApiName = () => 'v2',
-    canShortenLimits: () => boolean = () => false,
+    canSpeedUpFailover: () => boolean = () => false,
   ) {
     this.#fetchStatus = coalesce(fetchStatus);
     this.#api = api;
-    this.#canShortenLimits = canShortenLimits;
+    this.#canSpeedUpFailover = canSpeedUpFailover;
   }
 
   /** Waits for a leader that can reach a quorum. `options.not` excludes a node, such as the previous leader. */
@@ -44,7 +44,7 @@ export class ClusterWaiter<View extends ClusterView> {
       description,
       ({ nodes, leader }) => {
         const candidate = nodes.find(({ name }) => name === leader && name !== excluded);
-        return candidate === undefined || isDeposed(candidate, nodes) ? undefined : candidate;
+        return candidate === undefined || hasLostQuorum(candidate, nodes) ? undefined : candidate;
       },
       options,
     );
@@ -110,14 +110,14 @@ export class ClusterWaiter<View extends ClusterView> {
       if (!(error instanceof PollTimeoutError)) throw error;
       const state = lastStatus === undefined ? 'no response' : describeCluster(lastStatus);
       const message = `waited ${timeoutMs} ms for ${description}; current state: ${state}`;
-      const advice = suggestQuickFailover(timeoutMs, this.#canShortenLimits());
+      const advice = suggestQuickFailover(timeoutMs, this.#canSpeedUpFailover());
       throw new ClusterError('E_TIMEOUT', `${message}${advice}`, { cause: error });
     }
   }
 }
 
 /** Whether a leader has lost its quorum. Such a node still reports itself as the leader until it notices. */
-function isDeposed({ name, raft, faults }: NodeView, nodes: readonly NodeView[]): boolean {
+function hasLostQuorum({ name, raft, faults }: NodeView, nodes: readonly NodeView[]): boolean {
   const voters = nodes.filter((node) => node.role === 'central' && node.raft?.learner !== true);
   const unreachable = voters.filter(
     (other) =>

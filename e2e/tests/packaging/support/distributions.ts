@@ -134,15 +134,15 @@ export function useDistributions(
  * supported Node version.
  */
 export function installedDistributions(): readonly (readonly [string, Distribution])[] {
-  return listSupportedNodes().map(([version, node]) => [
+  return listSupportedNodeBinaries().map(([version, node]) => [
     `installed commands, Node ${version}`,
     new Distribution(node),
   ]);
 }
 
 /** Returns the version and path of the current Node, and of each supported Node in CORRAL_TEST_NODES. */
-function listSupportedNodes(): readonly (readonly [string, string])[] {
-  const extraNodes = listConfiguredNodes().filter(
+function listSupportedNodeBinaries(): readonly (readonly [string, string])[] {
+  const extraNodes = listConfiguredNodeBinaries().filter(
     ([version]) => checkNodeVersion(version.slice(1)) === undefined,
   );
   if (extraNodes.length === 0) {
@@ -154,7 +154,7 @@ function listSupportedNodes(): readonly (readonly [string, string])[] {
 }
 
 /** Returns the version and path of each Node binary in CORRAL_TEST_NODES, a colon-separated list of paths. */
-export function listConfiguredNodes(): readonly (readonly [string, string])[] {
+export function listConfiguredNodeBinaries(): readonly (readonly [string, string])[] {
   const paths = (process.env['CORRAL_TEST_NODES'] ?? '').split(':').filter((path) => path !== '');
   return paths.map((node) => {
     const { stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' });

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { freePorts } from '@corral/kit/testing';
 
-export type MemberPlan = {
+export type MemberConfig = {
   readonly name: string;
   readonly url: string;
   readonly peerUrl: string;
@@ -10,11 +10,11 @@ export type MemberPlan = {
   readonly args: readonly string[];
 };
 
-export async function planMembers(
+export async function createMemberConfigs(
   dir: string,
   names: readonly string[],
   scheme: 'http' | 'https' = 'http',
-): Promise<readonly MemberPlan[]> {
+): Promise<readonly MemberConfig[]> {
   const ports = await freePorts(2 * names.length);
   return names.map((name, i) => {
     const url = `${scheme}://127.0.0.1:${ports[2 * i] ?? 0}`;
@@ -37,6 +37,6 @@ export async function planMembers(
   });
 }
 
-export function initialClusterFlag(...plans: readonly MemberPlan[]): readonly string[] {
-  return ['--initial-cluster', plans.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join()];
+export function initialClusterFlag(...members: readonly MemberConfig[]): readonly string[] {
+  return ['--initial-cluster', members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join()];
 }

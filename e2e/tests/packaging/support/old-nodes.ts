@@ -5,7 +5,7 @@ import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { checkNodeVersion } from '@corral/kit/needed-node';
-import { listConfiguredNodes, createTempDir } from './distributions.js';
+import { listConfiguredNodeBinaries, createTempDir } from './distributions.js';
 import type { RunResult } from './distributions.js';
 
 /**
@@ -23,14 +23,14 @@ Object.defineProperty(process, 'version', { value: 'v${fakeVersion}' });
  * Runs a command on each unsupported Node version. Each result includes the error message that the
  * command is expected to print.
  */
-export async function runOnOldNodes(
+export async function runOnOldNodeVersions(
   file: string,
   args: readonly string[] = [],
 ): Promise<readonly (RunResult & { readonly expectedStderr: string })[]> {
   await using tempDir = await createTempDir();
   const preload = join(tempDir.path, 'pretend.cjs');
   await writeFile(preload, fakeVersionScript);
-  const oldNodes = listConfiguredNodes().filter(
+  const oldNodes = listConfiguredNodeBinaries().filter(
     ([version]) => checkNodeVersion(version.slice(1)) !== undefined,
   );
   const nodes = [

@@ -17,7 +17,7 @@ import type { ScenarioContext } from '../harness/context.js';
 import { waitUntil } from '../harness/polling.js';
 import { findDataDir } from './data-dir.js';
 
-const ballastFile = 'ballast';
+const fillerFile = 'ballast';
 
 /** Returns the reason why a volume cannot be mounted here, or undefined if it can. */
 export function volumeSkipReason(runtime: RuntimeKind): string | undefined {
@@ -80,7 +80,7 @@ export class Volume {
     context.defer(async () => {
       await cluster.act(node, 'stop');
       if (volume.#isPoweredOff) await volume.restorePower();
-      volume.free();
+      volume.freeSpace();
       copyDir(dir, backupDir);
       volume.#unmount();
       rmSync(dir, { recursive: true });
@@ -97,7 +97,7 @@ export class Volume {
 
   /** Writes a filler file until the volume has no space left. */
   fill(): void {
-    const file = openSync(join(this.dir, ballastFile), 'w');
+    const file = openSync(join(this.dir, fillerFile), 'w');
     for (let bytes = 1024 * 1024; bytes >= 512;) {
       try {
         writeSync(file, Buffer.alloc(bytes, 1));
@@ -109,8 +109,8 @@ export class Volume {
     this.#context.recordFault('disk full');
   }
 
-  free(): void {
-    rmSync(join(this.dir, ballastFile), { force: true });
+  freeSpace(): void {
+    rmSync(join(this.dir, fillerFile), { force: true });
   }
 
   /**

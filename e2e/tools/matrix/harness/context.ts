@@ -64,7 +64,7 @@ export class ScenarioContext {
   readonly notes: string[] = [];
   readonly violations: string[] = [];
   /** Limits that were exceeded while the host was too busy to count them as violations. */
-  readonly inconclusive: string[] = [];
+  readonly inconclusiveReasons: string[] = [];
   /**
    * The reason why this host cannot inject the scenario's fault, if that became apparent only while
    * injecting it.
@@ -123,13 +123,13 @@ export class ScenarioContext {
    * workload too. All of them are checked at the end of the scenario.
    */
   async startWorkload(
-    options: WorkloadOptions & { readonly watched?: boolean } = {},
+    options: WorkloadOptions & { readonly hasWatchers?: boolean } = {},
   ): Promise<Workload> {
-    const { watched = true, ...workloadOptions } = options;
+    const { hasWatchers = true, ...workloadOptions } = options;
     const { api, seed } = this;
     const isV3 = api === 'v3';
     const isFirst = this.workloads.length === 0;
-    const watcherCount = isV3 && watched ? 2 : 0;
+    const watcherCount = isV3 && hasWatchers ? 2 : 0;
     const workload = this.cluster.workload({
       api,
       seed,
@@ -145,7 +145,7 @@ export class ScenarioContext {
       this.workloads.push(lockWorkload);
       await lockWorkload.start();
     }
-    if (watched && !isV3)
+    if (hasWatchers && !isV3)
       this.watchers.push(await Watcher.start(await this.createClient(), workload, 'watcher'));
     await this.waitForWrites(workload, 20);
     return workload;
@@ -211,7 +211,7 @@ export class ScenarioContext {
     const limitText =
       max === undefined ? `at least ${min ?? ''}` : `at most ${roundForDisplay(max)}`;
     if (unit === 'ms' && max !== undefined && slowdown > slowdownMax) {
-      this.inconclusive.push(
+      this.inconclusiveReasons.push(
         `${name}: ${metric.value} ms, expected at most ${roundForDisplay(max)}`,
       );
       return;
@@ -234,7 +234,7 @@ export class ScenarioContext {
     const isHostIdle = this.slowdown < slowdownMax;
     this.recordMetric(name, changes, '', isHostIdle ? { max } : {});
     if (isHostIdle || changes <= max) return;
-    this.inconclusive.push(`${name}: ${changes}, expected at most ${max}`);
+    this.inconclusiveReasons.push(`${name}: ${changes}, expected at most ${max}`);
   }
 
   /** The host's slowdown factor since the scenario started, relative to an idle host. */

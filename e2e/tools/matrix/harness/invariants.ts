@@ -27,9 +27,9 @@ export async function checkInvariants(context: ScenarioContext): Promise<void> {
   });
   context.recordMetric('stores converged after', convergenceMs, 'ms', { max: 10_000 });
   context.recordMetric('host slowdown', context.slowdown, 'times');
-  const { doubleLeaderTerms } = leaders;
-  if (doubleLeaderTerms.length > 0)
-    context.violations.push(`two leaders in one term: ${doubleLeaderTerms.join('; ')}`);
+  const { termsWithMultipleLeaders } = leaders;
+  if (termsWithMultipleLeaders.length > 0)
+    context.violations.push(`two leaders in one term: ${termsWithMultipleLeaders.join('; ')}`);
 }
 
 /**

@@ -45,7 +45,7 @@ export class LeaderTracker {
   }
 
   /** Describes each term in which more than one node claimed to be the leader. */
-  get doubleLeaderTerms(): readonly string[] {
+  get termsWithMultipleLeaders(): readonly string[] {
     return [...this.#leadersByTerm]
       .filter(([, names]) => names.size > 1)
       .map(([term, names]) => `term ${term}: ${[...names].join(' and ')}`);

@@ -25,17 +25,17 @@ export class Watcher {
     client: EtcdClient;
     workload: Workload;
     name: string;
-    from: number;
+    startIndex: number;
   }) {
     this.#client = options.client;
     this.workload = options.workload;
     this.#name = options.name;
-    this.#startIndex = options.from;
+    this.#startIndex = options.startIndex;
   }
 
   static async start(client: EtcdClient, workload: Workload, name: string): Promise<Watcher> {
     const { etcdIndex } = await client.keys.get('', { quorum: true });
-    const watcher = new Watcher({ client, workload, name, from: etcdIndex + 1 });
+    const watcher = new Watcher({ client, workload, name, startIndex: etcdIndex + 1 });
     watcher.#watchLoop = watcher.#watch();
     // Avoid an unhandled rejection. `close` awaits this promise later and rethrows the error.
     watcher.#watchLoop.catch(() => undefined);

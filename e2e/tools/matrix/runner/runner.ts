@@ -54,7 +54,7 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
   const skipReason = needsCorralStore
     ? "the scenario requires Corral's store"
     : scenario.skipReason?.(runtime);
-  const identity = { scenario, runtime, seed };
+  const runInfo = { scenario, runtime, seed };
   const emptyObservations: Pick<RunResult, 'injected' | 'metrics' | 'notes'> &
     Partial<ScenarioContext> = {
     injected: [],
@@ -63,7 +63,7 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
   };
   if (skipReason !== undefined) {
     return {
-      ...identity,
+      ...runInfo,
       ...emptyObservations,
       verdict: 'not here',
       violations: [skipReason],
@@ -71,15 +71,15 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
     };
   }
   const startMs = systemClock.now();
-  const reasons: string[] = [];
+  const errorMessages: string[] = [];
   let context: ScenarioContext | undefined;
   try {
     const storeOptions = store === 'etcd' ? { store } : {};
-    const booting = bootTestCluster(
+    const bootPromise = bootTestCluster(
       { workers: 0, ...scenario.cluster, ...storeOptions, runtime },
       signal,
     );
-    await using cluster = await booting.catch((error: unknown) => {
+    await using cluster = await bootPromise.catch((error: unknown) => {
       throw new Error(`the cluster failed to boot: ${errorMessage(error)}`, { cause: error });
     });
     context = new ScenarioContext({
@@ -93,25 +93,29 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
     });
     await runAndCheck(scenario, context, signal);
   } catch (error) {
-    reasons.push(errorMessage(error));
+    errorMessages.push(errorMessage(error));
   }
   const {
     injected,
     metrics,
     notes,
     unavailableReason,
-    inconclusive = [],
+    inconclusiveReasons = [],
     slowdown = 1,
   } = context ?? emptyObservations;
-  const allReasons = [...(context?.violations ?? []), ...reasons];
+  const violations = [...(context?.violations ?? []), ...errorMessages];
   const durationMs = systemClock.now() - startMs;
-  const observations = { ...identity, injected, metrics, notes, durationMs };
-  if (allReasons.length > 0) return { ...observations, verdict: 'broken', violations: allReasons };
+  const observations = { ...runInfo, injected, metrics, notes, durationMs };
+  if (violations.length > 0) return { ...observations, verdict: 'broken', violations };
   if (unavailableReason !== undefined)
     return { ...observations, verdict: 'not here', violations: [unavailableReason] };
-  if (inconclusive.length === 0) return { ...observations, verdict: 'held', violations: [] };
+  if (inconclusiveReasons.length === 0) return { ...observations, verdict: 'held', violations: [] };
   const slowdownNote = `the host was ${slowdown.toFixed(1)} times slower than when idle`;
-  return { ...observations, verdict: 'not judged', violations: [...inconclusive, slowdownNote] };
+  return {
+    ...observations,
+    verdict: 'not judged',
+    violations: [...inconclusiveReasons, slowdownNote],
+  };
 }
 
 /**

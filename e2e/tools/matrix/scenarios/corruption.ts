@@ -51,7 +51,7 @@ export const corruptionScenarios: readonly Scenario[] = [
     guarantee:
       'the member learns of the loss from the leader and stops with a clear error; replacing it restores the cluster',
     run: (context) =>
-      damageFollower(context, lostEntriesPattern, (dataDir) => {
+      corruptFollower(context, lostEntriesPattern, (dataDir) => {
         const path = listWalSegments(dataDir).at(-1) ?? '';
         const end = findEndOfData(path);
         zeroRange(path, end - 600, end);
@@ -64,7 +64,7 @@ export const corruptionScenarios: readonly Scenario[] = [
     guarantee:
       'the member refuses to start and logs why; the others continue; replacing it restores the cluster',
     run: (context) =>
-      damageFollower(context, /is damaged at offset/, (dataDir) => {
+      corruptFollower(context, /is damaged at offset/, (dataDir) => {
         const path = listWalSegments(dataDir)[0] ?? '';
         flipBit(path, Math.floor(findEndOfData(path) / 2));
       }),
@@ -76,7 +76,7 @@ export const corruptionScenarios: readonly Scenario[] = [
     guarantee:
       'the member refuses to start and logs why; the others continue; replacing it restores the cluster',
     run: (context) =>
-      damageFollower(
+      corruptFollower(
         context,
         /no valid snapshot .* covers the earlier entries|are missing/,
         (dataDir) => rmSync(listWalSegments(dataDir)[0] ?? ''),
@@ -115,7 +115,7 @@ export const corruptionScenarios: readonly Scenario[] = [
     guarantee:
       'the member does not vote under its old ID, and stops with a remedy; replacing it restores the cluster',
     run: (context) =>
-      damageFollower(
+      corruptFollower(
         context,
         /has previously registered|has already been bootstrapped/,
         (dataDir) => rmSync(dataDir, { recursive: true }),
@@ -136,7 +136,7 @@ export const corruptionScenarios: readonly Scenario[] = [
  * matches `expectedError`, while the other members keep serving. It is then replaced with a new
  * member.
  */
-async function damageFollower(
+async function corruptFollower(
   context: ScenarioContext,
   expectedError: RegExp,
   corrupt: (dataDir: string) => void,

@@ -63,10 +63,10 @@ export const crashScenarios: readonly Scenario[] = [
       await context.waitForWrites(workload, 200);
       await Promise.all(names.map((name) => context.kill(name)));
       const startActions = names.slice(1).map((name) => () => context.cluster.act(name, 'start'));
-      const startMs = await context.measureMs(() =>
+      const startupMs = await context.measureMs(() =>
         Promise.all(startActions.map((startNode) => startNode())),
       );
-      context.recordMetric('majority up after', startMs, 'ms');
+      context.recordMetric('majority up after', startupMs, 'ms');
       context.recordMetric(
         'writes resumed after',
         await context.measureMs(() => context.waitForWrites(workload, 1)),
@@ -104,9 +104,9 @@ async function killRepeatedly(context: ScenarioContext): Promise<void> {
     await context.sleep(prng.below(1_000));
   }
   await context.waitForWrites(workload, 50);
-  const third = Math.ceil(restartTimesMs.length / 3);
-  const firstThirdMs = median(restartTimesMs.slice(0, third));
-  const lastThirdMs = median(restartTimesMs.slice(-third));
+  const sliceLength = Math.ceil(restartTimesMs.length / 3);
+  const firstThirdMs = median(restartTimesMs.slice(0, sliceLength));
+  const lastThirdMs = median(restartTimesMs.slice(-sliceLength));
   context.recordMetric('kills', restartTimesMs.length);
   context.recordMetric('restart time, first third', firstThirdMs, 'ms');
   context.recordMetric('restart time, last third', lastThirdMs, 'ms', {

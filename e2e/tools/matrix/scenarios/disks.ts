@@ -195,7 +195,7 @@ async function fillDisks(
     const readError = await client.keys.get('/large').then(() => '', errorMessage);
     context.check('reads continue', readError === '', readError);
   }
-  for (const volume of volumes.values()) volume.free();
+  for (const volume of volumes.values()) volume.freeSpace();
   const recoveryMs = await context.measureMs(async () => {
     await context.waitForHealthy(30_000);
     await context.waitForWrites(workload, 10);

@@ -46,7 +46,7 @@ async function runSoak(context: ScenarioContext): Promise<void> {
   const deadline = startMs + (context.minutes ?? soakMinutes) * minuteMs;
   const workload = await context.startWorkload(soakWorkloadOptions);
   const faultGenerator = createFaultGenerator(context, 3);
-  const finishTrend = trackResourceGrowth(context);
+  const checkResourceGrowth = trackResourceGrowth(context);
   let faultCount = 0;
   let slowestRecoveryMs = 0;
   for (let nextFaultAt = startMs; systemClock.now() < deadline; nextFaultAt += minuteMs) {
@@ -62,7 +62,7 @@ async function runSoak(context: ScenarioContext): Promise<void> {
   await context.sleep(Math.max(0, deadline - systemClock.now()));
   context.recordMetric('faults', faultCount);
   context.recordMetric('recovered after', slowestRecoveryMs, 'ms', { max: 30_000 });
-  await finishTrend();
+  await checkResourceGrowth();
   await compareWithFreshCluster(context, workload);
 }
 
@@ -103,7 +103,7 @@ async function runMillionOperations(context: ScenarioContext): Promise<void> {
     clients: 256,
     keys: 2_000,
     through: await context.memberNames(),
-    watched: false,
+    hasWatchers: false,
   });
   // Affect only one member at a time, so that the cluster keeps its quorum and operations keep
   // completing.

@@ -23,7 +23,7 @@ const eventCount = 3;
  * The number of file descriptors to leave unused for the rest of this process. The nodes inherit
  * the same limit.
  */
-const reservedSockets = 2_000;
+const reservedFileDescriptors = 2_000;
 /**
  * The connection limit on the Docker runtime, where every published port goes through docker-proxy.
  * In Docker 20.10, docker-proxy crashed at 3,600 connections and left the node unreachable.
@@ -204,7 +204,9 @@ function capSocketCount(context: ScenarioContext, requested: number): number {
   const limits = readFileSync('/proc/self/limits', 'utf8');
   const [, softLimit = '1024'] = /^Max open files\s+(\d+)/m.exec(limits) ?? [];
   const isDocker = context.runtime === 'docker';
-  const socketsMax = isDocker ? dockerProxyConnectionsMax : Number(softLimit) - reservedSockets;
+  const socketsMax = isDocker
+    ? dockerProxyConnectionsMax
+    : Number(softLimit) - reservedFileDescriptors;
   const count = Math.max(100, Math.min(requested, socketsMax));
   if (count < requested) {
     const reason = isDocker

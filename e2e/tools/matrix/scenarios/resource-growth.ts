@@ -36,13 +36,13 @@ export function trackResourceGrowth(context: ScenarioContext): () => Promise<voi
   });
   return async () => {
     await stopPolling();
-    const third = Math.ceil(samples.length / 3);
+    const sliceLength = Math.ceil(samples.length / 3);
     for (const [i, { name, unit, allowedGrowth }] of resources.entries()) {
       const values = samples.map((sample) => sample[i] ?? Number.NaN);
-      const initialMedian = median(values.slice(0, third));
+      const initialMedian = median(values.slice(0, sliceLength));
       context.recordMetric(`${name} at the start`, initialMedian, unit);
       const max = 1.5 * initialMedian + allowedGrowth;
-      context.recordMetric(`${name} at the end`, median(values.slice(-third)), unit, { max });
+      context.recordMetric(`${name} at the end`, median(values.slice(-sliceLength)), unit, { max });
     }
   };
 }

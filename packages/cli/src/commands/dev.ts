@@ -35,7 +35,7 @@ export type DevFlags = CommonOptions & {
 
 /** Changes are debounced, because editors write a file in several steps. */
 const debounceMs = 20;
-const shownProblemsMax = 10;
+const printedProblemsMax = 10;
 
 export async function runDev(
   componentName: string | undefined,
@@ -257,7 +257,7 @@ async function reportTypeCheck(
     });
   }
   const problems =
-    typeReport.state === 'checked' ? typeReport.problems.slice(0, shownProblemsMax) : [];
+    typeReport.state === 'checked' ? typeReport.problems.slice(0, printedProblemsMax) : [];
   for (const problem of problems)
     progress.on({ kind: 'warning', text: formatBuildProblem(problem) });
   progress.close();

@@ -199,7 +199,7 @@ export async function injectLinkFault(
   context: Context,
 ): Promise<void> {
   const amounts = linkFaults[kind].measures.map(
-    (name) => [name, readMeasure(name, flags)] as const,
+    (name) => [name, readFaultParameter(name, flags)] as const,
   );
   const { delay, jitter, loss } = flags;
   const amountText = [delay, jitter === undefined ? undefined : `0..${jitter}`, flags.rate, loss]
@@ -230,7 +230,10 @@ export async function injectLinkFault(
 }
 
 /** Parses the option for a fault parameter, such as `--delay` or `--loss`. Throws UsageError. */
-function readMeasure(name: keyof typeof faultParameters, flags: FaultFlags): number | undefined {
+function readFaultParameter(
+  name: keyof typeof faultParameters,
+  flags: FaultFlags,
+): number | undefined {
   const { flag, value } = faultParameters[name];
   const [option, text] = [`--${flag}`, flags[flag]];
   if (value === 'duration') return readDuration(option, text);

@@ -14,7 +14,7 @@ import type { Context } from '../context/context.js';
 import { UsageError } from '../render/error.js';
 import type { CommonOptions } from '../options/output-format.js';
 import { findNode, openCluster } from '../options/options.js';
-import { centralUrls, explainFailure, requireRunning } from './etcdctl/etcdctl.js';
+import { centralUrls, explainQuorumLoss, requireRunning } from './etcdctl/etcdctl.js';
 import { loadStatusView } from '../status-view/report.js';
 
 /** fleetctl flags that would select a different fleet. */
@@ -60,7 +60,7 @@ export async function runFleetctl(
     runProgram: rejectHostProgram,
     startProgram: rejectHostProgram,
   });
-  if (code !== 0) await explainFailure(cluster, context);
+  if (code !== 0) await explainQuorumLoss(cluster, context);
   return code;
 }
 

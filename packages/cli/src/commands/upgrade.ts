@@ -26,7 +26,7 @@ export async function runUpgrade(flags: UpgradeFlags, context: Context): Promise
   const cluster = await openCluster(undefined, flags, context);
   const isTable = format !== 'json' && format !== 'yaml';
   if (flags.plan === true) {
-    const plan = await withUpgradeOptions(cluster, flags, context, (options) =>
+    const plan = await runWithProgressAndTimeout(cluster, flags, context, (options) =>
       cluster.upgradePlan(options),
     );
     if (isTable) printOut(context, describePlan(plan));
@@ -35,7 +35,7 @@ export async function runUpgrade(flags: UpgradeFlags, context: Context): Promise
   }
   const resumeHint: Hint = `to resume: corral upgrade${formatSourceOption(flags)}${nameFlag(cluster.name)}`;
   context.onLeave({ undoing: 'The upgrade stops after the node in progress', hint: resumeHint });
-  const report = await withUpgradeOptions(cluster, flags, context, (options) =>
+  const report = await runWithProgressAndTimeout(cluster, flags, context, (options) =>
     cluster.upgrade(options),
   ).finally(() => {
     if (context.signal.aborted) printErr(context, `${resumeHint}\n`);
@@ -45,7 +45,7 @@ export async function runUpgrade(flags: UpgradeFlags, context: Context): Promise
   context.signal.throwIfAborted();
 }
 
-function withUpgradeOptions<T>(
+function runWithProgressAndTimeout<T>(
   cluster: Cluster,
   flags: UpgradeFlags,
   context: Context,

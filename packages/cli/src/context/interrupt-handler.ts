@@ -29,12 +29,12 @@ export class InterruptHandler {
   #cause: InterruptCause | undefined;
   #notice: InterruptNotice | undefined;
   /** How many duplicate signals to ignore. npm forwards a Ctrl-C that the terminal has already delivered. */
-  #expectedNpmSignals: number;
+  #duplicateSignalsToIgnore: number;
 
   constructor({ process, ignoresHangUp }: InterruptHandlerOptions) {
     this.#process = process;
     this.#ignoresHangUp = ignoresHangUp;
-    this.#expectedNpmSignals = isChildOfNpm(process.ppid) ? 1 : 0;
+    this.#duplicateSignalsToIgnore = isChildOfNpm(process.ppid) ? 1 : 0;
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
       process.on(signal, () => this.#onSignal(signal));
     }
@@ -42,7 +42,7 @@ export class InterruptHandler {
     for (const stream of [stdin, stdout, stderr]) {
       stream.on('error', (error: Error) => this.#onStreamError(stream, error));
     }
-    releaseDeadTerminals(process);
+    closeLostTerminalsOnExit(process);
   }
 
   get signal(): AbortSignal {
@@ -93,7 +93,7 @@ export class InterruptHandler {
     // Both the shell and the kernel send SIGHUP for a closed terminal, so a second one is not a
     // request to exit immediately.
     else if (signal === 'SIGHUP') return;
-    else if (this.#expectedNpmSignals > 0) this.#expectedNpmSignals -= 1;
+    else if (this.#duplicateSignalsToIgnore > 0) this.#duplicateSignalsToIgnore -= 1;
     else this.#exitImmediately();
   }
 
@@ -138,7 +138,7 @@ function isChildOfNpm(ppid: number): boolean {
  * On exit, closes the descriptors of terminals that have gone away. Node would otherwise abort
  * while it tries to restore their mode (nodejs/node#51519).
  */
-function releaseDeadTerminals(process: NodeJS.Process): void {
+function closeLostTerminalsOnExit(process: NodeJS.Process): void {
   const terminals = [0, 1, 2].filter((fd) => isatty(fd));
   process.on('exit', () => {
     for (const fd of terminals.filter((descriptor) => !isatty(descriptor))) closeSync(fd);

@@ -185,16 +185,20 @@ async function chooseName(
 }
 
 export function readStore(text: string | undefined): ClusterSpec['store'] {
-  return text === undefined ? undefined : oneOf('--store', text, ['corral', 'etcd'] as const);
+  return text === undefined ? undefined : readChoice('--store', text, ['corral', 'etcd'] as const);
 }
 
 /** Parses `--failover`. Throws UsageError. */
 export function readFailover(text: string | undefined): ClusterSpec['failover'] {
-  return text === undefined ? undefined : oneOf('--failover', text, failoverModes);
+  return text === undefined ? undefined : readChoice('--failover', text, failoverModes);
 }
 
 /** Returns `text` if it is one of `choices`, and throws UsageError otherwise. */
-export function oneOf<T extends string>(option: string, text: string, choices: readonly T[]): T {
+export function readChoice<T extends string>(
+  option: string,
+  text: string,
+  choices: readonly T[],
+): T {
   const choice = choices.find((candidate) => candidate === text);
   if (choice !== undefined) return choice;
   throw new UsageError(`${option} ${text}: expected one of: ${choices.join(', ')}`);

@@ -71,7 +71,7 @@ type Finding = {
  * Limits the findings that are printed. Each repeats its whole source line, so a long line with
  * many findings would produce quadratic output.
  */
-const shownFindingsMax = 20;
+const printedFindingsMax = 20;
 
 /** Matches the color codes that programs write to their logs. */
 const colorCodePattern = /\u001b\[[\d;]*m/g;
@@ -92,8 +92,8 @@ function printDetails(details: Readonly<Record<string, unknown>>, context: Conte
     context.streams.stderr(escapeForTerminal(`  | ${line.replace(colorCodePattern, '')}\n`));
   }
   const lines = text.split('\n');
-  const shownFindings = findings.slice(0, shownFindingsMax);
-  for (const [i, { line, column, message = '', hint }] of shownFindings.entries()) {
+  const printedFindings = findings.slice(0, printedFindingsMax);
+  for (const [i, { line, column, message = '', hint }] of printedFindings.entries()) {
     const source = lines[line - 1];
     if (source === undefined || line < 1) continue;
     const margin = ' '.repeat(String(line).length);
@@ -102,7 +102,10 @@ function printDetails(details: Readonly<Record<string, unknown>>, context: Conte
     const excerpt = `  ${line} | ${source}\n  ${margin} | ${' '.repeat(column - 1)}^${annotation}\n`;
     context.streams.stderr(escapeForTerminal(`  ${file}\n${excerpt}`));
   }
-  if (findings.length === shownFindings.length) return;
+  if (findings.length === printedFindings.length) return;
   const listAllHint: Hint = `to list all: corral cloud-config check ${shellQuote(file)}`;
-  printErr(context, `  ${findings.length - shownFindings.length} more not shown; ${listAllHint}\n`);
+  printErr(
+    context,
+    `  ${findings.length - printedFindings.length} more not shown; ${listAllHint}\n`,
+  );
 }

@@ -252,7 +252,7 @@ function formatDevCell({ dev, code }: NodeStatus, hasMixedCode: boolean): string
 }
 
 /** The number of fleet units to list without `-o wide`. */
-const shownUnitsMax = 20;
+const listedUnitsMax = 20;
 
 /** Lists fleet's units, except the inactive ones. Returns no lines if none remain. */
 function fleetLines(fleet: FleetStatus | null, wide: boolean): readonly string[] {
@@ -261,10 +261,10 @@ function fleetLines(fleet: FleetStatus | null, wide: boolean): readonly string[]
   const { units } = fleet;
   const activeUnits = units.filter((unit) => unit.wanted !== 'inactive');
   if (activeUnits.length === 0) return [];
-  const shownUnits = wide ? activeUnits : activeUnits.slice(0, shownUnitsMax);
-  const hiddenCount = activeUnits.length - shownUnits.length;
+  const listedUnits = wide ? activeUnits : activeUnits.slice(0, listedUnitsMax);
+  const hiddenCount = activeUnits.length - listedUnits.length;
   const rows = formatTable(
-    shownUnits.map((unit) => [`  ${unit.name}`, formatPlacement(unit)]),
+    listedUnits.map((unit) => [`  ${unit.name}`, formatPlacement(unit)]),
   ).split('\n');
   return [
     'fleet',

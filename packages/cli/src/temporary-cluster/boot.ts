@@ -54,8 +54,8 @@ export function formatBootFlags(flags: BootFlags): readonly string[] {
 
 /** Throws UsageError for flags that conflict. */
 export function checkBootFlags({ tls, kubernetes, controllers, port, env }: BootFlags): void {
-  const isAddressGiven = [readPorts(port) ?? [], readEnvTemplates(env)].flat().length > 0;
-  if (isAddressGiven && kubernetes === true) {
+  const hasAddressFlag = [readPorts(port) ?? [], readEnvTemplates(env)].flat().length > 0;
+  if (hasAddressFlag && kubernetes === true) {
     throw new UsageError(
       `${port === undefined ? '--env' : '--port'} only applies to etcd clients; with --kubernetes, tests find the API server through KUBECONFIG`,
     );

@@ -26,7 +26,7 @@ const home = createTempHome(afterAll);
 const environment = { HOME: home };
 const corral = (...args: readonly string[]): Promise<RunResult> =>
   runInProcess(args, { home, environment });
-const corralBinary = (...args: readonly string[]): Promise<RunResult> =>
+const corralSubprocess = (...args: readonly string[]): Promise<RunResult> =>
   runAsSubprocess(args, { home });
 const corralJson = async (...args: readonly string[]): Promise<Status> => {
   const result = await corral(...args, '-o', 'json');
@@ -36,7 +36,7 @@ const corralJson = async (...args: readonly string[]): Promise<Status> => {
 let up: RunResult;
 
 beforeAll(async () => {
-  up = await corralBinary('up', '--central', '3', '--workers', '1', '--failover', 'quick');
+  up = await corralSubprocess('up', '--central', '3', '--workers', '1', '--failover', 'quick');
 });
 
 afterAll(async () => {
@@ -128,7 +128,7 @@ describe('status and ls', () => {
 
 describe('commands on a running cluster', () => {
   it('runs etcdctl against the cluster and passes its exit code through', async () => {
-    expect(await corralBinary('etcdctl', 'set', '/hello', 'world')).toMatchObject({
+    expect(await corralSubprocess('etcdctl', 'set', '/hello', 'world')).toMatchObject({
       code: 0,
       stdout: 'world\n',
     });

@@ -37,7 +37,7 @@ import type { FaultOptions } from './fault-shorthands.js';
 import { resolveTarget, listStoreAddresses } from '../model/status/targets.js';
 import { checkSpec } from '../model/planner/check-spec.js';
 import {
-  warnOfChangedFiles,
+  listChangedFileWarnings,
   listDifferences,
   clusterExistsError,
 } from '../model/planner/differences.js';
@@ -138,7 +138,7 @@ export class Cluster extends FaultShorthands {
     } catch (error) {
       // The daemon exits after a failed boot. Wait for the exit, so that the next `up` with this
       // name does not connect to the old daemon. If waiting fails, still report the boot error.
-      await cluster.#daemon.gone().catch(() => undefined);
+      await cluster.#daemon.waitForExit().catch(() => undefined);
       throw options.keepOnFailure === true
         ? error
         : adjustRemediesAfterRollback(error, formatUpCommand(spec, '--keep-on-failure'));
@@ -168,7 +168,7 @@ export class Cluster extends FaultShorthands {
     const running = await cluster.isRunning();
     await cluster.checkSame(spec);
     const { plan, warnings } = running
-      ? { plan: undefined, warnings: warnOfChangedFiles(spec, cluster.plan) }
+      ? { plan: undefined, warnings: listChangedFileWarnings(spec, cluster.plan) }
       : withCloudConfigs(cluster.plan, spec);
     await cluster.#checkPorts(spec);
     for (const text of warnings) onProgress({ kind: 'warning', text });
@@ -264,7 +264,7 @@ export class Cluster extends FaultShorthands {
     onProgress: (progress: Progress) => void = () => undefined,
     signal?: AbortSignal,
   ): Promise<void> {
-    if (await this.#daemon.holds()) {
+    if (await this.#daemon.isRunningOrAdopt()) {
       signal?.throwIfAborted();
       try {
         // Returns at once if the cluster is up, and waits if a boot is in progress.
@@ -272,7 +272,7 @@ export class Cluster extends FaultShorthands {
         return;
       } catch (error) {
         if (!hasErrorCode(error, 'E_KEEPER_GONE')) throw error;
-        await this.#daemon.gone();
+        await this.#daemon.waitForExit();
       }
     }
     requireEtcd(this.plan);
@@ -288,8 +288,8 @@ export class Cluster extends FaultShorthands {
    */
   async stop(onProgress?: (progress: Progress) => void): Promise<void> {
     const params = { remove: false, orderly: true };
-    const response = await this.#daemon.callIfHeld('shutdown', params, { onEvent: onProgress });
-    if (response !== undefined) await this.#daemon.gone();
+    const response = await this.#daemon.callIfRunning('shutdown', params, { onEvent: onProgress });
+    if (response !== undefined) await this.#daemon.waitForExit();
   }
 
   /**
@@ -300,7 +300,7 @@ export class Cluster extends FaultShorthands {
     checkRemovable(this.folder);
     const workloadsHalted = Promise.all(this.#workloads.map((workload) => workload.halt()));
     // Shutting down may miss a daemon that is already exiting. `sweep` removes whatever it left behind.
-    await this.#daemon.undo();
+    await this.#daemon.shutDownAndRemove();
     await this.#provider.sweep(this.#state, { remove: true });
     this.#state.remove();
     await workloadsHalted;
@@ -313,7 +313,7 @@ export class Cluster extends FaultShorthands {
 
   /** Whether the cluster's daemon or any of its nodes is running. */
   async isRunning(): Promise<boolean> {
-    return (await this.#daemon.isThere()) || this.#provider.hasRunningNodes(this.#state);
+    return (await this.#daemon.isListening()) || this.#provider.hasRunningNodes(this.#state);
   }
 
   /**
@@ -321,7 +321,7 @@ export class Cluster extends FaultShorthands {
    * `units: false` when polling frequently.
    */
   async status(options: Partial<InspectOptions> = {}): Promise<ClusterStatus> {
-    const status = await this.#daemon.callIfHeld('status', { ...options, caller: process.pid });
+    const status = await this.#daemon.callIfRunning('status', { ...options, caller: process.pid });
     if (status !== undefined) return status;
     const { plan } = this;
     return { ...stoppedStatus(plan), ...getStoreInfo(plan) };
@@ -397,7 +397,7 @@ export class Cluster extends FaultShorthands {
 
   /** Returns the active faults, oldest first. */
   async faults(): Promise<readonly FaultRecord[]> {
-    return (await this.#daemon.callIfHeld('faults', {})) ?? [];
+    return (await this.#daemon.callIfRunning('faults', {})) ?? [];
   }
 
   /** Heals one fault, the faults of one node, or all faults. Killed nodes are restarted and paused nodes resume. */
@@ -428,15 +428,15 @@ export class Cluster extends FaultShorthands {
   }
 
   async #resetToEmpty(user: string | undefined): Promise<ClusterStatus> {
-    if (!(await this.#daemon.holds())) await this.start();
+    if (!(await this.#daemon.isRunningOrAdopt())) await this.start();
     return this.#daemon.call('reset', { user });
   }
 
   /** Deletes the nodes' state and restarts them, so that the members load the imported data again. */
   async #resetToInitialData(): Promise<ClusterStatus> {
     requireOriginalMembers(this.plan);
-    await this.#daemon.callIfHeld('shutdown', { remove: false, orderly: false });
-    await this.#daemon.gone();
+    await this.#daemon.callIfRunning('shutdown', { remove: false, orderly: false });
+    await this.#daemon.waitForExit();
     await this.#provider.sweep(this.#state, { remove: true });
     this.#state.removeNodes();
     seedEtcdDataDirs(this.#state);
@@ -623,17 +623,17 @@ async function waitUntilSettled(
   options: { readonly lost?: string; readonly withinMs: number },
 ): Promise<ClusterStatus> {
   const deadline = systemClock.now() + options.withinMs;
-  const pauses = backoff(settleBackoff);
-  let committed: number | undefined;
+  const delays = backoff(settleBackoff);
+  let commitIndex: number | undefined;
   for (;;) {
     const status = await getStatus();
     if (systemClock.now() >= deadline) return status;
     if (isSettled(status, options.lost)) {
       // Clients may still be writing, so only wait for the entries that were committed when the
       // cluster first settled.
-      committed ??= commitIndexOf(status.nodes);
-      if (haveApplied(status.nodes, committed)) return status;
+      commitIndex ??= commitIndexOf(status.nodes);
+      if (haveApplied(status.nodes, commitIndex)) return status;
     }
-    await systemClock.sleep(pauses.next());
+    await systemClock.sleep(delays.next());
   }
 }

@@ -31,22 +31,22 @@ export class DaemonClient {
   }
 
   /** Like `call`, but returns undefined if the cluster is not running, or if its daemon exits during the call. */
-  async callIfHeld<C extends CallName>(
+  async callIfRunning<C extends CallName>(
     call: C,
     params: DaemonCalls[C]['words'],
     options?: DaemonCallOptions<C>,
   ): Promise<DaemonCalls[C]['answer'] | undefined> {
-    if (!(await this.holds())) return undefined;
+    if (!(await this.isRunningOrAdopt())) return undefined;
     try {
       return await this.call(call, params, options);
     } catch (error) {
       if (!hasErrorCode(error, 'E_KEEPER_GONE') || !this.#state.exists) throw error;
-      await this.gone();
-      return (await this.holds()) ? this.call(call, params, options) : undefined;
+      await this.waitForExit();
+      return (await this.isRunningOrAdopt()) ? this.call(call, params, options) : undefined;
     }
   }
 
-  isThere(): Promise<boolean> {
+  isListening(): Promise<boolean> {
     return isDaemonListening(this.#state);
   }
 
@@ -54,26 +54,26 @@ export class DaemonClient {
    * Returns whether a daemon is running. If the nodes are running without one, first starts a
    * daemon that adopts them.
    */
-  async holds(): Promise<boolean> {
-    if (await this.isThere()) return true;
+  async isRunningOrAdopt(): Promise<boolean> {
+    if (await this.isListening()) return true;
     if (!(await this.#provider().hasRunningNodes(this.#state))) return false;
     await startDaemon(this.#state, 'adopt');
     return true;
   }
 
   /** Tells the daemon, if there is one, to remove everything that it runs, and waits for it to exit. */
-  async undo(): Promise<void> {
-    if (!(await this.isThere())) return;
+  async shutDownAndRemove(): Promise<void> {
+    if (!(await this.isListening())) return;
     try {
       await this.call('shutdown', { remove: true, orderly: false });
     } catch (error) {
       if (!hasErrorCode(error, 'E_KEEPER_GONE')) throw error;
     }
-    await this.gone();
+    await this.waitForExit();
   }
 
-  gone(): Promise<void> {
-    return waitForTeardown('the cluster daemon to exit', async () => !(await this.isThere()));
+  waitForExit(): Promise<void> {
+    return waitForTeardown('the cluster daemon to exit', async () => !(await this.isListening()));
   }
 
   /**
@@ -85,9 +85,9 @@ export class DaemonClient {
     signal: AbortSignal | undefined,
     keep: boolean,
   ): Promise<void> {
-    const boot = { isOurs: true };
+    const boot = { wasStartedByUs: true };
     const onEvent = (event: Progress | JoinedEvent): void => {
-      if (event.kind === joinedEvent.kind) boot.isOurs = false;
+      if (event.kind === joinedEvent.kind) boot.wasStartedByUs = false;
       else onProgress(event);
     };
     try {
@@ -98,7 +98,7 @@ export class DaemonClient {
       await this.call('boot', { keep }, { onEvent, signal });
     } catch (error) {
       // If this call started the boot, aborting makes the daemon roll it back and exit. Wait for that.
-      if (signal?.aborted === true && boot.isOurs) await this.gone();
+      if (signal?.aborted === true && boot.wasStartedByUs) await this.waitForExit();
       throw error;
     }
   }

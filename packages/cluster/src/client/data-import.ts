@@ -10,7 +10,7 @@ import type { ClusterState } from '../model/state/cluster-state.js';
 import { planToSpec, formatUpCommand } from '../model/planner/up-command.js';
 import type { Progress } from '../model/planner/up-options.js';
 import type { ClusterPlan, ClusterSpec, NodePlan } from '../model/plan/cluster-plan.js';
-import { peerUrlOf } from '../model/store-settings/etcd-plan.js';
+import { getPeerUrl } from '../model/store-settings/etcd-plan.js';
 import { storeVariables } from '../model/store-settings/store-settings.js';
 import { describeData, initialDataName, withInitialData } from '../model/plan/initial-data.js';
 
@@ -111,7 +111,7 @@ export class DataImport {
   /** Writes one data directory for each member of a real etcd cluster. */
   async #writeEtcdDataDirs(dir: string, { nodes, token }: ClusterPlan): Promise<void> {
     const central = nodes.filter(({ role }) => role === 'central');
-    const members = central.map((node) => ({ name: node.name, peerUrls: [peerUrlOf(node)] }));
+    const members = central.map((node) => ({ name: node.name, peerUrls: [getPeerUrl(node)] }));
     for (const { name: memberName } of central) {
       await this.#data.writeForEtcd(join(dir, memberName), { own: memberName, members, token });
     }

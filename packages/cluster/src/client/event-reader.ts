@@ -58,7 +58,7 @@ export async function* watchDaemon(
   }
 }
 
-type DaemonCaller = Pick<DaemonClient, 'callIfHeld'>;
+type DaemonCaller = Pick<DaemonClient, 'callIfRunning'>;
 
 export class EventReader {
   readonly #daemon: DaemonCaller;
@@ -73,7 +73,7 @@ export class EventReader {
 
   /** Returns the events after the ID `after`. A stopped cluster has none. */
   async read(after: number): Promise<EventHistory> {
-    const history = await this.#daemon.callIfHeld('events', { after, elections: true });
+    const history = await this.#daemon.callIfRunning('events', { after, elections: true });
     return history ?? { events: [], isWhole: after === 0 };
   }
 
@@ -84,12 +84,12 @@ export class EventReader {
   async syncTimeline(elections: boolean): Promise<void> {
     // Ignore errors, because an older daemon does not support the `events` call.
     const params = { after: highestEventId(this.#events), elections };
-    const history = await this.#daemon.callIfHeld('events', params).catch(() => undefined);
+    const history = await this.#daemon.callIfRunning('events', params).catch(() => undefined);
     // A concurrent call may already have added some of these events.
     const lastId = highestEventId(this.#events);
     this.#events.push(...(history?.events ?? []).filter(({ id }) => id > lastId));
-    const marks = toTimelineEvents(this.#events, systemClock);
-    this.#timeline.learn(marks.filter(({ at, until = at }) => until >= this.#createdAt));
+    const timelineEvents = toTimelineEvents(this.#events, systemClock);
+    this.#timeline.learn(timelineEvents.filter(({ at, until = at }) => until >= this.#createdAt));
   }
 }
 
@@ -107,7 +107,7 @@ function toTimelineEvents(
    * restarted cluster reuses fault IDs.
    */
   const healTimes = new Map<number | null, number>();
-  const marks = events.toReversed().flatMap((event): TimelineEvent[] => {
+  const timelineEvents = events.toReversed().flatMap((event): TimelineEvent[] => {
     const at = event.at + clockOffset;
     switch (event.kind) {
       case 'fault': {
@@ -135,5 +135,5 @@ function toTimelineEvents(
         return [{ at, kind: 'note', text: event.text }];
     }
   });
-  return marks.reverse();
+  return timelineEvents.reverse();
 }

@@ -83,7 +83,7 @@ export class LazyFaultProxy {
         },
       );
     }
-    const { came } = (await this.#proxy).failNext(request, kind, count);
+    const { came: requestArrival } = (await this.#proxy).failNext(request, kind, count);
     return {
       async hit({ within = 15_000 } = {}) {
         const timeoutMs = toMilliseconds(within);
@@ -91,7 +91,9 @@ export class LazyFaultProxy {
         const timeout = systemClock
           .sleep(timeoutMs, { signal: timeoutAbort.signal })
           .then(() => undefined);
-        const recorded = await Promise.race([came, timeout]).finally(() => timeoutAbort.abort());
+        const recorded = await Promise.race([requestArrival, timeout]).finally(() =>
+          timeoutAbort.abort(),
+        );
         return toHitResult(recorded, `${request}=${kind}`, timeoutMs);
       },
     };

@@ -49,29 +49,29 @@ export async function collectGarbage(
   const { dryRun, environment = {} } = options;
   const managedDirs = new Set<string>();
   const unbooted: ClusterState[] = [];
-  const undoing: string[] = [];
+  const rollingBack: string[] = [];
   for (const name of listClusters(home)) {
     const state = new ClusterState(home, name);
     if (await isDaemonListening(state)) {
       managedDirs.add(state.dir);
       // The call fails if an unrelated program is listening on this cluster's socket. Ignore that,
       // so that the other clusters are still cleaned up.
-      if (await isShuttingDown(state).catch(() => false)) undoing.push(name);
+      if (await isShuttingDown(state).catch(() => false)) rollingBack.push(name);
     } else if (!wasBooted(state) && !isAlive(state.creatorPid)) unbooted.push(state);
   }
   const allLeftovers = findLeftovers(join(canonicalPath(home), 'clusters'));
   const leftovers = allLeftovers.filter(({ clusterDir }) => !managedDirs.has(clusterDir));
-  let onEngine = 0;
+  let dockerResourceCount = 0;
   const removed: ClusterState[] = [];
   for (const state of unbooted) {
     const resourceCount = isDocker(state) ? await sweepUnbooted(state, dryRun) : 0;
     // The Docker daemon is not responding. Keep the cluster's directory, which is needed to find
     // its resources later.
     if (resourceCount === undefined) continue;
-    onEngine += resourceCount;
+    dockerResourceCount += resourceCount;
     removed.push(state);
   }
-  onEngine += await sweepOrphans(home, environment, dryRun);
+  dockerResourceCount += await sweepOrphans(home, environment, dryRun);
   const tempDirs = listAbandonedTempDirs(environment);
   const tempDirProcessCount = tempDirs.reduce(
     (sum, dir) => sum + findProcessesUsing(dir).length,
@@ -87,9 +87,9 @@ export async function collectGarbage(
   }
   return {
     processes: leftovers.length + tempDirProcessCount,
-    onEngine,
+    onEngine: dockerResourceCount,
     clusters: removed.map(({ name }) => name),
-    undoing,
+    undoing: rollingBack,
     folders: tempDirs,
   };
 }

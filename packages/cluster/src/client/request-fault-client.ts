@@ -75,11 +75,11 @@ export function createRequestFaultClient(
     requests: {
       watch: () => Promise.resolve(),
       failNext: (spec) => pendingFaults.inject(faultProxy, spec),
-      forget() {
+      cancelPending() {
         pendingFaults.cancelAll();
         return Promise.resolve();
       },
-      unwatched: () => Promise.resolve(0),
+      countUnwatched: () => Promise.resolve(0),
     },
   });
   return {

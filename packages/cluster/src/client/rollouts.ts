@@ -82,12 +82,16 @@ export async function runUpgrade(
   options: UpgradeOptions,
 ): Promise<UpgradeReport> {
   const { onProgress, signal } = options;
-  await daemon.holds();
+  await daemon.isRunningOrAdopt();
   const system = await findSystem(state, provider, options, true);
-  const isNamed = options.to !== undefined || options.from !== undefined;
+  const hasExplicitSource = options.to !== undefined || options.from !== undefined;
   // Leave the deletion of the new system's directory to the daemon, because the upgrade may outlive
   // this process.
-  const upgrade = daemon.call('upgrade', { system, isNamed }, { onEvent: onProgress, signal });
+  const upgrade = daemon.call(
+    'upgrade',
+    { system, isNamed: hasExplicitSource },
+    { onEvent: onProgress, signal },
+  );
   return awaitRollout(daemon, upgrade, signal);
 }
 
@@ -98,7 +102,7 @@ export async function fetchUpgradePlan(
   provider: ClusterProvider,
   options: UpgradeOptions,
 ): Promise<UpgradePlan> {
-  await daemon.holds();
+  await daemon.isRunningOrAdopt();
   const runningUpgrade = await daemon.call('upgradeProgress', {});
   if (runningUpgrade !== undefined) return runningUpgrade;
   const system = await findSystem(state, provider, options, false);

@@ -24,7 +24,7 @@ export type UnitLogsOptions = {
   readonly environment: Environment;
 };
 
-type LoggedCluster = Pick<Cluster, 'status' | 'access'> & {
+type ClusterWithLogs = Pick<Cluster, 'status' | 'access'> & {
   readonly plan: Pick<ClusterPlan, 'nodes'>;
 };
 
@@ -37,13 +37,13 @@ type OpenLog = {
 };
 
 export class UnitLogs {
-  readonly #cluster: LoggedCluster;
+  readonly #cluster: ClusterWithLogs;
   readonly #options: UnitLogsOptions;
   readonly #accesses = new Map<string, NodeAccess>();
   readonly #logs = new Map<string, OpenLog>();
   #hasOpened = false;
 
-  constructor(cluster: LoggedCluster, options: UnitLogsOptions) {
+  constructor(cluster: ClusterWithLogs, options: UnitLogsOptions) {
     this.#cluster = cluster;
     this.#options = options;
   }

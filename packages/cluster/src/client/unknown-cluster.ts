@@ -16,20 +16,32 @@ export type UnknownClusterDetails = {
 };
 
 export function unknownClusterError(home: string, name: string): ClusterError {
-  const known = listClusters(home);
-  const nodeOf = readPlans(home)
+  const existingClusters = listClusters(home);
+  const clustersWithNode = readPlans(home)
     .filter(({ nodes }) => roleTargets.includes(name) || nodes.some((node) => node.name === name))
     .map((plan) => plan.name);
-  const near = nodeOf.length > 0 ? [] : known.filter((candidate) => isMistyped(name, candidate));
-  const details: UnknownClusterDetails = { name, known, nodeOf, near };
+  const similarNames =
+    clustersWithNode.length > 0
+      ? []
+      : existingClusters.filter((candidate) => isMistyped(name, candidate));
+  const details: UnknownClusterDetails = {
+    name,
+    known: existingClusters,
+    nodeOf: clustersWithNode,
+    near: similarNames,
+  };
   const existingText =
-    known.length === 0 ? 'there are no clusters' : `existing clusters: ${known.join(' ')}`;
-  const nodeHint = nodeOf.length === 0 ? '' : `. ${name} is a node of ${nodeOf.join(', ')}`;
-  const isNew = nodeOf.length === 0 && near.length === 0 && namePattern.test(name);
+    existingClusters.length === 0
+      ? 'there are no clusters'
+      : `existing clusters: ${existingClusters.join(' ')}`;
+  const nodeHint =
+    clustersWithNode.length === 0 ? '' : `. ${name} is a node of ${clustersWithNode.join(', ')}`;
+  const isNew =
+    clustersWithNode.length === 0 && similarNames.length === 0 && namePattern.test(name);
   return new ClusterError('E_UNKNOWN_CLUSTER', `no cluster "${name}"; ${existingText}${nodeHint}`, {
     details,
     remedies: [
-      ...(known.length === 0 ? [] : (['corral ls'] as const)),
+      ...(existingClusters.length === 0 ? [] : (['corral ls'] as const)),
       ...(isNew ? ([`corral up ${name}`] as const) : []),
     ],
   });

@@ -54,10 +54,10 @@ export async function listenForDashboard(options: DashboardListenerOptions): Pro
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
       env: { ...environment, [dashboardTokenVariable]: token },
     });
-    const started: DashboardServer = { process: child, inTransit: new Set(), sentCount: 0 };
+    const dashboardServer: DashboardServer = { process: child, inTransit: new Set(), sentCount: 0 };
     const release = (): void => {
-      if (current === started) current = undefined;
-      for (const socket of started.inTransit) socket.destroy();
+      if (current === dashboardServer) current = undefined;
+      for (const socket of dashboardServer.inTransit) socket.destroy();
     };
     child.on('error', (error) => {
       logger.error('cannot serve the dashboard', { error: error.message });
@@ -66,11 +66,11 @@ export async function listenForDashboard(options: DashboardListenerOptions): Pro
     child.on('exit', release);
     // Let the idle server exit, unless a connection that was sent to it has not arrived yet.
     child.on('message', (message: DashboardIdleMessage) => {
-      if (message.idleAfter !== started.sentCount) return;
+      if (message.idleAfter !== dashboardServer.sentCount) return;
       release();
       child.disconnect();
     });
-    return started;
+    return dashboardServer;
   };
   const onConnection = (socket: Socket): void => {
     if (current?.process.connected !== true) current = startServer();

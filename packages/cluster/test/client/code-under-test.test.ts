@@ -34,7 +34,7 @@ function createStatus(
   return { name, nodes: nodes.map((node) => ({ ...firstNode, state: 'running', ...node })) };
 }
 
-const installedCode = (): string => hashStoreCode(installation) ?? 'none';
+const installedCodeHash = (): string => hashStoreCode(installation) ?? 'none';
 
 /** Creates a fake working tree with the store (kv-raft), its dependency (raft) and an unrelated package (cli). */
 beforeEach(() => {
@@ -51,7 +51,7 @@ beforeEach(() => {
 
 describe('code under test in a working tree', () => {
   it('accepts nodes that run the current build and returns its hash', async () => {
-    const code = installedCode();
+    const code = installedCodeHash();
 
     expect(() => requireFreshBuild(installation)).not.toThrow();
     expect(code).toMatch(/^[0-9a-f]{12}$/);
@@ -64,14 +64,14 @@ describe('code under test in a working tree', () => {
     writeFile('dist/programs/etcd2.mjs', 'package', 1_002);
     const code = hashStoreCode(findInstallation(join(dir, 'dist'))) ?? 'none';
 
-    expect(code).not.toBe(installedCode());
+    expect(code).not.toBe(installedCodeHash());
     expect(await identifyCodeUnderTest(createStatus([{ code }]), installation)).toBe(
       `etcd2 ${code}`,
     );
   });
 
   it('requires a rebuild only when a source file of the store has changed', async () => {
-    const code = installedCode();
+    const code = installedCodeHash();
     writeFile('packages/cli/src/main.ts', '//', 1_002);
     expect(() => requireFreshBuild(installation)).not.toThrow();
 
@@ -95,9 +95,9 @@ describe('code under test in a working tree', () => {
   });
 
   it('accepts a container only if its image matches the sources', async () => {
-    const nodes = createStatus([{ name: 'n1', container: 'c', code: '0123456789ab' }]);
+    const status = createStatus([{ name: 'n1', container: 'c', code: '0123456789ab' }]);
     const checkWithImageCode = (code: string): Promise<string | undefined> =>
-      identifyCodeUnderTest(nodes, installation, () => Promise.resolve(code));
+      identifyCodeUnderTest(status, installation, () => Promise.resolve(code));
 
     expect(await checkWithImageCode('0123456789ab')).toBe('etcd2 0123456789ab');
     await expect(checkWithImageCode('ba9876543210')).rejects.toMatchObject({
@@ -110,9 +110,9 @@ describe('code under test in a working tree', () => {
   });
 
   it('rejects a node that started before the last build', async () => {
-    const oldCode = installedCode();
+    const oldCode = installedCodeHash();
     writeFile('packages/raft/dist/.tsbuildinfo', 'new', 1_003);
-    const code = installedCode();
+    const code = installedCodeHash();
 
     const result = identifyCodeUnderTest(
       createStatus([

@@ -13,7 +13,7 @@ function createFakeDaemon(
 ): ConstructorParameters<typeof EventReader>[0] {
   const callIfHeld = (_call: string, { after = 0 }: { readonly after?: number }) =>
     Promise.resolve({ events: events.filter(({ id }) => id > after), isWhole: true });
-  return { callIfHeld } as ConstructorParameters<typeof EventReader>[0];
+  return { callIfRunning: callIfHeld } as ConstructorParameters<typeof EventReader>[0];
 }
 
 it('adds each event once when two reads run concurrently', async () => {

@@ -26,11 +26,11 @@ it('finishes reset() only after a pending leader kill has completed', async () =
   const putSettled = put.catch(() => undefined);
   await killRequested;
 
-  const started = proxy.reset().then(() => steps.push('started'));
+  const nextTestStarted = proxy.reset().then(() => steps.push('started'));
   // `reset()` closes the open connections, so the put settles even though the kill is still pending.
   await putSettled;
   finishKill();
-  await started;
+  await nextTestStarted;
 
   expect(steps).toEqual(['dead', 'started']);
 });

@@ -45,7 +45,8 @@ function createFixture(source = fakeServerSource): {
   };
 }
 
-const visit = ({ port }: DashboardAddress): Promise<string> => text(connect(port, '127.0.0.1'));
+const readResponse = ({ port }: DashboardAddress): Promise<string> =>
+  text(connect(port, '127.0.0.1'));
 
 it('starts the server on demand, and again after it has gone idle', async () => {
   const { dir, options } = createFixture();
@@ -53,11 +54,11 @@ it('starts the server on demand, and again after it has gone idle', async () => 
   onTestFinished(close);
   const address = readDashboardAddress(dir)!;
 
-  const [pid = '', token] = (await visit(address)).split(' ');
+  const [pid = '', token] = (await readResponse(address)).split(' ');
   expect(token).toBe(address.token);
   const nextPid = await poll(
     async () => {
-      const [currentPid] = (await visit(address)).split(' ');
+      const [currentPid] = (await readResponse(address)).split(' ');
       return currentPid === pid ? undefined : currentPid;
     },
     { clock: systemClock, what: 'a new server process', timeoutMs: 10_000 },
@@ -70,8 +71,8 @@ it('closes waiting connections when the server exits', async () => {
   onTestFinished(await listenForDashboard(options));
   const address = readDashboardAddress(dir)!;
 
-  const visits = [1, 2, 3].map(() => visit(address).catch(() => ''));
-  expect(await Promise.all(visits)).toEqual(['', '', '']);
+  const responses = [1, 2, 3].map(() => readResponse(address).catch(() => ''));
+  expect(await Promise.all(responses)).toEqual(['', '', '']);
 });
 
 it('keeps its port across restarts unless it is taken, and always generates a new token', async () => {

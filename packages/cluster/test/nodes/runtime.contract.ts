@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { DirectedLink } from '@corral/trials';
 import type { ClusterError } from '../../src/model/errors.js';
-import { passRule } from '../../src/model/runtime/runtime.js';
+import { healthyLinkRule } from '../../src/model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../src/model/runtime/runtime.js';
 
 export type RuntimeUnderTest = AsyncDisposable & {
@@ -18,8 +18,8 @@ export type RuntimeUnderTest = AsyncDisposable & {
   readonly probeResultWhenDown: 'refused' | 'silent';
 };
 
-const cutRule: LinkRule = { ...passRule, cut: true };
-const refuseRule: LinkRule = { ...passRule, refuse: true };
+const cutRule: LinkRule = { ...healthyLinkRule, cut: true };
+const refuseRule: LinkRule = { ...healthyLinkRule, refuse: true };
 const activeStore = expect.objectContaining({
   name: 'etcd2.service',
   state: 'active',
@@ -238,11 +238,11 @@ async function probeAfterEachRule(
   const results: string[] = [await runtime.probeLink(forward)];
   for (const [link, rule] of [
     [forward, cutRule],
-    [forward, passRule],
+    [forward, healthyLinkRule],
     [backward, cutRule],
-    [backward, passRule],
+    [backward, healthyLinkRule],
     [forward, refuseRule],
-    [forward, passRule],
+    [forward, healthyLinkRule],
   ] as const) {
     await runtime.setLink(link, rule);
     results.push(await runtime.probeLink(forward));

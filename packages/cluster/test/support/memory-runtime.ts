@@ -2,7 +2,7 @@
 import type { DirectedLink } from '@corral/trials';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { cleanStop, passRule } from '../../src/model/runtime/runtime.js';
+import { cleanStop, healthyLinkRule } from '../../src/model/runtime/runtime.js';
 import type {
   DiscoveryHandle,
   LinkProbe,
@@ -39,7 +39,7 @@ export class MemoryNode implements NodeHandle {
   /** The code that the fake etcd last started with. Undefined means the installed code. */
   code: string | undefined;
   pid = 0;
-  readonly written: { readonly path: string; readonly text: string }[] = [];
+  readonly writtenFiles: { readonly path: string; readonly text: string }[] = [];
   #storeState: 'active' | 'inactive' | 'failed' = 'inactive';
   readonly #log: string[] = [];
 
@@ -63,7 +63,7 @@ export class MemoryNode implements NodeHandle {
     return result;
   }
 
-  stopping(): Promise<readonly string[]> {
+  listStoppingUnits(): Promise<readonly string[]> {
     return Promise.resolve(this.slowUnits);
   }
 
@@ -98,7 +98,7 @@ export class MemoryNode implements NodeHandle {
   }
 
   replaceFile(path: string, text: string): Promise<void> {
-    this.written.push({ path, text });
+    this.writtenFiles.push({ path, text });
     return Promise.resolve();
   }
 
@@ -155,12 +155,12 @@ export class MemoryRequestFaults implements RequestFaultInjector {
     return new Promise((resolve) => (this.resolveLast = resolve));
   }
 
-  forget(): Promise<void> {
+  cancelPending(): Promise<void> {
     this.resolveLast({ hit: null, problem: 'undone' });
     return Promise.resolve();
   }
 
-  unwatched(): Promise<number> {
+  countUnwatched(): Promise<number> {
     return Promise.resolve(2);
   }
 }
@@ -184,7 +184,7 @@ export class MemoryRuntime implements NodeRuntime {
     this.#devRoot = devRoot;
     const isUp = (): boolean => this.#discoveryUp;
     this.discovery = {
-      mayLag: false,
+      canStartAfterNodes: false,
       get url() {
         return isUp() ? 'http://discovery' : undefined;
       },
@@ -193,7 +193,7 @@ export class MemoryRuntime implements NodeRuntime {
     };
   }
 
-  place(node: NodePlan): Promise<NodePlan> {
+  allocate(node: NodePlan): Promise<NodePlan> {
     return Promise.resolve(node);
   }
 
@@ -230,7 +230,7 @@ export class MemoryRuntime implements NodeRuntime {
 
   probeLink(link: DirectedLink): Promise<LinkProbe> {
     const rules = [linkKey(link), linkKey({ from: link.to, to: link.from })].map((name) =>
-      this.ineffectiveLinks.has(name) ? passRule : this.rules.get(name),
+      this.ineffectiveLinks.has(name) ? healthyLinkRule : this.rules.get(name),
     );
     const states = [link.from, link.to].map((name) => this.nodes.get(name)?.state);
     if (rules.some((rule) => rule?.refuse === true)) return Promise.resolve('refused');

@@ -11,7 +11,7 @@ import { findInstallation } from '../../src/model/installation/installation.js';
 import { ProcessRuntime } from '../../src/nodes/process/runtime.js';
 import { ClusterState } from '../../src/model/state/cluster-state.js';
 
-let count = 0;
+let runtimeCount = 0;
 
 export type StartedRuntime = {
   readonly runtime: ProcessRuntime;
@@ -25,8 +25,8 @@ export async function startProcessRuntime(
   spec: Omit<ClusterSpec, 'name'>,
 ): Promise<StartedRuntime> {
   const home = mkdtempSync(join(tmpdir(), `corral-${label}-`));
-  count += 1;
-  const name = `${label}-${process.pid}-${count}`;
+  runtimeCount += 1;
+  const name = `${label}-${process.pid}-${runtimeCount}`;
   const { plan } = await new ProcessProvider().choose(home, { ...spec, name });
   const state = new ClusterState(home, name);
   state.writePlan(plan);
@@ -34,7 +34,7 @@ export async function startProcessRuntime(
     state,
     plan,
     clock: systemClock,
-    prng: seededPrng(count),
+    prng: seededPrng(runtimeCount),
     logger: new RecordingLog(),
     pid: process.pid,
     nodeBinary: process.execPath,

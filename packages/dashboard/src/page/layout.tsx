@@ -3,7 +3,7 @@
 import { signal } from '@preact/signals';
 import type { ComponentType } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { ErrorLine } from './common/components.js';
+import { ErrorMessage } from './common/components.js';
 import { clusterState } from './common/state.js';
 import { actionError } from './actions/perform-action.js';
 import { Overview } from './overview/overview.js';
@@ -51,7 +51,7 @@ export function Layout() {
         <Navigation />
       </header>
       <VerdictBanner />
-      {currentView.value !== overview && <ErrorLine error={actionError.value} />}
+      {currentView.value !== overview && <ErrorMessage error={actionError.value} />}
       <main aria-label={title}>
         <Content />
       </main>

@@ -42,7 +42,7 @@ function parseFaultRequest(body: unknown): FaultRequest {
   const { spec, forMs } = requireObject(body, '{"spec":{"kind":"kill","node":"n1"},"forMs":5000}');
   return {
     spec: parseFault(spec),
-    ...(forMs === undefined ? {} : { forMs: requireCount('forMs', forMs) }),
+    ...(forMs === undefined ? {} : { forMs: requireNonNegativeInteger('forMs', forMs) }),
   };
 }
 
@@ -53,7 +53,7 @@ function parseHealTarget(body: unknown): HealTarget {
   if (node !== undefined && typeof node !== 'string')
     throw invalidFieldError('node', 'a node name');
   return {
-    ...(id === undefined ? {} : { id: requireCount('id', id) }),
+    ...(id === undefined ? {} : { id: requireNonNegativeInteger('id', id) }),
     ...(node === undefined ? {} : { node }),
   };
 }
@@ -63,7 +63,7 @@ export function requireObject(body: unknown, example: string): Fields {
   throw new ClusterError('E_CONFIG', `the request body must be a JSON object, such as ${example}`);
 }
 
-export function requireCount(name: string, value: unknown): number {
+export function requireNonNegativeInteger(name: string, value: unknown): number {
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
   throw invalidFieldError(name, 'a non-negative integer');
 }

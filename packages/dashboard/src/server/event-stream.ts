@@ -11,7 +11,7 @@ export type StreamMessage = {
   /** The event ID, which a client uses to resume after a reconnection. */
   readonly id?: number;
   /** A key for updates in which only the latest matters. This message replaces an unsent one with the same key. */
-  readonly replaces?: string;
+  readonly coalesceKey?: string;
 };
 
 export type StreamOptions = {
@@ -104,9 +104,9 @@ class SendQueue {
     });
   }
 
-  add({ data, id, replaces }: StreamMessage): void {
+  add({ data, id, coalesceKey }: StreamMessage): void {
     const idLine = id === undefined ? '' : `id: ${id}\n`;
-    this.#push(`${idLine}data: ${JSON.stringify(data)}\n\n`, replaces);
+    this.#push(`${idLine}data: ${JSON.stringify(data)}\n\n`, coalesceKey);
   }
 
   addKeepAlive(): void {

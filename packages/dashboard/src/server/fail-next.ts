@@ -4,7 +4,7 @@ import { supportedRequestFaultKinds } from '@corral/cluster';
 import type { RequestFaultSpec } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
 import type { FastifyInstance } from 'fastify';
-import { requireCount, requireObject } from './actions.js';
+import { requireNonNegativeInteger, requireObject } from './actions.js';
 import { sendUsageError } from './errors.js';
 import type { ClusterSource } from './cluster-source.js';
 
@@ -49,7 +49,7 @@ function parseFaultRequest(body: unknown, kinds: FaultKinds): RequestFaultSpec {
   if (kind === undefined) {
     throw new ClusterError('E_CONFIG', `"kind" must be one of ${kinds.join(', ')}`);
   }
-  const faultRequest = { name, kind, count: requireCount('count', rawCount) };
+  const faultRequest = { name, kind, count: requireNonNegativeInteger('count', rawCount) };
   if (faultRequest.count > 0) return faultRequest;
   throw new ClusterError('E_CONFIG', '"count" must be 1 or more: 1 is the next request');
 }

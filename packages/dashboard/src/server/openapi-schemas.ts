@@ -39,7 +39,7 @@ const kind = (...values: readonly string[]): Schema => ({ enum: values });
 const links = { ...list(ref('Link')), minItems: 1 };
 
 /** Returns the schema property for one of a link fault's numeric parameters, such as its delay. */
-function toMeasureProperty(name: keyof typeof faultParameters): readonly [string, Schema] {
+function toParameterProperty(name: keyof typeof faultParameters): readonly [string, Schema] {
   const { isOptional, max } = faultParameters[name];
   const schema = max === undefined ? nonNegativeNumber : { ...nonNegativeNumber, maximum: max };
   return [isOptional === true ? `${name}?` : name, schema];
@@ -124,7 +124,7 @@ export const schemas: Readonly<Record<string, Schema>> = {
       objectSchema({ kind: kind(...nodeFaultKinds), node: string }),
       objectSchema({ kind: kind(...clusterFaultKinds) }),
       ...linkFaultKinds.map((name) => {
-        const amounts = Object.fromEntries(linkFaults[name].measures.map(toMeasureProperty));
+        const amounts = Object.fromEntries(linkFaults[name].measures.map(toParameterProperty));
         return objectSchema({ kind: kind(name), links, ...amounts });
       }),
     ],

@@ -27,7 +27,9 @@ async function* toMessages(updates: AsyncIterable<ClusterUpdate>): AsyncGenerato
   for await (const update of updates) {
     if (update.kind === 'event') yield { data: update, id: update.resume ?? update.event.id };
     else
-      yield update.kind === 'missed' ? { data: update } : { data: update, replaces: update.kind };
+      yield update.kind === 'missed'
+        ? { data: update }
+        : { data: update, coalesceKey: update.kind };
   }
 }
 

@@ -47,7 +47,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     });
     newPage.on('pageerror', ({ message }) => problems.push(message));
     await newPage.goto(server.url);
-    await verdict('Healthy, can lose 1', newPage).waitFor();
+    await healthBanner('Healthy, can lose 1', newPage).waitFor();
     return newPage;
   }
 
@@ -56,7 +56,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
       Object.defineProperty(document, 'hidden', { value, configurable: true });
       document.dispatchEvent(new Event('visibilitychange'));
     }, isHidden);
-  const verdict = (text: string, target = page) =>
+  const healthBanner = (text: string, target = page) =>
     target.getByRole('status').filter({ hasText: text });
   const eventEntry = (text: string) => page.locator('.events').getByText(text);
   const button = (name: string) => page.getByRole('button', { name, exact: true });
@@ -65,7 +65,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
   it('shows the failover and the CLI command after "Kill the leader" is clicked', async () => {
     await button('Kill the leader').click();
 
-    await verdict('Degraded: n1 killed').waitFor();
+    await healthBanner('Degraded: n1 killed').waitFor();
     await eventEntry('n2 became leader, term 3').waitFor();
     await eventEntry('n1 was killed. n2 lost contact with it').waitFor();
     expect(await node('n1').getAttribute('aria-label')).toBe('n1 killed');
@@ -75,7 +75,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     expect(copied).toBe('corral fault kill n1 -n fake');
 
     await button('Heal all').click();
-    await verdict('Healthy, can lose 1').waitFor();
+    await healthBanner('Healthy, can lose 1').waitFor();
   });
 
   it('can be operated with the keyboard alone', async () => {
@@ -102,10 +102,10 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     await page.getByRole('heading', { name: 'n2 ⇄ n3' }).waitFor();
     await tabTo('Slow');
     await page.keyboard.press('Enter');
-    await verdict('Degraded: n2 ⇄ n3 slow, 100 ms').waitFor();
+    await healthBanner('Degraded: n2 ⇄ n3 slow, 100 ms').waitFor();
     await tabTo('Heal: n2 ⇄ n3');
     await page.keyboard.press('Enter');
-    await verdict('Healthy').waitFor();
+    await healthBanner('Healthy').waitFor();
   });
 
   it('cuts a link that was selected by dragging between two nodes', async () => {
@@ -131,7 +131,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     await node('n2').hover();
     await page.mouse.up();
     await button('Refuse').click();
-    await verdict('Degraded: client ⇄ n2 refused').waitFor();
+    await healthBanner('Degraded: client ⇄ n2 refused').waitFor();
     await page.getByLabel('Link from client to').selectOption('');
     await button('Isolate').click();
 
@@ -166,12 +166,12 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
     const port = Number(new URL(server.url).port);
     await server.close();
     await page.getByRole('alert').getByText('The cluster is not responding').waitFor();
-    expect(await verdict('Healthy').count()).toBe(0);
+    expect(await healthBanner('Healthy').count()).toBe(0);
     problems.splice(0);
     await source.inject({ kind: 'kill', node: 'n1' });
     server = await startDashboard({ source, token: 'fake', port });
 
-    await verdict('Degraded: n1 killed').waitFor();
+    await healthBanner('Degraded: n1 killed').waitFor();
     await eventEntry('n2 became leader, term 3').waitFor();
     expect(await page.getByRole('alert').count()).toBe(0);
     problems.splice(0);
@@ -195,7 +195,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
 
   it('closes the event stream while the tab is hidden, and resumes afterward', async () => {
     const waitForWatchers = (count: number): Promise<unknown> =>
-      poll(() => source.watchers === count || undefined, {
+      poll(() => source.watcherCount === count || undefined, {
         clock: systemClock,
         what: `${count} watchers`,
         timeoutMs: 10_000,
@@ -231,7 +231,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
       await eventEntry('n2 became leader, term 3').waitFor();
     }
     await button('Heal all').click();
-    await verdict('Healthy').waitFor();
+    await healthBanner('Healthy').waitFor();
 
     expect(source.history.filter(({ kind }) => kind === 'fault')).toHaveLength(1);
   });

@@ -77,9 +77,9 @@ describe('formatCommand', () => {
       });
       // The CLI parses all arguments before it looks up the cluster. Failing on the unknown cluster
       // "none" therefore proves that they were valid.
-      expect({ code, said: output }).toEqual({
+      expect({ code, message: output }).toEqual({
         code: 3,
-        said: expect.stringContaining('"none"') as string,
+        message: expect.stringContaining('"none"') as string,
       });
     }
   });

@@ -20,7 +20,7 @@ beforeAll(async () => {
 afterAll(() => server.close());
 
 const waitForWatchers = (watchers: number) =>
-  poll(() => (source.watchers === watchers ? true : undefined), {
+  poll(() => (source.watcherCount === watchers ? true : undefined), {
     clock: systemClock,
     what: `${watchers} watchers`,
     timeoutMs: 5_000,

@@ -80,7 +80,7 @@ export class FakeSource implements ClusterSource {
     };
   }
 
-  get watchers(): number {
+  get watcherCount(): number {
     return this.#listeners.size;
   }
 

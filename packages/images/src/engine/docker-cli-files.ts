@@ -2,12 +2,12 @@
 // DOCKER_CONFIG and DOCKER_CERT_PATH.
 import { ClusterError, TooLargeError, readLimitedSync } from '@corral/kit';
 
-const bytesMax = 16 * 1024 * 1024;
+const fileBytesMax = 16 * 1024 * 1024;
 
 /** Throws ClusterError E_NO_DOCKER if the file exceeds the size limit. Other file system errors pass through. */
 export function readDockerCliFile(file: string): string {
   try {
-    return readLimitedSync(file, bytesMax).toString('utf8');
+    return readLimitedSync(file, fileBytesMax).toString('utf8');
   } catch (error) {
     if (!(error instanceof TooLargeError)) throw error;
     throw new ClusterError('E_NO_DOCKER', `cannot read ${file}: ${error.message}`, {

@@ -102,7 +102,7 @@ function selectedContextEndpoint(
   };
   const id = createHash('sha256').update(name).digest('hex');
   const file = join(configDir, 'contexts', 'meta', id, 'meta.json');
-  const { Host: address = '', SkipTLSVerify: isUnverified = false } = readContextEndpoint(
+  const { Host: address = '', SkipTLSVerify: skipsTlsVerify = false } = readContextEndpoint(
     file,
     reject,
   );
@@ -110,7 +110,7 @@ function selectedContextEndpoint(
     reject(`points to ${address || 'no address'}: ${supportedSchemesMessage}`);
   const certDir = join(configDir, 'contexts', 'tls', id, 'docker');
   const tls = existsSync(certDir) && {
-    [isUnverified ? 'DOCKER_TLS' : 'DOCKER_TLS_VERIFY']: '1',
+    [skipsTlsVerify ? 'DOCKER_TLS' : 'DOCKER_TLS_VERIFY']: '1',
     DOCKER_CERT_PATH: certDir,
   };
   const version = environment['DOCKER_API_VERSION'];

@@ -182,8 +182,8 @@ function connectionOptions(address: string, settings: EngineSettings = {}): Dock
     return { ...defaults, host: '', port: '', socketPath: address.slice('unix://'.length) };
   }
   const url = new URL(address.replace(/^tcp:/, 'http:'));
-  const isVerified = settings['DOCKER_TLS_VERIFY'] !== undefined;
-  const isTls = isVerified || settings['DOCKER_TLS'] !== undefined;
+  const verifiesTls = settings['DOCKER_TLS_VERIFY'] !== undefined;
+  const isTls = verifiesTls || settings['DOCKER_TLS'] !== undefined;
   const port = url.port === '' ? (isTls ? 2376 : 2375) : Number(url.port);
   const tcpOptions = { ...defaults, host: unbracketHost(url.hostname), port };
   if (!isTls) return tcpOptions;
@@ -193,7 +193,7 @@ function connectionOptions(address: string, settings: EngineSettings = {}): Dock
     return certDir !== '' && existsSync(file) ? readDockerCliFile(file) : '';
   };
   const tlsFiles = { ca: readPem('ca.pem'), cert: readPem('cert.pem'), key: readPem('key.pem') };
-  const agent = isVerified ? {} : { agent: new Agent({ rejectUnauthorized: false }) };
+  const agent = verifiesTls ? {} : { agent: new Agent({ rejectUnauthorized: false }) };
   return { ...tcpOptions, ...tlsFiles, ...agent, protocol: 'https' };
 }
 

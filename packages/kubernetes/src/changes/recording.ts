@@ -14,7 +14,7 @@ import type { StoredObject } from './stored-objects.js';
 
 const [changesMax, bytesMax] = [20_000, 64 * 1024 * 1024];
 /** The keys under which the server allocates IP addresses and ports for services. */
-const allocationKeys = /^(ranges|ipaddresses)\//;
+const allocationKeyPattern = /^(ranges|ipaddresses)\//;
 
 export class Recording {
   #changes: ObjectChange[] | undefined = [];
@@ -52,7 +52,7 @@ export class Recording {
     const key = kv.key.slice(prefix.length);
     const server = this.#servers.get(prefix);
     if (this.#changes === undefined || server === undefined) return;
-    if (isHeartbeatLease(prefix, key) || allocationKeys.test(key)) return;
+    if (isHeartbeatLease(prefix, key) || allocationKeyPattern.test(key)) return;
     const type = getChangeType(event);
     const stored = parseStoredObject((type === 'deleted' ? previous : kv)?.value ?? '');
     if (stored === 'unreadable') {

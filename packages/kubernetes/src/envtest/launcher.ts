@@ -129,7 +129,7 @@ export class EnvtestLauncher {
     if (etcd === undefined) return this.#startNewServer(request, exited, {});
     etcd.shimExits.push(exited);
     const spec = run?.reusesServers === true ? toServerSpec(request) : undefined;
-    etcd.pooled ??= spec ? pool.lease(spec, request.cwd, exited) : Promise.resolve(undefined);
+    etcd.pooled ??= spec ? pool.acquire(spec, request.cwd, exited) : Promise.resolve(undefined);
     const pooled = await etcd.pooled;
     // The shim exited without getting a server, so let the next API server on this etcd try the
     // pool again.

@@ -16,9 +16,9 @@ type Crd = {
 };
 
 /** Admission controllers cache lookups of these resources for 30 s, and that cache cannot be cleared. */
-const cachedByAdmission = /^(limitranges|resourcequotas)$/;
+const admissionCachedResourcePattern = /^(limitranges|resourcequotas)$/;
 /** Admission controllers recompile these policies once a second. */
-const admissionPolicies = /^(validating|mutating)admissionpolic/;
+const admissionPolicyPattern = /^(validating|mutating)admissionpolic/;
 const policyRefreshMs = 1_200;
 const removalTimeoutMs = 10_000;
 
@@ -64,9 +64,9 @@ export async function waitForAdmission(
     requests.some(
       ({ verb, resource = '' }) => /^(create|update|patch)$/.test(verb) && resources.test(resource),
     );
-  if (hasWritten(cachedByAdmission))
+  if (hasWritten(admissionCachedResourcePattern))
     throw new Error('admission controllers may have cached a quota or a limit range');
-  if (hasWritten(admissionPolicies)) await systemClock.sleep(policyRefreshMs, { signal });
+  if (hasWritten(admissionPolicyPattern)) await systemClock.sleep(policyRefreshMs, { signal });
 }
 
 /**

@@ -46,7 +46,7 @@ export type PooledServerOptions = {
 };
 
 const [bootTimeoutMs, resetTimeoutMs] = [90_000, 10_000];
-const bootObjects = [
+const initialObjectPaths = [
   ...['default', 'kube-system', 'kube-public', 'kube-node-lease'].map(
     (name) => `namespaces/${name}`,
   ),
@@ -92,7 +92,7 @@ export class PooledServer {
     this.#api = api;
     const isReady = async (): Promise<true> => {
       await api.askForText('GET', '/readyz');
-      for (const path of bootObjects) await api.askForText('GET', `/api/v1/${path}`);
+      for (const path of initialObjectPaths) await api.askForText('GET', `/api/v1/${path}`);
       return true;
     };
     const pollOptions = {

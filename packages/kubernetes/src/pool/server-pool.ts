@@ -34,7 +34,7 @@ export class ServerPool {
    * by earlier tests in `cwd`. Returns undefined if no server starts, or if `signal` aborts. Never
    * rejects.
    */
-  async lease(
+  async acquire(
     spec: ServerSpec,
     cwd: string,
     signal: AbortSignal,

@@ -7,7 +7,7 @@ export type Command = {
   readonly selected: readonly Mutant[];
   readonly jobs: number;
   /** The CPU time limit for each mutant. */
-  readonly budgetS: number;
+  readonly budgetSeconds: number;
   readonly update: boolean;
   readonly output: 'text' | 'json';
 };
@@ -75,7 +75,7 @@ function parse(args: readonly string[], mutants: readonly Mutant[]): ParseResult
   const command = {
     selected: selectMutants(positionals, mutants),
     jobs: parsePositiveInteger('jobs', values.jobs),
-    budgetS: parsePositiveInteger('budget', values.budget),
+    budgetSeconds: parsePositiveInteger('budget', values.budget),
     update,
     output,
   } as const;

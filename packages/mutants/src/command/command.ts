@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { mutants } from '../catalog/index.js';
 import type { Mutant } from '../catalog/mutant.js';
-import { PlantError, assertPlantable, repository } from '../trial/plant.js';
+import { PlantError, assertPlantable, repoRoot } from '../trial/plant.js';
 import { runSeeds, runTests, runMutant } from '../trial/run-mutant.js';
 import type { RunOptions, Verdict } from '../trial/run-mutant.js';
 import type { Command } from './args.js';
@@ -14,10 +14,10 @@ export type CommandContext = {
   readonly err: (text: string) => void;
   readonly signal: AbortSignal;
   /** Identifies the code under test, by its commit and any modified files. */
-  readonly code: string;
+  readonly codeVersion: string;
 };
 
-export const exitCode = { caught: 0, survived: 1, notPlanted: 8, violation: 9 } as const;
+export const exitCodes = { caught: 0, survived: 1, notPlanted: 8, violation: 9 } as const;
 
 export async function runCommand(command: Command, context: CommandContext): Promise<number> {
   const { selected, output, update } = command;
@@ -27,22 +27,22 @@ export async function runCommand(command: Command, context: CommandContext): Pro
   } catch (error) {
     if (!(error instanceof PlantError)) throw error;
     err(`corral-mutants: ${error.message}\n`);
-    return exitCode.notPlanted;
+    return exitCodes.notPlanted;
   }
-  const options = { budgetS: command.budgetS, signal };
+  const options = { budgetSeconds: command.budgetSeconds, signal };
   const print = output === 'json' ? err : out;
   const verdicts = await runMutants(command, options, (verdict) =>
     print(`${formatVerdict(verdict)}\n`),
   );
-  if (signal.aborted) return exitCode.survived;
+  if (signal.aborted) return exitCodes.survived;
   const baselineFailures = await checkUnmodifiedCode(verdicts, options);
   const uncaught = verdicts.filter(({ outcome }) => outcome !== 'caught');
-  print(`${formatSummary(verdicts)}\ncode: ${context.code}\n`);
+  print(`${formatSummary(verdicts)}\ncode: ${context.codeVersion}\n`);
   for (const line of baselineFailures) err(`the unmodified code fails too: ${line}\n`);
   if (output === 'json') out(`${JSON.stringify(verdicts.map(toJson))}\n`);
-  if (baselineFailures.length > 0) return exitCode.violation;
+  if (baselineFailures.length > 0) return exitCodes.violation;
   if (update) await updateReadme(verdicts);
-  return uncaught.length > 0 ? exitCode.survived : exitCode.caught;
+  return uncaught.length > 0 ? exitCodes.survived : exitCodes.caught;
 }
 
 /** Runs the mutants, `jobs` at a time, and returns their verdicts in catalog order. */
@@ -133,6 +133,6 @@ function toJson({ mutant, ...verdict }: Verdict): Record<string, unknown> {
 }
 
 async function updateReadme(verdicts: readonly Verdict[]): Promise<void> {
-  const path = join(repository, 'packages/mutants/README.md');
+  const path = join(repoRoot, 'packages/mutants/README.md');
   writeFileSync(path, await updateTable(readFileSync(path, 'utf8'), verdicts, mutants));
 }

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { repository } from '../trial/plant.js';
+import { repoRoot } from '../trial/plant.js';
 import { mutationKey, readAccepted, formatMutation } from './accepted.js';
 import type { AcceptedSurvivor } from './accepted.js';
 import { runMutationTests } from './run-mutation-tests.js';
@@ -49,12 +49,12 @@ export async function runMutationCommand(
     print(usage);
     return 0;
   }
-  const missing = [...files, ...values.tests].find((path) => !existsSync(join(repository, path)));
-  if (missing !== undefined) throw new Error(`${missing} does not exist in ${repository}`);
+  const missing = [...files, ...values.tests].find((path) => !existsSync(join(repoRoot, path)));
+  if (missing !== undefined) throw new Error(`${missing} does not exist in ${repoRoot}`);
   if (files.length === 0)
     throw new Error('specify a source file, such as packages/raft/src/log.ts');
   const tests = values.tests.length > 0 ? values.tests : [...new Set(files.map(findTestPath))];
-  const accepted = readAccepted(join(repository, acceptedFile));
+  const accepted = readAccepted(join(repoRoot, acceptedFile));
   const keys = new Set(accepted.map(({ key }) => key));
   const isAccepted = (mutation: FileMutation): boolean => keys.has(mutationKey(mutation));
   const options = { tests, steps: Number(values.steps), isAccepted, print };
@@ -113,7 +113,7 @@ async function testAllFiles(
 function findTestPath(file: string): string {
   const [, name = '', dir = ''] = /^packages\/([^/]+)\/src\/(.*)\/[^/]*$/.exec(file) ?? [];
   const matchingDir = `packages/${name}/test/${dir}`;
-  if (name !== '' && existsSync(join(repository, matchingDir))) return matchingDir;
+  if (name !== '' && existsSync(join(repoRoot, matchingDir))) return matchingDir;
   return `packages/${file.split('/')[1] ?? ''}/test`;
 }
 

@@ -152,7 +152,7 @@ class Instrumenter {
 
   #collectPaths(node: AstNode, parent: AstNode): void {
     const isPartOfPathOrCall = parent.type === 'MemberExpression' || parent['callee'] === node;
-    const leave = this.#enter(node);
+    const leave = this.#enterScope(node);
     if (!isPartOfPathOrCall && isPath(node)) {
       const paths = this.#getSiblingPaths(node);
       paths.add(this.#getText(node));
@@ -166,7 +166,7 @@ class Instrumenter {
    * Tracks the class that encloses `node`, because each class has its own private fields. Returns a
    * function to call when leaving the node.
    */
-  #enter(node: AstNode): () => void {
+  #enterScope(node: AstNode): () => void {
     const outer = this.#classStart;
     if (node.type === 'ClassBody') this.#classStart = node.start;
     return () => (this.#classStart = outer);
@@ -183,7 +183,7 @@ class Instrumenter {
 
   #visitFunctions(node: AstNode): void {
     if (node.type.startsWith('TS') && !tsExpressionPattern.test(node.type)) return;
-    const leave = this.#enter(node);
+    const leave = this.#enterScope(node);
     if (functionPattern.test(node.type) && node['static'] !== true) this.#visit(node, 'other');
     else for (const child of getChildren(node)) this.#visitFunctions(child);
     leave();
@@ -196,7 +196,7 @@ class Instrumenter {
     // Skip `satisfies never`, which marks code that the types make unreachable.
     if ((node['typeAnnotation'] as AstNode | undefined)?.type === 'TSNeverKeyword') return;
     if (context !== 'chain-link') this.#mutate(node, context);
-    const leave = this.#enter(node);
+    const leave = this.#enterScope(node);
     const contexts = new Map(getChildContexts(node, context));
     for (const child of getChildren(node)) {
       if (this.#isMessage(node, child)) continue;
@@ -254,7 +254,7 @@ class Instrumenter {
       const cases = replacements.map((to) => `${this.#addCondition(node, to)}?(${to}):`);
       this.#wrap(node, `(${cases.join('')}(`, '))');
     }
-    if (context === 'value' && this.#isValue(node)) this.#mutateValue(node);
+    if (context === 'value' && this.#mayBeNumberOrBoolean(node)) this.#mutateValue(node);
   }
 
   /** Returns the source texts that can replace an expression. */
@@ -298,7 +298,7 @@ class Instrumenter {
    * Numbers are mutated by ±1 and booleans are negated. The type is often unknown until run time,
    * so this accepts any expression that could be either.
    */
-  #isValue(node: AstNode): boolean {
+  #mayBeNumberOrBoolean(node: AstNode): boolean {
     if (node.type === 'Literal') return typeof node['value'] === 'boolean';
     if (node.type === 'BinaryExpression') return comparisonPattern.test(String(node['operator']));
     if (node.type === 'UnaryExpression') return node['operator'] === '!';

@@ -20,7 +20,7 @@ export class MutationSwitch {
   /** The number of loop iterations and mutation checks since `start`. */
   steps = 0;
   #stepLimit = Infinity;
-  #isReading = false;
+  #isReadingSiblings = false;
 
   start(activeId: number, stepLimit: number): void {
     this.#activeId = activeId;
@@ -38,7 +38,7 @@ export class MutationSwitch {
   }
 
   readonly isActive = (id: number): boolean => {
-    if (this.#isReading) return false;
+    if (this.#isReadingSiblings) return false;
     this.step();
     if (this.#activeId === 0) this.reached.set(id, false);
     return this.#activeId === id;
@@ -65,7 +65,7 @@ export class MutationSwitch {
     siblingCount = 0,
     readSiblings: () => readonly unknown[] = () => [],
   ): unknown => {
-    if (this.#isReading) return value;
+    if (this.#isReadingSiblings) return value;
     this.step();
     const activeId = this.#activeId;
     if (activeId === 0) this.visited.set(incrementId, (this.visited.get(incrementId) ?? 0) + 1);
@@ -99,13 +99,13 @@ export class MutationSwitch {
    * may be a getter with mutations of its own. Returns an empty list if reading any of them throws.
    */
   #readUnmutated(readSiblings: () => readonly unknown[]): readonly unknown[] {
-    this.#isReading = true;
+    this.#isReadingSiblings = true;
     try {
       return readSiblings();
     } catch {
       return [];
     } finally {
-      this.#isReading = false;
+      this.#isReadingSiblings = false;
     }
   }
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { defaultServerConditions } from 'vite';
 import { startVitest } from 'vitest/node';
-import { repository } from '../trial/plant.js';
+import { repoRoot } from '../trial/plant.js';
 import { instrument, addStepCounters } from './instrument.js';
 import type { Mutation } from './instrument.js';
 import { processExitReason, longTestSteps } from './plan.js';
@@ -42,7 +42,7 @@ export async function runMutationTests(
   const sources = new Map<string, string>();
   const mutations: FileMutation[] = [];
   for (const file of files) {
-    const path = join(repository, file);
+    const path = join(repoRoot, file);
     const instrumented = instrument(readFileSync(path, 'utf8'), mutations.length + 1);
     sources.set(path, instrumented.code);
     mutations.push(...instrumented.mutations.map((mutation) => ({ ...mutation, file })));
@@ -70,13 +70,14 @@ export async function runMutationTests(
     const accepted = new Set(labeled.filter(options.isAccepted).map(({ id }) => id));
     for (const isFast of [true, false]) {
       const selected = reliable.filter(
-        ({ ms, steps: n }) => (ms <= fastTestMaxMs && n <= longTestSteps) === isFast,
+        ({ ms, steps: testSteps }) =>
+          (ms <= fastTestMaxMs && testSteps <= longTestSteps) === isFast,
       );
       const tests = Object.fromEntries(
         selected.map((test) => [test.test, planTest(test, isFast ? [killed] : [killed, accepted])]),
       );
       const needed = selected.filter(({ test }) => (tests[test]?.changes.length ?? 0) > 0);
-      const paths = new Set(needed.map(({ file }) => relative(repository, file)));
+      const paths = new Set(needed.map(({ file }) => relative(repoRoot, file)));
       if (paths.size === 0) continue;
       // A mutation can crash the test process before the remaining tests have run. That counts as a
       // kill, so repeat the run without the killed mutations until it completes.
@@ -170,7 +171,7 @@ async function runTests(
     [...tests],
     {
       config: false,
-      root: repository,
+      root: repoRoot,
       watch: false,
       include: tests.map((path) => (path.endsWith('.ts') ? path : `${path}/**/*.test.ts`)),
       exclude: ['**/*.isolated.test.ts', '**/node_modules/**'],
@@ -200,5 +201,5 @@ async function runTests(
 }
 
 function isPackageSource(id: string): boolean {
-  return id.startsWith(join(repository, 'packages/')) && id.endsWith('.ts');
+  return id.startsWith(join(repoRoot, 'packages/')) && id.endsWith('.ts');
 }

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { rolldown } from 'rolldown';
 import type { Edit } from '../catalog/mutant.js';
-import { applyEdits, repository } from './plant.js';
+import { applyEdits, repoRoot } from './plant.js';
 
 /** The entry module of each checker. It must export `findFailure`, a `SeedRunner` (see run-seeds.ts). */
 const checkerModules = {
@@ -18,7 +18,7 @@ export async function bundleChecker(
   edits: readonly Edit[],
   file: string,
 ): Promise<void> {
-  const importPath = (path: string): string => JSON.stringify(join(repository, path));
+  const importPath = (path: string): string => JSON.stringify(join(repoRoot, path));
   const program =
     `import { runUntilFailure } from ${importPath('packages/mutants/src/trial/run-seeds.ts')};\n` +
     `import { findFailure } from ${importPath(checkerModules[checker])};\n` +

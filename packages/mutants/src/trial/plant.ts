@@ -8,16 +8,16 @@ import type { Edit, Mutant } from '../catalog/mutant.js';
 /** The text to replace is missing from the source file, or occurs more than once. */
 export class PlantError extends CodedError<'E_MUTANT_TEXT'> {}
 
-export const repository = findRepository(import.meta.dirname);
-const packagesDir = join(repository, 'packages');
+export const repoRoot = findRepoRoot(import.meta.dirname);
+const packagesDir = join(repoRoot, 'packages');
 
 /**
  * Searches upward for the repository root, because this module may run from its source or from a
  * bundle elsewhere in the repository.
  */
-function findRepository(dir: string): string {
+function findRepoRoot(dir: string): string {
   if (dir === dirname(dir)) throw new Error('corral-mutants must be run from a clone of Corral');
-  return existsSync(join(dir, 'package-lock.json')) ? dir : findRepository(dirname(dir));
+  return existsSync(join(dir, 'package-lock.json')) ? dir : findRepoRoot(dirname(dir));
 }
 
 export function listEdits(mutant: Mutant): readonly Edit[] {

@@ -8,7 +8,7 @@ import { errorMessage } from '@corral/kit';
 import type { Edit, Mutant } from '../catalog/mutant.js';
 import { bundleChecker } from './bundle.js';
 import type { SeedResult } from './run-seeds.js';
-import { assertPlantable, listEdits, repository } from './plant.js';
+import { assertPlantable, listEdits, repoRoot } from './plant.js';
 import type { TestResult } from './tests-main.js';
 
 export type Verdict = {
@@ -33,7 +33,7 @@ export type Verdict = {
 
 export type RunOptions = {
   /** The checker's CPU time limit. */
-  readonly budgetS: number;
+  readonly budgetSeconds: number;
   readonly signal: AbortSignal;
 };
 
@@ -90,7 +90,7 @@ export async function runSeeds(
     const file = join(dir, 'checker.mjs');
     await bundleChecker(seedRun.checker, seedRun.edits, file);
     return (await runChecker(
-      [file, seedRun.aim, String(options.budgetS), ...seedRun.seeds],
+      [file, seedRun.aim, String(options.budgetSeconds), ...seedRun.seeds],
       options,
     )) as SeedResult;
   } finally {
@@ -121,12 +121,19 @@ export async function runTests(
 }
 
 /** Runs a checker process, and returns the JSON on the last line of its output. */
-function runChecker(command: readonly string[], { budgetS, signal }: RunOptions): Promise<unknown> {
+function runChecker(
+  command: readonly string[],
+  { budgetSeconds, signal }: RunOptions,
+): Promise<unknown> {
   return new Promise((resolve, reject) => {
     // This timeout is in wall time. It is much longer than the CPU budget, because other processes
     // may compete for the CPU.
-    const limits = { timeout: 10_000 * budgetS + 300_000, killSignal: 'SIGKILL', signal } as const;
-    const settings = { ...limits, cwd: repository, maxBuffer: 64 * 1024 * 1024 };
+    const limits = {
+      timeout: 10_000 * budgetSeconds + 300_000,
+      killSignal: 'SIGKILL',
+      signal,
+    } as const;
+    const settings = { ...limits, cwd: repoRoot, maxBuffer: 64 * 1024 * 1024 };
     execFile(process.execPath, command, settings, (error, stdout, stderr) => {
       const line = stdout.trimEnd().split('\n').at(-1) ?? '';
       try {

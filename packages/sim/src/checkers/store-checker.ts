@@ -16,7 +16,7 @@ export class StoreChecker {
   readonly #changes = new Map<string, number[]>();
   /** The store index at which each value was written. Clients never write the same value twice. */
   readonly #indexByValue = new Map<string, number>();
-  readonly #hashes = new Map<number, string>();
+  readonly #hashByIndex = new Map<number, string>();
 
   /** `wallTimeMax` returns the latest time that any member's clock has shown. */
   constructor(verdicts: CheckResults, wallTimeMax: () => number) {
@@ -51,16 +51,16 @@ export class StoreChecker {
    * Checks that stores at the same index have the same hash. This reads the whole store, so it is
    * too slow to run after every event.
    */
-  compare(id: string, store: Store): void {
+  checkHash(id: string, store: Store): void {
     const hash = store.hash();
-    const expected = this.#hashes.get(store.index) ?? hash;
+    const expected = this.#hashByIndex.get(store.index) ?? hash;
     const invariant = 'members are equal at equal index';
     this.#verdicts.expect(
       expected === hash,
       invariant,
       () => `${id} differs at index ${store.index}`,
     );
-    this.#hashes.set(store.index, hash);
+    this.#hashByIndex.set(store.index, hash);
   }
 
   /**

@@ -29,7 +29,7 @@ export class V3Checker {
   readonly #changes: (readonly KeyValue[])[] = [];
   /** The keys that existed at each revision. */
   readonly #states: (readonly KeyValue[])[] = [];
-  readonly #hashes = new Map<number, number>();
+  readonly #hashByRevision = new Map<number, number>();
   /** The revision at which each value was written. Clients never write the same value twice. */
   readonly #revisionByValue = new Map<string, number>();
   readonly #onChange: (kv: KeyValue) => void;
@@ -94,15 +94,15 @@ export class V3Checker {
    * Checks that stores at the same revision have the same hash. This reads the whole store, so it
    * is too slow to run after every change.
    */
-  compare(host: string, store: MvccStore): void {
+  checkHash(host: string, store: MvccStore): void {
     const result = store.hash(0);
     if (!result.ok) return;
     const { hash } = result.response;
-    const expected = this.#hashes.get(store.revision) ?? hash;
+    const expected = this.#hashByRevision.get(store.revision) ?? hash;
     this.#verdicts.expect(expected === hash, 'v3 stores are equal at equal revisions', () => {
       return `${host} differs at revision ${store.revision}`;
     });
-    this.#hashes.set(store.revision, hash);
+    this.#hashByRevision.set(store.revision, hash);
   }
 
   /**

@@ -75,7 +75,7 @@ async function runDiskCheck(command: Command, context: CommandContext): Promise<
   const result =
     kind === 'crash-points'
       ? await checkCrashPoints({ seed, operations: 2_000, variants: 8, onProgress })
-      : await checkCorruption({ seed, damages: 10_000, onProgress });
+      : await checkCorruption({ seed, corruptions: 10_000, onProgress });
   const { points, recoveries, refused: startFailures, violation } = result;
   const unit = kind === 'crash-points' ? 'disk operations' : 'corruptions';
   const codes = Object.entries(startFailures).map(

@@ -26,7 +26,7 @@ export class FileNode {
   #failedPages = new Map<number, Buffer>();
   #durableSize: number;
   /** The file offset at which the last synced write started. */
-  #lastWriteAt = 0;
+  #lastWriteOffset = 0;
 
   constructor(bytes: Buffer = Buffer.alloc(0)) {
     this.#bytes = bytes;
@@ -70,7 +70,7 @@ export class FileNode {
   /** Marks the first `count` unsynced writes as durable. */
   markSynced(count: number): void {
     const written = this.#unsynced.splice(0, count);
-    this.#lastWriteAt = written.at(-1)?.position ?? this.#lastWriteAt;
+    this.#lastWriteOffset = written.at(-1)?.position ?? this.#lastWriteOffset;
     const isFullySynced = this.#unsynced.length === 0;
     this.#durableSize = isFullySynced ? this.#size : Math.max(this.#durableSize, 0);
   }
@@ -126,7 +126,7 @@ export class FileNode {
    */
   damage(prng: Prng, requestedKind?: DamageKind): string {
     const kind = requestedKind ?? damageKinds[prng.below(damageKinds.length)] ?? 'flip';
-    const end = this.#lastWriteAt;
+    const end = this.#lastWriteOffset;
     if (end === 0) return 'nothing';
     const offset = prng.below(end);
     const otherOffset = sectorBytes * prng.below(Math.ceil(end / sectorBytes));
@@ -154,7 +154,7 @@ export class FileNode {
     copied.#unsynced = [...this.#unsynced];
     copied.#failedPages = new Map(this.#failedPages);
     copied.#durableSize = this.#durableSize;
-    copied.#lastWriteAt = this.#lastWriteAt;
+    copied.#lastWriteOffset = this.#lastWriteOffset;
     return copied;
   }
 

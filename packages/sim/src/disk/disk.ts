@@ -19,7 +19,7 @@ export type OperationKind =
 
 export type Operation = { readonly kind: OperationKind; readonly path: string };
 
-export type DiskTimes = {
+export type DiskConfig = {
   readonly writeMs: number;
   readonly syncMs: number;
   /**
@@ -32,7 +32,7 @@ export type DiskTimes = {
 export class SimDisk {
   #root = new DirectoryNode();
   readonly #prng: Prng;
-  readonly #times: DiskTimes;
+  readonly #config: DiskConfig;
   /** Space that the next sync frees. */
   #reclaimableBytes = 0;
   /** Extra latency for every sync. */
@@ -56,9 +56,9 @@ export class SimDisk {
   /** The number of modifying operations so far. */
   operationCount = 0;
 
-  constructor(prng: Prng, times: DiskTimes) {
+  constructor(prng: Prng, config: DiskConfig) {
     this.#prng = prng;
-    this.#times = times;
+    this.#config = config;
   }
 
   /** Makes the next operation of this kind fail with EIO. Its data is lost. */
@@ -88,7 +88,7 @@ export class SimDisk {
 
   /** Copies the disk, including its unsynced state, so that the copy can be crashed and recovered separately. */
   copy(prng: Prng): SimDisk {
-    const copied = new SimDisk(prng, this.#times);
+    const copied = new SimDisk(prng, this.#config);
     copied.#root = this.#root.copy();
     return copied;
   }
@@ -123,7 +123,7 @@ export class SimDisk {
     const mutate = <T>(kind: OperationKind, path: string, perform: () => T): Promise<T> =>
       this.#mutate(process, { kind, path }, perform);
     const read = <T>(perform: () => T): Promise<T> =>
-      runAfter(process, this.#times.writeMs, () => perform());
+      runAfter(process, this.#config.writeMs, () => perform());
     return {
       open: (path, mode) => {
         if (mode === 'existing')
@@ -148,7 +148,7 @@ export class SimDisk {
           const node = this.node(path);
           if (node === undefined) return;
           if (node.kind === 'file') this.#reclaimableBytes += node.size;
-          if (this.#times.copiesOnWrite !== true) this.#reclaimSpace();
+          if (this.#config.copiesOnWrite !== true) this.#reclaimSpace();
           this.#getDirectory(dirname(path)).change([[basename(path), undefined]]);
         }),
       makeDirectory: (path) => mutate('mkdir', path, () => this.#makeDirectory(path)),
@@ -174,7 +174,7 @@ export class SimDisk {
           file.write(bytes, position);
         }),
       readAt: (length, position) =>
-        runAfter(process, this.#times.writeMs, () => file.read(position, length)),
+        runAfter(process, this.#config.writeMs, () => file.read(position, length)),
       sync: () => {
         const count = file.unsyncedCount;
         return this.#mutate(process, { kind: 'sync', path }, () => file.markSynced(count));
@@ -205,7 +205,7 @@ export class SimDisk {
   #mutate<T>(process: SimProcess, operation: Operation, perform: () => T): Promise<T> {
     const { kind } = operation;
     const isSync = kind === 'sync' || kind === 'syncDirectory';
-    const { syncMs, writeMs } = this.#times;
+    const { syncMs, writeMs } = this.#config;
     const delay = isSync ? syncMs * (0.5 + this.#prng.next()) + this.slowMs : writeMs;
     return runAfter(process, delay, () => {
       this.operationCount += 1;
@@ -233,7 +233,7 @@ export class SimDisk {
    */
   #allocate(path: string, addedBytes: number, writtenBytes: number): void {
     if (this.freeBytes === undefined) return;
-    const bytes = this.#times.copiesOnWrite === true ? writtenBytes : Math.max(0, addedBytes);
+    const bytes = this.#config.copiesOnWrite === true ? writtenBytes : Math.max(0, addedBytes);
     if (bytes > this.freeBytes) {
       this.ranOutOfSpace = true;
       throw systemError('ENOSPC', 'write', path);

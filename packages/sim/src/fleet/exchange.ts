@@ -22,7 +22,7 @@ export interface ClientContext extends SimContext {
   recordResponse(response: ResponseRecord): void;
 }
 
-export class SimExchange implements Transport {
+export class SimClientTransport implements Transport {
   readonly #sim: ClientContext;
   readonly #host: string;
   readonly #process: SimProcess;

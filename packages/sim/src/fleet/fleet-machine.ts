@@ -7,7 +7,7 @@ import type { UnitManager } from '@corral/units';
 import { FakeUnits } from '@corral/units/testing';
 import { randomClock } from '../time/process.js';
 import type { ClockState, SimProcess } from '../time/process.js';
-import { SimExchange } from './exchange.js';
+import { SimClientTransport } from './exchange.js';
 import type { ClientContext } from './exchange.js';
 
 export const keyPrefix = '/fleet/';
@@ -100,7 +100,7 @@ export class FleetMachine {
         ],
         timeoutMs: ttlMs / 6,
         clock: process,
-        exchange: new SimExchange(this.#sim, { host, process }),
+        exchange: new SimClientTransport(this.#sim, { host, process }),
       },
       machineId: host,
       publicIp: () => `10.0.0.${machineNumber}`,

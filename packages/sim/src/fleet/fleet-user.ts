@@ -6,7 +6,7 @@ import type { TargetState } from '@corral/fleet';
 import { silentLogger } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { SimProcess } from '../time/process.js';
-import { SimExchange } from './exchange.js';
+import { SimClientTransport } from './exchange.js';
 import type { ClientContext } from './exchange.js';
 import { keyPrefix } from './fleet-machine.js';
 
@@ -45,7 +45,7 @@ export class FleetUser {
     const etcd = new EtcdClient({
       endpoints: sim.machines.map(({ host }) => `http://${host}:2379`),
       clock: process,
-      exchange: new SimExchange(sim, { host: 'user', process }),
+      exchange: new SimClientTransport(sim, { host: 'user', process }),
     });
     this.#registry = new Registry({ etcd, prefix: keyPrefix, logger: silentLogger });
   }

@@ -60,7 +60,7 @@ export interface SimContext {
   schedule(delayMs: number, run: () => void): void;
   sleep(ms: number): Promise<void>;
   /** Starts a simulated process that uses the given machine clock. */
-  spawn(clocks: ClockState): SimProcess;
+  spawn(clockState: ClockState): SimProcess;
   /** Returns a number that is unique within the simulation. */
   nextId(): number;
   /** Adds a line to the event log. */
@@ -91,7 +91,7 @@ const dataDir = '/data';
 /** The default v3 settings, except that large transactions are allowed. */
 const v3Settings = readV3Settings((name) => (name === 'max-txn-ops' ? '10000' : ''));
 
-type CoreObservers = {
+type RaftNodeObservers = {
   readonly checker: RaftChecker;
   readonly view: MemberView;
   readonly log: (text: string) => void;
@@ -104,7 +104,7 @@ class CheckedRaftNode extends RaftNode {
   readonly #electionLog: ElectionLog;
 
   constructor(
-    { checker, view, log }: CoreObservers,
+    { checker, view, log }: RaftNodeObservers,
     ...args: ConstructorParameters<typeof RaftNode>
   ) {
     super(...args);
@@ -130,7 +130,7 @@ class CheckedRaftNode extends RaftNode {
 export class Machine {
   readonly host: string;
   readonly disk: SimDisk;
-  readonly clocks: ClockState;
+  readonly clockState: ClockState;
   memberSpec: MemberSpec | undefined;
   process: SimProcess | undefined;
   server: EtcdServer | undefined;
@@ -179,7 +179,7 @@ export class Machine {
     this.host = host;
     this.#prng = sim.prng.fork(`machine ${host}`);
     this.disk = new SimDisk(sim.prng.fork(`disk ${host}`), sim.options.disk);
-    this.clocks = randomClock(this.#prng, sim.options.clockSpread);
+    this.clockState = randomClock(this.#prng, sim.options.clockSpread);
   }
 
   get backend(): Backend | undefined {
@@ -225,7 +225,7 @@ export class Machine {
     this.disk.hadIoError = false;
     this.disk.ranOutOfSpace = false;
     this.#sim.log(`${this.host} starts as ${spec.id}`);
-    const process = this.#sim.spawn(this.clocks);
+    const process = this.#sim.spawn(this.clockState);
     this.process = process;
     this.#run(process, spec).catch((error: unknown) => {
       if (process.alive) this.#sim.onStartFailed(this, error);

@@ -4,7 +4,7 @@
 import type { Prng } from '@corral/kit';
 import { defaultConfig } from '@corral/raft';
 import type { RaftConfig } from '@corral/raft';
-import type { DiskTimes } from '../disk/disk.js';
+import type { DiskConfig } from '../disk/disk.js';
 import type { LinkTimes } from '../network/network.js';
 
 /** The faults that a seed can enable, each with the mean time between two injections. */
@@ -78,7 +78,7 @@ export type SimOptions = {
   /** How members handle pending requests when they lose their leader. */
   readonly failover: 'etcd' | 'quick';
   readonly network: LinkTimes;
-  readonly disk: DiskTimes & { readonly slowMs: number };
+  readonly disk: DiskConfig & { readonly slowMs: number };
   /** The maximum relative drift of a machine's clock rate. */
   readonly clockSpread: number;
   readonly clients: number;

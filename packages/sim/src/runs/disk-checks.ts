@@ -104,20 +104,20 @@ export async function checkCrashPoints(options: {
 /** Corrupts copies of one member's disk, taken at different times during a run. */
 export async function checkCorruption(options: {
   readonly seed: number;
-  readonly damages: number;
+  readonly corruptions: number;
   readonly onProgress: (points: number) => void;
 }): Promise<DiskCheckResult> {
-  const { seed, damages, onProgress } = options;
+  const { seed, corruptions, onProgress } = options;
   const sim = createSimulation(seed);
   const machine = sim.machine('n2');
   const prng = seededPrng(seed).fork('corruption');
   const result = emptyResult();
   const corruptionsPerState = 100;
   sim.start();
-  while (result.points < damages && result.violation === undefined) {
+  while (result.points < corruptions && result.violation === undefined) {
     await sim.loop.runUntil(sim.loop.now + 200 + 500 * prng.next());
     const tails = machine.possibleTails;
-    for (let i = 0; i < corruptionsPerState && result.points < damages; i += 1) {
+    for (let i = 0; i < corruptionsPerState && result.points < corruptions; i += 1) {
       const disk = machine.disk.copy(prng);
       const description = disk.damage(prng, damageKinds[i % damageKinds.length]);
       result.points += 1;

@@ -42,8 +42,8 @@ export async function measureScale({ workers, members, seed }: ScaleOptions): Pr
   const responses: TimedResponse[] = [];
   const sim = new Simulation({
     seed,
-    change: (drawn) => ({
-      ...drawn,
+    change: (base) => ({
+      ...base,
       ...faultFreeSettings,
       members,
       fleet: defaultFleetOptions(workers),

@@ -23,7 +23,11 @@ export class LeaderQuorumChecker {
     this.#lastCheckAt = loop.now;
     for (const machine of machines) {
       // Skip a stopping leader, which transfers leadership and no longer receives messages.
-      if (!machine.isLeader || machine.stopping || this.#hearsMajority(machine, windowStart)) {
+      if (
+        !machine.isLeader ||
+        machine.stopping ||
+        this.#hasHeardFromMajority(machine, windowStart)
+      ) {
         this.#isolatedSince.delete(machine);
         continue;
       }
@@ -42,7 +46,7 @@ export class LeaderQuorumChecker {
     }
   }
 
-  #hearsMajority({ core, memberSpec, lastHeardAt }: Machine, since: number): boolean {
+  #hasHeardFromMajority({ core, memberSpec, lastHeardAt }: Machine, since: number): boolean {
     const voters = [...(core?.voters ?? [])];
     const recentVoters = voters.filter(
       (id) => id === memberSpec?.id || (lastHeardAt.get(id) ?? -1) >= since,

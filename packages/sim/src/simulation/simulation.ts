@@ -171,8 +171,8 @@ export class Simulation implements MachineSupervisor {
   }
 
   stepClock(machine: Machine, deltaMs: number): void {
-    machine.clocks.offsetMs += deltaMs;
-    this.#clockOffsetMaxMs = Math.max(this.#clockOffsetMaxMs, machine.clocks.offsetMs);
+    machine.clockState.offsetMs += deltaMs;
+    this.#clockOffsetMaxMs = Math.max(this.#clockOffsetMaxMs, machine.clockState.offsetMs);
   }
 
   spawn(clocks: ClockState): SimProcess {
@@ -308,7 +308,7 @@ export class Simulation implements MachineSupervisor {
       );
     }
     for (const { host, backend } of this.machines) {
-      if (backend !== undefined) this.checkers.store.compare(host, backend.store);
+      if (backend !== undefined) this.checkers.store.checkHash(host, backend.store);
     }
     this.#checkHistory();
     for (const workload of this.#workloads) workload.check?.();

@@ -27,8 +27,8 @@ export class SimProcess implements EventOwner, Clock {
   /** The response bytes sent to clients in the current event-loop iteration. */
   responseBytes = 0;
   readonly #loop: EventLoop;
-  readonly #state: ClockState;
-  readonly #passMs: number;
+  readonly #clockState: ClockState;
+  readonly #iterationMs: number;
   #alive = true;
   #heldEvents: SimEvent[] | undefined;
   readonly #deathListeners = new Set<() => void>();
@@ -40,8 +40,8 @@ export class SimProcess implements EventOwner, Clock {
   constructor(loop: EventLoop, options: { number: number; state: ClockState; passMs: number }) {
     this.#loop = loop;
     this.number = options.number;
-    this.#state = options.state;
-    this.#passMs = options.passMs;
+    this.#clockState = options.state;
+    this.#iterationMs = options.passMs;
   }
 
   get alive(): boolean {
@@ -66,7 +66,7 @@ export class SimProcess implements EventOwner, Clock {
 
   /** Like `setImmediate`, runs `run` after all pending input. */
   readonly defer = (run: () => void): void => {
-    this.after(this.#passMs, run, 'deferred');
+    this.after(this.#iterationMs, run, 'deferred');
   };
 
   /** Simulates SIGKILL or a power loss. The process receives no further events. */
@@ -100,15 +100,15 @@ export class SimProcess implements EventOwner, Clock {
   // The methods below implement `Clock`.
 
   now(): number {
-    return this.#loop.now * this.#state.rate;
+    return this.#loop.now * this.#clockState.rate;
   }
 
   wallTime(): number {
-    return epoch + this.#loop.now + this.#state.offsetMs;
+    return epoch + this.#loop.now + this.#clockState.offsetMs;
   }
 
   setTimer(delayMs: number, callback: () => void): Timer {
-    const delay = Math.max(timerMsMin, delayMs) / this.#state.rate;
+    const delay = Math.max(timerMsMin, delayMs) / this.#clockState.rate;
     const event = this.after(delay, callback, 'timer');
     return {
       cancel() {

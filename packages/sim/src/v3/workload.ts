@@ -55,7 +55,7 @@ export class V3Workload {
 
   check(): void {
     for (const { host, v3, backend } of this.#sim.machines) {
-      if (v3 !== undefined && backend !== undefined) this.checker.compare(host, v3.store);
+      if (v3 !== undefined && backend !== undefined) this.checker.checkHash(host, v3.store);
     }
   }
 }

@@ -15,7 +15,7 @@ it('recovers all acknowledged state after a crash at any disk operation', async 
 });
 
 it('either detects file corruption or recovers the correct state', async () => {
-  const result = await checkCorruption({ seed: 1, damages: 500, onProgress: () => undefined });
+  const result = await checkCorruption({ seed: 1, corruptions: 500, onProgress: () => undefined });
 
   expect(result.violation).toBeUndefined();
   expect(result.refused['E_WAL_DAMAGED']).toBeGreaterThan(100);

@@ -41,15 +41,15 @@ export class ExternalCluster implements CheckedCluster, AsyncDisposable {
   heal: () => Promise<void> = () => Promise.resolve();
   readonly #access: StoreAccess;
   readonly #api: StoreApi;
-  readonly #observer: ClusterMonitor;
+  readonly #monitor: ClusterMonitor;
 
   private constructor(info: ClusterInfo, access: StoreAccess, prefix: string) {
     this.info = info;
     this.keyPrefix = `${prefix}/corral-check-${randomBytes(4).toString('hex')}`;
     this.#access = access;
     this.#api = storeApis[info.api];
-    this.#observer = new ClusterMonitor(info.members, { api: info.api, access });
-    const waiter = new ClusterWaiter(() => this.#observer.fetchStatus());
+    this.#monitor = new ClusterMonitor(info.members, { api: info.api, access });
+    const waiter = new ClusterWaiter(() => this.#monitor.fetchStatus());
     this.waitFor = {
       healthy: (options) => waiter.healthy(options),
       converged: (options) => this.#waitForConvergence(waiter, options),
@@ -79,17 +79,17 @@ export class ExternalCluster implements CheckedCluster, AsyncDisposable {
         stores: () => Promise.resolve(members),
         api,
         access: this.#access,
-        marks: () => this.#observer.events,
+        marks: () => this.#monitor.events,
       },
     );
   }
 
   fetchStatus(): Promise<ClusterView> {
-    return this.#observer.fetchStatus();
+    return this.#monitor.fetchStatus();
   }
 
   addEvent(event: TimelineEvent): void {
-    this.#observer.add(event);
+    this.#monitor.add(event);
   }
 
   /** Deletes all of the check's keys. Throws `ClusterError` if no member confirms the deletion. */
@@ -117,7 +117,7 @@ export class ExternalCluster implements CheckedCluster, AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#observer.stop();
+    await this.#monitor.stop();
   }
 
   #connect(urls = this.info.members.map(({ url }) => url)): StoreClient {
@@ -126,14 +126,14 @@ export class ExternalCluster implements CheckedCluster, AsyncDisposable {
 
   /** Verifies that all members follow one leader. */
   async #checkLeader(): Promise<void> {
-    await this.#observer.fetchStatus();
-    const { loadBalancedMember: loadBalanced } = this.#observer;
+    await this.#monitor.fetchStatus();
+    const { loadBalancedMember: loadBalanced } = this.#monitor;
     if (loadBalanced !== undefined) {
       const message = `several members respond at ${loadBalanced.url}: list each member in --endpoints instead of a load balancer`;
       throw new ClusterError('E_CONFIG', message);
     }
     await this.waitFor.healthy({ within: leaderTimeoutMs }).catch(async (error: unknown) => {
-      const { state } = await this.#observer.fetchStatus();
+      const { state } = await this.#monitor.fetchStatus();
       const code = state === 'no-quorum' ? 'E_NO_QUORUM' : 'E_FAILED';
       const problem = state === 'no-quorum' ? 'has no leader' : 'is not healthy';
       throw new ClusterError(

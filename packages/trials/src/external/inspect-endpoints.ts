@@ -89,7 +89,7 @@ async function identify(
   }
 }
 
-const hints: readonly (readonly [RegExp, string])[] = [
+const errorHints: readonly (readonly [RegExp, string])[] = [
   [/HTTP request to an HTTPS server/i, 'the server uses TLS: use https://'],
   [
     /wrong version number|packet length too long|before secure TLS/i,
@@ -117,7 +117,7 @@ const hints: readonly (readonly [RegExp, string])[] = [
  */
 export function explainEndpointError(url: string, message: string): string {
   const { port, protocol } = new URL(url);
-  const advice = hints.find(([pattern]) => pattern.test(message))?.[1];
+  const advice = errorHints.find(([pattern]) => pattern.test(message))?.[1];
   if (advice !== undefined) return advice;
   if (/ECONNREFUSED/.test(message)) {
     const hint =

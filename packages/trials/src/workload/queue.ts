@@ -13,7 +13,7 @@ import { performOperation } from './job.js';
  * The prefix of the placeholder key that is recorded when an enqueue's real key is unknown. No real
  * key starts with it.
  */
-const unknownKeyMark = '?';
+const unknownKeyPrefix = '?';
 
 export class QueueJob implements Job {
   readonly #directory: string;
@@ -44,7 +44,7 @@ export class QueueJob implements Job {
    */
   finalize(operations: readonly Operation[]): readonly Operation[] {
     const hasUnknownKey = ({ key }: Operation): boolean =>
-      key.startsWith(`${this.#directory}/${unknownKeyMark}`);
+      key.startsWith(`${this.#directory}/${unknownKeyPrefix}`);
     if (!operations.some(hasUnknownKey)) return operations;
     const keyByValue = new Map<string, string>();
     for (const { key, action, outcome } of operations) {
@@ -64,14 +64,14 @@ export class QueueJob implements Job {
   *listKeys(operations: readonly Operation[]): Iterable<KeyLocation> {
     const dir = this.#directory;
     const keys = new Set(operations.map(({ key }) => key));
-    for (const key of keys) if (!key.startsWith(`${dir}/${unknownKeyMark}`)) yield { dir, key };
+    for (const key of keys) if (!key.startsWith(`${dir}/${unknownKeyPrefix}`)) yield { dir, key };
   }
 
   async #enqueue(client: StoreClient): Promise<CompletedOperation> {
     const value = this.#nextValue();
     const action = { kind: 'create', value } as const;
     const invokedAt = systemClock.now();
-    const { key = `${this.#directory}/${unknownKeyMark}${value}`, ...result } =
+    const { key = `${this.#directory}/${unknownKeyPrefix}${value}`, ...result } =
       await client.enqueue(this.#directory, value);
     return { key, action, invokedAt, ...result };
   }

@@ -6,19 +6,19 @@ import type { ProcessInfo } from '../host/processes.js';
 
 const interpreterPattern = /^(python[\d.]*|node|java|ruby|bun|deno|(ba|da)?sh)$/;
 /** Interpreter options whose value is a separate argument, which must not be mistaken for the program. */
-const optionWithValue = /^(-r|--require|--import|--loader|-X|-W)$/;
-const javaOptionWithValue =
+const optionWithValuePattern = /^(-r|--require|--import|--loader|-X|-W)$/;
+const javaOptionWithValuePattern =
   /^(-cp|-classpath|-p|--(class-path|(upgrade-)?module-path|add-(opens|exports|modules|reads)|patch-module|limit-modules|enable-native-access|source))$/;
 /** Matches `Main`, `com.example.Main`, `module/com.example.Main` or `src/Main.java`. */
-const javaMain = /^([\w.]+\/)?(\w+\.)*[A-Z][\w$]*$|\.java$/;
+const javaMainClassPattern = /^([\w.]+\/)?(\w+\.)*[A-Z][\w$]*$|\.java$/;
 const runnerNamePattern =
   /^(py\.?test|unittest|vitest|jest|mocha|ava|tap|tox|ctest|gradlew?|mvnw?)\b|junit|surefire|gradle|plexus\.classworlds|^org\.(apache\.maven|mvndaemon)\.|\.test$|\.(test|spec)\.\w+$|^test_\w+\.py$|_test\.py$/i;
 /** A test binary of `cargo test` or nextest. Its hash changes with the compiler and its flags. */
-const cargoTest = /((?:^|\/)deps\/[\w-]+)-[\da-f]{16}$/;
+const cargoTestPattern = /((?:^|\/)deps\/[\w-]+)-[\da-f]{16}$/;
 /** A test binary of `go test`, or of Rust's documentation tests. */
-const testBinary = /\.test$|\/rustdoctest\w+\/rust_out$/;
+const testBinaryPattern = /\.test$|\/rustdoctest\w+\/rust_out$/;
 /** The script that a pytest-xdist worker runs with `python -c`. */
-const xdistWorker = 'import sys;exec(eval(sys.stdin.readline()))';
+const xdistWorkerScript = 'import sys;exec(eval(sys.stdin.readline()))';
 /** Recognizes JavaScript test workers by their package directory or process title, since their file names vary. */
 const runnerModulePattern =
   /\/node_modules\/(vitest|tinypool|jest[\w-]*|mocha|ava|tap)\/|^node \(vitest/;
@@ -74,8 +74,8 @@ export function isAdopted(child: number): boolean {
 export function isTestRunner({ args }: ProcessInfo, parent: ProcessInfo | undefined): boolean {
   const [file = ''] = args;
   // A compiled test often runs its own binary again as the application. That child is not a runner.
-  if (testBinary.test(file) || cargoTest.test(file)) return parent?.args[0] !== file;
-  if (args.includes(xdistWorker) || file.startsWith('[pytest-xdist ')) return true;
+  if (testBinaryPattern.test(file) || cargoTestPattern.test(file)) return parent?.args[0] !== file;
+  if (args.includes(xdistWorkerScript) || file.startsWith('[pytest-xdist ')) return true;
   const program = getProgramName(args);
   const isNodeTest = basename(file) === 'node' && args.includes('--test');
   return (
@@ -88,10 +88,10 @@ export function isTestRunner({ args }: ProcessInfo, parent: ProcessInfo | undefi
  * arguments are ignored, because they may be arbitrary paths.
  */
 export function getProgramName([file = '', ...args]: readonly string[]): string {
-  if (!interpreterPattern.test(basename(file))) return file.replace(cargoTest, '$1');
+  if (!interpreterPattern.test(basename(file))) return file.replace(cargoTestPattern, '$1');
   if (basename(file) === 'java') return getJavaProgramName(args) ?? file;
   const index = args.findIndex(
-    (arg, i) => !arg.startsWith('-') && !optionWithValue.test(args[i - 1] ?? ''),
+    (arg, i) => !arg.startsWith('-') && !optionWithValuePattern.test(args[i - 1] ?? ''),
   );
   const isInlineScript = /^-[ce]$/.test(args[index - 1] ?? '');
   return isInlineScript ? file : (args[index] ?? file);
@@ -103,13 +103,14 @@ export function getProgramName([file = '', ...args]: readonly string[]): string 
  */
 function getJavaProgramName(args: readonly string[]): string | undefined {
   const operands = args.flatMap((arg, i) => {
-    if (arg.startsWith('-') || javaOptionWithValue.test(args[i - 1] ?? '')) return [];
+    if (arg.startsWith('-') || javaOptionWithValuePattern.test(args[i - 1] ?? '')) return [];
     return [{ arg, isJar: args[i - 1] === '-jar' }];
   });
   const [first] = operands;
   const main = operands.find(({ arg }) => !arg.startsWith('@'));
   if (main?.isJar === true) return main.arg.replace(/(surefirebooter)[\d_-]+/, '$1');
-  if (main !== undefined && (main === first || javaMain.test(main.arg))) return main.arg;
+  if (main !== undefined && (main === first || javaMainClassPattern.test(main.arg)))
+    return main.arg;
   // The main class is in an argument file, as when Surefire tests a module.
   return first?.arg.slice(1).replace(/[_-]?\d{6}[\d_-]*(?=[^/]*$)/, '');
 }

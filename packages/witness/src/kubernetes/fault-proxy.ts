@@ -14,7 +14,7 @@ export class KubernetesFaultProxy {
   readonly #clock: Clock;
   readonly #ports = new Set<ProxyPort>();
   #run: KubernetesRun;
-  #isReached = false;
+  #hasReceivedRequest = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -30,7 +30,7 @@ export class KubernetesFaultProxy {
       options,
       this.#clock,
       () => this.#run,
-      () => (this.#isReached = true),
+      () => (this.#hasReceivedRequest = true),
     );
     await port.listen();
     this.#ports.add(port);
@@ -51,7 +51,7 @@ export class KubernetesFaultProxy {
 
   /** Whether any request has reached any of the ports since `begin`. */
   get isReached(): boolean {
-    return this.#isReached;
+    return this.#hasReceivedRequest;
   }
 
   /** Whether any request has used the direct, fault-free port since `begin`. */
@@ -71,7 +71,7 @@ export class KubernetesFaultProxy {
    */
   async begin(options: KubernetesRunOptions = {}): Promise<void> {
     this.#run = new KubernetesRun(this.#clock, options);
-    this.#isReached = false;
+    this.#hasReceivedRequest = false;
     for (const port of this.#ports) port.closeConnections();
     await Promise.all([...this.#ports].flatMap((port) => [port.drain(), port.listen()]));
   }

@@ -240,7 +240,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     expect(proxy.seen.at(-1)).not.toHaveProperty('failure');
   });
 
-  const writesAfterLeaseLoss = (): readonly string[] =>
+  const getWritesAfterLeaseLoss = (): readonly string[] =>
     proxy.seen.flatMap((record: EtcdRequestRecord) =>
       record.isAfterLeaseLoss === true ? record.text : [],
     );
@@ -268,7 +268,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     await acquire(holder, 'lock');
     await holder.call('put', { key: 'again' });
 
-    expect(writesAfterLeaseLoss()).toEqual(['Put held', 'Txn: put later']);
+    expect(getWritesAfterLeaseLoss()).toEqual(['Put held', 'Txn: put later']);
   });
 
   it.each([
@@ -284,7 +284,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
 
       await client.call('put', { key: 'a' });
 
-      expect(writesAfterLeaseLoss()).toEqual(expected);
+      expect(getWritesAfterLeaseLoss()).toEqual(expected);
     },
   );
 
@@ -300,7 +300,7 @@ describe.each(stores)('faults in front of %s', (_, start) => {
     await post('kv/put', '{"key":"Yg=="}');
     await promisify(execFile)('curl', ['-sf', `${url}/v3/kv/put`, '-d', '{"key":"Yw=="}']);
 
-    expect(writesAfterLeaseLoss()).toEqual(['Put b']);
+    expect(getWritesAfterLeaseLoss()).toEqual(['Put b']);
   });
 
   it('watch-ended closes the watch stream without affecting other calls', async () => {

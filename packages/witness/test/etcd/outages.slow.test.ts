@@ -51,7 +51,7 @@ function startRun(kind: RequestFaultKind, name: string, count = 1): GrpcClient {
 
 const waitForRequests = (count: number): Promise<void> =>
   waitUntil(() => proxy.seen.length === count);
-const faultedRequests = (): readonly string[] =>
+const getFaultedRequests = (): readonly string[] =>
   proxy.seen.flatMap(({ text, failure: fault }) => (fault === undefined ? [] : text));
 const catchError = (call: Promise<unknown>): Promise<unknown> =>
   call.catch((error: unknown) => error);
@@ -84,7 +84,7 @@ describe('no-leader', () => {
     await waitUntil(() => watch.responses.length === 2);
 
     expect(local.count).toBe(0);
-    expect(faultedRequests()).toEqual(['Put a']);
+    expect(getFaultedRequests()).toEqual(['Put a']);
     expect(proxy.seen[0]).toMatchObject({ failure: 'no-leader', answer: 'taken' });
   });
 
@@ -99,7 +99,7 @@ describe('no-leader', () => {
 
     expect(await first).toMatchObject({ code: 14, details: 'etcdserver: leader changed' });
     expect((await second).count).toBe(1);
-    expect(faultedRequests()).toEqual(['Get a', 'Get b']);
+    expect(getFaultedRequests()).toEqual(['Get a', 'Get b']);
   });
 
   it('rejects new calls with hasleader metadata, but keeps existing streams open', async () => {
@@ -178,7 +178,7 @@ describe('no-leader', () => {
     await clock.advance(outageMs);
 
     expect([local.status, (await put).status, (await quorum).status]).toEqual([404, 201, 200]);
-    expect(faultedRequests()).toEqual(['PUT /v2/keys/a', 'GET /v2/keys/']);
+    expect(getFaultedRequests()).toEqual(['PUT /v2/keys/a', 'GET /v2/keys/']);
   });
 
   it('resolves the failNext promise for a read that fails with "leader changed"', async () => {
@@ -219,7 +219,7 @@ describe('unavailable', () => {
     expect([put, await watch.ended]).toMatchObject([serverStopped, serverStopped]);
     expect(errorsDuringOutage).toMatchObject([{ code: 'ECONNREFUSED' }, { code: 'ECONNREFUSED' }]);
     expect((await newClient.call('range', { key: 'a' })).count).toBe(0);
-    expect(faultedRequests()).toEqual(['Put a']);
+    expect(getFaultedRequests()).toEqual(['Put a']);
   });
 
   it('closes an HTTP/1.1 connection without a response', async () => {

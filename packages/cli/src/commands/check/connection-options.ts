@@ -53,19 +53,19 @@ function readTlsFiles(
 async function readCredentials(
   user: string | undefined,
   password: string | undefined,
-  { ask }: Context,
+  { ask: prompt }: Context,
 ): Promise<Pick<ExternalClusterOptions, 'username' | 'password'>> {
   if (user === undefined) return {};
   // As in etcdctl, the whole argument is the user name if the password is given separately.
   if (password !== undefined) return { username: user, password };
   const colon = user.indexOf(':');
   if (colon >= 0) return { username: user.slice(0, colon), password: user.slice(colon + 1) };
-  if (ask === undefined) {
+  if (prompt === undefined) {
     throw new UsageError(
       `--user ${user}: cannot prompt for the password without a terminal; set ETCDCTL_PASSWORD`,
     );
   }
-  return { username: user, password: await ask(`Password for ${user}: `, { isSecret: true }) };
+  return { username: user, password: await prompt(`Password for ${user}: `, { isSecret: true }) };
 }
 
 function readPrefix(text: string | undefined): string | undefined {

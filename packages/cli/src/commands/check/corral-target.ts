@@ -20,7 +20,13 @@ import { version } from '../../context/version.js';
 import { UsageError } from '../../render/error.js';
 import type { ProgressReporter } from '../../render/progress.js';
 import { pluralize } from '../../render/table.js';
-import { readFailover, oneOf, openCluster, readStore, readInteger } from '../../options/options.js';
+import {
+  readFailover,
+  readChoice,
+  openCluster,
+  readStore,
+  readInteger,
+} from '../../options/options.js';
 import { resolveRuntime } from '../../options/runtime.js';
 import { joinWithAnd, formatSharedOptions } from './target.js';
 import type { CheckParams, CheckFlags, CheckTarget } from './target.js';
@@ -74,9 +80,9 @@ export async function createCorralTarget(
           ? `--fresh --central ${flags.central ?? '3'} --runtime ${cluster.plan.runtime}${formatOption(flags, 'store')}${formatOption(flags, 'failover')}`
           : `-n ${cluster.name}`,
       ].join(' ');
-      const missing = faults.filter((kind) => run.faults[kind] === undefined);
+      const skippedFaults = faults.filter((kind) => run.faults[kind] === undefined);
       const testedCode = [`corral ${version()}`, ...(code === undefined ? [] : [code])].join(', ');
-      return { ...run, workload, reproduceCommand, skippedFaults: missing, code: testedCode };
+      return { ...run, workload, reproduceCommand, skippedFaults, code: testedCode };
     },
     writeLogs: (dir) => writeLogs(dir, cluster, environment),
     async close() {
@@ -161,5 +167,5 @@ function readFaults(text: string): readonly CheckFaultKind[] {
   if (text === 'none') return [];
   // Accept "cut", the name that `corral status` uses for a partition.
   const names = text.split(',').map((name) => (name === 'cut' ? 'partition' : name));
-  return [...new Set(names)].map((name) => oneOf('--faults', name, checkFaultKinds));
+  return [...new Set(names)].map((name) => readChoice('--faults', name, checkFaultKinds));
 }

@@ -39,7 +39,7 @@ export async function createExternalTarget(
     throw new UsageError(
       `--endpoints with --${conflict[0].replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}: ${conflict[1]}`,
     );
-  const access = { ...(await readConnectionOptions(flags, context)), api: params.api };
+  const connectionOptions = { ...(await readConnectionOptions(flags, context)), api: params.api };
   const { signal, environment } = context;
   const nemesis = flags.nemesis;
   return {
@@ -59,7 +59,7 @@ export async function createExternalTarget(
                 environment: withUserPath(environment),
               },
       };
-      const run = await checkEndpoints(access, options, (info) => {
+      const run = await checkEndpoints(connectionOptions, options, (info) => {
         clusterInfo = info;
         const healCommand = nemesis === undefined ? '' : (`${nemesis} stop; ` as const);
         context.onLeave({
@@ -76,7 +76,12 @@ export async function createExternalTarget(
         ...run,
         workload,
         skippedFaults: [],
-        reproduceCommand: formatReproduceCommand(workload, params, flags, access.username),
+        reproduceCommand: formatReproduceCommand(
+          workload,
+          params,
+          flags,
+          connectionOptions.username,
+        ),
       };
     },
   };

@@ -25,7 +25,7 @@ import type { CommonOptions, ResultFormat } from '../../options/output-format.js
 import {
   readDuration,
   withClusterName,
-  oneOf,
+  readChoice,
   createProgress,
   readInteger,
 } from '../../options/options.js';
@@ -139,10 +139,10 @@ function readWorkloads({
   workload: list,
   api: name,
 }: CheckFlags): Pick<CheckParams, 'workload' | 'api'> {
-  const api = name === undefined ? undefined : oneOf('--api', name, apiNames);
+  const api = name === undefined ? undefined : readChoice('--api', name, apiNames);
   if (list === undefined) return { workload: undefined, api };
   const workloadArgs = [...new Set(list.split(','))];
-  const workload = workloadArgs.map((arg) => oneOf('--workload', arg, workloadNames));
+  const workload = workloadArgs.map((arg) => readChoice('--workload', arg, workloadNames));
   const v3Workload = workload.find((candidate) => v3Workloads.includes(candidate));
   if (v3Workload !== undefined && api === 'v2') {
     throw new UsageError(`--workload ${v3Workload} needs the v3 API: remove --api v2`);

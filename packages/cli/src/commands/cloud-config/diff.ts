@@ -85,17 +85,19 @@ function renderChanges({ before, after, changes }: DiffResult, context: Context)
 
 function formatChangeTitle({ kind, subject, change, facts: properties }: PlanChange): string {
   const name = [kindLabels[kind], subject].filter((part) => part !== '').join(' ');
-  const shownProperties =
-    change === 'changed' ? properties : properties.filter((property) => !isDefaultValue(property));
+  const visibleProperties =
+    change === 'changed'
+      ? properties
+      : properties.filter((property) => !isDefaultProperty(property));
   const details =
     kind === 'ssh-key'
       ? ''
-      : shownProperties.map((property) => formatProperty(property, change)).join(', ');
+      : visibleProperties.map((property) => formatProperty(property, change)).join(', ');
   return `${changeMarkers[change]} ${name}${details === '' ? '' : `: ${details}`}`;
 }
 
 /** True for properties that are not worth showing, such as a file's default mode and owner. */
-function isDefaultValue({ name, before, after }: PropertyChange): boolean {
+function isDefaultProperty({ name, before, after }: PropertyChange): boolean {
   return name === 'folder' || ['0644', 'root'].includes(after ?? before ?? '');
 }
 

@@ -52,11 +52,11 @@ export type PlanFlags = CommonOptions &
 
 export async function runPlan(name: string, flags: PlanFlags, context: Context): Promise<void> {
   const format = readOutputFormat(flags);
-  const runtime = oneOf('--runtime', flags.runtime ?? defaultRuntime(context), [
+  const runtime = readChoice('--runtime', flags.runtime ?? defaultRuntime(context), [
     'process',
     'docker',
   ]);
-  const role = flags.role && oneOf('--role', flags.role, ['central', 'worker']);
+  const role = flags.role && readChoice('--role', flags.role, ['central', 'worker']);
   const nodeAddress = readNodeAddress(flags);
   const file = await readUserFile(name, context);
   const config = parseCloudConfig(file, nodeAddress.addresses);
@@ -120,7 +120,7 @@ function defaultRuntime({ environment }: Context): string {
   return ['', 'auto'].includes(configured) ? 'process' : configured;
 }
 
-function oneOf<T extends string>(option: string, value: string, choices: readonly T[]): T {
+function readChoice<T extends string>(option: string, value: string, choices: readonly T[]): T {
   const choice = choices.find((candidate) => candidate === value);
   if (choice !== undefined) return choice;
   throw new UsageError(`${option} ${value}: must be ${choices.join(' or ')}`);

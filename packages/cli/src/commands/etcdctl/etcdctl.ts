@@ -21,7 +21,7 @@ import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { noProxyWithoutNodes, noProxyChanges } from '../../context/no-proxy.js';
 import type { CommonOptions } from '../../options/output-format.js';
-import { extractClusterName, oneOf, openCluster } from '../../options/options.js';
+import { extractClusterName, readChoice, openCluster } from '../../options/options.js';
 import { suggestOtherApi } from './other-api.js';
 import type { StatusView } from '../../render/status.js';
 import { loadStatusView } from '../../status-view/report.js';
@@ -61,7 +61,7 @@ export async function runEtcdctl(
   const warnings = apiVariable === undefined ? [] : await findAuthWarnings(cluster, args, api);
   context.signal.throwIfAborted();
   const code = await cluster.runHere(['etcdctl', ...args], context.ends, environment);
-  if (code !== 0) await explainFailure(cluster, context);
+  if (code !== 0) await explainQuorumLoss(cluster, context);
   await suggestOtherApi(cluster, args, { api, code }, context);
   if (code === 0) for (const warning of warnings) printErr(context, `corral: ${warning}\n`);
   return code;
@@ -102,7 +102,7 @@ function stoppedError(cluster: string): ClusterError {
  * Prints a one-line explanation if the cluster has no quorum. The client program reports all other
  * failures itself.
  */
-export async function explainFailure(cluster: Cluster, context: Context): Promise<void> {
+export async function explainQuorumLoss(cluster: Cluster, context: Context): Promise<void> {
   const view = await loadStatusView(cluster).catch(() => undefined);
   if (view?.status.state !== 'no-quorum') return;
   const { missing } = explainMissing(view);
@@ -169,7 +169,8 @@ async function printEnv(
     context.streams.stdout(formatUnset(clientVariables, environment) + noProxyExports.join(''));
     return;
   }
-  const requestedApi = flags.api === undefined ? undefined : oneOf('--api', flags.api, apiNames);
+  const requestedApi =
+    flags.api === undefined ? undefined : readChoice('--api', flags.api, apiNames);
   const cluster = await openCluster(undefined, flags, context);
   const [target] = rest;
   const node =
@@ -180,8 +181,8 @@ async function printEnv(
   if (url === undefined) throw stoppedError(cluster.name);
   // Only etcd 3.0 to 3.5 needs `ETCDCTL_API`. Corral's etcdctl infers the API from the command, and
   // etcd 3.6 has only one API.
-  const supportsApiVariable = /^3\.[0-5]\./.test(cluster.plan.etcd?.version ?? '');
-  const api = requestedApi ?? (supportsApiVariable ? 'v3' : undefined);
+  const needsApiVariable = /^3\.[0-5]\./.test(cluster.plan.etcd?.version ?? '');
+  const api = requestedApi ?? (needsApiVariable ? 'v3' : undefined);
   const [directUrl = url] = nodes.flatMap(({ clientUrls }) => clientUrls);
   if (requestedApi !== undefined) await requireApi(cluster.plan, directUrl, requestedApi);
   const endpoints = [...new Set(nodes.flatMap(firstClientUrl))];

@@ -63,7 +63,7 @@ export async function runLogs(
     unit: flags.unit,
     nodes: selectedNodes,
     since: readSince(flags),
-    last: tail === Infinity ? undefined : toLastLinesOption(tail, flags, matches),
+    last: tail === Infinity ? undefined : toTailOptions(tail, flags, matches),
     follow: flags.follow === true,
     environment: context.environment,
   });
@@ -137,7 +137,7 @@ function readTail({ tail, follow, since }: LogFlags, { terminal }: Context): num
  * Decides how many lines to fetch. Without `--tail`, fetches one extra line to detect that earlier
  * lines were omitted. With `--tail 0`, still fetches one line to detect an empty log.
  */
-function toLastLinesOption(
+function toTailOptions(
   tail: number,
   flags: LogFlags,
   matches: (line: LineContent) => boolean,

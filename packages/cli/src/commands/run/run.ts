@@ -25,7 +25,7 @@ import { RecordedOutput } from '../../temporary-cluster/recorded-output.js';
 import { renderTimeline } from './timeline.js';
 import type { RunHarness } from '../../temporary-cluster/run-harness.js';
 import type { RunRecord } from './timeline.js';
-import { UnreachedWarning, warnOfBypass } from './unreached-warning.js';
+import { NoRequestsWarning, warnOfBypass } from './unreached-warning.js';
 
 export type RunFlags = BootFlags & {
   readonly fault: readonly string[];
@@ -43,7 +43,7 @@ type RunSession = {
   readonly context: Context;
   readonly runCli: RunCli;
   readonly harness: RunHarness;
-  readonly warning: UnreachedWarning | undefined;
+  readonly warning: NoRequestsWarning | undefined;
 };
 
 /** The exit code of a command that the user interrupted with Ctrl-C. It needs no failure report. */
@@ -83,7 +83,7 @@ export async function runWithCluster(
     }
     harness = await createHarness(cluster);
     const checkUsage = faults.length > 0 ? harness.checkUsage : undefined;
-    const warning = checkUsage && new UnreachedWarning(checkUsage, context);
+    const warning = checkUsage && new NoRequestsWarning(checkUsage, context);
     const session = { cluster, command, flags, context, runCli, harness, warning };
     const code = await runRepeatedly(session, faults, { repeat, seed }).finally(() =>
       warning?.finish(),
@@ -110,7 +110,7 @@ async function runRepeatedly(
     const baseline = await runOnce(session, []);
     durationMs = baseline.durationMs;
     if (baseline.code !== 0) return reportFailure(session, baseline, 'without a fault');
-    requireReached(harness);
+    requireNoBypass(harness);
     if (flags.quiet !== true) {
       printErr(
         context,
@@ -128,7 +128,7 @@ async function runRepeatedly(
     if (run.code === interruptedExitCode) return run.code;
     if (run.code !== 0) return reportFailure(session, run, runLabel);
     if (run.faultExitCode !== 0) return run.faultExitCode;
-    if (faults.length > 0) requireReached(harness);
+    if (faults.length > 0) requireNoBypass(harness);
     if (faults.length > 0 && !wasFaultInjected(run)) {
       faultFreeRuns += 1;
       // Lower the estimated duration. The first run may have been slower because it compiled the tests.
@@ -164,7 +164,7 @@ async function runRepeatedly(
  * Throws ClusterError if the tests bypassed the cluster, because passing against another server
  * says nothing about faults.
  */
-function requireReached(harness: RunHarness): void {
+function requireNoBypass(harness: RunHarness): void {
   const error = harness.bypassError?.();
   if (error !== undefined) throw error;
 }

@@ -32,10 +32,10 @@ export function warnOfBypass(harness: RunHarness, context: Context): void {
   );
 }
 
-export class UnreachedWarning {
+export class NoRequestsWarning {
   readonly #checkUsage: () => Promise<ClusterUsage>;
   readonly #context: Context;
-  #isReached = false;
+  #hasSeenRequests = false;
   #hasRun = false;
   #hasWarned = false;
 
@@ -65,13 +65,13 @@ export class UnreachedWarning {
    */
   async check(): Promise<ClusterUsage> {
     // Do not warn if the cluster cannot be queried.
-    const usage = this.#isReached
+    const usage = this.#hasSeenRequests
       ? 'reached'
       : await this.#checkUsage().catch(() => 'reached' as const);
-    if (usage === 'reached' && !this.#isReached && this.#hasWarned) {
+    if (usage === 'reached' && !this.#hasSeenRequests && this.#hasWarned) {
       printErr(this.#context, 'corral: requests are now reaching the cluster\n');
     }
-    this.#isReached = usage === 'reached';
+    this.#hasSeenRequests = usage === 'reached';
     return usage;
   }
 

@@ -100,7 +100,7 @@ export async function runUp(
   const needsUnits =
     format !== 'table' || flags.verbose === true || flags.strict === true || hasCheapUnitStatus;
   const status = await cluster.status({ units: needsUnits, asTold: previousState !== 'running' });
-  if (flags.strict === true) requireNoFailedParts(status);
+  if (flags.strict === true) requireNoCloudConfigFailures(status);
   if (format !== 'table') return printObject(context, format, status);
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
   const headline = { absent: 'Ready in', stopped: 'Started in', running: 'Unchanged,' }[
@@ -280,7 +280,7 @@ function describeHealth(status: ClusterStatus): string {
 }
 
 /** Lists the failed units and warnings of the running nodes, each with its node and reason. */
-function failedParts({ nodes }: ClusterStatus): readonly string[] {
+function listCloudConfigFailures({ nodes }: ClusterStatus): readonly string[] {
   return nodes
     .filter(({ state }) => state === 'running')
     .flatMap(({ name, units, warnings = [] }) =>
@@ -294,8 +294,8 @@ function failedParts({ nodes }: ClusterStatus): readonly string[] {
 }
 
 /** Throws ClusterError E_CLOUD_CONFIG if any part of a cloud-config failed. */
-function requireNoFailedParts(status: ClusterStatus): void {
-  const failed = failedParts(status);
+function requireNoCloudConfigFailures(status: ClusterStatus): void {
+  const failed = listCloudConfigFailures(status);
   if (failed.length === 0) return;
   const lines = failed.map((part) => `\n  ${part}`).join('');
   const message = `"${status.name}" is running, but ${pluralize(failed.length, 'part')} of the cloud-configs failed:${lines}`;
@@ -306,7 +306,7 @@ function requireNoFailedParts(status: ClusterStatus): void {
 
 /** Formats the number of cloud-config failures for the headline. Their reasons are printed below it. */
 function formatFailureCount(status: ClusterStatus): string {
-  const failed = failedParts(status);
+  const failed = listCloudConfigFailures(status);
   return failed.length === 0
     ? ''
     : `, but ${pluralize(failed.length, 'part')} of its cloud-configs failed`;

@@ -48,7 +48,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
   /** Kept apart from `#resources`, so that the ports stay bound when the cluster is replaced. */
   readonly #ports: LocalPorts;
   #resources: Resources;
-  #isUsed = false;
+  #hasRun = false;
   #isClosed = false;
   /**
    * True between the start of `run` and the start of the command, while the proxies' counts are
@@ -141,25 +141,25 @@ export class EtcdTestEnvironment implements TestEnvironment {
   async #reset(): Promise<void> {
     const { cluster, faultProxy, leaderKiller, members, memberIds } = this.#resources;
     const wasLeaderKilled = await leaderKiller.restore();
-    const hasFaults = this.#isUsed && (await cluster.faults()).length > 0;
+    const hasFaults = this.#hasRun && (await cluster.faults()).length > 0;
     if (hasFaults) {
       await cluster.heal();
       await cluster.waitFor.healthy({ within: recoveryTimeoutMs });
     }
     if (wasLeaderKilled || hasFaults) await faultProxy.ready();
-    const isUsed = this.#isUsed;
-    this.#isUsed = true;
-    if (!isUsed) return;
+    const hasRun = this.#hasRun;
+    this.#hasRun = true;
+    if (!hasRun) return;
     if (cluster.plan.data !== undefined) {
       await cluster.reset();
       await faultProxy.ready();
       return;
     }
-    const isEmpty = await clearStore(members).then(
+    const isClean = await clearStore(members).then(
       async () => (await fetchMemberIds(members)) === memberIds,
       () => false,
     );
-    if (isEmpty) return;
+    if (isClean) return;
     // Authentication and membership changes cannot be undone, so boot a new cluster.
     await this.#closeResources();
     this.#resources = await createResources(this.#options, this.#addresses, this.#ports);

@@ -1,17 +1,17 @@
 // Implements the Kubernetes protocol for `corral run` and `corral try`.
 import { bootTemporaryCluster } from '../../temporary-cluster/boot.js';
 import type { CommandProtocol } from '../../temporary-cluster/protocol.js';
-import { findControlPlanePrograms } from './testbed.js';
+import { findControlPlaneBinaries } from './testbed.js';
 
 export const kubernetes: CommandProtocol = {
   async prepareRun(flags, context) {
-    const programs = findControlPlanePrograms(flags, context);
+    const programs = findControlPlaneBinaries(flags, context);
     const { createKubernetesHarness } = await import('./run-harness.js');
     return { createHarness: (cluster) => createKubernetesHarness(cluster, programs, context) };
   },
 
   async prepareSearch(flags, options) {
-    const programs = findControlPlanePrograms(flags, options.context);
+    const programs = findControlPlaneBinaries(flags, options.context);
     const [{ kubernetesProtocol }, { KubernetesTestEnvironment }] = await Promise.all([
       import('@corral/search/kubernetes'),
       import('./test-environment.js'),

@@ -14,7 +14,7 @@ import type { BootFlags } from '../../temporary-cluster/boot.js';
  * Locates the control plane binaries. Throws ClusterError E_PROGRAM_MISSING. Call it before booting
  * the cluster, so that the user does not wait for that error.
  */
-export function findControlPlanePrograms(
+export function findControlPlaneBinaries(
   { controllers }: BootFlags,
   { environment }: Context,
 ): KubernetesBinaries {

@@ -7,7 +7,7 @@ import type { Installation } from '../../model/installation/installation.js';
 import {
   hashStoreCode,
   findChangedSource,
-  workingTreeOf,
+  findWorkingTreeDir,
 } from '../../model/installation/store-code.js';
 import { nameFlag } from '../../model/status/missing-nodes.js';
 import type { ClusterStatus } from '../../model/status/status.js';
@@ -23,7 +23,7 @@ const storeComponent = findComponent('kv-raft');
 export function requireFreshBuild(installation: Installation = findInstallation()): void {
   const changedSource = findChangedSource(installation);
   if (changedSource === undefined) return;
-  const tree = workingTreeOf(installation) ?? '.';
+  const tree = findWorkingTreeDir(installation) ?? '.';
   throw new ClusterError(
     'E_INSTALLATION',
     `nodes would run older code than the sources: ${changedSource} has changed since the last build`,
@@ -49,7 +49,7 @@ export async function identifyCodeUnderTest(
     const runsImageCode = devHash === undefined && typeof container === 'string';
     return [{ node, code: hash, runsDevCode: devHash !== undefined, runsImageCode }];
   });
-  const tree = workingTreeOf(installation);
+  const tree = findWorkingTreeDir(installation);
   if (tree !== undefined) {
     const changedSource = findChangedSource(installation);
     const freshHashes = listInstallations(tree, installation)

@@ -59,17 +59,17 @@ async function preflight(cluster: Cluster, options: CheckOptions): Promise<numbe
   }
   const central = status.nodes.filter(({ role }) => role === 'central').length;
   const names = status.nodes.map(({ name }) => name);
-  for (const kind of options.faults) await checkAvailable(cluster, kind, names);
+  for (const kind of options.faults) await checkFaultSupported(cluster, kind, names);
   checkSize(options, { central, tolerates: status.tolerates, name: cluster.name });
   return options.loseQuorum === true ? central : Math.max(1, status.tolerates);
 }
 
 /** Waits until no member is slow to respond, and returns the status. On a timeout, returns the current status. */
 async function waitForResponsiveMembers(cluster: Cluster): Promise<ClusterStatus> {
-  const ifAllRespond = (status: ClusterStatus): ClusterStatus | undefined =>
+  const statusIfAllRespond = (status: ClusterStatus): ClusterStatus | undefined =>
     status.nodes.some((node) => node.slowToAnswer === true) ? undefined : status;
   return cluster.waitFor
-    .until('all members to respond', ifAllRespond)
+    .until('all members to respond', statusIfAllRespond)
     .catch(() => cluster.status());
 }
 
@@ -97,7 +97,7 @@ function checkSize(
           addNodesCommand('central', 3 - central, name),
           'run the check on a temporary three-node cluster: --fresh',
         ];
-  if (loseQuorum !== true && tolerates === 0 && faults.some(takesNodeOut)) {
+  if (loseQuorum !== true && tolerates === 0 && faults.some(makesNodeUnavailable)) {
     throw new ClusterError(
       'E_NO_QUORUM',
       `${sizeText} and cannot tolerate losing one: every fault would stop all writes`,
@@ -115,7 +115,7 @@ function checkSize(
   );
 }
 
-function takesNodeOut(kind: CheckFaultKind): boolean {
+function makesNodeUnavailable(kind: CheckFaultKind): boolean {
   return !isLinkKind(kind) || linkFaults[kind].blocks === true;
 }
 
@@ -154,7 +154,7 @@ async function checkHealth(cluster: Cluster, status: ClusterStatus): Promise<voi
  * Checks that the runtime supports `slow` or `drop` faults. The only way to find out is to try, so
  * this injects a harmless fault on one link and heals it.
  */
-async function checkAvailable(
+async function checkFaultSupported(
   cluster: Cluster,
   kind: CheckFaultKind,
   names: readonly string[],
@@ -169,7 +169,7 @@ async function checkAvailable(
   if (record !== undefined) await cluster.heal({ id: record.id });
 }
 
-const linesMax = 10_000;
+const logLinesMax = 10_000;
 
 /** Writes the end of each node's etcd log to `logs/NODE.log` under `dir`, for debugging. */
 export async function writeLogs(
@@ -179,7 +179,7 @@ export async function writeLogs(
 ): Promise<void> {
   mkdirSync(join(dir, 'logs'), { recursive: true });
   for (const node of (await cluster.status({ units: false })).nodes) {
-    const lines = await cluster.access(node, environment).lastLines(storeUnit, linesMax);
+    const lines = await cluster.access(node, environment).lastLines(storeUnit, logLinesMax);
     writeFileSync(join(dir, 'logs', `${node.name}.log`), lines.map((line) => `${line}\n`).join(''));
   }
 }

@@ -37,11 +37,11 @@ export type ExportedData = {
 /** Throws ClusterError E_FAILED. */
 export async function exportData(
   dataSource: DataSource,
-  { folder, store, isAlone = false, signal }: ExportDataOptions,
+  { folder: dir, store, isAlone: isDataDirOnly = false, signal }: ExportDataOptions,
 ): Promise<ExportedData> {
-  requireEmptyDir(folder);
+  requireEmptyDir(dir);
   const source = { ...dataSource, signal };
-  const target = resolve(folder);
+  const target = resolve(dir);
   const token = newToken(source.plan.name);
   let workDir: string | undefined;
   try {
@@ -52,26 +52,26 @@ export async function exportData(
     signal?.throwIfAborted();
     if (store === 'corral') {
       renameSync(backup, target);
-      return { token, data: { folder }, omissions: backupOmissions };
+      return { token, data: { folder: dir }, omissions: backupOmissions };
     }
     const outputDir = join(workDir, 'made');
     mkdirSync(outputDir, { mode: 0o700 });
     const { writeEtcdDataDir, exportForEtcd } = await import('@corral/kv-raft/data');
-    if (isAlone) {
+    if (isDataDirOnly) {
       const { v2Keys } = await writeEtcdDataDir(backup, outputDir, { ...dependencies, token });
       renameSync(outputDir, target);
       return {
         token,
-        data: { folder },
+        data: { folder: dir },
         omissions: [...backupOmissions, ...describeOmittedV2Keys(v2Keys)],
       };
     }
     const files = await exportForEtcd(backup, outputDir, dependencies);
     renameSync(outputDir, target);
-    return { token, ...describeForEtcd(folder, files, backupOmissions) };
+    return { token, ...describeForEtcd(dir, files, backupOmissions) };
   } catch (error) {
     if (error instanceof ClusterError) throw error;
-    const message = `cannot write the data into ${folder}: ${errorMessage(error)}`;
+    const message = `cannot write the data into ${dir}: ${errorMessage(error)}`;
     throw new ClusterError('E_FAILED', message, { cause: error });
   } finally {
     if (workDir !== undefined) rmSync(workDir, { recursive: true, force: true });

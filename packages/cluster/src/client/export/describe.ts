@@ -17,7 +17,7 @@ import type { Variables } from '../../model/store-settings/store-settings.js';
 import { servesV3 } from '../../model/store-settings/v3-setting.js';
 import {
   selectRequestedSettings,
-  listMachineParts,
+  listNonEtcdConfig,
   groupByNodes,
   selectPortableSettings,
   listOmittedSettings,
@@ -45,7 +45,7 @@ export function describeForExport(
     token: plan.token,
     nodes: etcdNodes.map((node) => describeNode(node, kind)),
     machineParts: [
-      ...listMachineParts(plan.nodes),
+      ...listNonEtcdConfig(plan.nodes),
       ...describeOmittedPorts(etcdNodes),
       ...omittedSettings.nodeSpecific,
     ],

@@ -11,7 +11,7 @@ import { storeVariables } from '../../model/store-settings/store-settings.js';
 import type { Variables } from '../../model/store-settings/store-settings.js';
 
 type ConfigPart = {
-  readonly names: (config: CloudConfig) => readonly string[];
+  readonly listNames: (config: CloudConfig) => readonly string[];
   readonly why: string;
   readonly instead?: string;
 };
@@ -22,23 +22,23 @@ const flannelUnit = 'flanneld.service';
 
 const configParts: readonly ConfigPart[] = [
   {
-    names: ({ fleet, units }) =>
+    listNames: ({ fleet, units }) =>
       fleet.length > 0 || units.some(({ name }) => fleetUnits.includes(name)) ? ['fleet'] : [],
     why: 'the orchestrator schedules services itself',
     instead: 'define a service for each fleet unit',
   },
   {
-    names: ({ flannel, units }) =>
+    listNames: ({ flannel, units }) =>
       flannel.length > 0 || units.some(({ name }) => name === flannelUnit) ? ['flannel'] : [],
     why: 'the orchestrator provides its own networking',
   },
   {
-    names: ({ locksmith, update }) =>
+    listNames: ({ locksmith, update }) =>
       locksmith.length > 0 || update.size > 0 ? ['updates and locksmith'] : [],
     why: 'this file does not manage the operating system of the machines',
   },
   {
-    names: ({ units }) =>
+    listNames: ({ units }) =>
       units
         .map(({ name }) => name)
         .filter(
@@ -49,12 +49,12 @@ const configParts: readonly ConfigPart[] = [
     instead: 'define a service for it, or set it up on the machines',
   },
   {
-    names: ({ writeFiles }) => writeFiles.map(({ path }) => path),
+    listNames: ({ writeFiles }) => writeFiles.map(({ path }) => path),
     why: 'files from the cloud-config are not copied into the etcd container',
     instead: 'set them up on the machines',
   },
   {
-    names: ({ users, sshAuthorizedKeys }) =>
+    listNames: ({ users, sshAuthorizedKeys }) =>
       users.length > 0 || sshAuthorizedKeys.length > 0 ? ['users and SSH keys'] : [],
     why: 'the etcd container does not support logins',
   },
@@ -64,11 +64,11 @@ const configParts: readonly ConfigPart[] = [
  * Lists what the cloud-configs set up besides etcd, such as fleet, units and files. An export of
  * etcd alone omits these parts.
  */
-export function listMachineParts(nodes: readonly NodePlan[]): readonly Omission[] {
-  return configParts.flatMap(({ names, ...reason }) => {
+export function listNonEtcdConfig(nodes: readonly NodePlan[]): readonly Omission[] {
+  return configParts.flatMap(({ listNames, ...reason }) => {
     const groups = groupByNodes(nodes, (node) => {
       const data = getUserData(node);
-      return data.kind === 'cloud-config' ? names(data.config) : [];
+      return data.kind === 'cloud-config' ? listNames(data.config) : [];
     });
     return groups.map(([, description]) => ({ what: description, ...reason }));
   });

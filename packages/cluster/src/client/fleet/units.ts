@@ -52,14 +52,20 @@ export function toFleetStatus(snapshot: Snapshot, nodes: readonly FleetNode[]): 
     ),
     units: [...snapshot.jobs.values()].map((job) => {
       const states = snapshot.states.get(job.name);
-      const places = running.flatMap(({ name, machineId }): readonly FleetPlacement[] => {
+      const placements = running.flatMap(({ name, machineId }): readonly FleetPlacement[] => {
         const state = states?.get(machineId);
         if (state === undefined) return [];
         return [{ node: name, active: state.activeState, sub: state.subState }];
       });
-      const { name, targetState: wanted } = job;
-      if (places.length > 0 || wanted === 'inactive') return { name, wanted, places };
-      return { name, wanted, places, why: explainUnplaced(job, snapshot, nodes) };
+      const { name, targetState } = job;
+      if (placements.length > 0 || targetState === 'inactive')
+        return { name, wanted: targetState, places: placements };
+      return {
+        name,
+        wanted: targetState,
+        places: placements,
+        why: explainUnplaced(job, snapshot, nodes),
+      };
     }),
   };
 }
@@ -83,17 +89,27 @@ export const unitStates: readonly string[] = [
 ];
 
 /** Whether the unit has the systemd state `state` on every node that it is loaded on. */
-export function isInState({ wanted, places }: FleetUnit, state: string): boolean {
-  if (places.length === 0) return state === 'inactive' && wanted === 'inactive';
-  return places.every(({ active, sub }) => active === state || sub === state);
+export function isInState(
+  { wanted: targetState, places: placements }: FleetUnit,
+  state: string,
+): boolean {
+  if (placements.length === 0) return state === 'inactive' && targetState === 'inactive';
+  return placements.every(({ active, sub }) => active === state || sub === state);
 }
 
 /** Returns a text such as "web.service is active (running) on w1" or "web.service is not on any node: ...". */
-export function describeUnit({ name, wanted, places, why }: FleetUnit): string {
-  if (places.length === 0) {
-    return why === undefined ? `${name} is ${wanted}` : `${name} is not on any node: ${why}`;
+export function describeUnit({
+  name,
+  wanted: targetState,
+  places: placements,
+  why: reason,
+}: FleetUnit): string {
+  if (placements.length === 0) {
+    return reason === undefined
+      ? `${name} is ${targetState}`
+      : `${name} is not on any node: ${reason}`;
   }
-  const descriptions = places.map(({ node, active, sub }) => `${active} (${sub}) on ${node}`);
+  const descriptions = placements.map(({ node, active, sub }) => `${active} (${sub}) on ${node}`);
   return `${name} is ${descriptions.join(', ')}`;
 }
 

@@ -3,7 +3,7 @@
 import { ClusterError, errorMessage, poll } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
 import { explainTimeout } from '../../model/status/boot-errors.js';
-import { isMemberOf } from '../../model/status/member-poller.js';
+import { isMemberOfNode } from '../../model/status/member-poller.js';
 import { isProxy } from '../../model/store-settings/store-urls.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import type { NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
@@ -17,7 +17,7 @@ export type BootContext = {
   readonly store: StoreAdapter;
   readonly clock: Clock;
   readonly prng: Prng;
-  readonly handle: (name: string) => NodeHandle;
+  readonly getHandle: (name: string) => NodeHandle;
   readonly status: () => Promise<ClusterStatus>;
   /** The boot appends each step's duration as the step completes. */
   readonly steps: StepTiming[];
@@ -32,10 +32,10 @@ export async function bootCluster(context: BootContext): Promise<number> {
   const startedAt = clock.now();
   const central = plan.nodes.filter((node) => node.role === 'central');
   const workers = plan.nodes.filter((node) => node.role === 'worker');
-  const started = new Map<string, Promise<void>>();
+  const startPromises = new Map<string, Promise<void>>();
   const start = ({ name }: NodePlan): Promise<void> => {
-    const starting = started.get(name) ?? context.handle(name).start();
-    started.set(name, starting);
+    const starting = startPromises.get(name) ?? context.getHandle(name).start();
+    startPromises.set(name, starting);
     starting.catch(() => undefined);
     return starting;
   };
@@ -50,14 +50,14 @@ export async function bootCluster(context: BootContext): Promise<number> {
     const { discovery } = runtime;
     await runtime.setPlan(plan);
     const discoveryStarted = discovery.start();
-    if (discovery.mayLag) startAll();
+    if (discovery.canStartAfterNodes) startAll();
     await withBootTimeout(clock, discoveryStarted, 'the discovery service', signal);
     return `${discovery.url ?? ''}/${plan.token}  size ${plan.size}`;
   });
   startAll();
   const waitForNodes = async (nodes: readonly NodePlan[], description: string): Promise<void> => {
     await withBootTimeout(clock, Promise.all(nodes.map(start)), description, signal).catch(
-      (error: unknown) => throwExplained(context, error),
+      (error: unknown) => throwWithDiagnosis(context, error),
     );
   };
   await runStep(context, 'central nodes', async () => {
@@ -90,8 +90,8 @@ async function runStep(
   emit({ kind: 'step', name, state: 'done', ms, text });
 }
 
-async function throwExplained(
-  context: Pick<BootContext, 'plan' | 'handle'>,
+async function throwWithDiagnosis(
+  context: Pick<BootContext, 'plan' | 'getHandle'>,
   error: unknown,
 ): Promise<never> {
   throw await explainTimeout(error, listHandles(context));
@@ -107,7 +107,7 @@ async function waitForLeader(context: BootContext): Promise<string> {
     { clock, what: 'a leader', timeoutMs: bootTimeoutMs, signal },
   ).catch((error: unknown) => {
     signal.throwIfAborted();
-    return throwExplained(
+    return throwWithDiagnosis(
       context,
       new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error }),
     );
@@ -132,10 +132,10 @@ export async function verifyCluster(context: Omit<BootContext, 'steps' | 'emit'>
   const pollOptions = { clock, timeoutMs: bootTimeoutMs, intervalMs: 5, signal };
   let requiresAuth = false;
   try {
-    requiresAuth = (await writeThrough(store, entryNode, value, pollOptions)) === 'guarded';
+    requiresAuth = (await writeTestKeyThrough(store, entryNode, value, pollOptions)) === 'guarded';
     for (const { plan, clientUrls } of central) {
       const [url = ''] = clientUrls;
-      const isReadable = () => (requiresAuth ? store.serves(url) : store.hasTestKey(url, value));
+      const isReadable = () => (requiresAuth ? store.isServing(url) : store.hasTestKey(url, value));
       const isReady = async () =>
         (await isReadable()) && (await hasPublishedName(store, plan, url));
       await poll(async () => ((await isReady()) ? true : undefined), {
@@ -145,7 +145,7 @@ export async function verifyCluster(context: Omit<BootContext, 'steps' | 'emit'>
     }
   } catch (error) {
     signal.throwIfAborted();
-    return throwExplained(
+    return throwWithDiagnosis(
       context,
       new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error }),
     );
@@ -166,16 +166,16 @@ async function hasPublishedName(
   node: NodePlan,
   url: string,
 ): Promise<boolean> {
-  const list = await store.members(url);
+  const list = await store.listMembers(url);
   if (list?.kind !== 'done') return list?.kind === 'refused' && list.isFinal;
-  return list.value.find((member) => isMemberOf(node, member, store))?.name !== '';
+  return list.value.find((member) => isMemberOfNode(node, member, store))?.name !== '';
 }
 
 function listHandles({
   plan,
-  handle,
-}: Pick<BootContext, 'plan' | 'handle'>): readonly NodeHandle[] {
-  return plan.nodes.map(({ name }) => handle(name));
+  getHandle,
+}: Pick<BootContext, 'plan' | 'getHandle'>): readonly NodeHandle[] {
+  return plan.nodes.map(({ name }) => getHandle(name));
 }
 
 export function joinNames(nodes: readonly NodePlan[]): string {
@@ -185,7 +185,7 @@ export function joinNames(nodes: readonly NodePlan[]): string {
 type PollOptions = Omit<Parameters<typeof poll>[1], 'what'>;
 
 /** Retries a test write through a node until it succeeds, or is rejected because authentication is required. */
-export async function writeThrough(
+export async function writeTestKeyThrough(
   store: StoreAdapter,
   { plan, clientUrls: [url = ''] }: NodeHandle,
   value: string,

@@ -5,7 +5,7 @@ import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import type { FaultRecord, FaultSpec } from '@corral/trials';
 import { explainTimeout, adjustRemediesAfterRollback } from '../../model/status/boot-errors.js';
-import { bootCluster, joinNames, writeThrough } from './boot.js';
+import { bootCluster, joinNames, writeTestKeyThrough } from './boot.js';
 import type { BootContext } from './boot.js';
 import { resetCluster } from './reset.js';
 import { rollOutCode, rollOutDiscovery } from '../dev/code-rollout.js';
@@ -98,9 +98,9 @@ export class Controller {
       runtime,
       clock,
       logger,
-      handle: (name) => this.#handle(name),
+      getHandle: (name) => this.#getHandle(name),
       start: (name) => this.#start(name),
-      linksOfMembers: () => listMemberLinks(this.#plan),
+      listMemberLinks: () => listMemberLinks(this.#plan),
       recordEvent: options.recordEvent,
     });
     const { requests } = runtime;
@@ -146,7 +146,7 @@ export class Controller {
       ...this.#options,
       plan: this.#plan,
       store: this.#store,
-      handle: (name) => this.#handle(name),
+      getHandle: (name) => this.#getHandle(name),
       // The boot polls often and only needs the leader, so skip the units and the other members.
       status: () => this.#collectStatus((handle) => handle.inspect({ units: false }), false),
       signal,
@@ -214,8 +214,8 @@ export class Controller {
     // Only a graceful shutdown stops the nodes in order. A forced one kills them all at once.
     if (options.orderly) await this.#stopAll(warn);
     const { runtime } = this.#options;
-    const isRemoved = options.remove && runtime.removesRunning === true;
-    if (!isRemoved) await Promise.all(handles.map((handle) => handle.kill()));
+    const runtimeKillsNodes = options.remove && runtime.canRemoveRunningNodes === true;
+    if (!runtimeKillsNodes) await Promise.all(handles.map((handle) => handle.kill()));
     await runtime.close(options.remove);
   }
 
@@ -226,7 +226,7 @@ export class Controller {
   async #stopAll(warn: Warn): Promise<void> {
     const { nodes, leader } = await this.status({ units: false });
     for (const group of groupLeaderLast(nodes, leader)) {
-      await Promise.all(group.map(({ name }) => this.#stopNode(this.#handle(name), warn)));
+      await Promise.all(group.map(({ name }) => this.#stopNode(this.#getHandle(name), warn)));
     }
   }
 
@@ -245,15 +245,15 @@ export class Controller {
     includeOtherMembers = true,
   ): Promise<ClusterStatus> {
     const inspections = await Promise.all(
-      [...this.#handles.values()].map(async (handle) => ({ handle, facts: await inspect(handle) })),
+      [...this.#handles.values()].map(async (handle) => ({ handle, info: await inspect(handle) })),
     );
-    const memberUrls = inspections.flatMap(({ handle: { plan, clientUrls }, facts: info }) => {
+    const memberUrls = inspections.flatMap(({ handle: { plan, clientUrls }, info }) => {
       const isMember = info.state === 'running' && plan.role === 'central';
       return isMember ? clientUrls.slice(0, 1).map((url) => [plan.name, url] as const) : [];
     });
     const views = await this.#members.query(new Map(memberUrls));
     const nodes = await Promise.all(
-      inspections.map(async ({ handle, facts: info }) => {
+      inspections.map(async ({ handle, info }) => {
         const view = views.get(handle.plan.name);
         if (view?.slowToAnswer !== true) return this.#nodeStatus(handle, info, view);
         // The node may be unresponsive because it was paused or killed during the request, so
@@ -290,7 +290,7 @@ export class Controller {
 
   /** Returns the last lines of a node's etcd log. Throws ClusterError E_UNKNOWN_NODE. */
   async storeLog(name: string, lines: number): Promise<readonly string[]> {
-    return this.#handle(name).lastLogLines(lines);
+    return this.#getHandle(name).lastLogLines(lines);
   }
 
   /**
@@ -298,7 +298,7 @@ export class Controller {
    * faults on its links.
    */
   async act(name: string, action: NodeAction, warn: Warn = () => undefined): Promise<void> {
-    const handle = this.#handle(name);
+    const handle = this.#getHandle(name);
     this.#countAction(name);
     if (action === 'reboot') {
       await this.#reboot(handle, warn);
@@ -345,19 +345,19 @@ export class Controller {
     return this.#serialize(async () => {
       const { runtime, clock } = this.#options;
       const startedAt = clock.wallTime();
-      const placed = await runtime.place(planAddedNode(this.#plan, role));
+      const placedNode = await runtime.allocate(planAddedNode(this.#plan, role));
       const environment =
         role === 'central'
-          ? await registerMember(placed, await this.#membershipView(user), this.#store)
-          : placed.environment;
-      const plan = { ...placed, environment };
+          ? await registerMember(placedNode, await this.#membershipView(user), this.#store)
+          : placedNode.environment;
+      const plan = { ...placedNode, environment };
       this.#handles.set(plan.name, runtime.create(plan));
       try {
         await this.#setPlan({ ...this.#plan, nodes: [...this.#plan.nodes, plan] });
         await this.#start(plan.name, signal);
-        await this.#waitForWrite(this.#handle(plan.name), signal);
+        await this.#waitForWrite(this.#getHandle(plan.name), signal);
       } catch (error) {
-        await this.#remove(this.#handle(plan.name), user);
+        await this.#remove(this.#getHandle(plan.name), user);
         throw adjustRemediesAfterRollback(error);
       }
       this.#options.recordEvent?.(
@@ -372,7 +372,7 @@ export class Controller {
   removeNode(name: string, warn: Warn = () => undefined, user?: string): Promise<void> {
     return this.#serialize(async () => {
       const startedAt = this.#options.clock.wallTime();
-      const handle = this.#handle(name);
+      const handle = this.#getHandle(name);
       await this.#remove(handle, user, warn);
       const { role } = handle.plan;
       this.#options.recordEvent?.(
@@ -424,7 +424,7 @@ export class Controller {
   #rolloutEnvironment({ emit, signal }: RolloutCaller): RolloutEnvironment {
     const lastInfo = new Map<NodeHandle, NodeInfo>();
     const serves = async ({ clientUrls: [url] }: NodeHandle): Promise<boolean> =>
-      url !== undefined && (await this.#store.serves(url));
+      url !== undefined && (await this.#store.isServing(url));
     const inspect = async (node: NodeHandle): Promise<NodeInfo> => {
       // If etcd responds, the node is running and cached unit states are good enough. Fresh ones
       // would require running a command in each container.
@@ -433,10 +433,10 @@ export class Controller {
       return info;
     };
     return {
-      handle: (name) => this.#handle(name),
+      getHandle: (name) => this.#getHandle(name),
       status: () => this.#collectStatus(inspect),
       quickStatus: () => this.#collectStatus(async (node) => lastInfo.get(node) ?? inspect(node)),
-      serves,
+      isServing: serves,
       actionCount: (name) => this.#actionCounts.get(name) ?? 0,
       emit,
       clock: this.#options.clock,
@@ -479,7 +479,7 @@ export class Controller {
   async #start(name: string, signal: AbortSignal = new AbortController().signal): Promise<void> {
     this.#countAction(name);
     await this.#reloadCloudConfig(name);
-    await this.#waitForBoot(name, this.#handle(name).start(), 'start', signal);
+    await this.#waitForBoot(name, this.#getHandle(name).start(), 'start', signal);
   }
 
   async #waitForBoot(
@@ -491,7 +491,7 @@ export class Controller {
     const { clock } = this.#options;
     await withBootTimeout(clock, booted, `${name} to ${verb}`, signal).catch(
       async (error: unknown) => {
-        throw await explainTimeout(error, [this.#handle(name)]);
+        throw await explainTimeout(error, [this.#getHandle(name)]);
       },
     );
   }
@@ -505,9 +505,9 @@ export class Controller {
    * contents. See `reloadNodeConfig`.
    */
   async #reloadCloudConfig(name: string): Promise<void> {
-    const { state } = await this.#handle(name).inspect({ units: false });
+    const { state } = await this.#getHandle(name).inspect({ units: false });
     if (state !== 'stopped' && state !== 'killed') return;
-    const before = this.#handle(name).plan;
+    const before = this.#getHandle(name).plan;
     const { node, warnings } = reloadNodeConfig(this.#plan, before);
     this.#warnings.set(name, warnings);
     if (node === before) return;
@@ -519,7 +519,12 @@ export class Controller {
   async #waitForWrite(handle: NodeHandle, signal: AbortSignal): Promise<void> {
     const { clock, prng } = this.#options;
     const pollOptions = { clock, timeoutMs: bootTimeoutMs, intervalMs: 5, signal };
-    const write = writeThrough(this.#store, handle, String(prng.below(2 ** 31)), pollOptions);
+    const write = writeTestKeyThrough(
+      this.#store,
+      handle,
+      String(prng.below(2 ** 31)),
+      pollOptions,
+    );
     await write.catch(async (cause: unknown) => {
       signal.throwIfAborted();
       const timeoutError = new ClusterError('E_TIMEOUT', errorMessage(cause), { cause });
@@ -581,7 +586,7 @@ export class Controller {
       ...(view.waitsForQuorum === true ? { waitsForQuorum: true } : {}),
       units: info.units.map(toUnitStatus),
       ...(warnings.length === 0 ? {} : { warnings }),
-      faults: this.faults.labelsOf(plan.name),
+      faults: this.faults.listLabels(plan.name),
       dev: listCode(devDir),
       ...(info.code === undefined ? {} : { code: info.code }),
     };
@@ -593,7 +598,7 @@ export class Controller {
     await this.#options.runtime.setPlan(plan);
   }
 
-  #handle(name: string): NodeHandle {
+  #getHandle(name: string): NodeHandle {
     const handle = this.#handles.get(name);
     if (handle !== undefined) return handle;
     throw new ClusterError(

@@ -7,7 +7,7 @@ import type { Fault, FaultRecord, FaultSpec, DirectedLink } from '@corral/trials
 import { blockedLinks, getAffectedNodes, getUnsupportedReason } from '@corral/trials/faults';
 import type { RecordEvent } from '../../model/events/events.js';
 import type { RuntimeKind } from '../../model/plan/cluster-plan.js';
-import { passRule } from '../../model/runtime/runtime.js';
+import { healthyLinkRule } from '../../model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
 
 /** `at` is the wall time at which the fault's injection was recorded in the event log. */
@@ -16,11 +16,11 @@ type ActiveFault = { record: FaultRecord; readonly at: number; timer: Timer | un
 export type FaultManagerOptions = {
   readonly runtime: NodeRuntime;
   /** Throws ClusterError E_UNKNOWN_NODE. */
-  readonly handle: (node: string) => NodeHandle;
+  readonly getHandle: (node: string) => NodeHandle;
   /** Starts a node, subject to the boot timeout. */
   readonly start: (node: string) => Promise<void>;
   /** Returns the links between all central nodes. Throws ClusterError E_FAULT_UNAVAILABLE if there are none. */
-  readonly linksOfMembers: () => readonly DirectedLink[];
+  readonly listMemberLinks: () => readonly DirectedLink[];
   readonly clock: Clock;
   readonly logger: Logger;
   /** Records an event when a fault is injected or healed. */
@@ -50,10 +50,10 @@ export class FaultManager {
    * Returns a label for each active fault that affects a node: kill, pause, stop, no-leader,
    * cut:n1>n2, slow:n1>n2, refuse:n1>n2.
    */
-  labelsOf(node: string): readonly string[] {
+  listLabels(node: string): readonly string[] {
     const labels = this.list().flatMap(({ spec }): string[] => {
       if ('node' in spec) return spec.node === node ? [spec.kind] : [];
-      const links = this.#affectedLinks(spec).filter(touches(node));
+      const links = this.#affectedLinks(spec).filter(involvesNode(node));
       return links.map(({ from, to }) =>
         spec.kind === 'no-leader' ? spec.kind : `${spec.kind}:${from}>${to}`,
       );
@@ -68,8 +68,8 @@ export class FaultManager {
    */
   async inject(spec: FaultSpec, forMs: number): Promise<FaultRecord | undefined> {
     const { runtime, clock } = this.#options;
-    checkAvailable(spec, runtime.kind);
-    for (const node of getAffectedNodes(spec)) this.#options.handle(node);
+    checkFaultSupported(spec, runtime.kind);
+    for (const node of getAffectedNodes(spec)) this.#options.getHandle(node);
     // Take the event's timestamp before injecting, because applications notice that a node is dying
     // before all its processes have exited.
     const at = clock.wallTime();
@@ -130,12 +130,12 @@ export class FaultManager {
       if ('node' in spec && spec.node === node) await this.heal(id);
       // A `no-leader` fault cannot be healed partially, because reconnecting even one node may
       // allow an election.
-      if (spec.kind === 'no-leader' && this.#affectedLinks(spec).some(touches(node)))
+      if (spec.kind === 'no-leader' && this.#affectedLinks(spec).some(involvesNode(node)))
         await this.heal(id);
       if (!('links' in spec)) continue;
-      const healedLinks = spec.links.filter(touches(node));
+      const healedLinks = spec.links.filter(involvesNode(node));
       if (healedLinks.length === 0) continue;
-      this.#keepLinks(id, (link) => !touches(node)(link));
+      this.#filterLinks(id, (link) => !involvesNode(node)(link));
       await this.#applyLinks(healedLinks);
     }
   }
@@ -150,7 +150,7 @@ export class FaultManager {
   /** Drops the links of a removed node from all faults. */
   forgetLinks(node: string): void {
     for (const id of [...this.#active.keys()]) {
-      this.#keepLinks(id, (link) => !touches(node)(link));
+      this.#filterLinks(id, (link) => !involvesNode(node)(link));
     }
   }
 
@@ -191,9 +191,9 @@ export class FaultManager {
   }
 
   async #apply(spec: Fault): Promise<void> {
-    const { runtime, handle } = this.#options;
+    const { runtime, getHandle } = this.#options;
     if ('node' in spec) {
-      await handle(spec.node)[spec.kind]();
+      await getHandle(spec.node)[spec.kind]();
       return;
     }
     if (spec.kind === 'discovery') return runtime.discovery.stop();
@@ -236,15 +236,15 @@ export class FaultManager {
       from === link.from && to === link.to;
     return this.list()
       .filter(({ spec }) => this.#affectedLinks(spec).some(isSameLink))
-      .reduce((rule, { spec }) => addFaultToRule(rule, spec), passRule);
+      .reduce((rule, { spec }) => addFaultToRule(rule, spec), healthyLinkRule);
   }
 
   #affectedLinks(spec: Fault): readonly DirectedLink[] {
-    if (spec.kind === 'no-leader') return this.#options.linksOfMembers();
+    if (spec.kind === 'no-leader') return this.#options.listMemberLinks();
     return 'links' in spec ? spec.links : [];
   }
 
-  #keepLinks(id: number, keep: (link: DirectedLink) => boolean): void {
+  #filterLinks(id: number, keep: (link: DirectedLink) => boolean): void {
     const fault = this.#active.get(id);
     if (fault === undefined || !('links' in fault.record.spec)) return;
     const links = fault.record.spec.links.filter(keep);
@@ -265,7 +265,7 @@ export class FaultManager {
 }
 
 /** Throws ClusterError E_FAULT_UNAVAILABLE. */
-function checkAvailable(spec: FaultSpec, runtime: RuntimeKind): asserts spec is Fault {
+function checkFaultSupported(spec: FaultSpec, runtime: RuntimeKind): asserts spec is Fault {
   const reason = getUnsupportedReason(spec, runtime);
   if (reason === undefined) return;
   const message = `fault ${spec.kind} is not available here: ${reason}`;
@@ -300,6 +300,6 @@ function addFaultToRule(rule: LinkRule, spec: Fault): LinkRule {
   }
 }
 
-function touches(node: string): (link: DirectedLink) => boolean {
+function involvesNode(node: string): (link: DirectedLink) => boolean {
   return ({ from, to }) => from === node || to === node;
 }

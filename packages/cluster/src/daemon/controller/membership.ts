@@ -12,7 +12,7 @@ import {
   countVoters,
 } from '../../model/status/missing-nodes.js';
 import type { QuorumView } from '../../model/status/missing-nodes.js';
-import { isMemberOf } from '../../model/status/member-poller.js';
+import { isMemberOfNode } from '../../model/status/member-poller.js';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import type {
@@ -41,16 +41,16 @@ export async function registerMember(
   view: MembershipView,
   store: StoreAdapter,
 ): Promise<Record<string, string>> {
-  const peerUrl = store.peerUrlOf(newNode);
+  const peerUrl = store.getPeerUrl(newNode);
   const clientUrl = `http://${newNode.address}:2379`;
   const urls = listMemberUrls(view, newNode.name);
-  const added = await retryWhileUnhealthy(view, undefined, () =>
+  const addResponse = await retryWhileUnhealthy(view, undefined, () =>
     store.addMember(urls[0], peerUrl, view.user),
   );
-  if (added?.kind === 'refused')
-    throw rejectionError('the cluster refused a new member', added.reason, view);
+  if (addResponse?.kind === 'refused')
+    throw rejectionError('the cluster refused a new member', addResponse.reason, view);
   try {
-    if (added === undefined) {
+    if (addResponse === undefined) {
       const message = `${newNode.name} cannot join: the cluster did not respond in time`;
       throw new ClusterError('E_FAILED', message);
     }
@@ -72,7 +72,7 @@ export async function registerMember(
       ETCD_DISCOVERY: '',
     };
   } catch (error) {
-    const id = added?.value;
+    const id = addResponse?.value;
     await removeMember(newNode, view, { urls, store, id }).catch(() => {
       throw orphanedMemberError(error, { peerUrl, id, cluster: view.status.name });
     });
@@ -105,13 +105,13 @@ async function removeMember(
   options: { readonly urls: Urls; readonly store: StoreAdapter; readonly id?: string | undefined },
 ): Promise<void> {
   const { urls, store } = options;
-  const id = options.id ?? (await findMember(node, urls, view, store));
+  const id = options.id ?? (await findMemberId(node, urls, view, store));
   if (id === undefined) return;
-  const removed = await retryWhileUnhealthy(view, node.name, () =>
+  const removeResponse = await retryWhileUnhealthy(view, node.name, () =>
     tryEachMember(urls, (url) => store.removeMember(url, id, view.user)),
   );
-  if (removed?.kind === 'done') return;
-  const reason = removed?.reason ?? 'no response';
+  if (removeResponse?.kind === 'done') return;
+  const reason = removeResponse?.reason ?? 'no response';
   throw rejectionError(`the cluster refused to remove ${node.name}`, reason, view, node.name);
 }
 
@@ -123,23 +123,23 @@ function rejectionError(
   summary: string,
   reason: string,
   view: MembershipView,
-  leaving?: string,
+  nodeToRemove?: string,
 ): ClusterError {
-  const missing = explainMissing(view).missing.filter(({ node }) => node !== leaving);
+  const missing = explainMissing(view).missing.filter(({ node }) => node !== nodeToRemove);
   const remedies: readonly Remedy[] = isAuthError(reason)
     ? ["pass root's credentials, because authentication is enabled: --user root:PASSWORD"]
     : recoveryRemedies(missing, view.status.name);
   return new ClusterError('E_FAILED', `${summary}: ${reason}`, { remedies });
 }
 
-async function findMember(
+async function findMemberId(
   node: NodePlan,
   urls: Urls,
   view: MembershipView,
   store: StoreAdapter,
 ): Promise<string | undefined> {
   const members = await listMembers(urls, view, store, `${node.name} cannot be removed`);
-  return members.find((member) => isMemberOf(node, member, store))?.id;
+  return members.find((member) => isMemberOfNode(node, member, store))?.id;
 }
 
 /** Fetches the member list. On failure, throws an error whose message starts with `errorPrefix`. */
@@ -147,12 +147,12 @@ async function listMembers(
   urls: Urls,
   view: MembershipView,
   store: StoreAdapter,
-  failedAction: string,
+  errorPrefix: string,
 ): Promise<readonly Member[]> {
-  const list = await tryEachMember(urls, (url) => store.members(url, undefined, view.user));
+  const list = await tryEachMember(urls, (url) => store.listMembers(url, undefined, view.user));
   if (list?.kind === 'done') return list.value;
   const reason = list?.reason ?? 'no response';
-  throw rejectionError(`${failedAction}: failed to list the cluster's members`, reason, view);
+  throw rejectionError(`${errorPrefix}: failed to list the cluster's members`, reason, view);
 }
 
 /** The error for a member that will never start, but could not be removed from the cluster again. */
@@ -179,14 +179,16 @@ function orphanedMemberError(
  */
 async function retryWhileUnhealthy<T>(
   view: MembershipView,
-  leaving: string | undefined,
+  nodeToRemove: string | undefined,
   send: () => Promise<MemberResponse<T> | undefined>,
 ): Promise<MemberResponse<T> | undefined> {
   const { missing, slow } = explainMissing(view);
-  const downCount = missing.filter(({ node }) => node !== leaving && !slow.includes(node)).length;
+  const downCount = missing.filter(
+    ({ node }) => node !== nodeToRemove && !slow.includes(node),
+  ).length;
   const { total } = countVoters(view.status);
   const [remainingCount, sizeAfter] =
-    leaving === undefined ? [total, total + 1] : [total - 1, total - 1];
+    nodeToRemove === undefined ? [total, total + 1] : [total - 1, total - 1];
   const canSucceed = downCount === 0 || remainingCount - downCount > sizeAfter / 2;
   const deadline = systemClock.now() + retryTimeoutMs;
   for (;;) {

@@ -47,7 +47,7 @@ export class RequestFaultTracker {
   /** Registers a fault, and resolves when it is armed. Throws ClusterError as `watch` does. */
   async add(spec: RequestFaultSpec): Promise<RequestFaultStatus> {
     await this.watch();
-    this.#makeRoom();
+    this.#evictIfFull();
     this.#lastId += 1;
     const outcome = { hit: null, problem: null };
     const fault: TrackedFault = { id: this.#lastId, spec, outcome, done: new AbortController() };
@@ -74,7 +74,7 @@ export class RequestFaultTracker {
   }
 
   cancelPending(): Promise<void> {
-    return this.#options.requests.forget();
+    return this.#options.requests.cancelPending();
   }
 
   async #awaitOutcome(fault: TrackedFault): Promise<void> {
@@ -87,10 +87,10 @@ export class RequestFaultTracker {
   }
 
   async #toStatus({ id, spec, outcome }: TrackedFault): Promise<RequestFaultStatus> {
-    return { id, ...spec, ...outcome, unwatched: await this.#options.requests.unwatched() };
+    return { id, ...spec, ...outcome, unwatched: await this.#options.requests.countUnwatched() };
   }
 
-  #makeRoom(): void {
+  #evictIfFull(): void {
     if (this.#tracked.size < trackedMax) return;
     const oldest = [...this.#tracked.values()].find(({ done }) => done.signal.aborted);
     if (oldest === undefined) {

@@ -17,11 +17,11 @@ export type ResetContext = Omit<BootContext, 'steps' | 'emit'> & {
 
 /** Throws ClusterError, for example if the store requires a password and `user` is missing or wrong. */
 export async function resetCluster(context: ResetContext): Promise<void> {
-  const { plan, handle, clock, signal } = context;
+  const { plan, getHandle, clock, signal } = context;
   await context.healAll();
   await Promise.all(
     plan.nodes.map(async ({ name }) => {
-      const { state } = await handle(name).inspect({ units: false });
+      const { state } = await getHandle(name).inspect({ units: false });
       if (state !== 'running') await context.start(name);
     }),
   );

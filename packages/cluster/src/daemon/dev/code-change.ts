@@ -53,12 +53,12 @@ export class CodeChange implements NodeChange {
     return runsOn(component, node) ? undefined : `does not run ${component.program}`;
   }
 
-  versionOf({ devDir }: NodeHandle): Version {
+  getVersion({ devDir }: NodeHandle): Version {
     return toCodeVersion(readCode(devDir, this.#options.component.program));
   }
 
   isAppliedTo(node: NodeHandle): boolean {
-    return this.versionOf(node) === this.version;
+    return this.getVersion(node) === this.version;
   }
 
   async apply(node: NodeHandle, state: NodeState): Promise<string | undefined> {
@@ -86,9 +86,10 @@ export class CodeChange implements NodeChange {
 
   /** Makes the node run the code that is now in its dev directory. */
   async #restart(node: NodeHandle): Promise<void> {
-    const { renewal } = this.#options.component;
-    if (renewal.by === 'unit') await node.restartUnit(renewal.unit, renewal.end);
-    if (renewal.by !== 'boot') return;
+    const { renewal: reloadStrategy } = this.#options.component;
+    if (reloadStrategy.by === 'unit')
+      await node.restartUnit(reloadStrategy.unit, reloadStrategy.end);
+    if (reloadStrategy.by !== 'boot') return;
     await node.stop();
     await node.start();
   }
@@ -99,7 +100,7 @@ export function toCodeVersion(text: string | undefined): Version {
 }
 
 /** Returns the unit whose health shows whether a restart succeeded. */
-function findWatchedUnit({ renewal }: Component): string | undefined {
-  if (renewal.by === 'unit') return renewal.unit;
-  return renewal.by === 'boot' ? storeUnit : undefined;
+function findWatchedUnit({ renewal: reloadStrategy }: Component): string | undefined {
+  if (reloadStrategy.by === 'unit') return reloadStrategy.unit;
+  return reloadStrategy.by === 'boot' ? storeUnit : undefined;
 }

@@ -23,7 +23,7 @@ export type Component = {
 export const components: readonly Component[] = builtinPrograms.flatMap(
   (builtin: BuiltinProgram) => {
     if (builtin.dev === undefined) return [];
-    const { name, aliases = [], renewal, isLibrary = false } = builtin.dev;
+    const { name, aliases = [], renewal: reloadStrategy, isLibrary = false } = builtin.dev;
     const sources = `packages/${builtin.package}/src`;
     return [
       {
@@ -32,7 +32,7 @@ export const components: readonly Component[] = builtinPrograms.flatMap(
         entry: `${sources}/${builtin.main}.ts`,
         library: isLibrary ? `${sources}/index.ts` : undefined,
         aliases: [builtin.name, ...aliases].filter((alias) => alias !== name),
-        renewal,
+        renewal: reloadStrategy,
       },
     ];
   },
@@ -56,8 +56,11 @@ export function findComponent(nameOrAlias: string): Component {
 }
 
 /** Whether the node runs the component, or is configured to. */
-export function runsOn({ renewal }: Component, { units }: Pick<NodeStatus, 'units'>): boolean {
-  if (renewal.by === 'cluster') return false;
-  if (renewal.by !== 'unit') return true;
-  return units.some(({ name, state }) => name === renewal.unit && state !== 'skipped');
+export function runsOn(
+  { renewal: reloadStrategy }: Component,
+  { units }: Pick<NodeStatus, 'units'>,
+): boolean {
+  if (reloadStrategy.by === 'cluster') return false;
+  if (reloadStrategy.by !== 'unit') return true;
+  return units.some(({ name, state }) => name === reloadStrategy.unit && state !== 'skipped');
 }

@@ -149,7 +149,7 @@ function withoutTerm({ at, node, did, about }: TermStep): ElectionStep {
  * Returns undefined if neither is known.
  */
 export function findOutageStart(
-  { before, steps, at }: Pick<Election, 'before' | 'steps' | 'at'>,
+  { before: previousLeader, steps, at }: Pick<Election, 'before' | 'steps' | 'at'>,
   events: readonly ClusterEvent[],
   central: readonly string[],
 ): number | undefined {
@@ -169,8 +169,8 @@ export function findOutageStart(
   const fault = earlierEvents.find(
     (event) =>
       event.kind === 'fault' &&
-      before !== null &&
-      blocksQuorum(event, before, central) &&
+      previousLeader !== null &&
+      blocksQuorum(event, previousLeader, central) &&
       !healedIds.some((id) => id === event.fault),
   );
   return fault === undefined ? noticedAt : eventEndTime(fault);

@@ -67,7 +67,7 @@ export class ClusterMonitor {
   /** The last election that was recorded. */
   #lastElection: { readonly at: number; readonly leader: string | null; readonly term: number };
   /** When the status first showed a leader whose election has not been found in the logs yet (monotonic time). */
-  #unexplainedSince: number | undefined;
+  #awaitingElectionLogSince: number | undefined;
   #lastCounters:
     | { readonly at: number; readonly members: ReadonlyMap<string, Counters> }
     | undefined;
@@ -102,7 +102,7 @@ export class ClusterMonitor {
    */
   async history(after: number, elections: boolean): Promise<EventHistory> {
     if (elections) await this.#poll();
-    while (elections && this.#unexplainedSince !== undefined) {
+    while (elections && this.#awaitingElectionLogSince !== undefined) {
       await this.#clock.sleep(pollIntervalMs.fast);
       await this.#poll();
     }
@@ -147,9 +147,9 @@ export class ClusterMonitor {
     for (;;) {
       const pollsFast =
         this.#clock.now() < this.#fastPollingUntil ||
-        this.#unexplainedSince !== undefined ||
+        this.#awaitingElectionLogSince !== undefined ||
         (this.#lastStatus !== undefined && isElecting(this.#lastStatus.status));
-      await this.#pause(pollsFast ? pollIntervalMs.fast : pollIntervalMs.idle);
+      await this.#sleep(pollsFast ? pollIntervalMs.fast : pollIntervalMs.idle);
       if (this.#watchers.size === 0) break;
       await this.#poll().catch((error: unknown) => {
         this.#logger.warn('failed to poll the cluster status', { error: errorMessage(error) });
@@ -158,7 +158,7 @@ export class ClusterMonitor {
     this.#isRunning = false;
   }
 
-  #pause(ms: number): Promise<void> {
+  #sleep(ms: number): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.#clock.setTimer(ms, () => resolve());
       this.#wake = () => {
@@ -200,7 +200,7 @@ export class ClusterMonitor {
 
   /** Records the nodes whose state changed without a fault or a requested action. */
   #detectNodeChanges({ nodes }: ClusterStatus): void {
-    const before = new Map(this.#lastStatus?.status.nodes.map((node) => [node.name, node]));
+    const previousNodes = new Map(this.#lastStatus?.status.nodes.map((node) => [node.name, node]));
     const at = this.#clock.wallTime();
     const isChanging = this.#source.isChanging();
     // Also check the previous poll: a change that has finished since then may have started or
@@ -208,7 +208,7 @@ export class ClusterMonitor {
     const areChangesExpected = isChanging || this.#wasChanging;
     this.#wasChanging = isChanging;
     for (const { name, state, faults } of areChangesExpected ? [] : nodes) {
-      const previous = before.get(name);
+      const previous = previousNodes.get(name);
       if (previous === undefined || previous.state === state || faults.length > 0) continue;
       if (this.#source.isInjecting(name)) continue;
       if (
@@ -228,7 +228,7 @@ export class ClusterMonitor {
     const leader = status.nodes.find(({ name }) => name === status.leader);
     const term = leader?.raft?.term;
     if (leader === undefined || term === undefined || term <= this.#lastElection.term) {
-      this.#unexplainedSince = undefined;
+      this.#awaitingElectionLogSince = undefined;
       return;
     }
     const central = status.nodes.filter(({ role }) => role === 'central');
@@ -250,17 +250,22 @@ export class ClusterMonitor {
       this.#lastElection = { at, leader: election.leader, term: election.term };
     }
     if (this.#lastElection.term >= term) {
-      this.#unexplainedSince = undefined;
+      this.#awaitingElectionLogSince = undefined;
       return;
     }
-    this.#unexplainedSince ??= this.#clock.now();
-    if (this.#clock.now() - this.#unexplainedSince < logDelayMaxMs) return;
+    this.#awaitingElectionLogSince ??= this.#clock.now();
+    if (this.#clock.now() - this.#awaitingElectionLogSince < logDelayMaxMs) return;
     const at = this.#clock.wallTime();
-    const { leader: before } = this.#lastElection;
-    const observedElection = { kind: 'election', term, leader: leader.name, before } as const;
+    const { leader: previousLeader } = this.#lastElection;
+    const observedElection = {
+      kind: 'election',
+      term,
+      leader: leader.name,
+      before: previousLeader,
+    } as const;
     this.log.add(at, { ...observedElection, waitedMs: null, steps: [] });
     this.#lastElection = { at, leader: leader.name, term };
-    this.#unexplainedSince = undefined;
+    this.#awaitingElectionLogSince = undefined;
   }
 
   async #updateRates({ nodes }: ClusterStatus): Promise<void> {

@@ -7,7 +7,7 @@ import type { ClusterStatus } from '../../model/status/status.js';
 export type RolloutEvent = Progress;
 
 export type RolloutEnvironment = {
-  readonly handle: (name: string) => NodeHandle;
+  readonly getHandle: (name: string) => NodeHandle;
   readonly status: () => Promise<ClusterStatus>;
   /**
    * Like `status`, but only queries the etcd members, and reuses the node information from the last
@@ -18,7 +18,7 @@ export type RolloutEnvironment = {
    * Whether the node's etcd responds to a read. This is the health check for workers, which have no
    * Raft status.
    */
-  readonly serves: (node: NodeHandle) => Promise<boolean>;
+  readonly isServing: (node: NodeHandle) => Promise<boolean>;
   /**
    * How often the node has been started or stopped by something other than the rollout, such as a
    * fault. Those restarts do not count against the change.

@@ -23,7 +23,7 @@ export interface NodeChange {
   readonly rebootsNode?: boolean;
   /** Returns the reason why the change does not apply to a running node, or undefined if it applies. */
   skipReason(node: NodeStatus): string | undefined;
-  versionOf(node: NodeHandle): Version;
+  getVersion(node: NodeHandle): Version;
   /** Whether the node already has the new version. */
   isAppliedTo(node: NodeHandle): boolean;
   /** Waits until the node may be changed. Returns false if the wait was aborted. */

@@ -45,16 +45,17 @@ export async function runRollout(
 ): Promise<RolloutResult> {
   const { clock, emit, signal } = rolloutEnv;
   const startedAt = clock.now();
-  const before = await readBaselineStatus(rolloutEnv);
+  const baseline = await readBaselineStatus(rolloutEnv);
   const { nodes, skipped } = inAnyState
-    ? selectNodesInAnyState(before, names)
-    : selectNodes(before, change, names);
-  for (const { node, why } of skipped) emit({ kind: 'warning', text: `${node} ${why}: skipped` });
-  const nodesToChange = nodes.filter(({ name }) => !change.isAppliedTo(rolloutEnv.handle(name)));
+    ? selectNodesInAnyState(baseline, names)
+    : selectNodes(baseline, change, names);
+  for (const { node, why: reason } of skipped)
+    emit({ kind: 'warning', text: `${node} ${reason}: skipped` });
+  const nodesToChange = nodes.filter(({ name }) => !change.isAppliedTo(rolloutEnv.getHandle(name)));
   const outageWarning =
-    change.unit === storeUnit ? describeWriteOutage(before, nodesToChange) : undefined;
+    change.unit === storeUnit ? describeWriteOutage(baseline, nodesToChange) : undefined;
   if (outageWarning !== undefined) emit({ kind: 'warning', text: outageWarning });
-  const rollout = new Rollout(change, rolloutEnv, before);
+  const rollout = new Rollout(change, rolloutEnv, baseline);
   for (const node of nodes) {
     if (signal.aborted) break;
     if (!nodesToChange.includes(node)) rollout.recordUnchanged(node);
@@ -86,11 +87,11 @@ async function readBaselineStatus({
 
 /** Returns a warning if restarting `nodes` would block writes, because the cluster cannot spare a member. */
 export function describeWriteOutage(
-  before: ClusterStatus,
+  baseline: ClusterStatus,
   nodes: readonly NodeStatus[],
 ): string | undefined {
-  const centralCount = before.nodes.filter((node) => node.role === 'central').length;
-  if (before.tolerates > 0 || !nodes.some((node) => node.role === 'central')) return undefined;
+  const centralCount = baseline.nodes.filter((node) => node.role === 'central').length;
+  if (baseline.tolerates > 0 || !nodes.some((node) => node.role === 'central')) return undefined;
   return centralCount === 1
     ? 'only 1 central node: writes block while it restarts'
     : `${centralCount < 3 ? centralCount : 'only just enough'} central nodes: writes block while one of them restarts`;
@@ -100,14 +101,14 @@ class Rollout {
   readonly results: RolloutNodeResult[] = [];
   readonly #change: NodeChange;
   readonly #env: RolloutEnvironment;
-  readonly #before: ClusterStatus;
+  readonly #baseline: ClusterStatus;
   /** The previous version of each node that was changed. */
   readonly #previousVersions = new Map<string, Version>();
 
-  constructor(change: NodeChange, rolloutEnv: RolloutEnvironment, before: ClusterStatus) {
+  constructor(change: NodeChange, rolloutEnv: RolloutEnvironment, baseline: ClusterStatus) {
     this.#change = change;
     this.#env = rolloutEnv;
-    this.#before = before;
+    this.#baseline = baseline;
   }
 
   recordUnchanged({ name }: NodeStatus): void {
@@ -118,13 +119,13 @@ class Rollout {
   /** Changes one node. Returns false if the rollout was aborted before the node was changed. */
   async changeNode({ name, state, units }: NodeStatus): Promise<boolean> {
     const change = this.#change;
-    const { clock, emit, handle } = this.#env;
-    const node = handle(name);
-    const was = change.versionOf(node);
+    const { clock, emit, getHandle } = this.#env;
+    const node = getHandle(name);
+    const previousVersion = change.getVersion(node);
     emit({ kind: 'step', name, state: 'started' });
     if (change.prepare !== undefined && !(await change.prepare(node))) return false;
     const startedAt = clock.now();
-    this.#previousVersions.set(name, was);
+    this.#previousVersions.set(name, previousVersion);
     let outcomeText: string;
     try {
       outcomeText = (await change.apply(node, state)) ?? (await this.#waitAndDescribe(node, units));
@@ -133,10 +134,10 @@ class Rollout {
     }
     await change.finish?.(node, true);
     const ms = Math.round(clock.now() - startedAt);
-    this.results.push({ node: name, was, now: change.version, ms });
-    const installed = `installed ${change.noun}`;
-    const newVersion = change.version ?? installed;
-    const text = `${was === change.version ? `${newVersion}, restarted` : `${was ?? installed} → ${newVersion}`} · ${outcomeText}`;
+    this.results.push({ node: name, was: previousVersion, now: change.version, ms });
+    const installedLabel = `installed ${change.noun}`;
+    const newVersion = change.version ?? installedLabel;
+    const text = `${previousVersion === change.version ? `${newVersion}, restarted` : `${previousVersion ?? installedLabel} → ${newVersion}`} · ${outcomeText}`;
     emit({ kind: 'step', name, state: 'done', ms, text });
     return true;
   }
@@ -144,7 +145,7 @@ class Rollout {
   /** Waits until a restarted node is healthy, and returns a short description of its state. */
   async #waitAndDescribe(node: NodeHandle, units: NodeStatus['units']): Promise<string> {
     // Without a quorum, there is no healthy state to wait for.
-    if (!canCheckHealth(this.#before)) return 'restarted';
+    if (!canCheckHealth(this.#baseline)) return 'restarted';
     const status = await this.#waitUntilHealthy(
       node,
       this.#change.rebootsNode === true ? units : [],
@@ -162,7 +163,7 @@ class Rollout {
   ): Promise<ClusterStatus | undefined> {
     const { unit, steadyMs } = this.#change;
     if (unit === undefined) return undefined;
-    return waitUntilHealthy(node, { before: this.#before, unit, units, steadyMs }, this.#env);
+    return waitUntilHealthy(node, { before: this.#baseline, unit, units, steadyMs }, this.#env);
   }
 
   /**
@@ -209,7 +210,7 @@ class Rollout {
     const forEachNode = async (action: (node: NodeHandle) => Promise<unknown>): Promise<void> => {
       for (const name of names) {
         if (problems.has(name)) continue;
-        await action(this.#env.handle(name)).catch((error: unknown) => {
+        await action(this.#env.getHandle(name)).catch((error: unknown) => {
           problems.set(name, errorMessage(error));
         });
       }
@@ -220,7 +221,7 @@ class Rollout {
     await forEachNode((node) => this.#waitUntilHealthy(node));
     for (const name of names) {
       const isHealthy = !problems.has(name);
-      await change.finish?.(this.#env.handle(name), isHealthy).catch((error: unknown) => {
+      await change.finish?.(this.#env.getHandle(name), isHealthy).catch((error: unknown) => {
         problems.set(name, errorMessage(error));
       });
     }

@@ -45,7 +45,7 @@ export async function waitUntilHealthy(
   const { clock, quickStatus, signal } = rolloutEnv;
   const startedAt = clock.now();
   // Back off, because each poll queries all members and takes CPU time away from the starting node.
-  const pauses = backoff({ firstMs: pollIntervalMs, maxMs: 4 * pollIntervalMs });
+  const delays = backoff({ firstMs: pollIntervalMs, maxMs: 4 * pollIntervalMs });
   const { name } = handle.plan;
   const actionCount = rolloutEnv.actionCount(name);
   const [firstStatus, { pid }] = await Promise.all([
@@ -75,7 +75,7 @@ export async function waitUntilHealthy(
     if (problem !== undefined && waitedMs >= (signal.aborted ? abortTimeoutMs : timeoutMs)) {
       throw new Error(`${problem} after ${Math.round(waitedMs / 1000)} s`);
     }
-    await clock.sleep(pauses.next());
+    await clock.sleep(delays.next());
   }
 }
 
@@ -98,8 +98,8 @@ function checkSameProcess(
   const mayHaveNoProcess = unit === storeUnit && handle.clientUrls.length === 0;
   if (info.pid === identity.pid && (identity.pid !== null || mayHaveNoProcess)) return identity;
   const reason = info.units.find(({ name }) => name === unit)?.reason;
-  const subject = unit === storeUnit ? 'its store' : unit;
-  throw new Error(`${subject} exited again (${reason ?? 'it was restarted'})`);
+  const unitLabel = unit === storeUnit ? 'its store' : unit;
+  throw new Error(`${unitLabel} exited again (${reason ?? 'it was restarted'})`);
 }
 
 /**
@@ -126,12 +126,12 @@ async function findProblem(
   before: ClusterStatus,
   current: ClusterStatus,
   targetIndex: number,
-  { serves }: RolloutEnvironment,
+  { isServing }: RolloutEnvironment,
 ): Promise<string | undefined> {
   const { name, role } = handle.plan;
   const lag = describeLag(current, name, targetIndex);
   if (lag !== undefined) return `it ${lag}`;
   const hasStore = role === 'worker' && handle.clientUrls.length > 0;
-  if (hasStore && !(await serves(handle))) return 'its store is not responding';
+  if (hasStore && !(await isServing(handle))) return 'its store is not responding';
   return isAsHealthy(before, current) ? undefined : describeDegradation(before, current);
 }

@@ -20,7 +20,7 @@ import type { ClusterState } from '../../model/state/cluster-state.js';
 import { findTrustedDaemonSocket } from './trusted-socket.js';
 
 /** The time that the daemon has to authenticate itself. A healthy daemon responds at once, even on a busy host. */
-const proofTimeoutMs = 10_000;
+const authTimeoutMs = 10_000;
 /** The space that the secret takes in a serialized call, including its field name. */
 const secretLengthMax = 64;
 
@@ -79,7 +79,7 @@ export async function sendControlCall(
   };
   const path = state.socketPath();
   const prepare = (): Call => ({ secret: readSecret(), method, params });
-  const proof = { secret: readSecret, withinMs: proofTimeoutMs };
+  const proof = { secret: readSecret, withinMs: authTimeoutMs };
   try {
     try {
       return await sendCall(path, prepare, { ...options, proof });

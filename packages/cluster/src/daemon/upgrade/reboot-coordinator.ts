@@ -67,7 +67,7 @@ export class RebootCoordinator {
   /** Acquires the reboot lock of the node's group, waiting if necessary. Returns false if aborted. */
   async lock(node: NodePlan, reason: string, { emit, signal }: WaitContext): Promise<boolean> {
     const { clock } = this.#options;
-    const lock = this.#getLock(lockGroupOf(node));
+    const lock = this.#getLock(getLockGroup(node));
     const releasedBy = 'corral';
     for (let lastWarning = ''; !signal.aborted;) {
       const { kind } = await lock
@@ -95,7 +95,7 @@ export class RebootCoordinator {
 
   /** Returns undefined if the store does not support the lock. */
   async lockStatus(node: NodePlan): Promise<LockStatus | undefined> {
-    return this.hasLock ? this.#getLock(lockGroupOf(node)).status() : undefined;
+    return this.hasLock ? this.#getLock(getLockGroup(node)).status() : undefined;
   }
 
   /** Describes who holds the lock, such as `n2 has held it since 2015-10-21T07:28:00.000Z (a new kernel)`. */
@@ -143,7 +143,7 @@ function describeMissingMembers({ nodes }: ClusterStatus, name: string): string 
 }
 
 /** Returns the node's locksmith group. The machines of a group share one reboot lock. */
-export function lockGroupOf(node: NodePlan): string {
+export function getLockGroup(node: NodePlan): string {
   return locksmithSetting(node, 'GROUP') ?? '';
 }
 

@@ -18,7 +18,7 @@ import {
   systemVersion,
 } from './system.js';
 import type { SystemRecord, System } from './system.js';
-import { lockGroupOf } from './reboot-coordinator.js';
+import { getLockGroup } from './reboot-coordinator.js';
 import type { RebootCoordinator } from './reboot-coordinator.js';
 
 export type NewSystem = System & {
@@ -56,7 +56,7 @@ export class SystemChange implements NodeChange {
     return undefined;
   }
 
-  versionOf({ plan }: NodeHandle): Version {
+  getVersion({ plan }: NodeHandle): Version {
     return systemVersion(this.#previousSystem(plan.name));
   }
 
@@ -70,7 +70,7 @@ export class SystemChange implements NodeChange {
     if (!coordinator.hasLock) return true;
     // Write the record before acquiring the lock. If this daemon crashes, the next one releases
     // only the locks that are recorded.
-    this.#updateRecord(node, { lock: lockGroupOf(node.plan) });
+    this.#updateRecord(node, { lock: getLockGroup(node.plan) });
     if (await coordinator.lock(node.plan, `an upgrade to ${this.title}`, rolloutEnv)) return true;
     this.#updateRecord(node, { lock: null });
     return false;
@@ -82,14 +82,14 @@ export class SystemChange implements NodeChange {
     const before = this.#previousSystem(node.plan.name);
     replaceCode(previousCodeDir(node), node.devDir);
     await this.#writeUpdateStatus(node, 'UPDATE_STATUS_FINALIZING');
-    const { image = before.image, code, folder } = system;
+    const { image = before.image, code, folder: dir } = system;
     this.#updateRecord(node, {
       active: { image, code, version: this.version, successful: false },
       before,
     });
     this.#changedNodes.add(node.plan.name);
     await stopNode(node, rolloutEnv);
-    await installSystem(node, before, { image, code, folder });
+    await installSystem(node, before, { image, code, folder: dir });
     await startNode(node, rolloutEnv.clock);
   }
 

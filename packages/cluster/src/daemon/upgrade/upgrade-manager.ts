@@ -39,7 +39,7 @@ export class UpgradeManager {
     plan: ClusterPlan,
     rolloutEnv: RolloutEnvironment,
   ): Promise<UpgradeReport> {
-    const { folder } = request.system;
+    const { folder: systemDir } = request.system;
     try {
       const progress = new UpgradeProgress(await this.plan(request.system, plan, rolloutEnv));
       this.#progress = progress;
@@ -51,7 +51,7 @@ export class UpgradeManager {
       return await this.#withLocks(plan, trackedEnv, (context) => upgradeNodes(request, context));
     } finally {
       this.#progress = undefined;
-      if (folder !== undefined) rmSync(folder, { recursive: true, force: true });
+      if (systemDir !== undefined) rmSync(systemDir, { recursive: true, force: true });
     }
   }
 
@@ -72,7 +72,7 @@ export class UpgradeManager {
    * have booted, since a rebooting node still needs its lock.
    */
   async releaseLocks(plan: ClusterPlan, rolloutEnv: RolloutEnvironment): Promise<void> {
-    const nodes = plan.nodes.map(({ name }) => rolloutEnv.handle(name));
+    const nodes = plan.nodes.map(({ name }) => rolloutEnv.getHandle(name));
     const lockHolders = nodes.filter((node) => typeof readSystemRecord(node)?.lock === 'string');
     if (lockHolders.length === 0) return;
     await this.#withLocks(plan, rolloutEnv, async ({ getLock }) => {
@@ -89,7 +89,9 @@ export class UpgradeManager {
   ): Promise<T> {
     if (getStoreAdapter(plan).api !== 'v2') return work({ plan, rolloutEnv, getLock: undefined });
     const central = plan.nodes.filter(({ role }) => role === 'central');
-    const endpoints = central.flatMap(({ name }) => rolloutEnv.handle(name).clientUrls.slice(0, 1));
+    const endpoints = central.flatMap(({ name }) =>
+      rolloutEnv.getHandle(name).clientUrls.slice(0, 1),
+    );
     const [first] = central;
     const setting = (name: string): string | undefined =>
       first === undefined ? undefined : locksmithSetting(first, name);

@@ -45,11 +45,11 @@ export type UpgradeContext = {
 
 /** Throws ClusterError E_FAILED or E_NO_QUORUM before any node is changed, and E_UPGRADE_WORSE afterwards. */
 export async function upgradeNodes(
-  { system, isNamed }: UpgradeRequest,
+  { system, isNamed: isExplicitlyRequested }: UpgradeRequest,
   { plan, rolloutEnv, getLock }: UpgradeContext,
 ): Promise<UpgradeReport> {
-  const nodes = plan.nodes.map(({ name }) => rolloutEnv.handle(name));
-  if (!isNamed) rejectFailedVersion(system, nodes);
+  const nodes = plan.nodes.map(({ name }) => rolloutEnv.getHandle(name));
+  if (!isExplicitlyRequested) rejectFailedVersion(system, nodes);
   const coordinator = new RebootCoordinator({ plan, getLock, clock: rolloutEnv.clock });
   for (const node of nodes) await recoverInterruptedUpgrade(node, coordinator, rolloutEnv);
   if (!coordinator.hasLock) {

@@ -41,7 +41,7 @@ export async function planUpgrade(
   context: UpgradeContext,
 ): Promise<UpgradePlan> {
   const { plan, rolloutEnv } = context;
-  const handles = plan.nodes.map(({ name }) => rolloutEnv.handle(name));
+  const handles = plan.nodes.map(({ name }) => rolloutEnv.getHandle(name));
   const [status, currentSystems] = await Promise.all([
     rolloutEnv.status(),
     readCurrentSystems(handles),
@@ -49,7 +49,7 @@ export async function planUpgrade(
   const skipReason = (): undefined => undefined;
   const { nodes, skipped } = selectNodes(status, { noun: 'system', skipReason }, undefined);
   const isUpToDate = (name: string): boolean =>
-    hasSystem(rolloutEnv.handle(name), currentSystems.get(name) ?? { code: null }, system);
+    hasSystem(rolloutEnv.getHandle(name), currentSystems.get(name) ?? { code: null }, system);
   const describe = (name: string): Pick<PlannedNode, 'node' | 'role' | 'was' | 'now'> => {
     const before = currentSystems.get(name) ?? { code: null };
     const role = status.nodes.find((node) => node.name === name)?.role ?? 'worker';
@@ -63,8 +63,8 @@ export async function planUpgrade(
       ...nodes.map(({ name }): PlannedNode => {
         return { ...describe(name), state: isUpToDate(name) ? 'done' : 'waiting' };
       }),
-      ...skipped.map(({ node, why }): PlannedNode => {
-        return { ...describe(node), state: 'left out', why };
+      ...skipped.map(({ node, why: reason }): PlannedNode => {
+        return { ...describe(node), state: 'left out', why: reason };
       }),
     ],
     writes: describeWriteOutage(status, nodesToChange) ?? null,

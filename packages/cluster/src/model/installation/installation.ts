@@ -40,8 +40,10 @@ export type Installation = {
 };
 
 /** Returns a string that changes whenever Corral's programs are reinstalled or rebuilt. */
-export function installationFingerprint({ marks }: Pick<Installation, 'marks'>): string {
-  const files = marks().map((file) => {
+export function installationFingerprint({
+  marks: listMarkerFiles,
+}: Pick<Installation, 'marks'>): string {
+  const files = listMarkerFiles().map((file) => {
     const stats = statSync(file, { throwIfNoEntry: false });
     return `${file} ${stats?.ino} ${stats?.size} ${stats?.ctimeMs}`;
   });
@@ -61,7 +63,7 @@ export function requirePrograms(from: string = import.meta.dirname): void {
   const { programs } = findInstallation(from);
   const missing = commandNames.filter((name) => !isBuilt(programs[name]));
   if (missing.length === 0) return;
-  const root = findAbove(from, 'package-lock.json');
+  const root = findAncestorDirWith(from, 'package-lock.json');
   const message = `this installation of Corral is incomplete: missing ${missing.join(', ')}`;
   throw new ClusterError('E_INSTALLATION', `${message} in ${root ?? from}`, {
     details: { missing },
@@ -107,14 +109,14 @@ function findClone(from: string): Installation {
   const packages = join(from, '..', '..', '..', '..');
   const bins = join('node_modules', '.bin');
   const programs: Record<string, string> = {};
-  for (const { name, package: packageName, place } of builtinPrograms) {
-    if (place === 'component image' || place === 'installation') continue;
+  for (const { name, package: packageName, place: location } of builtinPrograms) {
+    if (location === 'component image' || location === 'installation') continue;
     // Do not rely on npm's links, which lack programs that were added after the last `npm ci`.
     const file = join('packages', packageName, 'bin', `${name}.js`);
-    const root = findAbove(from, file);
+    const root = findAncestorDirWith(from, file);
     if (root !== undefined) programs[name] = join(root, file);
   }
-  const cloneRoot = findAbove(from, join(bins, 'etcd2'));
+  const cloneRoot = findAncestorDirWith(from, join(bins, 'etcd2'));
   return {
     folder: cloneRoot,
     programs,
@@ -142,7 +144,7 @@ function isBuilt(path: string | undefined): boolean {
 }
 
 /** Returns the nearest directory, at or above `from`, that contains `file`. */
-function findAbove(from: string, file: string): string | undefined {
+function findAncestorDirWith(from: string, file: string): string | undefined {
   for (let dir = from; ; dir = dirname(dir)) {
     if (existsSync(join(dir, file))) return dir;
     if (dir === dirname(dir)) return undefined;

@@ -25,9 +25,9 @@ export function hashStoreCode(installation: Installation): string | undefined {
 }
 
 /** Returns the working tree that contains the installation, or undefined if there are no sources. */
-export function workingTreeOf({ folder }: Installation): string | undefined {
+export function findWorkingTreeDir({ folder: installDir }: Installation): string | undefined {
   const main = join(packageSourceDir(storeProgram.package), `${storeProgram.main}.ts`);
-  return folder !== undefined && existsSync(join(folder, main)) ? folder : undefined;
+  return installDir !== undefined && existsSync(join(installDir, main)) ? installDir : undefined;
 }
 
 /**
@@ -35,7 +35,7 @@ export function workingTreeOf({ folder }: Installation): string | undefined {
  * working tree. Returns undefined if there is none.
  */
 export function findChangedSource(installation: Installation): string | undefined {
-  const tree = workingTreeOf(installation);
+  const tree = findWorkingTreeDir(installation);
   if (tree === undefined) return undefined;
   const buildFiles = listBuildFiles(installation);
   const belongsToPackage = (file: string, name: string): boolean =>
@@ -57,15 +57,15 @@ export function findChangedSource(installation: Installation): string | undefine
  * Lists the files that change whenever the code does: the bundle in the npm package, or else the
  * .tsbuildinfo files of the store's packages.
  */
-function listBuildFiles({ folder, programs }: Installation): readonly string[] {
+function listBuildFiles({ folder: installDir, programs }: Installation): readonly string[] {
   const program = programs[storeProgram.name];
-  if (program === undefined || folder === undefined) return [];
+  if (program === undefined || installDir === undefined) return [];
   if (program.endsWith('.mjs')) {
     const bundle = program.replace(/\.mjs$/, '/main.cjs');
     return [existsSync(bundle) ? bundle : program];
   }
-  return listStorePackages(folder)
-    .map((name) => join(folder, 'packages', name, 'dist', '.tsbuildinfo'))
+  return listStorePackages(installDir)
+    .map((name) => join(installDir, 'packages', name, 'dist', '.tsbuildinfo'))
     .filter((file) => existsSync(file));
 }
 

@@ -27,7 +27,7 @@ export function linkAddress(cluster: number, from: number, to: number): string {
  * Returns the hostname for connecting to `node` through a relay. Each node resolves it to a
  * different `linkAddress`.
  */
-export function linkName(node: string): string {
+export function linkHostname(node: string): string {
   return `${node}.corral`;
 }
 
@@ -43,7 +43,7 @@ export function linkHost({
   readonly name: string;
   readonly address: string;
 }): string {
-  return address.startsWith('127.') ? linkName(name) : address;
+  return address.startsWith('127.') ? linkHostname(name) : address;
 }
 
 export type ClusterNetwork = {

@@ -50,7 +50,7 @@ export function getUserData(node: NodePlan): UserData {
  * Returns the warnings about a cloud-config that should be shown at boot. Throws ClusterError
  * E_CLOUD_CONFIG if it has errors.
  */
-export function inspectCloudConfig(
+export function validateCloudConfig(
   node: NodePlan,
   spec: Pick<ClusterSpec, 'ignoreUnknown'>,
 ): readonly PlanWarning[] {
@@ -115,7 +115,7 @@ export function hostnameOf(node: NodePlan): string {
 }
 
 /** Returns the line number of a top-level key, or 0 if it is not found. */
-export function lineOfKey(text: string, key: string): number {
+export function findKeyLine(text: string, key: string): number {
   return text.split('\n').findIndex((line) => line.startsWith(`${key}:`)) + 1;
 }
 

@@ -3,7 +3,7 @@
 export const publicHost = 'discovery.etcd.io';
 
 /** Returns the token if the URL refers to the public discovery service, which the cluster emulates. */
-export function publicToken(text: string): string | undefined {
+export function parsePublicToken(text: string): string | undefined {
   const url = tryParseUrl(text);
   const token = url?.hostname === publicHost ? url.pathname.replaceAll('/', '') : '';
   return token === '' ? undefined : token;

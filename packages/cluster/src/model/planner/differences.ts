@@ -10,7 +10,7 @@ import { withCloudConfig } from './reload.js';
 import { findChangedSettings, formatSetOptions } from '../store-settings/requested-settings.js';
 import { failoverCommand, effectiveFailover } from '../store-settings/failover-setting.js';
 import { enableV3Command, servesV3 } from '../store-settings/v3-setting.js';
-import { portOptions, formatUpCommand } from './up-command.js';
+import { formatPortOptions, formatUpCommand } from './up-command.js';
 import type {
   CloudConfigFile,
   ClusterPlan,
@@ -42,7 +42,7 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
   if (spec.store !== undefined && spec.store !== store) {
     diffs.push({ text: `store: ${store} -> ${spec.store}` });
   }
-  if (hasOtherData(spec, plan)) {
+  if (requestsDifferentData(spec, plan)) {
     diffs.push({ text: `data: ${plan.data?.path ?? 'its own'} -> ${spec.from}` });
   }
   // Only a running cluster differs here. A stopped one gets the v3 API at its next start.
@@ -61,7 +61,7 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
   if (running && ports !== undefined && ports !== currentPorts) {
     diffs.push({
       text: `ports: ${currentPorts || 'none'} -> ${ports || 'none'}`,
-      remedy: `corral stop ${name} && corral up ${name} ${portOptions(spec.ports).join(' ')}`,
+      remedy: `corral stop ${name} && corral up ${name} ${formatPortOptions(spec.ports).join(' ')}`,
     });
   }
   const changed = running ? findChangedSettings(spec.set ?? {}, plan) : [];
@@ -86,7 +86,7 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
   return diffs;
 }
 
-function hasOtherData({ from }: ClusterSpec, { data }: ClusterPlan): boolean {
+function requestsDifferentData({ from }: ClusterSpec, { data }: ClusterPlan): boolean {
   return from !== undefined && resolve(from) !== data?.path;
 }
 
@@ -189,7 +189,7 @@ function findRequiredFix(node: NodePlan, plan: ClusterPlan): Remedy | undefined 
  * Returns a warning for each cloud-config file that has changed since its nodes started, with the
  * commands that apply the change. Skips deleted files, and roles for which `spec` requests a file.
  */
-export function warnOfChangedFiles(spec: ClusterSpec, plan: ClusterPlan): readonly string[] {
+export function listChangedFileWarnings(spec: ClusterSpec, plan: ClusterPlan): readonly string[] {
   const groups = new Map<string, { readonly first: NodePlan; readonly names: string[] }>();
   for (const node of plan.nodes) {
     const { name, role, cloudConfig } = node;
@@ -241,7 +241,7 @@ export function clusterExistsError(
         ...remedies.slice(0, 2),
         // Suggest a reset or a start only as a fallback, and never if `--from` differs, because
         // neither imports data.
-        ...(remedies.length > 0 || hasOtherData(spec, plan)
+        ...(remedies.length > 0 || requestsDifferentData(spec, plan)
           ? []
           : running
             ? ([`corral reset${nameFlag(name)}  # resets it to its initial state`] as const)

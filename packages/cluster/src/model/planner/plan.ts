@@ -4,15 +4,15 @@ import { createHash } from 'node:crypto';
 import { ClusterError } from '@corral/kit';
 import { nodeAddress } from '../plan/addresses.js';
 import { checkCanAddNode, checkSpec } from './check-spec.js';
-import { hostnameOf, inspectCloudConfig, lineOfKey } from '../plan/cloud-config.js';
+import { hostnameOf, validateCloudConfig, findKeyLine } from '../plan/cloud-config.js';
 import { inferPreset, planToSpec } from './up-command.js';
 import { publicPortUrl, portBehindPublicPort } from '../plan/client-proxy-addresses.js';
 import { builtInName, defaultCloudConfigs } from '../plan/presets.js';
 import type { Preset } from '../plan/presets.js';
-import { publicHost, publicToken } from '../plan/discovery-url.js';
+import { publicHost, parsePublicToken } from '../plan/discovery-url.js';
 import {
   requestedSettings,
-  inspectSettings,
+  validateSettings,
   withSettings,
 } from '../store-settings/requested-settings.js';
 import { withInheritedDefaults, withInitialDefaults } from '../store-settings/defaults-setting.js';
@@ -69,7 +69,7 @@ export function makePlan(
     nodes.push(planNode(spec, 'worker', i, shared));
   }
   for (const node of nodes) {
-    warnings.push(...inspectCloudConfig(node, spec));
+    warnings.push(...validateCloudConfig(node, spec));
   }
   const namedNodes = applyHostnames(nodes, spec);
   const { bootstrap, ...stores } = planStores(
@@ -77,8 +77,8 @@ export function makePlan(
     buildDiscoveryUrl(shared),
     allocation.etcd !== undefined,
   );
-  warnings.push(...stores.warnings, ...inspectSettings(stores.nodes, spec));
-  const token = bootstrap.by === 'discovery' ? publicToken(bootstrap.url) : undefined;
+  warnings.push(...stores.warnings, ...validateSettings(stores.nodes, spec));
+  const token = bootstrap.by === 'discovery' ? parsePublicToken(bootstrap.url) : undefined;
   const plan: ClusterPlan = {
     schema: 1,
     name: spec.name,
@@ -201,7 +201,7 @@ function planNode(spec: ClusterSpec, role: Role, index: number, shared: SharedSe
   };
   const configured = spec.set === undefined ? node : withSettings(node, spec.set);
   if (spec.store === 'etcd') return configured;
-  return withRequestedSettings(configured, {
+  return withCorralOptions(configured, {
     ...spec,
     enableV3: spec.enableV3 ?? getsV3ByDefault(node),
   });
@@ -219,7 +219,7 @@ function publicProxyEnvironment(
 }
 
 /** Applies `enableV3` and `failover` to a node. Only Corral's etcd supports these options. */
-export function withRequestedSettings(
+export function withCorralOptions(
   node: NodePlan,
   { enableV3, failover }: Pick<ClusterSpec, 'enableV3' | 'failover'>,
 ): NodePlan {
@@ -295,7 +295,7 @@ export function sharedHostnameError(node: NodePlan, count: number): ClusterError
     'E_CLOUD_CONFIG',
     `${node.cloudConfig.file} sets hostname: ${hostnameOf(node)} but is ` +
       `used for ${count} nodes, which would all have the same name (line ` +
-      `${lineOfKey(node.cloudConfig.text, 'hostname')})`,
+      `${findKeyLine(node.cloudConfig.text, 'hostname')})`,
     { remedies: ['remove hostname from the file', `use the file for one node: --${option} 1`] },
   );
 }

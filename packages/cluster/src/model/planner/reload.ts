@@ -5,7 +5,7 @@ import { checkCentralNodes } from './check-central-nodes.js';
 import {
   hasUnknownKeys,
   hostnameOf,
-  inspectCloudConfig,
+  validateCloudConfig,
   locateSetting,
   readCloudConfig,
 } from '../plan/cloud-config.js';
@@ -15,13 +15,13 @@ import {
   centralNodes,
   getBootstrap,
   sharedHostnameError,
-  withRequestedSettings,
+  withCorralOptions,
   withStoreOverrides,
 } from './plan.js';
 import type { CloudConfigFile, ClusterPlan, ClusterSpec, NodePlan } from '../plan/cluster-plan.js';
 import { loopbackWarnings } from './loopback-warnings.js';
 import { storeVariables } from '../store-settings/store-settings.js';
-import { inspectSettings, withSettings } from '../store-settings/requested-settings.js';
+import { validateSettings, withSettings } from '../store-settings/requested-settings.js';
 import { effectiveFailover } from '../store-settings/failover-setting.js';
 import { servesV3 } from '../store-settings/v3-setting.js';
 import { planToSpec, formatUpCommand } from './up-command.js';
@@ -53,7 +53,7 @@ export function withCloudConfig(
 ): ReloadedNode {
   const changed = { ...node, cloudConfig };
   // Reject unknown keys as `up` does, unless the node's previous file already had some.
-  const warnings = inspectCloudConfig(changed, { ignoreUnknown: hasUnknownKeys(node) });
+  const warnings = validateCloudConfig(changed, { ignoreUnknown: hasUnknownKeys(node) });
   const hostname = hostnameOf(changed);
   const siblings = plan.nodes.filter(({ name, role }) => role === node.role && name !== node.name);
   if (hostname !== '' && siblings.length > 0)
@@ -123,7 +123,7 @@ export function withCloudConfigs(
     failover: failover === effectiveFailover(plan) ? undefined : failover,
   };
   const nodesWithSettings = plan.nodes.map((node) => {
-    const configured = withRequestedSettings(node, requested);
+    const configured = withCorralOptions(node, requested);
     return spec.set === undefined ? configured : withSettings(configured, spec.set);
   });
   const nodes = nodesWithSettings.map((node): NodePlan => {
@@ -138,7 +138,7 @@ export function withCloudConfigs(
     for (const warning of reloaded.warnings) warnings.add(warning);
     return reloaded.node;
   });
-  for (const { text } of inspectSettings(nodes, { ...spec, from: plan.data?.path }))
+  for (const { text } of validateSettings(nodes, { ...spec, from: plan.data?.path }))
     warnings.add(text);
   const { ports } = spec;
   return { plan: { ...plan, nodes, ...(ports && { ports }) }, warnings: [...warnings] };

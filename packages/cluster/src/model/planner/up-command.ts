@@ -11,7 +11,7 @@ import type { CloudConfigFile, ClusterPlan, ClusterSpec, Role } from '../plan/cl
 const roles = ['central', 'worker'] as const;
 
 /** Returns the preset that a built-in file belongs to, or undefined for a user's file. */
-function presetOfFile(role: Role, file: CloudConfigFile | undefined): Preset | undefined {
+function findPresetOfFile(role: Role, file: CloudConfigFile | undefined): Preset | undefined {
   return file === undefined
     ? 'plain'
     : presets.find((preset) => file.file === builtInName(role, preset));
@@ -19,7 +19,7 @@ function presetOfFile(role: Role, file: CloudConfigFile | undefined): Preset | u
 
 /** Returns the spec's preset, or infers it from the names of its built-in files. */
 export function inferPreset({ preset, cloudConfigs }: ClusterSpec): Preset {
-  const filePresets = roles.map((role) => presetOfFile(role, cloudConfigs[role]));
+  const filePresets = roles.map((role) => findPresetOfFile(role, cloudConfigs[role]));
   return (
     preset ??
     filePresets.find((candidate) => candidate !== undefined && candidate !== 'plain') ??
@@ -32,9 +32,11 @@ export function formatUpCommand(spec: ClusterSpec, extraArgs = ''): `corral up $
   const { name, runtime, store, failover, central, workers, ignoreUnknown } = spec;
   const files = roles.flatMap((role) => {
     const file = spec.cloudConfigs[role];
-    if (file === undefined || presetOfFile(role, file) !== undefined) return [];
-    const isKept = spec.kept?.includes(role) === true;
-    return [`--cloud-config ${shellQuote(`${role}=${cloudConfigArgument(file, isKept)}`)}`];
+    if (file === undefined || findPresetOfFile(role, file) !== undefined) return [];
+    const isFromStoredPlan = spec.kept?.includes(role) === true;
+    return [
+      `--cloud-config ${shellQuote(`${role}=${cloudConfigArgument(file, isFromStoredPlan)}`)}`,
+    ];
   });
   const preset = inferPreset(spec);
   const defaults = presetLayouts[preset];
@@ -46,7 +48,7 @@ export function formatUpCommand(spec: ClusterSpec, extraArgs = ''): `corral up $
     ...(failover === undefined ? [] : [`--failover ${failover}`]),
     ...formatSetOptions(spec.set ?? {}),
     ...(spec.from === undefined ? [] : [`--from ${shellQuote(spec.from)}`]),
-    ...portOptions(spec.ports),
+    ...formatPortOptions(spec.ports),
     ...(runtime === undefined ? [] : [`--runtime ${runtime}`]),
     ...(central === defaults.central ? [] : [`--central ${central}`]),
     ...(workers === defaults.workers ? [] : [`--workers ${workers}`]),
@@ -56,7 +58,7 @@ export function formatUpCommand(spec: ClusterSpec, extraArgs = ''): `corral up $
   return `corral up ${args.join(' ')}`;
 }
 
-export function portOptions(ports: readonly number[] = []): readonly string[] {
+export function formatPortOptions(ports: readonly number[] = []): readonly string[] {
   return ports.map((port) => `--port ${port}`);
 }
 
@@ -94,7 +96,7 @@ export function planToSpec(plan: ClusterPlan): ClusterSpec {
  * absolute path, because the working directory may have changed. Piped input has no path, so it
  * gets the placeholder FILE.
  */
-function cloudConfigArgument({ file, path }: CloudConfigFile, isKept: boolean): string {
+function cloudConfigArgument({ file, path }: CloudConfigFile, isFromStoredPlan: boolean): string {
   if (path === undefined) return 'FILE';
-  return isKept ? path : file;
+  return isFromStoredPlan ? path : file;
 }

@@ -68,10 +68,10 @@ export interface RequestFaultInjector {
    */
   failNext(spec: RequestFaultSpec): Promise<RequestFaultOutcome>;
   /** Cancels the pending faults. Their `failNext` calls then resolve with `problem` set. */
-  forget(): Promise<void>;
+  cancelPending(): Promise<void>;
   /**
    * Returns the number of open connections that were opened before `watch`, and that faults
    * therefore cannot affect.
    */
-  unwatched(): Promise<number>;
+  countUnwatched(): Promise<number>;
 }

@@ -103,7 +103,7 @@ export interface NodeHandle {
   /** Stops the node gracefully, giving each unit its stop timeout. A paused node is resumed first. */
   stop(): Promise<NodeStopResult>;
   /** Returns the units that are still stopping, or an empty list if the node does not report them. */
-  stopping(): Promise<readonly string[]>;
+  listStoppingUnits(): Promise<readonly string[]>;
   /**
    * Stops the node gracefully and boots it with a new boot ID, using the cloud-config from its last
    * start. A node that is down is only started. Calls `onStopped` between the stop and the boot.
@@ -156,7 +156,7 @@ export type LinkRule = {
   readonly lossRatio: number;
 };
 
-export const passRule: LinkRule = {
+export const healthyLinkRule: LinkRule = {
   cut: false,
   refuse: false,
   delayMs: 0,
@@ -177,7 +177,7 @@ export interface DiscoveryHandle {
    * Whether nodes may start before the service responds. They already know its address, and retry
    * until it is up.
    */
-  readonly mayLag: boolean;
+  readonly canStartAfterNodes: boolean;
   start(): Promise<void>;
   stop(): Promise<void>;
 }
@@ -194,7 +194,7 @@ export interface NodeRuntime {
    * Completes the plan of a node that is being added, with values that the runtime chooses, such as
    * published ports.
    */
-  place(node: NodePlan): Promise<NodePlan>;
+  allocate(node: NodePlan): Promise<NodePlan>;
   /** Returns the handle for a planned node, without starting it. */
   create(node: NodePlan): NodeHandle;
   /** Stops a node and deletes all its resources. */
@@ -217,7 +217,7 @@ export interface NodeRuntime {
    */
   adopt(): Promise<void>;
   /** Whether `close` can remove running nodes, so that they do not have to be stopped first. */
-  readonly removesRunning?: boolean;
+  readonly canRemoveRunningNodes?: boolean;
   /**
    * Stops the links and the discovery service, after the nodes have been stopped. With `remove`,
    * deletes all resources of the cluster except its directory.

@@ -26,7 +26,7 @@ export async function stopWithProgress(
     let reportedUnits: string | undefined;
     for (;;) {
       await clock.sleep(pollIntervalMs, { signal: finished.signal });
-      const units = (await node.stopping()).join(' ');
+      const units = (await node.listStoppingUnits()).join(' ');
       finished.signal.throwIfAborted();
       if (units !== reportedUnits)
         warn(`${name} is waiting for ${units || 'its remaining processes'} to stop`);

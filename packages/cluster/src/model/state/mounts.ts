@@ -22,8 +22,8 @@ export type Mount =
  * bind mount must repeat its source's nosuid, nodev and noexec options, because an unprivileged
  * user cannot clear them.
  */
-export function formatFstab(mounts: readonly Mount[], table: string): string {
-  const entries = parseMountTable(table);
+export function formatFstab(mounts: readonly Mount[], mountInfo: string): string {
+  const entries = parseMountTable(mountInfo);
   return mounts
     .flatMap((mount) => [mount, ...listReadOnlySubmounts(mount, entries)])
     .map((mount) => {
@@ -43,21 +43,21 @@ export function readMountTable(): string {
 }
 
 /** Returns the paths of all mount points, which may be directories or files. */
-export function mountPoints(table = readMountTable()): ReadonlySet<string> {
-  return new Set(parseMountTable(table).map(({ path }) => path));
+export function mountPoints(mountInfo = readMountTable()): ReadonlySet<string> {
+  return new Set(parseMountTable(mountInfo).map(({ path }) => path));
 }
 
 /** Returns a mount point at or below `path`, or undefined if there is none. */
-export function findMount(path: string, table: string): string | undefined {
+export function findMount(path: string, mountInfo: string): string | undefined {
   const isWithin = (entry: MountEntry): boolean => `${entry.path}/`.startsWith(`${path}/`);
-  return parseMountTable(table).find(isWithin)?.path;
+  return parseMountTable(mountInfo).find(isWithin)?.path;
 }
 
 type MountEntry = { readonly path: string; readonly options: readonly string[] };
 
 /** Returns the entries newest first, because later mounts hide earlier ones. See mountinfo in proc(5). */
-function parseMountTable(table: string): readonly MountEntry[] {
-  return table
+function parseMountTable(mountInfo: string): readonly MountEntry[] {
+  return mountInfo
     .split('\n')
     .map((text) => text.split(' '))
     .filter((fields) => fields.length > 5)

@@ -5,8 +5,8 @@ import { ClusterError, systemErrorCode } from '@corral/kit';
 import { findMount, readMountTable } from './mounts.js';
 
 /** Removes `path` if it exists, whatever it contains. Throws as `checkRemovable` does. */
-export function removeTree(path: string, table = readMountTable()): void {
-  checkRemovable(path, table);
+export function removeTree(path: string, mountInfo = readMountTable()): void {
+  checkRemovable(path, mountInfo);
   const remove = (): void => rmSync(path, { recursive: true, force: true, maxRetries: 5 });
   try {
     remove();
@@ -21,8 +21,8 @@ export function removeTree(path: string, table = readMountTable()): void {
  * Throws ClusterError if anything is mounted at or below `path`. For a command that runs on a node,
  * the user's own files are mounted under the node's directory, and removing it would delete them.
  */
-export function checkRemovable(path: string, table = readMountTable()): void {
-  const mount = existsSync(path) ? findMount(realpathSync(path), table) : undefined;
+export function checkRemovable(path: string, mountInfo = readMountTable()): void {
+  const mount = existsSync(path) ? findMount(realpathSync(path), mountInfo) : undefined;
   if (mount === undefined) return;
   throw new ClusterError('E_FAILED', `${path} cannot be removed: ${mount} is mounted there`, {
     remedies: ['run the command on the host, not on the node'],

@@ -20,7 +20,10 @@ export type MemberView = Pick<
 /** The view of a node that was not queried, or is not a member. */
 export const emptyView: MemberView = { raft: null, memberId: null };
 
-type MemberQueries = Pick<StoreAdapter, 'members' | 'learners' | 'raft' | 'peerUrlOf'>;
+type MemberQueries = Pick<
+  StoreAdapter,
+  'listMembers' | 'listLearners' | 'getRaftStatus' | 'getPeerUrl'
+>;
 type QueriedNode = Pick<
   NodeStatus,
   'clientUrls' | 'memberId' | 'raft' | 'slowToAnswer' | 'waitsForQuorum'
@@ -52,7 +55,7 @@ export class MemberPoller {
   async query(urls: ReadonlyMap<string, string>): Promise<ReadonlyMap<string, MemberView>> {
     const results = await Promise.all(
       [...urls].map(
-        async ([node, url]) => [node, await this.#store.raft(url, this.#clock)] as const,
+        async ([node, url]) => [node, await this.#store.getRaftStatus(url, this.#clock)] as const,
       ),
     );
     const responses = results.flatMap(([, response]) =>
@@ -87,16 +90,16 @@ export class MemberPoller {
     for (const { memberId } of nodes) if (memberId !== null) this.#nodeMemberIds.add(memberId);
     const url = findMostUpToDate(nodes)?.clientUrls[0];
     if (url === undefined) return [];
-    const list = await this.#store.members(url, listTimeoutMs);
+    const list = await this.#store.listMembers(url, listTimeoutMs);
     if (list?.kind !== 'done') return [];
     const externalMembers = list.value.filter(
       (member) =>
         !this.#nodeMemberIds.has(member.id) &&
-        !plans.some((plan) => isMemberOf(plan, member, this.#store)),
+        !plans.some((plan) => isMemberOfNode(plan, member, this.#store)),
     );
     if (externalMembers.length === 0) return [];
     const [learners, responses] = await Promise.all([
-      this.#store.learners(url, listTimeoutMs),
+      this.#store.listLearners(url, listTimeoutMs),
       Promise.all(externalMembers.map((member) => this.#queryExternal(member))),
     ]);
     return externalMembers.map((member, i) => ({
@@ -113,7 +116,7 @@ export class MemberPoller {
   async #queryExternal({ id, clientUrls }: Member): Promise<OtherMember['raft']> {
     const url = clientUrls.find((candidate) => candidate.startsWith('http://')) ?? clientUrls[0];
     if (url === undefined) return null;
-    const response = await this.#store.raft(url, this.#clock).catch(() => 'none' as const);
+    const response = await this.#store.getRaftStatus(url, this.#clock).catch(() => 'none' as const);
     if (typeof response === 'string' || response.memberId !== id) return null;
     return { role: response.role, term: response.term };
   }
@@ -159,13 +162,13 @@ function inferSlowMemberView(
 }
 
 /** Whether one of the member's peer URLs refers to this node. */
-export function isMemberOf(
+export function isMemberOfNode(
   node: NodePlan,
   { peerUrls }: Pick<Member, 'peerUrls'>,
-  store: Pick<StoreAdapter, 'peerUrlOf'>,
+  store: Pick<StoreAdapter, 'getPeerUrl'>,
 ): boolean {
   return peerUrls.some(
-    (url) => url === store.peerUrlOf(node) || url.includes(`//${node.address}:`),
+    (url) => url === store.getPeerUrl(node) || url.includes(`//${node.address}:`),
   );
 }
 

@@ -39,7 +39,7 @@ export function explainMissing(view: QuorumView): {
   readonly slow: readonly string[];
 } {
   const central = votersOf(view.status.nodes);
-  const group = largestGroup(view, central);
+  const group = findMainPartition(view, central);
   const reachable = group.filter(({ raft }) => raft !== null).map(({ name }) => name);
   const slow = group.filter(({ raft }) => raft === null).map(({ name }) => name);
   const missing = central
@@ -152,7 +152,10 @@ export function replaceNodeCommand({ name, role }: NodePlan, cluster: string): R
  * Returns the leader's side of any partition, or else the largest side. Includes nodes that are
  * merely slow to respond.
  */
-function largestGroup(view: QuorumView, central: readonly NodeStatus[]): readonly NodeStatus[] {
+function findMainPartition(
+  view: QuorumView,
+  central: readonly NodeStatus[],
+): readonly NodeStatus[] {
   const alive = central.filter(
     ({ state, raft, slowToAnswer }) =>
       state === 'running' && (raft !== null || slowToAnswer === true),

@@ -230,17 +230,17 @@ function majorityOf(central: readonly unknown[]): number {
  * Returns 0 if none timed out.
  */
 function countPossibleQuorum(central: readonly HealthFields[]): number {
-  const silent = central.filter(
+  const timedOut = central.filter(
     (node) => node.slowToAnswer === true && node.raft === null && !isCutOff(node, central),
   );
-  if (silent.length === 0) return 0;
+  if (timedOut.length === 0) return 0;
   // Count the followers in the latest term even without a visible leader, since the leader may be
   // among the members that timed out.
   const terms = central.flatMap(({ state, raft }) =>
     state === 'running' && raft !== null && raft.role !== 'candidate' ? [raft.term] : [],
   );
   const term = Math.max(...terms);
-  return silent.length + terms.filter((otherTerm) => otherTerm === term).length;
+  return timedOut.length + terms.filter((otherTerm) => otherTerm === term).length;
 }
 
 /** Whether every link between this node and the other central nodes is blocked in at least one direction. */

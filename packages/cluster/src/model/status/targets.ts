@@ -62,11 +62,11 @@ export function listStoreAddresses(
  * reports no proxy, and for https, because certificates name the node and not its proxy.
  */
 export function urlsForClients({
-  doorUrls,
+  doorUrls: proxyUrls,
   clientUrls,
 }: Pick<NodeStatus, 'doorUrls' | 'clientUrls'>): readonly string[] {
   return clientUrls.map((url, index) =>
-    url.startsWith('https:') ? url : (doorUrls?.[index] ?? url),
+    url.startsWith('https:') ? url : (proxyUrls?.[index] ?? url),
   );
 }
 

@@ -21,12 +21,12 @@ export type Verdict = {
 };
 
 export function describeVerdict(view: VerdictView): Verdict {
-  const { title, words } = describeMembers(view);
+  const { title, words: text } = describeMembers(view);
   const alarms = describeAlarms(view.status);
-  if (alarms.length === 0) return { title, words };
-  if (title === 'NO QUORUM') return { title, words: [words, ...alarms].join(' · ') };
+  if (alarms.length === 0) return { title, words: text };
+  if (title === 'NO QUORUM') return { title, words: [text, ...alarms].join(' · ') };
   // Drop "writes are possible", which would be misleading during an alarm.
-  const membersText = words.replace(/ · writes are possible$/, '');
+  const membersText = text.replace(/ · writes are possible$/, '');
   return {
     title: 'DEGRADED',
     words: [
@@ -44,13 +44,13 @@ function describeMembers(view: VerdictView): Verdict {
     case 'degraded':
       return describeDegraded(view);
     case 'no-quorum': {
-      const { words, isEnough, isEnoughWithSlow } = countReachable(view);
+      const { words: reachableText, isEnough, isEnoughWithSlow } = countReachable(view);
       const consequence = isEnough
         ? 'an election is in progress'
         : isEnoughWithSlow
           ? 'there is currently no leader'
           : 'writes are impossible';
-      return { title: 'NO QUORUM', words: `${words} · ${consequence}` };
+      return { title: 'NO QUORUM', words: `${reachableText} · ${consequence}` };
     }
     case 'stopped':
       return { title: 'STOPPED', words: status.name };

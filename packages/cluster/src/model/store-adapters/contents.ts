@@ -23,7 +23,7 @@ const requestTimeoutMs = 10_000;
  * CoreOS programs share.
  */
 export const bootKeys = ['/corral', '/coreos.com'];
-const proofKey = '/corral/ready';
+const testKey = '/corral/ready';
 /** The key `\0`. As both `key` and `range_end` of a v3 request, it selects all keys. */
 const allKeys = base64('\0');
 const markerKey = base64('corral/emptied');
@@ -32,8 +32,8 @@ const batchSize = 32;
 export async function readStoreContents(url: string): Promise<StoreContents> {
   try {
     const [before, after, v2Keys] = await Promise.all([
-      countV3Keys(url, { key: allKeys, range_end: base64(proofKey) }),
-      countV3Keys(url, { key: base64(`${proofKey}\0`), range_end: allKeys }),
+      countV3Keys(url, { key: allKeys, range_end: base64(testKey) }),
+      countV3Keys(url, { key: base64(`${testKey}\0`), range_end: allKeys }),
       listV2Keys(url),
     ]);
     const v3Keys = (before ?? 0) + (after ?? 0);
@@ -96,7 +96,7 @@ async function clearWithoutAuth(urls: readonly string[]): Promise<void> {
 
 async function clearV3(urls: readonly string[]): Promise<void> {
   const [url = ''] = urls;
-  const deleted = await writeV3(url, 'kv/deleterange', { key: allKeys, range_end: allKeys });
+  const deleteResponse = await writeV3(url, 'kv/deleterange', { key: allKeys, range_end: allKeys });
   // Run both concurrently, so that their writes share consensus rounds. `advanceRevision` fails
   // while an alarm is active, so retry it after the alarms have been cleared.
   const [hasAdvanced] = await awaitBoth([
@@ -104,7 +104,7 @@ async function clearV3(urls: readonly string[]): Promise<void> {
       () => true,
       () => false,
     ),
-    clearV3Metadata(urls, deleted),
+    clearV3Metadata(urls, deleteResponse),
   ]);
   if (!hasAdvanced) await advanceRevision(url);
 }
@@ -119,7 +119,7 @@ async function advanceRevision(url: string): Promise<void> {
 }
 
 /** Removes leases, users, roles and alarms. No keys are left, so this creates no revision. */
-async function clearV3Metadata(urls: readonly string[], deleted: V3Response): Promise<void> {
+async function clearV3Metadata(urls: readonly string[], deleteResponse: V3Response): Promise<void> {
   const [url = ''] = urls;
   const [leases, users, roles, alarms] = await Promise.all(
     ['lease/leases', 'auth/user/list', 'auth/role/list', 'maintenance/alarm'].map((path) =>
@@ -129,7 +129,7 @@ async function clearV3Metadata(urls: readonly string[], deleted: V3Response): Pr
   await forEachInBatches(leases?.leases ?? [], ({ ID }) => writeV3(url, 'lease/revoke', { ID }));
   await forEachInBatches(users?.users ?? [], (name) => writeV3(url, 'auth/user/delete', { name }));
   await forEachInBatches(roles?.roles ?? [], (role) => writeV3(url, 'auth/role/delete', { role }));
-  await disarmAlarms(urls, alarms?.alarms ?? [], deleted);
+  await disarmAlarms(urls, alarms?.alarms ?? [], deleteResponse);
 }
 
 async function disarmAlarms(

@@ -52,14 +52,14 @@ export interface StoreAdapter {
   /** The API that workloads use, and that is used to compare the members' data. */
   readonly api: ApiName;
   /** Returns the peer URL under which an added node is registered as a member. */
-  peerUrlOf(node: NodePlan): string;
+  getPeerUrl(node: NodePlan): string;
   /**
    * Returns a consistent snapshot of the member's Raft status. Returns `none` if nothing responds,
    * or if the server is not a member.
    */
-  raft(url: string, clock?: Clock): Promise<RaftStatus | NoResponse>;
+  getRaftStatus(url: string, clock?: Clock): Promise<RaftStatus | NoResponse>;
   /** Whether the member responds to key requests, even if only with an authentication error. */
-  serves(url: string): Promise<boolean>;
+  isServing(url: string): Promise<boolean>;
   /** Writes the test key that verifies a boot. Returns undefined if the write failed. */
   writeTestKey(url: string, value: string): Promise<TestWriteResult | undefined>;
   /** Whether the test key has this value. */
@@ -68,13 +68,13 @@ export interface StoreAdapter {
    * Lists the cluster's members. If authentication is enabled, this and the methods that change the
    * membership need `user`, a root user's NAME:PASSWORD.
    */
-  members(
+  listMembers(
     url: string,
     timeoutMs?: number,
     user?: string,
   ): Promise<MemberResponse<readonly Member[]> | undefined>;
   /** Returns the IDs of the non-voting members, or an empty list if there is no response. */
-  learners(url: string, timeoutMs?: number): Promise<readonly string[]>;
+  listLearners(url: string, timeoutMs?: number): Promise<readonly string[]>;
   /** Adds a member. On success, the value is its ID if the response includes one. */
   addMember(
     url: string,

@@ -16,15 +16,15 @@ const testKeyPath = '/v2/keys/corral/ready';
 const testKeyTimeoutMs = 8_000;
 const membershipTimeoutMs = 10_000;
 /** The HTTP status when authentication is enabled and the guest role lacks permission. */
-const unauthorized = 401;
+const unauthorizedStatus = 401;
 
 export const v2Adapter: StoreAdapter = {
   api: 'v2',
-  peerUrlOf: ({ address }) => `http://${address}:2380`,
-  raft,
+  getPeerUrl: ({ address }) => `http://${address}:2380`,
+  getRaftStatus,
 
-  async serves(url) {
-    return [200, unauthorized].includes((await httpProbe(`${url}/v2/keys/`))?.status ?? 0);
+  async isServing(url) {
+    return [200, unauthorizedStatus].includes((await httpProbe(`${url}/v2/keys/`))?.status ?? 0);
   },
 
   async writeTestKey(url, value) {
@@ -33,7 +33,7 @@ export const v2Adapter: StoreAdapter = {
       body: `value=${value}`,
       timeoutMs: testKeyTimeoutMs,
     });
-    if (put?.status === unauthorized) return 'guarded';
+    if (put?.status === unauthorizedStatus) return 'guarded';
     return put !== undefined && put.status < 300 ? 'written' : undefined;
   },
 
@@ -42,7 +42,7 @@ export const v2Adapter: StoreAdapter = {
     return response?.body.includes(`"value":"${value}"`) === true;
   },
 
-  async members(url, timeoutMs = membershipTimeoutMs) {
+  async listMembers(url, timeoutMs = membershipTimeoutMs) {
     const list = await httpProbe(`${url}/v2/members`, { timeoutMs });
     return toMemberResponse(list, [200], ({ body }) => {
       const { members } = JSON.parse(body) as { readonly members: readonly MemberJson[] };
@@ -54,9 +54,11 @@ export const v2Adapter: StoreAdapter = {
 
   // Try Corral's own member probe endpoint first, because the v2 member list does not mark learners
   // and the v3 list may require a password.
-  async learners(url, timeoutMs = membershipTimeoutMs) {
+  async listLearners(url, timeoutMs = membershipTimeoutMs) {
     const response = await httpProbe(`${url}${memberProbePath}`, { timeoutMs });
-    return parseMemberProbe(response?.body ?? '')?.learners ?? v3Adapter.learners(url, timeoutMs);
+    return (
+      parseMemberProbe(response?.body ?? '')?.learners ?? v3Adapter.listLearners(url, timeoutMs)
+    );
   },
 
   async addMember(url, peerUrl, user) {
@@ -106,11 +108,14 @@ function toMemberResponse<T>(
   return { kind: 'refused', reason: parseErrorMessage(body), isFinal: status < 500 };
 }
 
-async function raft(url: string, clock: Clock = systemClock): Promise<RaftStatus | NoResponse> {
+async function getRaftStatus(
+  url: string,
+  clock: Clock = systemClock,
+): Promise<RaftStatus | NoResponse> {
   const response = await httpProbeWithReason(`${url}${memberProbePath}`, { clock });
   if (typeof response === 'string') return response;
   const probe = parseMemberProbe(response.body);
-  if (probe === undefined) return raftWithoutProbe(url, clock);
+  if (probe === undefined) return getRaftStatusFromDebugVars(url, clock);
   const { id, role, term, commit, applied, leader, serves, learners, alarms } = probe;
   return {
     role: leader === null ? 'candidate' : role,
@@ -125,16 +130,19 @@ async function raft(url: string, clock: Clock = systemClock): Promise<RaftStatus
   };
 }
 
-async function raftWithoutProbe(url: string, clock: Clock): Promise<RaftStatus | NoResponse> {
+async function getRaftStatusFromDebugVars(
+  url: string,
+  clock: Clock,
+): Promise<RaftStatus | NoResponse> {
   const [variables, keysResponse] = await Promise.all([
     httpProbeWithReason(`${url}/debug/vars`, { clock }),
     httpProbeWithReason(`${url}/v2/keys/`, { clock }),
   ]);
   if (variables === 'none' || keysResponse === 'none') return 'none';
   if (variables === 'late' || keysResponse === 'late') return 'late';
-  const raft = parseJsonObject(variables.body)['raft.status'] as RaftVariables | undefined;
-  if (raft?.id === undefined) return 'none';
-  const { id, term = 0, commit = 0, lead = '', raftState, learner } = raft;
+  const raftStatus = parseJsonObject(variables.body)['raft.status'] as RaftVariables | undefined;
+  if (raftStatus?.id === undefined) return 'none';
+  const { id, term = 0, commit = 0, lead = '', raftState, learner } = raftStatus;
   const leaderId = lead === '0' || lead === '' ? undefined : lead;
   const isFollower = raftState === 'StateFollower' && leaderId !== undefined;
   return {

@@ -4,7 +4,7 @@ import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { httpProbe, httpProbeWithReason, parseErrorMessage } from './http-probe.js';
 import type { HttpResponse, NoResponse } from './http-probe.js';
-import { peerUrlOf } from '../store-settings/etcd-plan.js';
+import { getPeerUrl } from '../store-settings/etcd-plan.js';
 import type { RaftStatus, StoreAdapter, MemberResponse } from './store-adapter.js';
 
 const testKey = base64('/corral/ready');
@@ -13,10 +13,10 @@ const membershipTimeoutMs = 10_000;
 
 export const v3Adapter: StoreAdapter = {
   api: 'v3',
-  peerUrlOf,
-  raft,
+  getPeerUrl,
+  getRaftStatus,
 
-  async serves(url) {
+  async isServing(url) {
     const range = { key: testKey, serializable: true };
     const response = await post(url, 'kv/range', range);
     return response?.status === 200 || requiresAuth(response);
@@ -34,7 +34,7 @@ export const v3Adapter: StoreAdapter = {
     return response?.body.includes(`"value":"${base64(value)}"`) === true;
   },
 
-  async members(url, timeoutMs = membershipTimeoutMs, user) {
+  async listMembers(url, timeoutMs = membershipTimeoutMs, user) {
     return toMemberResponse(
       await postAsUser(user, url, 'cluster/member/list', {}, timeoutMs),
       (list) =>
@@ -44,7 +44,7 @@ export const v3Adapter: StoreAdapter = {
     );
   },
 
-  async learners(url, timeoutMs = membershipTimeoutMs) {
+  async listLearners(url, timeoutMs = membershipTimeoutMs) {
     const list = await post(url, 'cluster/member/list', {}, timeoutMs);
     if (list?.status !== 200) return [];
     return parseMembers(list).flatMap(({ ID, isLearner }) =>
@@ -90,7 +90,10 @@ type StatusJson = {
   readonly isLearner?: boolean;
 };
 
-async function raft(url: string, clock: Clock = systemClock): Promise<RaftStatus | NoResponse> {
+async function getRaftStatus(
+  url: string,
+  clock: Clock = systemClock,
+): Promise<RaftStatus | NoResponse> {
   const request = { method: 'POST', body: '{}', clock };
   const response = await httpProbeWithReason(`${url}/v3/maintenance/status`, request);
   if (typeof response === 'string') return response;

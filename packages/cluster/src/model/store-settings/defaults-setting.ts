@@ -15,11 +15,11 @@ export const defaultsVariable = 'ETCD_DEFAULTS';
  * cloud-config has a `coreos.etcd2` section, as on CoreOS.
  */
 export function chooseDefaultsVersion(node: NodePlan): '3.6' | undefined {
-  const { from, variables } = storeSettings(node);
+  const { enabledBy, variables } = storeSettings(node);
   const isBuiltIn = presets.some(
     (preset) => node.cloudConfig.file === builtInName(node.role, preset),
   );
-  const isDecided = variables.has(defaultsVariable) || (from === 'etcd2' && !isBuiltIn);
+  const isDecided = variables.has(defaultsVariable) || (enabledBy === 'etcd2' && !isBuiltIn);
   return isDecided || !servesV3({ nodes: [node] }) ? undefined : '3.6';
 }
 

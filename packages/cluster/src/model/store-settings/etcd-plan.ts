@@ -1,7 +1,7 @@
 // The settings that a real etcd needs in addition to its cloud-config. Unlike Corral's etcd, it
 // cannot route its peer traffic through the link relays by itself. It is therefore given hostnames
 // such as `n2.corral`, which each node's hosts file resolves to the right relay. Pure.
-import { linkAddress, linkHost, linkName } from '../plan/addresses.js';
+import { linkAddress, linkHost, linkHostname } from '../plan/addresses.js';
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
 import { mapLocalHosts, nodeUrls, checkStoreUrls } from './store-urls.js';
 import { storeSettings } from './store-settings.js';
@@ -17,8 +17,8 @@ export function planEtcd(
   node: NodePlan,
   central: readonly NodePlan[],
 ): Readonly<Record<string, string>> {
-  const { from, variables } = storeSettings(node);
-  if (from === undefined) return {};
+  const { enabledBy, variables } = storeSettings(node);
+  if (enabledBy === undefined) return {};
   checkStoreUrls(node, variables);
   const urlSetting = (name: string, fallback: string): string =>
     mapLocalHosts(variables.get(name) ?? fallback, node.address);
@@ -35,13 +35,13 @@ export function planEtcd(
       ETCD_INITIAL_CLUSTER: '',
     };
   }
-  const members = central.map((member) => `${member.name}=${peerUrlOf(member)}`);
+  const members = central.map((member) => `${member.name}=${getPeerUrl(member)}`);
   return {
     ...commonSettings,
     ETCD_LISTEN_CLIENT_URLS: clientUrls,
     ETCD_ADVERTISE_CLIENT_URLS: clientUrls,
     ETCD_LISTEN_PEER_URLS: listenPeerUrls(node),
-    ETCD_INITIAL_ADVERTISE_PEER_URLS: peerUrlOf(node),
+    ETCD_INITIAL_ADVERTISE_PEER_URLS: getPeerUrl(node),
     ETCD_INITIAL_CLUSTER: members.join(','),
     // For programs that need the v2 API, such as fleet. etcd 3.6 has removed it, and ignores the
     // setting.
@@ -52,7 +52,7 @@ export function planEtcd(
 }
 
 /** Returns the peer URL by which the other members know this node. */
-export function peerUrlOf(node: NodePlan): string {
+export function getPeerUrl(node: NodePlan): string {
   const [listenUrl = ''] = listenPeerUrls(node).split(',');
   const { protocol, port } = new URL(listenUrl);
   return `${protocol}//${linkHost(node)}:${port}`;
@@ -108,7 +108,7 @@ export function listHostsEntries(
   return nodes.flatMap((other) => [
     { name: other.hostname, address: other.address },
     {
-      name: linkName(other.name),
+      name: linkHostname(other.name),
       address:
         self === undefined || other === self
           ? other.address

@@ -7,17 +7,18 @@ import { storeVariables } from './store-settings.js';
 
 export const failoverModes: readonly Failover[] = ['etcd', 'quick'];
 
-const variable = 'ETCD_FAILOVER';
+const failoverVariable = 'ETCD_FAILOVER';
 
 /** Returns the mode that was explicitly requested, or undefined if there is none. Added nodes get the same mode. */
 export function requestedFailover({ nodes }: Pick<ClusterPlan, 'nodes'>): Failover | undefined {
-  const values = nodes.map(({ environment }) => environment[variable]);
+  const values = nodes.map(({ environment }) => environment[failoverVariable]);
   return failoverModes.find((mode) => values.includes(mode));
 }
 
 /** Returns the mode in effect, including one that a cloud-config sets. */
 export function effectiveFailover({ etcd, nodes }: Pick<ClusterPlan, 'etcd' | 'nodes'>): Failover {
-  const isQuick = (node: NodePlan): boolean => storeVariables(node)?.get(variable) === 'quick';
+  const isQuick = (node: NodePlan): boolean =>
+    storeVariables(node)?.get(failoverVariable) === 'quick';
   const isCorralEtcd = etcd === undefined;
   return isCorralEtcd && nodes.some((node) => node.role === 'central' && isQuick(node))
     ? 'quick'
@@ -36,7 +37,7 @@ export function failoverCommand(cluster: string, failover: Failover): Remedy {
 
 /** Sets the mode in the node's environment, which overrides its cloud-config. */
 export function withFailover(node: NodePlan, failover: Failover): NodePlan {
-  return { ...node, environment: { ...node.environment, [variable]: failover } };
+  return { ...node, environment: { ...node.environment, [failoverVariable]: failover } };
 }
 
 /** Throws ClusterError E_CONFIG if the failover mode is unknown, or unsupported by the chosen store. */

@@ -178,7 +178,7 @@ function settingError([name, value]: Setting, reason: string, remedies: readonly
  * Returns a warning, with the reason, for each setting that has no effect. Throws ClusterError
  * E_CONFIG for settings with which a member would not start.
  */
-export function inspectSettings(
+export function validateSettings(
   nodes: readonly NodePlan[],
   spec: Pick<ClusterSpec, 'set' | 'store' | 'from'>,
 ): readonly PlanWarning[] {
@@ -190,7 +190,7 @@ export function inspectSettings(
       ? []
       : [{ text: `--set ${name}=${value} has no effect: ${reason}` }];
   });
-  return [...warnings, ...members.flatMap((node) => inspectMember(node, set, store))];
+  return [...warnings, ...members.flatMap((node) => validateMemberSettings(node, set, store))];
 }
 
 /** Explains why a `--set` setting has no effect on the members, or returns undefined if it has one. */
@@ -221,15 +221,19 @@ const needsV3Reason = 'the members read it only when they serve the v3 API';
  * How many variables get a line number in warnings. Each lookup scans the entire file, hence the
  * limit, which exceeds the number of etcd settings.
  */
-const locatedMax = 250;
+const lineLookupsMax = 250;
 
-function inspectMember(node: NodePlan, set: Settings, store: StoreKind): readonly PlanWarning[] {
+function validateMemberSettings(
+  node: NodePlan,
+  set: Settings,
+  store: StoreKind,
+): readonly PlanWarning[] {
   const fileVariables = storeFileVariables(node);
   const requested = toVariables(set);
   const memberVariables = new Map([...storeSettings(node).variables, ...fileVariables]);
   const etcdVariables = [...memberVariables].filter(([variable]) => variable.startsWith('ETCD_'));
   const warnings = etcdVariables.flatMap(([variable, value], i): readonly PlanWarning[] => {
-    const location = i < locatedMax ? locateSetting(node, variable) : node.cloudConfig.file;
+    const location = i < lineLookupsMax ? locateSetting(node, variable) : node.cloudConfig.file;
     const setting = `${location} ${variable}=${value}`;
     if (requested[variable] !== undefined) {
       return fileVariables.has(variable) ? [{ text: `${setting} overrides --set` }] : [];

@@ -42,16 +42,16 @@ export function planBootstrap(
   const localDiscovery = { by: 'discovery', url: localDiscoveryUrl } as const;
   const [first] = central;
   const settings = first === undefined ? emptySettings : storeSettings(first);
-  const { from, variables } = settings;
+  const { enabledBy, variables } = settings;
   // A central node without etcd, or in proxy mode, is invalid. `checkCentralNodes` reports that later.
-  if (first === undefined || from === undefined || isProxyMode(variables)) {
+  if (first === undefined || enabledBy === undefined || isProxyMode(variables)) {
     return { bootstrap: localDiscovery, warnings: [] };
   }
   if (isSet(variables, 'ETCD_DISCOVERY_SRV')) return { bootstrap: { by: 'file' }, warnings: [] };
   const url = variables.get(discoveryVariable) ?? '';
   const list = resolveNodeNames(variables.get(initialClusterVariable) ?? '', central);
   if (hasUsableDiscovery(settings)) {
-    return { bootstrap: { by: 'discovery', url }, warnings: warnOfExternalDiscovery(first, url) };
+    return { bootstrap: { by: 'discovery', url }, warnings: externalDiscoveryWarnings(first, url) };
   }
   if (url === '' && list !== '' && listsAllMembers(central)) {
     return { bootstrap: { by: 'members', list }, warnings: [] };
@@ -62,7 +62,7 @@ export function planBootstrap(
   return { bootstrap: localDiscovery, warnings: [{ text: `${reason}: ${fallbackText}` }] };
 }
 
-const emptySettings: StoreSettings = { from: undefined, variables: new Map() };
+const emptySettings: StoreSettings = { enabledBy: undefined, variables: new Map() };
 
 /** Returns the settings that a node's etcd needs, in addition to its cloud-config, to join the cluster. */
 export function planStore(
@@ -74,8 +74,8 @@ export function planStore(
   readonly warnings: readonly PlanWarning[];
 } {
   if (bootstrap.by === 'names') return { store: planEtcd(node, central), warnings: [] };
-  const { from, variables } = storeSettings(node);
-  if (from === undefined) return { store: {}, warnings: [] };
+  const { enabledBy, variables } = storeSettings(node);
+  if (enabledBy === undefined) return { store: {}, warnings: [] };
   checkStoreUrls(node, variables);
   const warnings: PlanWarning[] = [];
   const settings = new Map(variables);
@@ -109,8 +109,9 @@ function joinAsMember({ node, bootstrap, central, settings, warnings }: JoinCont
   if (bootstrap.by !== 'discovery') return;
   settings.delete(initialClusterVariable);
   settings.set(discoveryVariable, bootstrap.url);
-  const name = memberNameOf(node);
-  if (!central.some((member) => member.name !== node.name && memberNameOf(member) === name)) return;
+  const name = getMemberName(node);
+  if (!central.some((member) => member.name !== node.name && getMemberName(member) === name))
+    return;
   settings.set('ETCD_NAME', node.name);
   const text = `every member would be named ${name}: each uses the name of its node instead`;
   warnings.push({ text: `${locateSetting(node, 'ETCD_NAME')} ${text}` });
@@ -140,11 +141,11 @@ function joinAsWorker({ node, bootstrap, central, settings, warnings }: JoinCont
   }
   // Do not warn about a built-in file. The user did not write it, and its token differs only
   // because the central nodes' file sets another.
-  if (isBuiltIn(node)) return;
+  if (usesBuiltInConfig(node)) return;
   const hasValidToken = hasUsableDiscovery(storeSettings(node));
   // Do not warn if the central nodes use the built-in file. Their token is generated, so the user
   // could not have put it in this file.
-  if (hasValidToken && central.every(isBuiltIn)) return;
+  if (hasValidToken && central.every(usesBuiltInConfig)) return;
   const reason = hasValidToken
     ? `${locateSetting(node, discoveryVariable)} has a different discovery token than the central nodes`
     : explainUnusableBootstrap(node, { url, list, nodes: central });
@@ -152,7 +153,7 @@ function joinAsWorker({ node, bootstrap, central, settings, warnings }: JoinCont
 }
 
 /** Whether the node uses a built-in cloud-config, judging by the ETCD_NAME that the planner sets for such nodes. */
-function isBuiltIn({ environment }: NodePlan): boolean {
+function usesBuiltInConfig({ environment }: NodePlan): boolean {
   return environment['ETCD_NAME'] !== undefined;
 }
 
@@ -217,7 +218,7 @@ function explainUnusableBootstrap(
     : `${location} initial-cluster lists hosts that are not nodes of this cluster (${foreignHosts.join(', ')})`;
 }
 
-function warnOfExternalDiscovery(node: NodePlan, url: string): readonly PlanWarning[] {
+function externalDiscoveryWarnings(node: NodePlan, url: string): readonly PlanWarning[] {
   const host = findExternalHost(url);
   if (host === undefined) return [];
   const text = `uses the external discovery service ${host}; remove the line`;
@@ -230,15 +231,15 @@ function warnOfExternalDiscovery(node: NodePlan, url: string): readonly PlanWarn
 
 /** Whether every node's `initial-cluster` lists exactly the central nodes, each under its member name. */
 function listsAllMembers(central: readonly NodePlan[]): boolean {
-  return central.every((reader) => {
-    const list = storeSettings(reader).variables.get(initialClusterVariable) ?? '';
+  return central.every((configOwner) => {
+    const list = storeSettings(configOwner).variables.get(initialClusterVariable) ?? '';
     const listedMembers = parseInitialCluster(resolveNodeNames(list, central));
     const isListed = (member: NodePlan): boolean =>
       listedMembers.some(
-        ({ name, url }) => name === memberNameOf(member) && pointsToNode(member, url, reader),
+        ({ name, url }) => name === getMemberName(member) && pointsToNode(member, url, configOwner),
       );
     const urls = listedMembers.map(({ url }) => url);
-    return central.every(isListed) && findForeignHosts(urls, central, reader).length === 0;
+    return central.every(isListed) && findForeignHosts(urls, central, configOwner).length === 0;
   });
 }
 
@@ -252,7 +253,7 @@ export function listsOnlyItself(node: NodePlan): boolean {
   return (variables.get(discoveryVariable) ?? '') === '' && listedMembers.length > 0 && isAlone;
 }
 
-function memberNameOf(node: NodePlan): string {
+function getMemberName(node: NodePlan): string {
   return node.environment['ETCD_NAME'] ?? storeSettings(node).variables.get('ETCD_NAME') ?? '';
 }
 

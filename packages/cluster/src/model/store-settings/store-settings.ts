@@ -20,7 +20,7 @@ export type StoreSettings = {
    * Which part of the cloud-config enables etcd: the `etcd2` section, or only a unit entry.
    * Undefined if the node does not run etcd.
    */
-  readonly from: 'etcd2' | 'unit' | undefined;
+  readonly enabledBy: 'etcd2' | 'unit' | undefined;
   readonly variables: Variables;
   /** Why the discovery URL is invalid, such as `<token> was never filled in`. */
   readonly discoveryProblem?: string;
@@ -31,16 +31,16 @@ const storeUnits = [storeUnit, 'etcd.service'];
 /** Returns the settings from the cloud-config alone, without those that the cluster adds. */
 export function storeSettings(node: NodePlan): StoreSettings {
   const data = getUserData(node);
-  if (data.kind !== 'cloud-config') return { from: undefined, variables: new Map() };
+  if (data.kind !== 'cloud-config') return { enabledBy: undefined, variables: new Map() };
   const { config } = data;
   const variables = readUnitEnvironment(storeUnit, config, node);
   if (config.etcd2.length > 0)
-    return { from: 'etcd2', variables, ...findDiscoveryProblem(config, variables) };
+    return { enabledBy: 'etcd2', variables, ...findDiscoveryProblem(config, variables) };
   const isUnitStarted = config.units.some(
     ({ name, command, enable, mask }) =>
       storeUnits.includes(name) && !mask && (enable || /start/.test(command)),
   );
-  return { from: isUnitStarted ? 'unit' : undefined, variables };
+  return { enabledBy: isUnitStarted ? 'unit' : undefined, variables };
 }
 
 /** Reports a discovery URL that still contains a placeholder, unless a drop-in overrides it. */
@@ -58,8 +58,8 @@ function findDiscoveryProblem(
  * Empty values count as unset.
  */
 export function storeVariables(node: NodePlan): Variables | undefined {
-  const { from, variables } = storeSettings(node);
-  if (from === undefined) return undefined;
+  const { enabledBy, variables } = storeSettings(node);
+  if (enabledBy === undefined) return undefined;
   const overrides = { ...node.store, ...node.environment };
   return new Map([...variables, ...Object.entries(overrides)].filter(([, value]) => value !== ''));
 }

@@ -96,7 +96,7 @@ export function isProxy(node: NodePlan): boolean {
   return (storeVariables(node)?.get('ETCD_PROXY') ?? 'off') !== 'off';
 }
 
-export function portsOf(urls: NodeUrls): readonly number[] {
+export function listPorts(urls: NodeUrls): readonly number[] {
   return [...new Set([...urls.client, ...urls.peer].map((url) => Number(new URL(url).port)))];
 }
 
@@ -125,24 +125,26 @@ export function resolveNodeNames(text: string, nodes: readonly NodePlan[]): stri
  * Whether the URL refers to `node`. A loopback host refers to `configOwner`, the node whose
  * settings contain the URL.
  */
-export function pointsToNode(node: NodePlan, url: string, reader: NodePlan): boolean {
-  return hostOf(mapLocalHosts(url, reader.address)) === node.address;
+export function pointsToNode(node: NodePlan, url: string, configOwner: NodePlan): boolean {
+  return parseHost(mapLocalHosts(url, configOwner.address)) === node.address;
 }
 
 /** Returns the hosts in `urls` that belong to none of `nodes`. Loopback hosts refer to `configOwner`. */
 export function findForeignHosts(
   urls: readonly string[],
   nodes: readonly NodePlan[],
-  reader: NodePlan,
+  configOwner: NodePlan,
 ): readonly string[] {
-  const foreignUrls = urls.filter((url) => !nodes.some((node) => pointsToNode(node, url, reader)));
-  return [...new Set(foreignUrls.map(hostOf))];
+  const foreignUrls = urls.filter(
+    (url) => !nodes.some((node) => pointsToNode(node, url, configOwner)),
+  );
+  return [...new Set(foreignUrls.map(parseHost))];
 }
 
 export function withHost(url: string, address: string): string {
   return url.trim().replace(hostPattern, `//${address}`);
 }
 
-function hostOf(url: string): string {
+function parseHost(url: string): string {
   return hostPattern.exec(url)?.[1] ?? url;
 }

@@ -3,20 +3,22 @@ import type { Remedy } from '@corral/kit';
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
 import { storeSettings, storeVariables } from './store-settings.js';
 
-const variable = 'ETCD_ENABLE_V3';
+const enableV3Variable = 'ETCD_ENABLE_V3';
 
 /** These variables override the node's cloud-config. */
-const v3Environment = { [variable]: 'true' } as const;
+const v3Environment = { [enableV3Variable]: 'true' } as const;
 
 /** Whether Corral enabled the v3 API through the nodes' environment. Added nodes then get it too. */
 export function isV3Requested({ nodes }: Pick<ClusterPlan, 'nodes'>): boolean {
-  return nodes.some(({ environment }) => environment[variable] === v3Environment[variable]);
+  return nodes.some(
+    ({ environment }) => environment[enableV3Variable] === v3Environment[enableV3Variable],
+  );
 }
 
 /** Whether all members serve the v3 API, however it was enabled. A real etcd always does. */
 export function servesV3({ etcd, nodes }: Pick<ClusterPlan, 'etcd' | 'nodes'>): boolean {
   const isEnabled = (node: NodePlan): boolean =>
-    /^(1|t|T|true|TRUE|True)$/.test(storeVariables(node)?.get(variable) ?? '');
+    /^(1|t|T|true|TRUE|True)$/.test(storeVariables(node)?.get(enableV3Variable) ?? '');
   return etcd !== undefined || nodes.every((node) => node.role === 'worker' || isEnabled(node));
 }
 
@@ -31,5 +33,5 @@ export function withV3(node: NodePlan): NodePlan {
 
 /** A new node gets the v3 API by default, unless its cloud-config sets the variable itself. */
 export function getsV3ByDefault(node: NodePlan): boolean {
-  return !storeSettings(node).variables.has(variable);
+  return !storeSettings(node).variables.has(enableV3Variable);
 }

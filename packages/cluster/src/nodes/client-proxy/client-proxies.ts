@@ -13,7 +13,7 @@ import type {
   KillLeader,
   RequestFaultInjector,
 } from '../../model/runtime/request-faults.js';
-import { passRule } from '../../model/runtime/runtime.js';
+import { healthyLinkRule } from '../../model/runtime/runtime.js';
 import type { ClientListeners, LinkProbe, LinkRule } from '../../model/runtime/runtime.js';
 import { nodeUrls } from '../../model/store-settings/store-urls.js';
 import type { ClientProxyPlan, ClientProxyState } from './client-proxy.js';
@@ -31,7 +31,11 @@ type PendingCall = {
   readonly reject: (error: Error) => void;
 };
 
-const initialState: ClientProxyState = { isUp: false, there: passRule, back: passRule };
+const initialState: ClientProxyState = {
+  isUp: false,
+  there: healthyLinkRule,
+  back: healthyLinkRule,
+};
 
 export class ClientProxies implements ClientListeners, RequestFaultInjector {
   readonly #logger: Logger;
@@ -41,7 +45,7 @@ export class ClientProxies implements ClientListeners, RequestFaultInjector {
   /** Undefined until `watch` has enabled the fault proxy. */
   #killLeader: KillLeader | undefined;
   #ports: readonly number[] = [];
-  #route: (() => readonly string[]) | undefined;
+  #getMemberUrls: (() => readonly string[]) | undefined;
   #worker: Worker | undefined;
   #lastId = 0;
 
@@ -71,7 +75,7 @@ export class ClientProxies implements ClientListeners, RequestFaultInjector {
     // The ports may already be open: a daemon that has adopted a running cluster can later be asked
     // to boot it.
     if (this.#ports.length > 0) return;
-    this.#route = route;
+    this.#getMemberUrls = route;
     await this.#send({ kind: 'ports', ports }).catch((error: unknown) => {
       throw new ClusterError('E_PORT_TAKEN', `cannot listen on --port: ${errorMessage(error)}`);
     });
@@ -79,12 +83,12 @@ export class ClientProxies implements ClientListeners, RequestFaultInjector {
   }
 
   async isUsed(): Promise<boolean> {
-    const hasUnobservedClients = this.#plan.nodes.some((node) => {
+    const mayHaveUnobservedClients = this.#plan.nodes.some((node) => {
       const urls = nodeUrls(node).client;
       const hasProxy = this.#findProxyPlan(node.name) !== undefined;
       return urls.some((url) => !hasProxy || url.startsWith('https:'));
     });
-    return hasUnobservedClients || ((await this.#send({ kind: 'used' })) as boolean);
+    return mayHaveUnobservedClients || ((await this.#send({ kind: 'used' })) as boolean);
   }
 
   /** Whether the link connects clients to a node, as opposed to two nodes. */
@@ -128,11 +132,11 @@ export class ClientProxies implements ClientListeners, RequestFaultInjector {
     return (await this.#send({ kind: 'fail', failure: fault })) as RequestFaultOutcome;
   }
 
-  async forget(): Promise<void> {
+  async cancelPending(): Promise<void> {
     if (this.#killLeader !== undefined) await this.#send({ kind: 'forget' });
   }
 
-  async unwatched(): Promise<number> {
+  async countUnwatched(): Promise<number> {
     return (await this.#send({ kind: 'unwatched' })) as number;
   }
 
@@ -172,7 +176,7 @@ export class ClientProxies implements ClientListeners, RequestFaultInjector {
     let hasResponded = false;
     worker.on('message', (message: WorkerResponse | KillRequest | RouteRequest) => {
       if ('wantsRoute' in message) {
-        this.#send({ kind: 'route', urls: this.#route?.() ?? [] }).catch(() => undefined);
+        this.#send({ kind: 'route', urls: this.#getMemberUrls?.() ?? [] }).catch(() => undefined);
         return;
       }
       if ('wish' in message) {

@@ -6,7 +6,7 @@ import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import { listenBacklog, resetConnection, setPauseAwareTimer, systemErrorCode } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
-import { passRule } from '../../model/runtime/runtime.js';
+import { healthyLinkRule } from '../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../model/runtime/runtime.js';
 import type { Endpoint } from '../relay/shaped-pipe.js';
 import { RelayedConnection } from '../relay/relayed-connection.js';
@@ -50,7 +50,7 @@ export class ClientProxy {
   /** The open client sockets, including those that have sent no data, such as Corral's own probes. */
   readonly #clientSockets = new Set<Socket>();
   #wasUsed = false;
-  #state: ClientProxyState = { isUp: false, there: passRule, back: passRule };
+  #state: ClientProxyState = { isUp: false, there: healthyLinkRule, back: healthyLinkRule };
 
   constructor(plan: ClientProxyPlan, dependencies: ClientProxyDependencies) {
     this.plan = plan;

@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { Listener, localhostAddresses, resetConnection, unbracketHost } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
-import { passRule } from '../../model/runtime/runtime.js';
+import { healthyLinkRule } from '../../model/runtime/runtime.js';
 import { RelayedConnection } from '../relay/relayed-connection.js';
 
 type Dependencies = {
@@ -35,7 +35,7 @@ async function forward(accepted: Socket, { clock, prng, route }: Dependencies): 
       continue;
     }
     const connection = new RelayedConnection({ accepted, target, clock, prng }, () => undefined);
-    connection.setRules(passRule, passRule);
+    connection.setRules(healthyLinkRule, healthyLinkRule);
     connection.start();
     return;
   }

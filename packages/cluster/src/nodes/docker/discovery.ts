@@ -29,23 +29,23 @@ export type DockerDiscoveryOptions = {
 
 const httpPort = 80;
 
-type Creation = {
+type ContainerCreation = {
   readonly caCert: string;
   readonly created: Promise<void>;
 };
 
 export class DockerDiscovery {
   readonly containerName: string;
-  readonly devFolder: string;
+  readonly devDir: string;
   readonly #options: DockerDiscoveryOptions;
   readonly #mountedDirs: MountedDirs;
-  #creation: Promise<Creation> | undefined;
+  #creation: Promise<ContainerCreation> | undefined;
 
   constructor(options: DockerDiscoveryOptions) {
     this.#options = options;
     this.containerName = resourceName(options.key, 'discovery');
     this.#mountedDirs = new MountedDirs(join(options.clusterDir, 'discovery'));
-    this.devFolder = this.#mountedDirs.dev;
+    this.devDir = this.#mountedDirs.dev;
   }
 
   /**
@@ -56,14 +56,14 @@ export class DockerDiscovery {
     return (await this.#ensureCreation()).caCert;
   }
 
-  #ensureCreation(): Promise<Creation> {
+  #ensureCreation(): Promise<ContainerCreation> {
     this.#creation ??= this.#startCreation();
     this.#creation.catch(() => (this.#creation = undefined));
     return this.#creation;
   }
 
   /** Starts creating the container with a new CA, or reuses the CA of the existing container. */
-  async #startCreation(): Promise<Creation> {
+  async #startCreation(): Promise<ContainerCreation> {
     const { engine, plan, clock } = this.#options;
     const existing = await this.inspect();
     // A container that never ran may have been left without its certificate, so replace it.

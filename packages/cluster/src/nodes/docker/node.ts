@@ -99,7 +99,7 @@ export class DockerNode implements NodeHandle {
     return this.#stopNow();
   }
 
-  async stopping(): Promise<readonly string[]> {
+  async listStoppingUnits(): Promise<readonly string[]> {
     const flags = ['--state=deactivating', '--plain', '--no-legend', '--no-pager'];
     const { stdout } = await this.exec(['systemctl', 'list-units', ...flags]);
     return stdout.split('\n').flatMap((line) => line.split(' ', 1).filter(Boolean));

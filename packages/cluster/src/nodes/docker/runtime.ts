@@ -45,7 +45,7 @@ export type DockerRuntimeOptions = {
 };
 
 export class DockerRuntime implements NodeRuntime {
-  readonly removesRunning = true;
+  readonly canRemoveRunningNodes = true;
   readonly kind = 'docker';
   readonly discovery: DiscoveryHandle;
   readonly #options: DockerRuntimeOptions;
@@ -73,8 +73,8 @@ export class DockerRuntime implements NodeRuntime {
     this.#discovery = new DockerDiscovery({ ...options, image, ensureNetwork });
     const isUp = (): boolean => this.#isDiscoveryUp;
     this.discovery = {
-      mayLag: true,
-      devDir: this.#discovery.devFolder,
+      canStartAfterNodes: true,
+      devDir: this.#discovery.devDir,
       get url() {
         return isUp() ? `http://127.0.0.1:${plan.discoveryPort}` : undefined;
       },
@@ -102,7 +102,7 @@ export class DockerRuntime implements NodeRuntime {
     return this.#clientProxies;
   }
 
-  async place(node: NodePlan): Promise<NodePlan> {
+  async allocate(node: NodePlan): Promise<NodePlan> {
     const { engine, key } = this.#options;
     this.#pinnedImages.set(node.name, await commonImage(engine, key));
     const [publishedNode = node] = await publishPorts([node], reservedPorts(this.#plan));

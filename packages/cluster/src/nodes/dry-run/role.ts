@@ -3,7 +3,7 @@
 import { ClusterError } from '@corral/kit';
 import { parseUserData } from '@corral/cloudinit';
 import { checkCentralNodes } from '../../model/planner/check-central-nodes.js';
-import { inspectCloudConfig } from '../../model/plan/cloud-config.js';
+import { validateCloudConfig } from '../../model/plan/cloud-config.js';
 import type {
   CloudConfigFile,
   ClusterSpec,
@@ -53,7 +53,7 @@ function dryRunSpec(spec: ClusterSpec, role: Role): RoleDryRun {
   const { plan, warnings } = makePlan(spec, placeholderInputs);
   checkCentralNodes(plan);
   const nodes = plan.nodes.filter((node) => node.role === role);
-  const findings = nodes.flatMap((node) => inspectCloudConfig(node, spec)).map(({ text }) => text);
+  const findings = nodes.flatMap((node) => validateCloudConfig(node, spec)).map(({ text }) => text);
   const planWarnings = warnings.map(({ text }) => text).filter((text) => !findings.includes(text));
   const processWarnings = plan.runtime === 'process' ? nodes.flatMap(loopbackWarnings) : [];
   const variables = nodes.flatMap(({ store = {} }) => Object.keys(store));

@@ -31,7 +31,7 @@ export async function configureNode(
   supervisor: Supervisor,
 ): Promise<ConfigureResult> {
   const { node, plan, programs, logger, root } = options;
-  writeSkeleton(options);
+  writeBaseSystem(options);
   const { applyPlan, parseUserData, planCloudConfig, rootTarget } = await loadCode(
     nodeDevDir(root),
     'coreos-cloudinit',
@@ -68,7 +68,7 @@ export async function configureNode(
 }
 
 /** Clears /run, as a boot does, and writes the files that exist before the cloud-config is applied. */
-function writeSkeleton({ plan, node, nodes, root }: ProcessNodeOptions): void {
+function writeBaseSystem({ plan, node, nodes, root }: ProcessNodeOptions): void {
   rmSync(join(root, 'run'), { recursive: true, force: true });
   writeShippedUnits(root);
   writeShippedFiles(root, {

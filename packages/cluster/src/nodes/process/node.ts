@@ -145,7 +145,7 @@ export class ProcessNode implements NodeHandle {
     return this.#shutDown();
   }
 
-  stopping(): Promise<readonly string[]> {
+  listStoppingUnits(): Promise<readonly string[]> {
     return Promise.resolve(this.#supervisor?.stopping ?? []);
   }
 

@@ -79,7 +79,7 @@ export class ProcessRuntime implements NodeRuntime {
   }
 
   /** Adds a new node to the other nodes' hosts files, so that they can resolve its name by the time it starts. */
-  place(node: NodePlan): Promise<NodePlan> {
+  allocate(node: NodePlan): Promise<NodePlan> {
     this.#updateHostsFiles([...this.#plan.nodes, node]);
     return Promise.resolve(node);
   }

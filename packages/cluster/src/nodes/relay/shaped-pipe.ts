@@ -3,7 +3,7 @@
 // reading and TCP backpressure slows the sender.
 import type { Duplex } from 'node:stream';
 import type { Clock, Prng, Timer } from '@corral/kit';
-import { passRule } from '../../model/runtime/runtime.js';
+import { healthyLinkRule } from '../../model/runtime/runtime.js';
 import type { LinkRule } from '../../model/runtime/runtime.js';
 
 /** The queue limit. It is roughly what the kernel buffers for a connection that is not being read. */
@@ -17,7 +17,7 @@ export class ShapedPipe {
   readonly #to: Endpoint;
   readonly #clock: Clock;
   readonly #prng: Prng;
-  #rule: LinkRule = passRule;
+  #rule: LinkRule = healthyLinkRule;
   #isPassthrough = true;
   /** The chunks that are waiting for delivery. An undefined chunk marks the end of the stream. */
   #queue: { readonly due: number; readonly chunk: Buffer | undefined }[] = [];

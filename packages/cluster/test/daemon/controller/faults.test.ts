@@ -40,9 +40,9 @@ async function createFixture(): Promise<{
     runtime,
     clock,
     logger: log,
-    handle: getNode,
+    getHandle: getNode,
     start,
-    linksOfMembers: () => listMemberLinks(plan),
+    listMemberLinks: () => listMemberLinks(plan),
   });
   return {
     runtime,
@@ -62,7 +62,7 @@ describe('FaultManager', () => {
     await faults.inject({ kind: 'pause', node: 'n2' }, 0);
     await faults.inject({ kind: 'stop', node: 'n3' }, 0);
     const faultyStates = states();
-    const labels = ['n1', 'n2', 'n3'].map((node) => faults.labelsOf(node));
+    const labels = ['n1', 'n2', 'n3'].map((node) => faults.listLabels(node));
     await faults.healAll();
 
     expect(killRecord).toEqual({
@@ -84,11 +84,11 @@ describe('FaultManager', () => {
 
     const stopping = faults.inject({ kind: 'stop', node: 'n1' }, 0);
     await faults.inject({ kind: 'kill', node: 'n1' }, 0);
-    const isBreaking = ['n1', 'n2'].map((name) => faults.isInjecting(name));
+    const isInjecting = ['n1', 'n2'].map((name) => faults.isInjecting(name));
     node.finishStop(cleanStop);
     await stopping;
 
-    expect(isBreaking).toEqual([true, false]);
+    expect(isInjecting).toEqual([true, false]);
     expect(faults.isInjecting('n1')).toBe(false);
   });
 
@@ -97,7 +97,7 @@ describe('FaultManager', () => {
 
     await faults.inject({ kind: 'cut', links: linksBetween(['client'], ['n1', 'n2']) }, 0);
     const wasCut = rule('client>n1')?.cut;
-    const labels = faults.labelsOf('n1');
+    const labels = faults.listLabels('n1');
     await faults.healNode('n1');
     const remainingLinks = faults.list().map(({ spec }) => ('links' in spec ? spec.links : []));
     await faults.healNode('client');
@@ -172,10 +172,10 @@ describe('FaultManager', () => {
     expect(log.lines.map(({ message, fields }) => [message, fields['error']])).toEqual([
       ['failed to heal a fault automatically', 'no such program'],
     ]);
-    expect(faults.labelsOf('n1')).toEqual(['kill']);
+    expect(faults.listLabels('n1')).toEqual(['kill']);
     runtime.nodes.get('n1')!.startError = undefined;
     await faults.heal(1);
-    expect(faults.labelsOf('n1')).toEqual([]);
+    expect(faults.listLabels('n1')).toEqual([]);
   });
 
   it('replaces an earlier fault on the same node', async () => {
@@ -186,7 +186,7 @@ describe('FaultManager', () => {
     await clock.advance(2_000);
 
     expect(states()).toBe('killed running running');
-    expect(faults.labelsOf('n1')).toEqual(['kill']);
+    expect(faults.listLabels('n1')).toEqual(['kill']);
   });
 
   it('keeps the existing fault when an injection fails', async () => {
@@ -195,7 +195,7 @@ describe('FaultManager', () => {
 
     await expect(faults.inject({ kind: 'pause', node: 'n1' }, 0)).rejects.toThrow('n1 is killed');
 
-    expect(faults.labelsOf('n1')).toEqual(['kill']);
+    expect(faults.listLabels('n1')).toEqual(['kill']);
     expect(states()).toBe('killed running running');
   });
 
@@ -237,8 +237,8 @@ describe('link faults', () => {
     });
     expect(slowRule).toMatchObject({ cut: false, delayMs: 20 });
     expect(rule('n1>n2')).toMatchObject({ cut: false, delayMs: 10, bytesPerSecond: 300 });
-    expect(faults.labelsOf('n2')).toEqual(['slow:n1>n2']);
-    expect(faults.labelsOf('n3')).toEqual([]);
+    expect(faults.listLabels('n2')).toEqual(['slow:n1>n2']);
+    expect(faults.listLabels('n3')).toEqual([]);
   });
 
   it('heals the links of one node without affecting the others', async () => {
@@ -250,8 +250,8 @@ describe('link faults', () => {
 
     expect([rule('n1>n2')?.cut, rule('n2>n1')?.cut]).toEqual([false, false]);
     expect([rule('n1>n3')?.cut, rule('n3>n1')?.cut]).toEqual([true, true]);
-    expect(faults.labelsOf('n2')).toEqual([]);
-    expect(faults.labelsOf('n1')).toEqual(['cut:n1>n3', 'cut:n3>n1']);
+    expect(faults.listLabels('n2')).toEqual([]);
+    expect(faults.listLabels('n1')).toEqual(['cut:n1>n3', 'cut:n3>n1']);
   });
 
   it('cuts all links between members while a no-leader fault is active', async () => {
@@ -259,7 +259,7 @@ describe('link faults', () => {
     const countCuts = (): number => [...runtime.rules.values()].filter(({ cut }) => cut).length;
 
     const record = await faults.inject({ kind: 'no-leader' }, 5_000);
-    const whileActive = [countCuts(), faults.labelsOf('n2')];
+    const whileActive = [countCuts(), faults.listLabels('n2')];
     await clock.advance(4_999);
     const cutsBeforeExpiry = countCuts();
     await clock.advance(1);

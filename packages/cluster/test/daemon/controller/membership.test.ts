@@ -113,7 +113,7 @@ describe('adding a member', () => {
   async function addMember(
     laterResponses: readonly (readonly [status: number, body: string])[],
     rejections: typeof laterResponses = [],
-  ): Promise<{ readonly requests: readonly string[]; readonly error: unknown }> {
+  ): Promise<{ readonly requests: readonly string[]; readonly outcome: unknown }> {
     const requests: string[] = [];
     const responses = [
       ...rejections,
@@ -126,10 +126,10 @@ describe('adding a member', () => {
       response.writeHead(status).end(body);
     });
     const view = { status: healthyStatus(url), faults: [], wallTime: 0 };
-    const error: unknown = await registerMember(newNode, view, v2Adapter).catch(
+    const outcome: unknown = await registerMember(newNode, view, v2Adapter).catch(
       (thrown: unknown) => thrown,
     );
-    return { requests, error };
+    return { requests, outcome };
   }
 
   /**
@@ -139,18 +139,18 @@ describe('adding a member', () => {
   const busy = [503, 'busy'] as const;
 
   it('rolls back the new member if listing the members fails', async () => {
-    const { requests, error } = await addMember([busy, busy, busy, [204, '']]);
+    const { requests, outcome } = await addMember([busy, busy, busy, [204, '']]);
 
     expect(requests.at(-1)).toBe('DELETE /v2/members/d4');
-    expect(error).toMatchObject({
+    expect(outcome).toMatchObject({
       message: "n4 cannot join: failed to list the cluster's members: busy",
     });
   });
 
   it('reports a leftover member and how to remove it when the rollback fails', async () => {
-    const { error } = await addMember([busy, busy, busy, busy, busy, busy]);
+    const { outcome } = await addMember([busy, busy, busy, busy, busy, busy]);
 
-    expect(error).toMatchObject({
+    expect(outcome).toMatchObject({
       code: 'E_FAILED',
       message:
         "n4 cannot join: failed to list the cluster's members: busy. A member at " +
@@ -160,9 +160,11 @@ describe('adding a member', () => {
   });
 
   it('tries another member when one fails to list the members', async () => {
-    const { requests, error } = await addMember([busy, [200, '{"members":[]}']]);
+    const { requests, outcome: environment } = await addMember([busy, [200, '{"members":[]}']]);
 
-    expect(error).toMatchObject({ ETCD_INITIAL_CLUSTER: `n4=http://${newNode.address}:2380` });
+    expect(environment).toMatchObject({
+      ETCD_INITIAL_CLUSTER: `n4=http://${newNode.address}:2380`,
+    });
     expect(requests).toEqual(['POST /v2/members', 'GET /v2/members', 'GET /v2/members']);
   });
 });
@@ -175,7 +177,7 @@ describe('removing a member', () => {
   async function removeWithMemberDown(central: number): Promise<string> {
     const { nodes: nodePlans, ...rest } = testPlan({ name: 'm', central });
     const leavingNode = nodePlans[2]!;
-    const members = [{ id: 'c', name: 'n3', peerURLs: [v2Adapter.peerUrlOf(leavingNode)] }];
+    const members = [{ id: 'c', name: 'n3', peerURLs: [v2Adapter.getPeerUrl(leavingNode)] }];
     let rejectionsLeft = 2 * (central - 2);
     const { url } = await serve((request, response) => {
       if (request.method === 'GET') response.end(JSON.stringify({ members }));

@@ -109,10 +109,10 @@ export class FakeCluster {
   }
 
   /** The dependencies that a rollout needs, backed by this fake cluster. */
-  get rolloutContext(): RolloutEnvironment {
+  get rolloutEnvironment(): RolloutEnvironment {
     let lastStates = new Map<string, NodeStatus['state']>();
     return {
-      handle: (name) => this.node(name),
+      getHandle: (name) => this.node(name),
       status: async () => {
         const status = await this.status();
         lastStates = new Map(status.nodes.map(({ name, state }) => [name, state]));
@@ -126,7 +126,7 @@ export class FakeCluster {
         }));
         return { ...status, nodes };
       },
-      serves: ({ plan }) => Promise.resolve(!this.unresponsiveWorkers.has(plan.name)),
+      isServing: ({ plan }) => Promise.resolve(!this.unresponsiveWorkers.has(plan.name)),
       actionCount: (name) => this.commandCounts.get(name) ?? 0,
       emit: (event) => this.rolloutEvents.push(event),
       clock: this.clock,
@@ -141,7 +141,10 @@ export class FakeCluster {
     component = 'kv-raft',
   ): Promise<CodeRolloutReport> {
     const text = code === undefined ? undefined : stampCode(code).text;
-    return rollOutCode({ component: findComponent(component), text, names }, this.rolloutContext);
+    return rollOutCode(
+      { component: findComponent(component), text, names },
+      this.rolloutEnvironment,
+    );
   }
 
   interrupt(): void {

@@ -20,11 +20,11 @@ class Fixture {
   term = 2;
   readonly stoppedNodes = new Set<string>();
   isChanging = false;
-  nodeUnderInjection = '';
+  injectingNode = '';
   metricsDelayMs = 0;
   readonly rates: WriteRates[] = [];
   #statusGate: Promise<void> | undefined;
-  readonly observer = new ClusterMonitor({
+  readonly monitor = new ClusterMonitor({
     clock: this.clock,
     logger: new RecordingLog(),
     since: 0,
@@ -38,7 +38,7 @@ class Fixture {
       },
       faults: () => [],
       isChanging: () => this.isChanging,
-      isInjecting: (name) => this.nodeUnderInjection === name,
+      isInjecting: (name) => this.injectingNode === name,
       logLines: (name) => Promise.resolve(this.logs.get(name) ?? []),
       metrics: async () => {
         const text = `etcd_debugging_store_writes_total ${this.writes}`;
@@ -70,7 +70,7 @@ class Fixture {
       this.updates.push(formatUpdate(update));
       if (update.kind === 'rates') this.rates.push(update.rates);
     };
-    void this.observer.watch({ after }, emit, abortController.signal);
+    void this.monitor.watch({ after }, emit, abortController.signal);
     await this.clock.advance(0);
     return () => abortController.abort();
   }
@@ -112,7 +112,7 @@ describe('cluster monitor', () => {
   it('sends the status, then past events, then each change', async () => {
     const fixture = new Fixture();
     fixture.elect('n1');
-    fixture.observer.record({ kind: 'order', node: 'n2', action: 'restart' });
+    fixture.monitor.record({ kind: 'order', node: 'n2', action: 'restart' });
 
     const unwatch = await fixture.watch(0);
     expect(fixture.updates.splice(0)).toEqual(['status healthy', 'order', 'n1 after null']);
@@ -136,15 +136,15 @@ describe('cluster monitor', () => {
     fixture.updates.length = 0;
 
     fixture.stoppedNodes.add('n3');
-    fixture.nodeUnderInjection = 'n3';
+    fixture.injectingNode = 'n3';
     await fixture.clock.advance(1_000);
-    fixture.nodeUnderInjection = '';
-    fixture.observer.record({ kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n3' } });
+    fixture.injectingNode = '';
+    fixture.monitor.record({ kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n3' } });
 
     fixture.stoppedNodes.add('n2');
     const release = fixture.holdNextPoll();
     await fixture.clock.advance(1_000);
-    fixture.observer.record({ kind: 'fault', fault: 2, spec: { kind: 'kill', node: 'n2' } });
+    fixture.monitor.record({ kind: 'fault', fault: 2, spec: { kind: 'kill', node: 'n2' } });
     release();
     await fixture.clock.advance(1_000);
 
@@ -165,11 +165,11 @@ describe('cluster monitor', () => {
     const release = fixture.holdNextPoll();
     await fixture.clock.advance(1_000);
     const spec = { kind: 'stop', node: 'n2' } as const;
-    fixture.observer.record({ kind: 'fault', fault: 1, spec }, startTime);
+    fixture.monitor.record({ kind: 'fault', fault: 1, spec }, startTime);
     release();
     await fixture.clock.advance(1_000);
 
-    expect(fixture.observer.log.all.filter(({ kind }) => kind !== 'election')).toMatchObject([
+    expect(fixture.monitor.log.all.filter(({ kind }) => kind !== 'election')).toMatchObject([
       { kind: 'fault', at: startTime, tookMs: 61_000 },
     ]);
     unwatch();
@@ -205,35 +205,35 @@ describe('cluster monitor', () => {
 
   it('replays past events in time order, with resume IDs that skip no event', async () => {
     const fixture = new Fixture();
-    fixture.observer.record({ kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n1' } });
+    fixture.monitor.record({ kind: 'fault', fault: 1, spec: { kind: 'kill', node: 'n1' } });
     await fixture.clock.advance(10);
     fixture.elect('n2');
     await fixture.clock.advance(10);
-    fixture.observer.record({ kind: 'healed', fault: 1, spec: { kind: 'kill', node: 'n1' } });
+    fixture.monitor.record({ kind: 'healed', fault: 1, spec: { kind: 'kill', node: 'n1' } });
 
     const unwatch = await fixture.watch(0);
     unwatch();
     const replayed = fixture.updates.slice(1);
-    const [fault, healed, election] = fixture.observer.log.all.map(({ id }) => id);
+    const [fault, healed, election] = fixture.monitor.log.all.map(({ id }) => id);
 
     expect(replayed).toEqual(['fault', 'n2 after null', 'healed']);
-    expect(toEventUpdates(fixture.observer.log.all)).toMatchObject([
+    expect(toEventUpdates(fixture.monitor.log.all)).toMatchObject([
       { event: { id: fault } },
       // The election was logged last and has the highest ID. Resuming from that ID would skip the
       // `healed` event.
       { event: { id: election }, resume: fault },
       { event: { id: healed } },
     ]);
-    const { events } = await fixture.observer.history(0, true);
+    const { events } = await fixture.monitor.history(0, true);
     expect(events.map(({ kind }) => kind)).toEqual(['fault', 'election', 'healed']);
   });
 
   it('resumes after the last event ID that a watcher received', async () => {
     const fixture = new Fixture();
     fixture.elect('n1');
-    fixture.observer.record({ kind: 'rollout', text: 'other code' });
-    const { id } = fixture.observer.log.all[0]!;
-    fixture.observer.record({ kind: 'order', node: 'n2', action: 'stop' });
+    fixture.monitor.record({ kind: 'rollout', text: 'other code' });
+    const { id } = fixture.monitor.log.all[0]!;
+    fixture.monitor.record({ kind: 'order', node: 'n2', action: 'stop' });
     fixture.updates.length = 0;
 
     (await fixture.watch(id))();
@@ -279,7 +279,7 @@ describe('cluster monitor', () => {
     await fixture.clock.advance(10);
     fixture.elect('n2');
 
-    const { events } = await fixture.observer.history(0, true);
+    const { events } = await fixture.monitor.history(0, true);
     unwatch();
     expect(events.map((event) => event.kind === 'election' && event.leader)).toEqual(['n1', 'n2']);
   });
@@ -287,31 +287,31 @@ describe('cluster monitor', () => {
   it('does not add a state event for a node command that ran while nobody was watching', async () => {
     const fixture = new Fixture();
     fixture.elect('n1');
-    fixture.observer.record({ kind: 'order', node: 'n3', action: 'stop' });
+    fixture.monitor.record({ kind: 'order', node: 'n3', action: 'stop' });
     fixture.stoppedNodes.add('n3');
-    await fixture.observer.history(0, true);
-    fixture.observer.record({ kind: 'order', node: 'n3', action: 'start' });
+    await fixture.monitor.history(0, true);
+    fixture.monitor.record({ kind: 'order', node: 'n3', action: 'start' });
     fixture.stoppedNodes.delete('n3');
     await fixture.clock.advance(600_000);
 
-    const { events } = await fixture.observer.history(0, true);
+    const { events } = await fixture.monitor.history(0, true);
     expect(events.map(({ kind }) => kind)).toEqual(['order', 'election', 'order']);
   });
 
   it('does not let a stale poll overwrite a newer one', async () => {
     const fixture = new Fixture();
     fixture.elect('n1');
-    await fixture.observer.history(0, true);
+    await fixture.monitor.history(0, true);
     const release = fixture.holdNextPoll();
-    const olderPoll = fixture.observer.history(0, true);
+    const olderPoll = fixture.monitor.history(0, true);
     await fixture.clock.advance(0);
     fixture.stoppedNodes.add('n3');
-    const newerPoll = fixture.observer.history(0, true);
+    const newerPoll = fixture.monitor.history(0, true);
     await fixture.clock.advance(0);
     release();
     await Promise.all([olderPoll, newerPoll]);
 
-    const nodeEvents = fixture.observer.log.all.flatMap((event) =>
+    const nodeEvents = fixture.monitor.log.all.flatMap((event) =>
       event.kind === 'node' ? [`${event.node} ${event.state}`] : [],
     );
     expect(nodeEvents).toEqual(['n3 stopped']);

@@ -235,7 +235,7 @@ describe('the control socket', () => {
 describe('an impostor listening on the control socket', () => {
   const secret = 'f00d'.repeat(8);
 
-  async function startImpostor(onLine: (socket: Socket) => void) {
+  async function startImpostor(onData: (socket: Socket) => void) {
     const state = createState();
     writeFileSync(join(state.dir, 'secret'), `${secret}\n`);
     const received: string[] = [];
@@ -243,7 +243,7 @@ describe('an impostor listening on the control socket', () => {
       socket.on('error', () => undefined);
       socket.on('data', (data) => {
         received.push(data.toString());
-        onLine(socket);
+        onData(socket);
       });
     });
     await new Promise<void>((resolve) => impostor.listen({ path: state.socketPath() }, resolve));
@@ -259,8 +259,8 @@ describe('an impostor listening on the control socket', () => {
       (socket) => socket.write('{"kind":"result","result":1}\n'),
     ],
     ['sends invalid JSON', (socket) => socket.write('hello\n')],
-  ])('receives neither the secret nor the command when it %s', async (_label, onLine) => {
-    const { state, received } = await startImpostor(onLine);
+  ])('receives neither the secret nor the command when it %s', async (_label, onData) => {
+    const { state, received } = await startImpostor(onData);
 
     await expect(sendControlCall(state, 'status')).rejects.toMatchObject({
       code: 'E_FAILED',

@@ -43,7 +43,7 @@ class UpgradeFixture {
 
   get context(): UpgradeContext {
     const { cluster, lock } = this;
-    return { plan: cluster.plan, rolloutEnv: cluster.rolloutContext, getLock: () => lock };
+    return { plan: cluster.plan, rolloutEnv: cluster.rolloutEnvironment, getLock: () => lock };
   }
 
   run(system: NewSystem, isNamed = true): Promise<UpgradeReport> {
@@ -65,9 +65,9 @@ describe('rolling upgrade', () => {
 
     const { nodes, version } = await fixture.run(system);
 
-    const eventsOfNode = (name: string): readonly string[] =>
+    const expectedEvents = (name: string): readonly string[] =>
       ['lock', 'stop', 'start', 'unlock'].map((step) => `${step} ${name}`);
-    expect(fixture.cluster.events).toEqual(['w1', 'n2', 'n3', 'n1'].flatMap(eventsOfNode));
+    expect(fixture.cluster.events).toEqual(['w1', 'n2', 'n3', 'n1'].flatMap(expectedEvents));
     expect(version).toBe(system.code);
     expect(nodes.map(({ was, now }) => [was, now])).toEqual(Array(4).fill([null, version]));
     expect(fixture.getCode('n1')).toBe(goodCode);
@@ -85,14 +85,14 @@ describe('rolling upgrade', () => {
     fixture.cluster.events.length = 0;
 
     const { nodes } = await fixture.run(system);
-    const eventsSnapshot = [...fixture.cluster.events];
+    const eventsOfRepeat = [...fixture.cluster.events];
     const installedSystem = { code: null, folder: undefined };
     await fixture.run(installedSystem);
     await fixture.run(installedSystem);
     for (const name of ['n1', 'n3']) fixture.cluster.node(name).runsInstalledCode = () => true;
     const { nodes: finalNodes } = await fixture.run(installedSystem);
 
-    expect(eventsSnapshot).toEqual([]);
+    expect(eventsOfRepeat).toEqual([]);
     expect(nodes.map(({ ms }) => ms)).toEqual([0, 0, 0]);
     expect(fixture.getCode('n1')).toBeUndefined();
     expect(fixture.cluster.events.filter((event) => event === 'start n1')).toHaveLength(2);
@@ -106,7 +106,7 @@ describe('rolling upgrade', () => {
 
     const operations = fixture.cluster
       .node('n2')
-      .written.map(({ path, text }) => [path, /CURRENT_OP=(.*)/.exec(text)?.[1]]);
+      .writtenFiles.map(({ path, text }) => [path, /CURRENT_OP=(.*)/.exec(text)?.[1]]);
     expect(operations).toEqual(
       ['DOWNLOADING', 'FINALIZING', 'IDLE'].map((operation) => [
         '/run/update-engine/status',
@@ -196,7 +196,7 @@ describe('an upgrade that fails the health check', () => {
 
     const firstError = await fixture.run(badSystem).catch((error: unknown) => error);
     const { events } = fixture.cluster;
-    const eventsSnapshot = [...events];
+    const eventsBeforeRetry = [...events];
     const retryError = await fixture.run(badSystem, false).catch((error: unknown) => error);
 
     expect(firstError).toMatchObject({ code: 'E_UPGRADE_WORSE', exitCode: 1 });
@@ -206,11 +206,11 @@ describe('an upgrade that fails the health check', () => {
     );
     expect(String(firstError)).toContain(`n2 was rolled back to ${version}`);
     const rebootEvents = ['stop n2', 'start n2'];
-    expect(eventsSnapshot).toEqual(['lock n2', ...rebootEvents, ...rebootEvents, 'unlock n2']);
+    expect(eventsBeforeRetry).toEqual(['lock n2', ...rebootEvents, ...rebootEvents, 'unlock n2']);
     expect(String(retryError)).toContain(
       `an earlier upgrade to ${badSystem.code ?? ''} failed the health check on n2`,
     );
-    expect(events).toEqual(eventsSnapshot);
+    expect(events).toEqual(eventsBeforeRetry);
     expect(['n1', 'n2', 'n3'].map((name) => fixture.getCode(name))).toEqual(
       Array(3).fill(goodCode),
     );

@@ -8,7 +8,7 @@ import { createTempDir } from '../../support/temp-dir.js';
 
 const packagesDir = 'packages';
 
-function createInstallation(): string {
+function createCompleteInstallation(): string {
   const dir = createTempDir();
   writeFileSync(join(dir, 'package-lock.json'), '{}');
   for (const { name, package: packageName } of builtinPrograms) {
@@ -21,14 +21,14 @@ function createInstallation(): string {
 }
 
 it('accepts a complete installation', () => {
-  expect(() => requirePrograms(createInstallation())).not.toThrow();
+  expect(() => requirePrograms(createCompleteInstallation())).not.toThrow();
 });
 
 it.each([
   ['is missing', 'etcd2', `${packagesDir}/kv-raft/bin/etcd2.js`],
   ['is not built', 'etcdctl', `${packagesDir}/etcd-client/dist/etcdctl.js`],
 ])('reports a program that %s, and suggests npm ci', (_label, name, removedFile) => {
-  const dir = createInstallation();
+  const dir = createCompleteInstallation();
   rmSync(join(dir, removedFile), { recursive: true });
 
   expect(() => requirePrograms(dir)).toThrow(

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { readCloudConfig } from '../../../src/model/plan/cloud-config.js';
 import {
-  warnOfChangedFiles,
+  listChangedFileWarnings,
   listDifferences,
   clusterExistsError,
 } from '../../../src/model/planner/differences.js';
@@ -68,10 +68,10 @@ describe('reloading the cloud-config on a node restart', () => {
 
     expect(reloadNodeConfig(plan, node!)).toEqual({ node, warnings: [] });
     writeFileSync(path, newText);
-    const renewed = reloadNodeConfig(plan, node!);
+    const reloaded = reloadNodeConfig(plan, node!);
 
-    expect(renewed.node.cloudConfig.text).toBe(newText);
-    expect(renewed.node.store).toMatchObject({ ETCD_DISCOVERY: 'http://127.0.0.1:4000/t' });
+    expect(reloaded.node.cloudConfig.text).toBe(newText);
+    expect(reloaded.node.store).toMatchObject({ ETCD_DISCOVERY: 'http://127.0.0.1:4000/t' });
   });
 
   it.each([
@@ -102,10 +102,10 @@ describe('reloading the cloud-config on a node restart', () => {
     if (newText === undefined) rmSync(path);
     else writeFileSync(path, newText);
 
-    const renewed = reloadNodeConfig(plan, node!);
+    const reloaded = reloadNodeConfig(plan, node!);
 
-    expect(renewed.node).toBe(node);
-    expect(renewed.warnings).toEqual([expect.stringMatching(warning)]);
+    expect(reloaded.node).toBe(node);
+    expect(reloaded.warnings).toEqual([expect.stringMatching(warning)]);
   });
 
   it('suggests the same correction for a misspelled key as corral up', () => {
@@ -118,10 +118,10 @@ describe('reloading the cloud-config on a node restart', () => {
     const expectedWarning = `${path}:4:5 unrecognized key "discoverry"; did you mean discovery?`;
     writeFileSync(path, `${invalidText}# changed\n`);
 
-    const renewed = reloadNodeConfig(plan, plan.nodes[0]!);
+    const reloaded = reloadNodeConfig(plan, plan.nodes[0]!);
 
     expect(warnings.map((warning) => warning.text)).toContain(expectedWarning);
-    expect(renewed.warnings).toContain(expectedWarning);
+    expect(reloaded.warnings).toContain(expectedWarning);
   });
 
   it('keeps the data directory and peer URLs of an existing member', () => {
@@ -163,16 +163,16 @@ describe('corral up on an existing cluster', () => {
 
   it('warns when a cloud-config from an earlier corral up is edited, but not when it is deleted', () => {
     const { path, plan, spec } = createFixture();
-    const beforeEdit = warnOfChangedFiles({ ...spec, kept: ['central'] }, plan);
+    const beforeEdit = listChangedFileWarnings({ ...spec, kept: ['central'] }, plan);
     writeFileSync(path, etcd2Config('heartbeat-interval: 50'));
-    const afterEdit = warnOfChangedFiles({ ...spec, kept: ['central'] }, plan);
-    const otherRole = warnOfChangedFiles({ ...spec, kept: ['worker'] }, plan);
+    const afterEdit = listChangedFileWarnings({ ...spec, kept: ['central'] }, plan);
+    const otherRole = listChangedFileWarnings({ ...spec, kept: ['worker'] }, plan);
     rmSync(path);
 
     expect([
       beforeEdit,
       otherRole,
-      warnOfChangedFiles({ ...spec, kept: ['central'] }, plan),
+      listChangedFileWarnings({ ...spec, kept: ['central'] }, plan),
     ]).toEqual([[], [], []]);
     expect(afterEdit).toEqual([
       `central cloud-config: ${path} has changed since n1 n2 started: ` +

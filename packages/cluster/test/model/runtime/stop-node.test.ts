@@ -14,7 +14,7 @@ async function stopSlowNode(
   const clock = new ManualClock();
   const node = new MemoryNode(testPlan({ central: 1 }).nodes[0]!);
   const startTime = clock.now();
-  node.stopping = () => Promise.resolve(stoppingUnitsAt((clock.now() - startTime) / 1000));
+  node.listStoppingUnits = () => Promise.resolve(stoppingUnitsAt((clock.now() - startTime) / 1000));
   const messages: string[] = [];
   const stopped = stopWithProgress(node, () => clock.sleep(20_000).then(() => stopResult), {
     clock,

@@ -62,12 +62,16 @@ describe('the cluster state directory', () => {
     const { state } = createState();
     const recreatedPlan = { ...plan, createdAt: '2026-01-02T00:00:00Z' };
 
-    const [holdsOriginal, holdsRecreated] = [
+    const [matchesOriginal, matchesRecreated] = [
       state.matchesPlan(plan),
       state.matchesPlan(recreatedPlan),
     ];
     state.remove();
 
-    expect([holdsOriginal, holdsRecreated, state.matchesPlan(plan)]).toEqual([true, false, false]);
+    expect([matchesOriginal, matchesRecreated, state.matchesPlan(plan)]).toEqual([
+      true,
+      false,
+      false,
+    ]);
   });
 });

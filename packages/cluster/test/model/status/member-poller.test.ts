@@ -15,11 +15,11 @@ const nodePeerUrl = (i: number): string => `http://${nodePlans[i]?.address}:2380
 
 /** Starts a fake store and returns its URL. It serves `responses` by path, and 404 for any other path. */
 async function startFakeStore(responses: Readonly<Record<string, unknown>>): Promise<string> {
-  const { url: address } = await serve(({ url = '' }, response) => {
+  const { url: serverUrl } = await serve(({ url = '' }, response) => {
     const body = responses[url];
     response.writeHead(body === undefined ? 404 : 200).end(JSON.stringify(body));
   });
-  return address;
+  return serverUrl;
 }
 
 const raft = { role: 'follower', term: 2, commit: 5, applied: 5 } as const;
@@ -49,27 +49,27 @@ describe('external members', () => {
       '/v2/members': { members: [...nodeMembers, ...addedMembers] },
       '/v3/cluster/member/list': { members: [{ ID: '246', peerURLs: [], isLearner: true }] },
     });
-    const views = new MemberPoller(systemClock, v2Adapter);
+    const poller = new MemberPoller(systemClock, v2Adapter);
     const n1 = { clientUrls: [url], memberId: 'a1', raft };
 
-    await views.findExternalMembers(nodePlans, [
+    await poller.findExternalMembers(nodePlans, [
       n1,
       { ...unresponsive, memberId: 'b2' },
       unresponsive,
     ]);
-    const externalMembers = await views.findExternalMembers(nodePlans, [
+    const externalMembers = await poller.findExternalMembers(nodePlans, [
       n1,
       unresponsive,
       unresponsive,
     ]);
 
-    expect(externalMembers.map(({ id, raft: view, learner }) => [id, view?.role, learner])).toEqual(
-      [
-        ['d4', 'follower', undefined],
-        ['e5', undefined, undefined],
-        ['f6', undefined, true],
-      ],
-    );
+    expect(
+      externalMembers.map(({ id, raft: raftView, learner }) => [id, raftView?.role, learner]),
+    ).toEqual([
+      ['d4', 'follower', undefined],
+      ['e5', undefined, undefined],
+      ['f6', undefined, true],
+    ]);
   });
 
   it('queries a member over https if it has no other client URL', async () => {
@@ -91,9 +91,9 @@ describe('external members', () => {
       clientURLs: [externalUrl],
     };
     const url = await startFakeStore({ '/v2/members': { members: [...nodeMembers, addedMember] } });
-    const views = new MemberPoller(systemClock, v2Adapter);
+    const poller = new MemberPoller(systemClock, v2Adapter);
 
-    const externalMembers = await views.findExternalMembers(nodePlans, [
+    const externalMembers = await poller.findExternalMembers(nodePlans, [
       { clientUrls: [url], memberId: 'a1', raft },
       { ...unresponsive, memberId: 'b2' },
       unresponsive,
@@ -108,9 +108,9 @@ describe('external members', () => {
     const staleUrl = await startFakeStore({ '/v2/members': { members: nodeMembers } });
     const addedMember = { id: 'd4', name: 'n4', peerURLs: ['http://127.0.0.1:1'] };
     const url = await startFakeStore({ '/v2/members': { members: [...nodeMembers, addedMember] } });
-    const views = new MemberPoller(systemClock, v2Adapter);
+    const poller = new MemberPoller(systemClock, v2Adapter);
 
-    const externalMembers = await views.findExternalMembers(nodePlans, [
+    const externalMembers = await poller.findExternalMembers(nodePlans, [
       { clientUrls: [staleUrl], memberId: 'a1', raft: { ...raft, applied: 4 } },
       { clientUrls: [url], memberId: 'b2', raft },
       unresponsive,
@@ -120,7 +120,7 @@ describe('external members', () => {
       { id: 'd4', name: 'n4', peerUrls: ['http://127.0.0.1:1'], clientUrls: [], raft: null },
     ]);
     expect(
-      await views.findExternalMembers(nodePlans, [unresponsive, unresponsive, unresponsive]),
+      await poller.findExternalMembers(nodePlans, [unresponsive, unresponsive, unresponsive]),
     ).toEqual([]);
   });
 });

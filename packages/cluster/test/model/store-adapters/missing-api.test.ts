@@ -67,7 +67,7 @@ it.each<[StoreAdapter, string, string, FakeResponse]>([
   const [readPath, writePath, reply] = testCase;
   const { url } = await serve(fakeStore({ [readPath]: reply, [writePath]: reply }));
 
-  expect(await adapter.serves(url)).toBe(true);
+  expect(await adapter.isServing(url)).toBe(true);
   expect(await adapter.writeTestKey(url, '1')).toBe('guarded');
 });
 
@@ -75,6 +75,6 @@ it('treats a store without a leader as not ready', async () => {
   const reply: FakeResponse = [503, '{"error":"etcdserver: no leader","code":14}'];
   const { url } = await serve(fakeStore({ '/v3/kv/range': reply, '/v3/kv/put': reply }));
 
-  expect(await v3Adapter.serves(url)).toBe(false);
+  expect(await v3Adapter.isServing(url)).toBe(false);
   expect(await v3Adapter.writeTestKey(url, '1')).toBeUndefined();
 });

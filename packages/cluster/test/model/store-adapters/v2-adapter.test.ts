@@ -31,17 +31,17 @@ const defaultFields = { applied: 11, serves: true, learners: [], alarms: [] };
 async function startMember(raft: RaftStatus): Promise<{
   readonly url: string;
   raft: RaftStatus;
-  isHeld: boolean;
+  isHanging: boolean;
   readonly nextRequest: () => Promise<void>;
   readonly close: () => void;
 }> {
   let onRequest: (() => void) | undefined;
   const server = await serve((_request, response) => {
     onRequest?.();
-    if (!member.isHeld) response.end(JSON.stringify({ ...defaultFields, ...member.raft }));
+    if (!member.isHanging) response.end(JSON.stringify({ ...defaultFields, ...member.raft }));
   });
   const nextRequest = (): Promise<void> => new Promise((resolve) => (onRequest = resolve));
-  const member = { ...server, raft, isHeld: false, nextRequest };
+  const member = { ...server, raft, isHanging: false, nextRequest };
   return member;
 }
 
@@ -49,7 +49,7 @@ describe('querying the Raft status of a member', () => {
   it('reports a deposed leader as a follower of the new term', async () => {
     const { url } = await startMember(deposedLeader);
 
-    expect(await v2Adapter.raft(url)).toEqual({
+    expect(await v2Adapter.getRaftStatus(url)).toEqual({
       role: 'follower',
       term: 4,
       commit: 12,
@@ -62,14 +62,14 @@ describe('querying the Raft status of a member', () => {
   it('reports a learner', async () => {
     const { url } = await startMember({ ...deposedLeader, learners: ['a1'] });
 
-    expect(await v2Adapter.raft(url)).toMatchObject({ role: 'follower', learner: true });
+    expect(await v2Adapter.getRaftStatus(url)).toMatchObject({ role: 'follower', learner: true });
   });
 
   it('reports alarms and that the member is waiting for a quorum', async () => {
     const alarms = [{ alarm: 'NOSPACE', memberId: 'b2' }];
     const { url } = await startMember({ ...deposedLeader, leader: null, serves: false, alarms });
 
-    expect(await v2Adapter.raft(url)).toMatchObject({
+    expect(await v2Adapter.getRaftStatus(url)).toMatchObject({
       role: 'candidate',
       waitsForQuorum: true,
       alarms,
@@ -90,7 +90,7 @@ describe('querying the Raft status of a member', () => {
       else response.setHeader('X-Raft-Index', '11').end(JSON.stringify({ 'raft.status': status }));
     });
 
-    expect(await v2Adapter.raft(url)).toEqual({
+    expect(await v2Adapter.getRaftStatus(url)).toEqual({
       role: 'follower',
       term: 4,
       commit: 12,
@@ -104,14 +104,14 @@ describe('querying the Raft status of a member', () => {
   it('distinguishes a slow member from an unreachable one', async () => {
     const clock = new ManualClock();
     const member = await startMember(deposedLeader);
-    member.isHeld = true;
+    member.isHanging = true;
     const requestReceived = member.nextRequest();
 
-    const lateResult = v2Adapter.raft(member.url, clock);
+    const lateResult = v2Adapter.getRaftStatus(member.url, clock);
     await requestReceived;
     await clock.advance(1_000);
     member.close();
-    const closedResult = await v2Adapter.raft(member.url, clock);
+    const closedResult = await v2Adapter.getRaftStatus(member.url, clock);
 
     expect([await lateResult, closedResult]).toEqual(['late', 'none']);
   });
@@ -131,7 +131,7 @@ describe('querying the Raft status of a member', () => {
       },
     };
 
-    const query = v2Adapter.raft(`http://127.0.0.1:${port}`, clock);
+    const query = v2Adapter.getRaftStatus(`http://127.0.0.1:${port}`, clock);
     await once(worker, 'message');
     // Block this thread until the worker has responded, then fire the query's timeout. Like a real
     // timeout, it runs in the timers phase, before the event loop has read the response from the
@@ -177,18 +177,18 @@ describe('querying several members', () => {
     const n2 = await startMember({ ...followerStatus, id: 'b2' });
     const n3 = await startMember({ ...followerStatus, id: 'c3' });
     const urls = new Map(Object.entries({ n1: n1.url, n2: n2.url, n3: n3.url }));
-    const views = new MemberPoller(clock, v2Adapter);
-    await views.query(urls);
+    const poller = new MemberPoller(clock, v2Adapter);
+    await poller.query(urls);
     const queryUntilTimeout = async (): Promise<unknown[]> => {
       const requestsReceived = Promise.all([n1.nextRequest(), n2.nextRequest(), n3.nextRequest()]);
-      const query = views.query(urls);
+      const query = poller.query(urls);
       await requestsReceived;
       await clock.advance(1_000);
       return [...(await query).values()];
     };
 
-    n1.isHeld = true;
-    n3.isHeld = true;
+    n1.isHanging = true;
+    n3.isHanging = true;
     n2.raft = { ...n2.raft, commit: 15 };
     const viewsWithLeader = await queryUntilTimeout();
     n2.raft = { ...n2.raft, term: 5, leader: null, role: 'candidate' };

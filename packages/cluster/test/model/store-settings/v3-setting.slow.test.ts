@@ -18,7 +18,7 @@ const baseSpec = { name: 'x', central: 1, workers: 1, cloudConfigs: {}, ignoreUn
 const v3Spec: ClusterSpec = { ...baseSpec, enableV3: true };
 /** The spec that an older version of Corral used when the v3 API was not requested. */
 const legacySpec: ClusterSpec = { ...baseSpec, enableV3: false };
-const specWithEnableV3 = (value: string): ClusterSpec => {
+const specWithV3DropIn = (value: string): ClusterSpec => {
   const dropIn = `[Service]\\nEnvironment=ETCD_ENABLE_V3=${value}`;
   const unit = `{name: etcd2.service, command: start, drop-ins: [{name: a.conf, content: "${dropIn}"}]}`;
   const central = { file: 'c.yaml', text: `#cloud-config\ncoreos: {units: [${unit}]}\n` };
@@ -39,12 +39,12 @@ describe('the v3 API of a new cluster', () => {
   });
 
   it('can be disabled by a cloud-config unless enableV3 is set', () => {
-    const customPlan = makePlan(specWithEnableV3('false'), planInputs).plan;
+    const customPlan = makePlan(specWithV3DropIn('false'), planInputs).plan;
 
     expect(servesV3(customPlan)).toBe(false);
     expect(listDifferences({ ...baseSpec, kept: ['central'] }, customPlan)).toEqual([]);
     expect(
-      servesV3(makePlan({ ...specWithEnableV3('false'), enableV3: true }, planInputs).plan),
+      servesV3(makePlan({ ...specWithV3DropIn('false'), enableV3: true }, planInputs).plan),
     ).toBe(true);
   });
 
@@ -86,7 +86,7 @@ describe('a cluster that was booted without the v3 API', () => {
   });
 
   it('reports no difference from --enable-v3 if its cloud-config enables the API', () => {
-    const customPlan = makePlan(specWithEnableV3('1'), planInputs).plan;
+    const customPlan = makePlan(specWithV3DropIn('1'), planInputs).plan;
 
     expect(servesV3(customPlan)).toBe(true);
     expect(listDifferences({ ...v3Spec, kept: ['central'] }, customPlan)).toEqual([]);

@@ -7,16 +7,19 @@ import { seededPrng, systemClock } from '@corral/kit';
 import { freePort } from '@corral/kit/testing';
 import { InlineFaultProxy } from '@corral/witness';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { passRule } from '../../../src/model/runtime/runtime.js';
+import { healthyLinkRule } from '../../../src/model/runtime/runtime.js';
 import { ClientProxy } from '../../../src/nodes/client-proxy/client-proxy.js';
 import type {
   ClientProxyDependencies,
   ClientProxyState,
 } from '../../../src/nodes/client-proxy/client-proxy.js';
 
-const openState: ClientProxyState = { isUp: true, there: passRule, back: passRule };
-const cutRule = { ...passRule, cut: true };
-const refusingState: ClientProxyState = { ...openState, there: { ...passRule, refuse: true } };
+const openState: ClientProxyState = { isUp: true, there: healthyLinkRule, back: healthyLinkRule };
+const cutRule = { ...healthyLinkRule, cut: true };
+const refusingState: ClientProxyState = {
+  ...openState,
+  there: { ...healthyLinkRule, refuse: true },
+};
 
 type Fixture = {
   readonly proxy: ClientProxy;

@@ -94,7 +94,7 @@ describe('development code for the discovery service', () => {
     const { discovery } = runtime;
     const discoveryWithoutDevDir = {
       url: discovery.url,
-      mayLag: discovery.mayLag,
+      canStartAfterNodes: discovery.canStartAfterNodes,
       start: () => discovery.start(),
       stop: () => discovery.stop(),
     };

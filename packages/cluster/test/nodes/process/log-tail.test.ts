@@ -14,11 +14,11 @@ describe('LogTail', () => {
   it('holds back a partial line that ends inside a multibyte character', async () => {
     const file = tempLogPath();
     const tail = new LogTail('n1', file);
-    const paddingBytes = Buffer.from('né\n');
+    const lineBytes = Buffer.from('né\n');
 
-    writeFileSync(file, Buffer.concat([Buffer.from('one\n'), paddingBytes.subarray(0, 2)]));
+    writeFileSync(file, Buffer.concat([Buffer.from('one\n'), lineBytes.subarray(0, 2)]));
     const first = await tail.more();
-    appendFileSync(file, paddingBytes.subarray(2));
+    appendFileSync(file, lineBytes.subarray(2));
     const second = await tail.more();
 
     expect([texts(first), texts(second), texts(await tail.more())]).toEqual([['one'], ['né'], []]);

@@ -10,7 +10,7 @@ import {
 } from '@corral/trials/faults';
 import type { NodeFaultKind } from '@corral/trials/faults';
 import { select, selection } from '../diagram/selection.js';
-import { Button, CopyableCommand, ErrorLine } from '../common/components.js';
+import { Button, CopyableCommand, ErrorMessage } from '../common/components.js';
 import { now, clusterState } from '../common/state.js';
 import { findNodeConditions, describeRole } from '../format/condition.js';
 import { formatDuration, formatRemaining } from '../format/time.js';
@@ -43,7 +43,7 @@ export function ActionPanel() {
         <NodeActions node={node} />
       )}
       <DurationSelect />
-      <ErrorLine error={actionError.value} />
+      <ErrorMessage error={actionError.value} />
       <LastCommand />
       <FaultList />
     </section>

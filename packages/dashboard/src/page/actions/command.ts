@@ -40,14 +40,18 @@ function toFaultArgs(spec: Fault): readonly (readonly string[])[] {
   if ('node' in spec) return [[spec.kind, spec.node]];
   if (!('links' in spec)) return [clusterFaults[spec.kind].command];
   if (spec.kind !== 'cut') {
-    return spec.links.map(({ from, to }) => [spec.kind, `${from}:${to}`, ...measureFlags(spec)]);
+    return spec.links.map(({ from, to }) => [
+      spec.kind,
+      `${from}:${to}`,
+      ...faultParameterFlags(spec),
+    ]);
   }
   const { left, right, isMutual } = getPartitionSides(spec.links);
   const groups = [left.join(','), '/', right.join(',')];
   return [['partition', ...groups, ...(isMutual ? [] : ['--one-way'])]];
 }
 
-function measureFlags(spec: LinkFault): readonly string[] {
+function faultParameterFlags(spec: LinkFault): readonly string[] {
   const amounts = getFaultParameters(spec);
   const nonZero = amounts.filter(([, amount]) => amount > 0);
   // The command requires at least one parameter flag, so keep the first one if all are zero.

@@ -73,7 +73,7 @@ export function EmptyState({ children }: { readonly children: ComponentChildren 
 }
 
 /** Shows an error and the commands that may fix it. Renders nothing if `error` is undefined or null. */
-export function ErrorLine({ error }: { readonly error: unknown }) {
+export function ErrorMessage({ error }: { readonly error: unknown }) {
   if (error === undefined || error === null) return null;
   const remedies = error instanceof ApiError ? error.remedies : [];
   return (
@@ -88,7 +88,7 @@ export function ErrorLine({ error }: { readonly error: unknown }) {
 
 /** A placeholder for a pending request. Shows the error if there is one. */
 export function Loading({ error }: { readonly error: unknown }) {
-  if (error !== undefined && error !== null) return <ErrorLine error={error} />;
+  if (error !== undefined && error !== null) return <ErrorMessage error={error} />;
   return <EmptyState>Loading …</EmptyState>;
 }
 

@@ -2,7 +2,7 @@
 // token, in order, and the free slots.
 import type { ClusterStatus } from '@corral/cluster';
 import type { Discovery } from '../../server/api-types.js';
-import { EmptyState, ErrorLine, Loading } from '../common/components.js';
+import { EmptyState, ErrorMessage, Loading } from '../common/components.js';
 import { clusterState } from '../common/state.js';
 import { Property } from './property.js';
 import { usePolling } from './use-polling.js';
@@ -34,7 +34,7 @@ export function DiscoveryPanel() {
           once all expected members have registered.
         </p>
       )}
-      <ErrorLine error={error} />
+      <ErrorMessage error={error} />
       <dl class="facts">
         <Property name="Token">{token}</Property>
         <Property name="URL">{url}</Property>

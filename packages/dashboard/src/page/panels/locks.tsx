@@ -2,7 +2,7 @@
 // machine that is stuck.
 import { shellQuote } from '@corral/kit/page';
 import type { Locks } from '../../server/api-types.js';
-import { CopyableCommand, ErrorLine, Loading } from '../common/components.js';
+import { CopyableCommand, ErrorMessage, Loading } from '../common/components.js';
 import { now, clusterState } from '../common/state.js';
 import { formatRemaining } from '../format/time.js';
 import { formatCorralCommand } from './corral-command.js';
@@ -13,7 +13,7 @@ export function LocksPanel() {
   if (locks === undefined) return <Loading error={error} />;
   return (
     <div class="panel">
-      <ErrorLine error={error} />
+      <ErrorMessage error={error} />
       {locks.every(({ holders }) => holders.length === 0) && (
         <p class="aside">
           Machines whose cloud-config has <code>reboot-strategy: etcd-lock</code> acquire the reboot

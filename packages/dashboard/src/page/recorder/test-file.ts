@@ -84,7 +84,7 @@ function generateStep(step: Step, context: ReplayContext): readonly string[] {
   const assignment =
     context.isHealedLater && step.fault !== null ? `const fault${step.fault} = ` : '';
   const leader = before.leader === null ? undefined : variables.getVariable(before.leader);
-  const isLeaderLost = hasCertainEffect(action) && context.next.leader !== before.leader;
+  const isLeaderLost = hasDeterministicEffect(action) && context.next.leader !== before.leader;
   const waits = generateWaits(step, context, isLeaderLost ? leader : undefined);
   return [...binding, `${assignment}await ${call};`, ...waits];
 }
@@ -97,7 +97,7 @@ function isRecovery(action: UserAction): boolean {
  * Whether the action takes down the same nodes on every run. Faults that only degrade a link can
  * have a different outcome each time.
  */
-function hasCertainEffect(action: UserAction): boolean {
+function hasDeterministicEffect(action: UserAction): boolean {
   if (action.kind === 'isolate') return true;
   if (action.kind === 'act') return action.action !== 'start';
   if (action.kind === 'heal') return false;
@@ -116,7 +116,7 @@ function generateWaits(
   lostLeader: string | undefined,
 ): readonly string[] {
   if (next.state === 'no-quorum' || next.leader === null) {
-    if (before.state === 'no-quorum' || !hasCertainEffect(action)) return [];
+    if (before.state === 'no-quorum' || !hasDeterministicEffect(action)) return [];
     return [
       `await cluster.waitFor.until('the loss of quorum', ({ state }) =>`,
       `  state === 'no-quorum' ? true : undefined,`,
@@ -182,7 +182,7 @@ function generateFaultCall(
     fields.push(`links: [${links.join(', ')}]`);
     fields.push(
       ...getFaultParameters(spec).map(
-        ([measure, amount]) => `${measure}: ${formatNumberLiteral(amount)}`,
+        ([parameter, amount]) => `${parameter}: ${formatNumberLiteral(amount)}`,
       ),
     );
   }

@@ -175,8 +175,8 @@ export type Box = {
 };
 
 /** Narrower boxes are hard to see and to click. */
-const widthMin = 5;
-const gapMin = 3;
+const boxWidthMinPx = 5;
+const boxGapMinPx = 3;
 
 /**
  * Converts a lane's items within a time range to boxes in pixels. Items that are too close together
@@ -195,13 +195,13 @@ export function layOutBoxes(
     if (itemEnd < from) continue;
     const x = Math.max(0, (item.from - from) * scale);
     const end = Math.min(width, (Math.min(itemEnd, to) - from) * scale);
-    const isSmall = end - x < widthMin;
+    const isSmall = end - x < boxWidthMinPx;
     const last = boxes.at(-1);
-    const isDense = last !== undefined && isSmall && x < last.x + last.width + gapMin;
-    if (isDense && (last.count > 1 || last.width <= widthMin)) {
-      const mergedWidth = Math.max(last.width, x + widthMin - last.x);
+    const isDense = last !== undefined && isSmall && x < last.x + last.width + boxGapMinPx;
+    if (isDense && (last.count > 1 || last.width <= boxWidthMinPx)) {
+      const mergedWidth = Math.max(last.width, x + boxWidthMinPx - last.x);
       boxes[boxes.length - 1] = { ...last, width: mergedWidth, count: last.count + 1 };
-    } else boxes.push({ x, width: Math.max(widthMin, end - x), item, count: 1 });
+    } else boxes.push({ x, width: Math.max(boxWidthMinPx, end - x), item, count: 1 });
   }
   return boxes;
 }

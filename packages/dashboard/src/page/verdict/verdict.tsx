@@ -3,7 +3,7 @@
 import { alarmAdvice, clearAlarmCommands } from '@corral/cluster/status';
 import { computed } from '@preact/signals';
 import { performAction } from '../actions/perform-action.js';
-import { Button, ErrorLine } from '../common/components.js';
+import { Button, ErrorMessage } from '../common/components.js';
 import { events, connectionError, now, clusterState } from '../common/state.js';
 import { buildHeadline } from '../format/condition.js';
 import type { Election } from '../format/election.js';
@@ -55,7 +55,7 @@ export function VerdictBanner() {
 function DisconnectedBanner() {
   return (
     <section class="verdict" data-state="lost" aria-label="Cluster health">
-      <ErrorLine error={connectionError.value} />
+      <ErrorMessage error={connectionError.value} />
       <p class="aside">
         {clusterState.value !== null && 'Showing the last known state. '}
         Trying to reconnect.

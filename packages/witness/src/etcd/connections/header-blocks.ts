@@ -39,7 +39,7 @@ export class HeaderBlocks {
    * Whether the receiver has asked for a smaller HPACK table. If so, the next block must announce
    * the new size, or the receiver closes the connection.
    */
-  isTableLowered = false;
+  isTableSizeReduced = false;
 
   /** Adds a HEADERS or CONTINUATION frame and its header block fragment. Returns the block once it is complete. */
   read(id: number, flags: number, frame: Buffer, fragment: Buffer): HeaderBlock | undefined {
@@ -72,14 +72,14 @@ export class HeaderBlocks {
 
   /** Prepares a HEADERS frame that the proxy built itself, and returns the frames to send to the receiver. */
   inject(frame: Buffer): readonly Buffer[] {
-    if (!this.isTableLowered) return [frame];
+    if (!this.isTableSizeReduced) return [frame];
     // This block empties the receiver's table, so later blocks must not refer to that table.
     this.#mustReencode = true;
     return prependTableReset([frame]);
   }
 
   #reencode(block: HeaderBlock): readonly Buffer[] {
-    return this.isTableLowered
+    return this.isTableSizeReduced
       ? prependTableReset(encodeWithoutTable(block))
       : encodeWithoutTable(block);
   }

@@ -84,7 +84,7 @@ export class Http2Relay {
    * Whether the member's first frame (the server preface) has arrived. Frames for the client are
    * queued until then, because the preface must come first (RFC 9113, 3.4).
    */
-  #hasPreface = false;
+  #hasServerPreface = false;
 
   constructor(connection: ProxiedConnection, run: EtcdRun, urlRewriter: MemberUrlRewriter) {
     this.#connection = connection;
@@ -99,7 +99,7 @@ export class Http2Relay {
       () => undefined,
       (type, flags, id, bytes, start, end) => {
         this.#onMemberFrame({ type, flags, id, bytes, start, end });
-        this.#hasPreface = true;
+        this.#hasServerPreface = true;
       },
     );
     memberReader.isOpen = true;
@@ -142,7 +142,7 @@ export class Http2Relay {
     const { client, member } = this.#connection;
     if (this.#toMember.length > 0) this.#connection.send(member, concatFrames(this.#toMember));
     this.#toMember = [];
-    if (!this.#hasPreface) return;
+    if (!this.#hasServerPreface) return;
     if (this.#toClient.length > 0) this.#connection.send(client, concatFrames(this.#toClient));
     this.#toClient = [];
     if (this.#isStopping) this.#connection.end();
@@ -160,7 +160,7 @@ export class Http2Relay {
       );
       if (block !== undefined) this.#onClientHeaders(block, stream);
     } else if (type === frameType.settings) {
-      this.#memberBlocks.isTableLowered ||= lowersTable(frame);
+      this.#memberBlocks.isTableSizeReduced ||= reducesTableSize(frame);
       this.#toMember.push(clampSettings(frame));
     } else if (type === frameType.windowUpdate && id === 0 && frame.end - frame.start === 4) {
       this.#onWindowUpdate(frame);
@@ -208,12 +208,12 @@ export class Http2Relay {
 
   #createStream(name: RpcName, block: HeaderBlock): GrpcStream {
     const token = findHeader(block, 'token') ?? findHeader(block, 'authorization');
-    const wantsLeader = findHeader(block, 'hasleader') === 'true';
+    const requiresLeader = findHeader(block, 'hasleader') === 'true';
     const source = {
       token,
       connection: this.#connection,
       isPooled: false,
-      requiresLeader: wantsLeader,
+      requiresLeader,
     };
     const contentType = findHeader(block, 'content-type') ?? 'application/grpc';
     return new GrpcStream(block.id, name, createCallObserver(name, this.#run, source), contentType);
@@ -267,8 +267,8 @@ export class Http2Relay {
       if (stream === undefined) this.#toClient.push(...this.#memberBlocks.forward(block));
       else this.#onMemberHeaders(block, stream);
     } else if (type === frameType.settings) {
-      this.#clientBlocks.isTableLowered ||= lowersTable(frame);
-      if (this.#hasPreface) this.#toClient.push(clampSettings(frame));
+      this.#clientBlocks.isTableSizeReduced ||= reducesTableSize(frame);
+      if (this.#hasServerPreface) this.#toClient.push(clampSettings(frame));
       else this.#toClient.unshift(clampSettings(frame));
     } else if (stream === undefined) {
       this.#toClient.push(getFrameBytes(frame));
@@ -402,10 +402,10 @@ function getHeaderFragment(frame: Frame): Buffer {
   return (frame.flags & frameFlag.priority) === 0 ? fragment : fragment.subarray(5);
 }
 
-function lowersTable({ bytes, start, end }: Frame): boolean {
+function reducesTableSize({ bytes, start, end }: Frame): boolean {
   for (let offset = start; offset + 6 <= end; offset += 6) {
-    const isTable = bytes.readUInt16BE(offset) === settingId.headerTableSize;
-    if (isTable && bytes.readUInt32BE(offset + 2) < tableBytesMax) return true;
+    const isTableSize = bytes.readUInt16BE(offset) === settingId.headerTableSize;
+    if (isTableSize && bytes.readUInt32BE(offset + 2) < tableBytesMax) return true;
   }
   return false;
 }

@@ -12,7 +12,7 @@ const formatsPerLease = 3;
 
 export class LeaseTracker {
   readonly #storeAdmin: StoreAdmin;
-  readonly #held = new Set<bigint>();
+  readonly #activeIds = new Set<bigint>();
   /** Lease IDs as they may appear in keys. IDs stay in this set after their lease has ended. */
   readonly #formattedIds = new Set<string>();
 
@@ -22,11 +22,11 @@ export class LeaseTracker {
 
   /** The number of leases that the application holds. */
   get size(): number {
-    return this.#held.size;
+    return this.#activeIds.size;
   }
 
   onGranted(id: bigint): void {
-    addAsNewest(this.#held, id, leasesMax);
+    addAsNewest(this.#activeIds, id, leasesMax);
     const hex = formatLeaseId(id);
     for (const text of [String(id), hex, hex.padStart(16, '0')]) {
       addAsNewest(this.#formattedIds, text, leasesMax * formatsPerLease);
@@ -34,11 +34,11 @@ export class LeaseTracker {
   }
 
   onRenewed(id: bigint): void {
-    if (this.#held.has(id)) this.onGranted(id);
+    if (this.#activeIds.has(id)) this.onGranted(id);
   }
 
   onEnded(id: bigint): void {
-    this.#held.delete(id);
+    this.#activeIds.delete(id);
   }
 
   /** Replaces each known lease ID in `key` with `{lease}`. */
@@ -55,7 +55,7 @@ export class LeaseTracker {
   async expire(token: string | undefined): Promise<ReadonlySet<bigint>> {
     const revoked = new Set<bigint>();
     const outcomes = await Promise.allSettled(
-      [...this.#held].map(async (id) => {
+      [...this.#activeIds].map(async (id) => {
         if (await this.#storeAdmin.revoke(id, token)) revoked.add(id);
         this.onEnded(id);
       }),

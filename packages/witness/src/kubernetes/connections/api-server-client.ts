@@ -42,7 +42,7 @@ export function frontProxyFlags(caFile: string): Readonly<Record<string, string>
  * identity. Dropping Accept-Encoding keeps responses uncompressed, so that the proxy can read watch
  * events.
  */
-const strippedHeaders = /^(x-remote-|(host|expect|content-length|accept-encoding)$)/;
+const strippedHeaderPattern = /^(x-remote-|(host|expect|content-length|accept-encoding)$)/;
 /** Shorter than the server's idle timeout of 90 s, so that no request uses a connection that is being closed. */
 const idleTimeoutMs = 30_000;
 const conflictUser: User = { name: 'corral', groups: ['system:masters'] };
@@ -79,7 +79,7 @@ export class ApiServerClient {
     extraHeaders: OutgoingHttpHeaders,
   ): RequestOptions {
     const forwardedHeaders = Object.entries(headers).filter(
-      ([name]) => !strippedHeaders.test(name),
+      ([name]) => !strippedHeaderPattern.test(name),
     );
     const toLatin1 = (value: string): string => Buffer.from(value).toString('latin1');
     const userHeaders = user && {

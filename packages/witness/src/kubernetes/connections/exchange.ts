@@ -40,7 +40,7 @@ export class Exchange {
    * Whether a simulated restart aborts this request. True for the operator's requests, and false
    * for the test's.
    */
-  mayFail = false;
+  abortsOnRestart = false;
 
   constructor(forwarded: ForwardedRequest, response: ServerResponse, context: ExchangeContext) {
     this.#request = forwarded;
@@ -105,7 +105,7 @@ export class Exchange {
     this.#clientGone.signal.throwIfAborted();
     const [entry, action] = run.interceptRequest(call);
     if (entry === undefined) return this.#forwardUnrecorded(body);
-    this.mayFail = entry.isSpared !== true;
+    this.abortsOnRestart = entry.isSpared !== true;
     this.#clientGone.signal.addEventListener('abort', () => run.onAbandoned(entry));
     try {
       await action?.ready;
@@ -160,7 +160,7 @@ export class Exchange {
   async #forwardWatch(call: ApiCall, entry: RequestEntry, body: Buffer): Promise<void> {
     const { run, transport } = this.#context;
     const { apiRequest } = call;
-    const oldest = run.findExpiryVersion(apiRequest);
+    const oldest = run.findOldestVersionIfExpired(apiRequest);
     if (oldest !== undefined) {
       entry.answer = '410 Expired';
       transport.failWatch(createExpiredStatus(apiRequest, oldest));

@@ -5,10 +5,10 @@
 export type Headers = Readonly<Record<string, string | string[]>>;
 
 /** Hop-by-hop headers and HTTP/2 pseudo-headers, which apply to one connection only. */
-const hopHeaders =
+const hopByHopHeaderPattern =
   /^(:|(connection|keep-alive|proxy-connection|te|transfer-encoding|upgrade|http2-settings)$)/;
 /** Headers that HTTP allows only once. Node's HTTP/2 module throws on a second value. */
-const singleValued =
+const singleValueHeaderPattern =
   /^(access-control-(allow-credentials|max-age|request-method)|age|(proxy-)?authorization|content-(encoding|language|length|location|md5|range|type)|date|dnt|etag|expires|from|host|if-.+|last-modified|location|max-forwards|range|referer|retry-after|tk|upgrade-insecure-requests|user-agent|x-content-type-options)$/;
 
 /** Returns the headers to forward, which are all except the hop-by-hop headers. */
@@ -21,9 +21,9 @@ export function getEndToEndHeaders({
   for (let i = 0; i < rawHeaders.length; i += 2) {
     const [name = '', value = ''] = [rawHeaders[i]?.toLowerCase(), rawHeaders[i + 1]];
     const existing = headers.get(name);
-    if (hopHeaders.test(name)) continue;
+    if (hopByHopHeaderPattern.test(name)) continue;
     if (existing === undefined) headers.set(name, value);
-    else if (!singleValued.test(name)) headers.set(name, [existing, value].flat());
+    else if (!singleValueHeaderPattern.test(name)) headers.set(name, [existing, value].flat());
   }
   return Object.fromEntries(headers);
 }

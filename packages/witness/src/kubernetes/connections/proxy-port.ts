@@ -107,7 +107,7 @@ export class ProxyPort {
    */
   #restart(run: KubernetesRun): void {
     if (run.sharesPortWithTest) {
-      for (const exchange of this.#exchanges.keys()) if (exchange.mayFail) exchange.abort();
+      for (const exchange of this.#exchanges.keys()) if (exchange.abortsOnRestart) exchange.abort();
       return;
     }
     this.#stopListening();

@@ -191,7 +191,7 @@ export class KubernetesRun extends Run {
    * Returns the oldest available resource version if the watch starts from an older, expired one.
    * Otherwise returns undefined.
    */
-  findExpiryVersion({ resource, query }: ApiRequest): bigint | undefined {
+  findOldestVersionIfExpired({ resource, query }: ApiRequest): bigint | undefined {
     const startVersion = query.get('resourceVersion') ?? '';
     if (!/^[1-9]\d*$/.test(startVersion) || query.get('sendInitialEvents') === 'true')
       return undefined;

@@ -94,10 +94,11 @@ export class TestPauser {
     // If all watches have ended and no fault is still in effect, the operator has been shut down.
     const isStopped = faultEnd < Infinity && findWatchesEnd(requests) < Infinity;
     if (isStopped || requests.every(({ sort }) => sort !== 'watch')) return -Infinity;
-    const endOf = ({ sort, at, endedAt = Infinity }: KubernetesRequestRecord): number =>
+    const getEndTime = ({ sort, at, endedAt = Infinity }: KubernetesRequestRecord): number =>
       sort === 'watch' || sort === 'event' ? at : endedAt;
     return requests.reduce(
-      (last, request) => (isBackgroundResource(request) ? last : Math.max(last, endOf(request))),
+      (last, request) =>
+        isBackgroundResource(request) ? last : Math.max(last, getEndTime(request)),
       faultEnd,
     );
   }

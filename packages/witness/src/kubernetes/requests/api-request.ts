@@ -24,7 +24,7 @@ const verbsByMethod: Readonly<Record<string, Verb>> = {
   PATCH: 'patch',
   DELETE: 'delete',
 };
-const resourcePath =
+const resourcePathPattern =
   /^(?<api>\/api\/[^/]+|\/apis\/(?<group>[^/]+)\/[^/]+)(?<watch>\/watch)?\/(?<rest>.+?)\/?$/;
 /** The subresources of a Namespace object. In a URL, they look like resources within that namespace. */
 const namespaceSubresources = ['status', 'finalize'];
@@ -32,7 +32,8 @@ const namespaceSubresources = ['status', 'finalize'];
 /** Returns undefined for requests that are not about objects, such as discovery, health checks and schemas. */
 export function parseRequest(method: string, target: string): ApiRequest | undefined {
   const queryStart = target.includes('?') ? target.indexOf('?') : target.length;
-  const { api, group, watch, rest } = resourcePath.exec(target.slice(0, queryStart))?.groups ?? {};
+  const { api, group, watch, rest } =
+    resourcePathPattern.exec(target.slice(0, queryStart))?.groups ?? {};
   if (rest === undefined) return undefined;
   const query = new URLSearchParams(target.slice(queryStart + 1));
   const parts = rest.split('/');

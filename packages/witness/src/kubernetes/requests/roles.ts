@@ -69,12 +69,12 @@ export function inferRoles(
     );
   const isShared = (caller: Caller): boolean =>
     mayBeTest(caller) && !usesDirect && !hasDistinctAgent(caller);
-  const namesOf = (callers: readonly Caller[]): readonly string[] =>
+  const toNames = (callers: readonly Caller[]): readonly string[] =>
     callers.map(({ name }) => name);
   return {
-    operators: namesOf(operators),
-    shared: namesOf(operators.filter(isShared)),
-    others: namesOf(distinctCallers(candidates).filter((caller) => !isOperator(caller))),
+    operators: toNames(operators),
+    shared: toNames(operators.filter(isShared)),
+    others: toNames(distinctCallers(candidates).filter((caller) => !isOperator(caller))),
     isOperator,
     isInTest: nameFragment === undefined && watchers.some(mayBeTest),
   };

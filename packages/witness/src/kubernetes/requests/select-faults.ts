@@ -38,12 +38,12 @@ export function selectFaults(
 ): FaultSelection {
   const namer = new RequestNamer(vocabulary);
   const numberedRuns = runs.map((run) => numberOperatorRequests(run, namer, roles));
-  const idOf = ({ name, count }: NumberedRequest): string => `${name}#${count}`;
-  const ids = numberedRuns.map((run) => new Set(run.map(idOf)));
+  const getRequestId = ({ name, count }: NumberedRequest): string => `${name}#${count}`;
+  const ids = numberedRuns.map((run) => new Set(run.map(getRequestId)));
   // How often an operator reconciles depends on timing, so only requests that occurred in every run
   // are expected to recur.
   const stableRequests = (numberedRuns.at(-1) ?? []).filter((request) =>
-    ids.every((run) => run.has(idOf(request))),
+    ids.every((run) => run.has(getRequestId(request))),
   );
   const candidates = stableRequests.filter(
     (request) => !isBackgroundResource(request) && !isEnvtestSetup(request, stableRequests),
@@ -67,7 +67,7 @@ export function selectFaults(
       ...races.flatMap((faults) => faults.slice(0, 1)),
     ],
     similar: [
-      ...classes.flatMap(({ others }) => others),
+      ...classes.flatMap(({ remaining }) => remaining),
       ...races.flatMap((faults) => faults.slice(1)),
       ...rules
         .flatMap((rule) => groupFaults(rule, cleanupRequests))
@@ -186,17 +186,17 @@ function groupFaults(
   requests: readonly NumberedRequest[],
 ): readonly {
   readonly boundaries: readonly RequestFault[];
-  readonly others: readonly RequestFault[];
+  readonly remaining: readonly RequestFault[];
 }[] {
   const classes = groupBy(requests.filter(appliesTo), (request) =>
     groupsByType ? request.sort : request.class,
   );
   return classes.map((members) => {
     const faults = members.map(({ name, count }): RequestFault => ({ name, count, kind }));
-    if (groupsByType) return { boundaries: faults.slice(-1), others: [] };
+    if (groupsByType) return { boundaries: faults.slice(-1), remaining: [] };
     return {
       boundaries: [...faults.slice(0, 1), ...faults.slice(1).slice(-1)],
-      others: faults.slice(1, -1),
+      remaining: faults.slice(1, -1),
     };
   });
 }

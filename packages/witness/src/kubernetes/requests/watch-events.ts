@@ -18,9 +18,9 @@ type Encoding = {
   readonly read: (event: Buffer) => EventFields;
 };
 
-const lengthBytes = 4;
+const lengthPrefixBytes = 4;
 /** The length of the `k8s\0` prefix of an encoded object. */
-const magicBytes = 4;
+const magicPrefixLength = 4;
 
 const jsonEncoding: Encoding = {
   firstEventLength: (bytes) => (bytes.includes(10) ? bytes.indexOf(10) + 1 : undefined),
@@ -34,15 +34,16 @@ const jsonEncoding: Encoding = {
 
 const protobufEncoding: Encoding = {
   firstEventLength(bytes) {
-    const length = bytes.length < lengthBytes ? Infinity : lengthBytes + bytes.readUInt32BE();
+    const length =
+      bytes.length < lengthPrefixBytes ? Infinity : lengthPrefixBytes + bytes.readUInt32BE();
     return length <= bytes.length ? length : undefined;
   },
-  read: (framed) => readProtobuf(framed.subarray(lengthBytes)),
+  read: (framed) => readProtobuf(framed.subarray(lengthPrefixBytes)),
 };
 
 function readProtobuf(event: Buffer): EventFields {
   // Every object kind has its metadata in field 1.
-  const metadata = findField(findField(findField(event, 2, 1)?.subarray(magicBytes), 2), 1);
+  const metadata = findField(findField(findField(event, 2, 1)?.subarray(magicPrefixLength), 2), 1);
   const readString = (number: number): string | undefined =>
     findField(metadata, number)?.toString() || undefined;
   const type = findField(event, 1)?.toString() ?? '';

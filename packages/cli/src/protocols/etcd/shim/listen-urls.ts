@@ -18,15 +18,15 @@ export function readClientPorts(settings: Settings): readonly number[] {
  * addresses.
  */
 export async function rewriteBlockedWildcards(settings: Settings): Promise<SettingOverrides> {
-  const changes: Record<string, string> = {};
+  const overrides: Record<string, string> = {};
   for (const name of ['listen-client-urls', 'listen-peer-urls']) {
     const configured = settings.get(name);
     if (configured === undefined) continue;
     const urls: string[] = [];
     for (const url of configured.split(',')) urls.push(await rewriteIfBlocked(url));
-    if (urls.join() !== configured) changes[name] = [...new Set(urls)].join();
+    if (urls.join() !== configured) overrides[name] = [...new Set(urls)].join();
   }
-  return changes;
+  return overrides;
 }
 
 /**

@@ -7,7 +7,7 @@ import { clusterNetwork } from '../../../model/plan/addresses.js';
 import { nameFlag } from '../../../model/status/missing-nodes.js';
 import { nodeUrls } from '../../../model/store-settings/store-urls.js';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
-import { passRule } from '../../../model/runtime/runtime.js';
+import { healthyLinkRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
 import type { ExecResult } from '../exec/exec.js';
 import { filterScript, isDelayed, trafficScript } from './packet-filter.js';
@@ -51,7 +51,7 @@ export class DockerLinks {
   /** Sets the rule of a link. Throws ClusterError E_FAULT_UNAVAILABLE if the kernel does not support it. */
   async setRule(link: DirectedLink, rule: LinkRule): Promise<void> {
     if (isDelayed(rule)) await this.#checkDelaySupport(link);
-    if (rule === passRule) this.#rules.delete(linkKey(link));
+    if (rule === healthyLinkRule) this.#rules.delete(linkKey(link));
     else this.#rules.set(linkKey(link), rule);
     await Promise.all([this.apply(link.from), this.apply(link.to)]);
   }
@@ -62,7 +62,7 @@ export class DockerLinks {
    */
   async setClientLoss(link: DirectedLink, lossRatio: number): Promise<void> {
     if (lossRatio === (this.#rules.get(linkKey(link))?.lossRatio ?? 0)) return;
-    await this.setRule(link, lossRatio === 0 ? passRule : { ...passRule, lossRatio });
+    await this.setRule(link, lossRatio === 0 ? healthyLinkRule : { ...healthyLinkRule, lossRatio });
   }
 
   /** Applies all the rules that involve `node`. Also works for a node that has just started. */
@@ -133,12 +133,12 @@ export class DockerLinks {
   async probe({ from, to }: DirectedLink): Promise<LinkProbe> {
     const [source, target] = [this.#getNode(from), this.#getNode(to)];
     const targetUrl = memberUrl(target);
-    if (targetUrl !== undefined) return this.#dial(source, targetUrl);
+    if (targetUrl !== undefined) return this.#probeUrl(source, targetUrl);
     const sourceUrl = memberUrl(source);
-    return sourceUrl === undefined ? 'refused' : this.#dial(target, sourceUrl);
+    return sourceUrl === undefined ? 'refused' : this.#probeUrl(target, sourceUrl);
   }
 
-  async #dial(from: NodePlan, url: string): Promise<LinkProbe> {
+  async #probeUrl(from: NodePlan, url: string): Promise<LinkProbe> {
     const script = `curl -s -o /dev/null --max-time ${probeTimeoutSeconds} ${url}/version`;
     const result = await this.#options.run(from.name, script);
     if (result === undefined) return 'silent';

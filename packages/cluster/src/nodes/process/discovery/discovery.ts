@@ -42,7 +42,7 @@ export class ClusterDiscovery implements DiscoveryHandle {
   }
 
   /** Nodes must not start before this service, because they are given its proxy's port when they start. */
-  readonly mayLag = false;
+  readonly canStartAfterNodes = false;
 
   /** The service's URL, or undefined while it is stopped. */
   get url(): string | undefined {

@@ -27,19 +27,19 @@ export function escapesRoot(root: string, link: string): boolean {
 export function findEscapingLink(
   root: string,
   hostPath: string,
-  seen = new Set<string>(),
+  visited = new Set<string>(),
 ): { readonly link: string; readonly to: string } | undefined {
-  if (seen.has(hostPath) || !pathExists(hostPath)) return undefined;
-  seen.add(hostPath);
+  if (visited.has(hostPath) || !pathExists(hostPath)) return undefined;
+  visited.add(hostPath);
   const stats = lstatSync(hostPath);
   if (stats.isSymbolicLink()) {
     const link = `/${relative(root, hostPath)}`;
     if (escapesRoot(root, hostPath)) return { link, to: readlinkSync(hostPath) };
-    return findEscapingLink(root, resolveInRoot(root, link), seen);
+    return findEscapingLink(root, resolveInRoot(root, link), visited);
   }
   if (!stats.isDirectory()) return undefined;
   for (const name of readdirSync(hostPath)) {
-    const escape = findEscapingLink(root, join(hostPath, name), seen);
+    const escape = findEscapingLink(root, join(hostPath, name), visited);
     if (escape !== undefined) return escape;
   }
   return undefined;

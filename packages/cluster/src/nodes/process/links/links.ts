@@ -4,8 +4,8 @@ import type { Clock, Prng } from '@corral/kit';
 import type { DirectedLink } from '@corral/trials';
 import { linkAddress } from '../../../model/plan/addresses.js';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
-import { nodeUrls, portsOf } from '../../../model/store-settings/store-urls.js';
-import { passRule } from '../../../model/runtime/runtime.js';
+import { nodeUrls, listPorts } from '../../../model/store-settings/store-urls.js';
+import { healthyLinkRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
 import { fleetReportsPort } from '../environment/node-environment.js';
 import { LinkRelay } from './relay.js';
@@ -54,7 +54,7 @@ export class ProcessLinks {
 
   /** Sets the rule for the bytes that flow from `from` to `to`, whichever side opened the connection. */
   async setRule(link: DirectedLink, rule: LinkRule): Promise<void> {
-    if (rule === passRule) this.#rules.delete(linkKey(link));
+    if (rule === healthyLinkRule) this.#rules.delete(linkKey(link));
     else this.#rules.set(linkKey(link), rule);
     await this.#applyRules(link);
     await this.#applyRules({ from: link.to, to: link.from });
@@ -91,7 +91,7 @@ export class ProcessLinks {
       const link = { from: source.name, to: target.name };
       const key = relayKey(link, service);
       requiredKeys.add(key);
-      const ports = service === 'store' ? portsOf(nodeUrls(target)) : [fleetReportsPort];
+      const ports = service === 'store' ? listPorts(nodeUrls(target)) : [fleetReportsPort];
       const existing = this.#relays.get(key);
       if (existing?.serves(ports) === true) continue;
       existing?.close();
@@ -138,8 +138,8 @@ export class ProcessLinks {
   }
 
   async #applyRules({ from, to }: DirectedLink): Promise<void> {
-    const forward = this.#rules.get(linkKey({ from, to })) ?? passRule;
-    const backward = this.#rules.get(linkKey({ from: to, to: from })) ?? passRule;
+    const forward = this.#rules.get(linkKey({ from, to })) ?? healthyLinkRule;
+    const backward = this.#rules.get(linkKey({ from: to, to: from })) ?? healthyLinkRule;
     await Promise.all(
       this.#relaysOnLink({ from, to }).map((relay) => relay.setRules(forward, backward)),
     );

@@ -6,7 +6,7 @@ import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import { resetConnection, setPauseAwareTimer, systemErrorCode } from '@corral/kit';
 import type { Clock, Prng, Timer } from '@corral/kit';
-import { passRule } from '../../../model/runtime/runtime.js';
+import { healthyLinkRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
 import { RelayedConnection } from '../../relay/relayed-connection.js';
 
@@ -35,8 +35,8 @@ export class LinkRelay {
   /** Connections that were accepted during a cut. They receive nothing, and are reset when the cut heals. */
   readonly #stalledSockets = new Set<Socket>();
   #servers: Server[] = [];
-  #forward: LinkRule = passRule;
-  #backward: LinkRule = passRule;
+  #forward: LinkRule = healthyLinkRule;
+  #backward: LinkRule = healthyLinkRule;
   #isTargetUp = false;
 
   constructor(options: RelayOptions) {

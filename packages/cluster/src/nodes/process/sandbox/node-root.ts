@@ -189,26 +189,28 @@ function prepareCodeMounts(
   sandboxDir: string,
 ): { readonly programPaths: ProgramPaths; readonly mounts: readonly Mount[] } {
   const programPaths: Record<string, string> = {};
-  const sourcesByPart = new Map<string, string>();
+  const sourcesByTarget = new Map<string, string>();
   for (const [name, file] of Object.entries(programs)) {
     // A program without a node_modules directory above it is a self-contained bundle.
     const modulesRoot = findModulesRoot(file);
     const base = modulesRoot ?? dirname(dirname(file));
     const [topDir = ''] = relative(base, file).split(sep);
-    for (const part of modulesRoot === undefined ? [topDir] : new Set(['node_modules', topDir])) {
-      sourcesByPart.set(join('code', part), join(base, part));
+    for (const subdir of modulesRoot === undefined ? [topDir] : new Set(['node_modules', topDir])) {
+      sourcesByTarget.set(join('code', subdir), join(base, subdir));
     }
     programPaths[name] = join(runtimeDir, 'code', relative(base, file));
   }
-  for (const part of [...sourcesByPart.keys(), 'dev']) {
-    mkdirSync(join(sandboxDir, 'own', part), { recursive: true });
+  for (const subdir of [...sourcesByTarget.keys(), 'dev']) {
+    mkdirSync(join(sandboxDir, 'own', subdir), { recursive: true });
   }
   touch(join(sandboxDir, 'own', 'node'));
   return {
     programPaths,
     mounts: [
       bindReadOnly(nodeBinary, join(runtimeDirPath, 'node')),
-      ...[...sourcesByPart].map(([part, from]) => bindReadOnly(from, join(runtimeDirPath, part))),
+      ...[...sourcesByTarget].map(([subdir, from]) =>
+        bindReadOnly(from, join(runtimeDirPath, subdir)),
+      ),
     ],
   };
 }

@@ -27,10 +27,10 @@ async function runInContainer(
 }
 
 describe.runIf(containers !== undefined)('the node image', () => {
-  let name = '';
+  let containerId = '';
   /** Runs a script in a container of the image that has not booted, and returns its output. */
   const shell = async (script: string): Promise<string> =>
-    (await runInContainer(name, ['sh', '-c', script])).output.trim();
+    (await runInContainer(containerId, ['sh', '-c', script])).output.trim();
 
   beforeAll(async () => {
     const container = await containers!.engine.docker.createContainer({
@@ -38,7 +38,7 @@ describe.runIf(containers !== undefined)('the node image', () => {
       Entrypoint: ['sleep', 'infinity'],
       HostConfig: { NetworkMode: 'none' },
     });
-    name = container.id;
+    containerId = container.id;
     await container.start();
     return () => container.remove({ force: true });
   });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { filterTable, hookScript } from '../../../../src/nodes/docker/links/packet-filter.js';
-import { passRule } from '../../../../src/model/runtime/runtime.js';
+import { healthyLinkRule } from '../../../../src/model/runtime/runtime.js';
 import { detectContainerSupport } from '../detect-containers.js';
 import { startStandaloneNode } from './standalone-node.js';
 import type { StandaloneNode } from './standalone-node.js';
@@ -48,7 +48,7 @@ const recipes: Readonly<Record<string, Recipe>> = {
       // After iptables-restore, Corral's current link cut must still be in place, ahead of all
       // other rules. An old cut that was saved in the rules file must not come back.
       const cutTable = (peer: string): string =>
-        filterTable([{ peer, out: { ...passRule, cut: true }, in: undefined }], '10.0.0.1');
+        filterTable([{ peer, out: { ...healthyLinkRule, cut: true }, in: undefined }], '10.0.0.1');
       const script = `iptables-restore -n <<'END'\n${cutTable('10.0.0.8')}END\n${hookScript}
         iptables-save -t filter >/var/lib/iptables/rules-save; systemctl restart iptables-restore
         iptables-restore -n <<'END'\n${cutTable('10.0.0.9')}END\nsystemctl restart iptables-restore`;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { DockerLinks } from '../../../../src/nodes/docker/links/links.js';
 import type { DockerLinksOptions } from '../../../../src/nodes/docker/links/links.js';
-import { passRule } from '../../../../src/model/runtime/runtime.js';
+import { healthyLinkRule } from '../../../../src/model/runtime/runtime.js';
 import { createTempDir } from '../../../support/temp-dir.js';
 import { testPlan } from '../../../support/plan.js';
 
@@ -23,7 +23,7 @@ it('rejects a delay without changing links if the kernel lacks netem', async () 
     },
   });
 
-  const result = links.setRule({ from: 'n1', to: 'n2' }, { ...passRule, delayMs: 50 });
+  const result = links.setRule({ from: 'n1', to: 'n2' }, { ...healthyLinkRule, delayMs: 50 });
 
   await expect(result).rejects.toMatchObject({
     code: 'E_FAULT_UNAVAILABLE',
@@ -98,7 +98,7 @@ function kernelWithoutMacMatch(routes: string): { readonly run: DockerLinksOptio
 }
 
 it('can cut a link without MAC matching only if no container traffic is routed', async () => {
-  const cutRule = { ...passRule, cut: true };
+  const cutRule = { ...healthyLinkRule, cut: true };
   const link = { from: 'n1', to: 'n2' };
   const linksWithoutRoutes = new DockerLinks({ plan, ...kernelWithoutMacMatch('') });
   const routes = '10.1.2.0/24 via 10.0.0.2';

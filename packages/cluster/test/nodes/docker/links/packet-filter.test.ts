@@ -1,10 +1,10 @@
 // Tests the iptables-restore and tc input that is generated for link rules.
 import { describe, expect, it } from 'vitest';
 import { filterTable, trafficScript } from '../../../../src/nodes/docker/links/packet-filter.js';
-import { passRule } from '../../../../src/model/runtime/runtime.js';
+import { healthyLinkRule } from '../../../../src/model/runtime/runtime.js';
 import type { LinkRule } from '../../../../src/model/runtime/runtime.js';
 
-const rule = (overrides: Partial<LinkRule>): LinkRule => ({ ...passRule, ...overrides });
+const rule = (overrides: Partial<LinkRule>): LinkRule => ({ ...healthyLinkRule, ...overrides });
 const [nodeAddress, peer] = ['10.213.0.1', '10.213.0.2'];
 
 describe('filterTable', () => {

@@ -8,9 +8,9 @@ import type { Clock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { LinkRelay } from '../../../../src/nodes/process/links/relay.js';
-import { passRule } from '../../../../src/model/runtime/runtime.js';
+import { healthyLinkRule } from '../../../../src/model/runtime/runtime.js';
 
-const cutRule = { ...passRule, cut: true };
+const cutRule = { ...healthyLinkRule, cut: true };
 
 let lastOctet = 10;
 
@@ -20,8 +20,8 @@ let lastOctet = 10;
  */
 async function startEchoBehindRelay({
   clock = systemClock,
-  isMute = false,
-}: { readonly clock?: Clock; readonly isMute?: boolean } = {}): Promise<{
+  isSilent = false,
+}: { readonly clock?: Clock; readonly isSilent?: boolean } = {}): Promise<{
   readonly relay: LinkRelay;
   readonly targets: Socket[];
   /** Resolves once the server has received data on `count` connections. */
@@ -34,7 +34,7 @@ async function startEchoBehindRelay({
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     targets.push(socket);
     socket.on('error', () => undefined);
-    if (!isMute) socket.pipe(socket);
+    if (!isSilent) socket.pipe(socket);
     else socket.once('data', () => events.emit('request'));
   });
   server.listen({ host: '127.0.0.1', port: 0 });
@@ -134,7 +134,7 @@ describe('LinkRelay', () => {
     for (const part of ['b', 'c', 'd']) client.socket.write(part);
     await waitForRoundTrips(healthyLink.dial);
     const receivedDuringCut = client.received;
-    await relay.setRules(passRule, passRule);
+    await relay.setRules(healthyLinkRule, healthyLinkRule);
     await client.waitForText('abcd');
 
     expect(receivedDuringCut).toBe('a');
@@ -148,14 +148,14 @@ describe('LinkRelay', () => {
     client.socket.write('a');
     await client.waitForText('a');
 
-    await relay.setRules(cutRule, passRule);
+    await relay.setRules(cutRule, healthyLinkRule);
     client.socket.write('lost?');
     targets[0]?.write('from the target');
     await client.waitForText('afrom the target');
     await waitForRoundTrips(healthyLink.dial);
 
     expect(client.received).toBe('afrom the target');
-    await relay.setRules(passRule, passRule);
+    await relay.setRules(healthyLinkRule, healthyLinkRule);
     await client.waitForText('afrom the targetlost?');
   });
 
@@ -170,7 +170,7 @@ describe('LinkRelay', () => {
     targets[0]?.destroy();
     await waitForRoundTrips(healthyLink.dial);
     const closeStateDuringCut = client.closeState;
-    await relay.setRules(passRule, passRule);
+    await relay.setRules(healthyLinkRule, healthyLinkRule);
     await client.closePromise;
 
     expect(closeStateDuringCut).toBe('no');
@@ -185,7 +185,7 @@ describe('LinkRelay', () => {
     client.socket.write('anybody?');
     await waitForRoundTrips(healthyLink.dial);
     const { received, closeState } = client;
-    await relay.setRules(passRule, passRule);
+    await relay.setRules(healthyLinkRule, healthyLinkRule);
     await client.closePromise;
 
     expect([received, closeState]).toEqual(['', 'no']);
@@ -195,7 +195,7 @@ describe('LinkRelay', () => {
 
   it('applies the delay and preserves order despite jitter', async () => {
     const { relay, dial } = await startEchoBehindRelay();
-    const slowRule = { ...passRule, delayMs: 20, jitterMs: 20 };
+    const slowRule = { ...healthyLinkRule, delayMs: 20, jitterMs: 20 };
     await relay.setRules(slowRule, slowRule);
     const client = await dial();
     const messages = Array.from({ length: 50 }, (_, i) => `<${i}>`);
@@ -209,7 +209,7 @@ describe('LinkRelay', () => {
 
   it('does not delay the opposite direction of a slow link', async () => {
     const { relay, targets, dial } = await startEchoBehindRelay();
-    await relay.setRules({ ...passRule, delayMs: 60_000 }, passRule);
+    await relay.setRules({ ...healthyLinkRule, delayMs: 60_000 }, healthyLinkRule);
     const client = await dial();
     client.socket.write('takes a minute');
     await poll(() => Promise.resolve(targets[0]), {
@@ -224,7 +224,7 @@ describe('LinkRelay', () => {
 
   it('throttles data to the configured rate', async () => {
     const { relay, dial } = await startEchoBehindRelay();
-    await relay.setRules({ ...passRule, bytesPerSecond: 100_000 }, passRule);
+    await relay.setRules({ ...healthyLinkRule, bytesPerSecond: 100_000 }, healthyLinkRule);
     const client = await dial();
     const text = 'x'.repeat(5_000);
 
@@ -237,7 +237,7 @@ describe('LinkRelay', () => {
 
   it('applies backpressure to the writer once its queue is full', async () => {
     const { relay, targets, dial } = await startEchoBehindRelay();
-    await relay.setRules({ ...passRule, delayMs: 3_600_000 }, passRule);
+    await relay.setRules({ ...healthyLinkRule, delayMs: 3_600_000 }, healthyLinkRule);
     const client = await dial();
     const chunk = Buffer.alloc(1024 * 1024);
 
@@ -258,7 +258,10 @@ describe('LinkRelay', () => {
 
   it('reports the link as working even if the store responds slowly', async () => {
     const clock = new ManualClock();
-    const { relay, targets, waitForRequests } = await startEchoBehindRelay({ clock, isMute: true });
+    const { relay, targets, waitForRequests } = await startEchoBehindRelay({
+      clock,
+      isSilent: true,
+    });
 
     const bothRequests = waitForRequests(2);
     const probing = relay.probe();
@@ -270,7 +273,7 @@ describe('LinkRelay', () => {
   });
 
   it('reports the link as working even if the event loop was blocked', async () => {
-    const { relay, targets, waitForRequests } = await startEchoBehindRelay({ isMute: true });
+    const { relay, targets, waitForRequests } = await startEchoBehindRelay({ isSilent: true });
 
     const bothRequests = waitForRequests(2);
     const probing = relay.probe();
@@ -289,11 +292,11 @@ describe('LinkRelay', () => {
 
   it('refuses connections while the refuse rule is set', async () => {
     const { relay, dial } = await startEchoBehindRelay();
-    const refuseRule = { ...passRule, refuse: true };
+    const refuseRule = { ...healthyLinkRule, refuse: true };
 
-    await relay.setRules(refuseRule, passRule);
+    await relay.setRules(refuseRule, healthyLinkRule);
     await expect(dial()).rejects.toThrow('ECONNREFUSED');
-    await relay.setRules(passRule, passRule);
+    await relay.setRules(healthyLinkRule, healthyLinkRule);
     const client = await dial();
     client.socket.write('a');
 
@@ -303,7 +306,7 @@ describe('LinkRelay', () => {
   it('keeps applying a refuse rule when the target comes up', async () => {
     const { relay, dial } = await startEchoBehindRelay();
     relay.markDown();
-    await relay.setRules({ ...passRule, refuse: true }, passRule);
+    await relay.setRules({ ...healthyLinkRule, refuse: true }, healthyLinkRule);
 
     await relay.markUp();
 

@@ -1,7 +1,7 @@
 // The form that edits a key's value. If another client changes the key meanwhile, the form shows
 // the conflict instead of overwriting the change.
 import { useSignal } from '@preact/signals';
-import { Button, ErrorLine } from '../../common/components.js';
+import { Button, ErrorMessage } from '../../common/components.js';
 import { browserClock } from '../../common/clock.js';
 import type { Change } from './change.js';
 import { Form, TtlField, ValueField } from './fields.js';
@@ -72,7 +72,7 @@ export function EditKey({ item, isDeleted, onChange, onDone }: EditKeyProps) {
           </div>
         </div>
       ) : (
-        <ErrorLine error={error.value} />
+        <ErrorMessage error={error.value} />
       )}
     </Form>
   );

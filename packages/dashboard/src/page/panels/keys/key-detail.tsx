@@ -2,7 +2,7 @@
 import { escapeControls } from '@corral/kit/page';
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { Button, ErrorLine } from '../../common/components.js';
+import { Button, ErrorMessage } from '../../common/components.js';
 import { Property } from '../property.js';
 import type { Change } from './change.js';
 import { EditKey } from './edit-key.js';
@@ -21,7 +21,7 @@ type KeyDetailProps = {
   /** Whether the key no longer exists. `item` is then its last known state. */
   readonly isDeleted: boolean;
   /** For a directory, the number of keys in it. Undefined if it has not been loaded. */
-  readonly count: number | undefined;
+  readonly childCount: number | undefined;
   /** Applies the change. Rejects with the store's error. */
   readonly onChange: (change: Change) => Promise<void>;
   readonly onNew: () => void;
@@ -34,7 +34,7 @@ const focusSelectors = {
   delete: '.question .button:last-child',
 } as const;
 
-export function KeyDetail({ item, isDeleted, count, onChange, onNew }: KeyDetailProps) {
+export function KeyDetail({ item, isDeleted, childCount, onChange, onNew }: KeyDetailProps) {
   const mode = useSignal<'read' | 'edit' | 'delete'>('read');
   const container = useRef<HTMLElement>(null);
   const isFirstRender = useRef(true);
@@ -63,7 +63,7 @@ export function KeyDetail({ item, isDeleted, count, onChange, onNew }: KeyDetail
           </Property>
         )}
         {!isDirectory && <Property name="Size">{formatValueSize(value)}</Property>}
-        {count !== undefined && <Property name="Keys">{count}</Property>}
+        {childCount !== undefined && <Property name="Keys">{childCount}</Property>}
       </dl>
       {mode.value === 'edit' ? (
         <EditKey item={item} isDeleted={isDeleted} onChange={onChange} onDone={showReadMode} />
@@ -142,7 +142,7 @@ function DeleteConfirmation({ item, onChange, onDone }: DeleteConfirmationProps)
         </Button>
         <Button onPress={onDone}>Cancel</Button>
       </div>
-      <ErrorLine error={error.value} />
+      <ErrorMessage error={error.value} />
     </div>
   );
 }

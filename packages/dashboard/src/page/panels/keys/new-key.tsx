@@ -1,6 +1,6 @@
 // The form that creates a key or directory. It never overwrites an existing one.
 import { useSignal } from '@preact/signals';
-import { ErrorLine } from '../../common/components.js';
+import { ErrorMessage } from '../../common/components.js';
 import type { Change } from './change.js';
 import { Form, TtlField, ValueField } from './fields.js';
 
@@ -65,7 +65,7 @@ export function NewKey({ directory, onChange, onDone }: NewKeyProps) {
           <ValueField value={value.value} onInput={(text) => (value.value = text)} />
         )}
         <TtlField value={ttl.value} onInput={(text) => (ttl.value = text)} />
-        <ErrorLine error={error.value} />
+        <ErrorMessage error={error.value} />
       </Form>
     </section>
   );

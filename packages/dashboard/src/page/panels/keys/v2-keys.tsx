@@ -6,7 +6,7 @@ import {
   Button,
   CopyableCommand,
   EmptyState,
-  ErrorLine,
+  ErrorMessage,
   Loading,
 } from '../../common/components.js';
 import { clusterState } from '../../common/state.js';
@@ -68,7 +68,7 @@ export function V2Keys() {
       {model.tree.listNames('/') === undefined ? (
         <Loading error={error.value ?? watchError.value} />
       ) : (
-        <ErrorLine error={error.value ?? watchError.value} />
+        <ErrorMessage error={error.value ?? watchError.value} />
       )}
       {model.tree.listNames('/')?.length === 0 && <p class="aside">The store has no keys yet.</p>}
       <div class="split">
@@ -92,7 +92,7 @@ export function V2Keys() {
               key={item.path}
               item={item}
               isDeleted={currentKey === undefined}
-              count={model.tree.listNames(item.path)?.length}
+              childCount={model.tree.listNames(item.path)?.length}
               onChange={applyChange}
               onNew={() => (isCreating.value = true)}
             />

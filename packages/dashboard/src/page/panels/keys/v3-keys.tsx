@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { browserClock } from '../../common/clock.js';
 import { whileVisible } from '../../common/event-stream.js';
-import { CopyableCommand, EmptyState, ErrorLine, Loading } from '../../common/components.js';
+import { CopyableCommand, EmptyState, ErrorMessage, Loading } from '../../common/components.js';
 import { formatCorralCommand } from '../corral-command.js';
 import { Property } from '../property.js';
 import { encodeText, hexDump, formatBytes, decodeText } from './bytes.js';
@@ -44,7 +44,7 @@ export function V3Keys() {
       {keys.value === undefined ? (
         <Loading error={error.value ?? watchError.value} />
       ) : (
-        <ErrorLine error={error.value ?? watchError.value} />
+        <ErrorMessage error={error.value ?? watchError.value} />
       )}
       {keys.value?.length === 0 && (
         <p class="aside">

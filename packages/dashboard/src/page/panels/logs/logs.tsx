@@ -1,7 +1,7 @@
 // The logs panel, which shows formatted live log lines of all or selected nodes.
 import { useSignal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
-import { Button, ErrorLine } from '../../common/components.js';
+import { Button, ErrorMessage } from '../../common/components.js';
 import { clusterState } from '../../common/state.js';
 import { useLogs } from './use-logs.js';
 import { LineList } from './line-list.js';
@@ -41,7 +41,7 @@ export function LogsPanel() {
           {isPaused.value && pendingCount.value > 0 ? `Pause (${pendingCount.value} new)` : 'Pause'}
         </Button>
       </div>
-      <ErrorLine error={streamError.value} />
+      <ErrorMessage error={streamError.value} />
       <LineList lines={lines} filter={filter} isConnected={streamError.value === null} />
     </div>
   );

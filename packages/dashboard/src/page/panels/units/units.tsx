@@ -2,7 +2,7 @@
 import type { FleetStatus } from '@corral/cluster';
 import { shellQuote } from '@corral/kit/page';
 import { Fragment } from 'preact';
-import { EmptyState, ErrorLine, Loading } from '../../common/components.js';
+import { EmptyState, ErrorMessage, Loading } from '../../common/components.js';
 import { formatCorralCommand } from '../corral-command.js';
 import { usePolling } from '../use-polling.js';
 import { buildUnitGrid, summarizeUnits } from './grid.js';
@@ -22,7 +22,7 @@ export function UnitsPanel() {
   const rows = buildUnitGrid(fleet);
   return (
     <div class="panel units">
-      <ErrorLine error={error} />
+      <ErrorMessage error={error} />
       {rows.length === 0 ? (
         <EmptyState>
           fleet runs on {fleet.nodes.join(', ')} and has no units yet. To start one:{' '}
