@@ -8,7 +8,7 @@ import { chooseRuntime } from '@corral/cluster';
 import { reportNotTested } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { generateServiceVariants } from './support/service-variants.js';
-import { runOnOldNodeVersions } from './support/old-nodes.js';
+import { runOnOldNodeVersions } from './support/old-node-versions.js';
 import { createTempDir } from './support/distributions.js';
 
 const repoRoot = join(import.meta.dirname, '../../..');

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { programNamesIn } from '@corral/kit/own-programs';
 import { expect, it } from 'vitest';
-import { runOnOldNodeVersions } from './support/old-nodes.js';
+import { runOnOldNodeVersions } from './support/old-node-versions.js';
 import { createTempDir } from './support/distributions.js';
 
 const binDir = join(import.meta.dirname, '../../../node_modules/.bin');

@@ -7,8 +7,8 @@ import type { UnitManager } from '@corral/units';
 import { FakeUnits } from '@corral/units/testing';
 import { randomClock } from '../time/process.js';
 import type { ClockState, SimProcess } from '../time/process.js';
-import { SimClientTransport } from './exchange.js';
-import type { ClientContext } from './exchange.js';
+import { SimClientTransport } from './client-transport.js';
+import type { ClientContext } from './client-transport.js';
 
 export const keyPrefix = '/fleet/';
 /** The longest time that systemd takes to start or stop a unit. */

@@ -6,8 +6,8 @@ import type { TargetState } from '@corral/fleet';
 import { silentLogger } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { SimProcess } from '../time/process.js';
-import { SimClientTransport } from './exchange.js';
-import type { ClientContext } from './exchange.js';
+import { SimClientTransport } from './client-transport.js';
+import type { ClientContext } from './client-transport.js';
 import { keyPrefix } from './fleet-machine.js';
 
 export type DesiredUnit = {

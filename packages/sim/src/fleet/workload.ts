@@ -3,7 +3,7 @@
 // desired state after the faults end.
 import type { Nemesis } from '../faults/nemesis.js';
 import type { FleetOptions } from '../options/options.js';
-import type { ClientContext } from './exchange.js';
+import type { ClientContext } from './client-transport.js';
 import { startFleetFaults } from './fleet-faults.js';
 import { FleetMachine } from './fleet-machine.js';
 import { FleetUser } from './fleet-user.js';

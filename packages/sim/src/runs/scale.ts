@@ -2,7 +2,7 @@
 // instances of the real fleetd than a host could. The only fault is that the leader is killed near
 // the end.
 import { defaultConfig } from '@corral/raft';
-import type { ResponseRecord } from '../fleet/exchange.js';
+import type { ResponseRecord } from '../fleet/client-transport.js';
 import type { FleetOptions, SimOptions } from '../options/options.js';
 import { Simulation } from '../simulation/simulation.js';
 

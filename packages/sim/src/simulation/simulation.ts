@@ -13,7 +13,7 @@ import { TtlClient } from '../clients/ttl-client.js';
 import { Watcher } from '../clients/watcher.js';
 import { Nemesis } from '../faults/nemesis.js';
 import { Operator } from '../faults/operator.js';
-import type { ResponseRecord } from '../fleet/exchange.js';
+import type { ResponseRecord } from '../fleet/client-transport.js';
 import { FleetWorkload } from '../fleet/workload.js';
 import { ClientChecker } from '../checkers/client-checker.js';
 import { StoreChecker } from '../checkers/store-checker.js';

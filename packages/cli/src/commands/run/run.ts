@@ -25,7 +25,7 @@ import { RecordedOutput } from '../../temporary-cluster/recorded-output.js';
 import { renderTimeline } from './timeline.js';
 import type { RunHarness } from '../../temporary-cluster/run-harness.js';
 import type { RunRecord } from './timeline.js';
-import { NoRequestsWarning, warnOfBypass } from './unreached-warning.js';
+import { NoRequestsWarning, warnOfBypass } from './no-requests-warning.js';
 
 export type RunFlags = BootFlags & {
   readonly fault: readonly string[];
