@@ -42,7 +42,9 @@ describe('the client proxy worker', () => {
     ['the npm package', 'dist/doors.js'],
   ])('is self-contained in %s, including the fault proxy', async (_, path) => {
     const worker = new Worker(copyToEmptyDir(join(root, path)), { execArgv: [] });
-    onTestFinished(async () => void (await worker.terminate()));
+    onTestFinished(async () => {
+      await worker.terminate();
+    });
 
     worker.postMessage({ id: 1, order: { kind: 'watch' } });
 
