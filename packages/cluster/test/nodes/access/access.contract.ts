@@ -194,7 +194,9 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
       await copyFiles(onHost(`${source}/.`), onNode(nodeDir));
       await copyFiles(onHost(join(source, 'plain')), onNode(`${nodeDir}/plain`));
 
-      await getFixture().access.files.kindOf(`${nodeDir}/sub/tool`, { follow: false });
+      expect(await getFixture().access.files.kindOf(`${nodeDir}/sub/tool`, { follow: false })).toBe(
+        'file',
+      );
       expect(await getFixture().access.files.kindOf(`${nodeDir}/plain`, { follow: false })).toBe(
         'file',
       );
