@@ -98,6 +98,15 @@ describe('v3 workloads', () => {
     );
   });
 
+  it('reports why the final write for the watchers failed', async () => {
+    const { store, workload } = await startWorkload('watch');
+    store.mode = 'leaderless';
+
+    await expect(workload.stop(200)).rejects.toThrow(
+      /could not read back the workload's keys within 200 ms: .* 503/,
+    );
+  });
+
   it.each(['lock', 'watch'] as const)('rejects the %s workload with the v2 API', (name) => {
     const environment = { stores: () => Promise.resolve([]) };
 

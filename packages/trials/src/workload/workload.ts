@@ -179,7 +179,10 @@ export class Workload {
     const recordError = (error: unknown): undefined => void (cause = error);
     const pollOptions = { clock: systemClock, what: 'the final reads', timeoutMs: withinMs };
     try {
-      const endRevision = await poll(() => this.#writeEndMarker(reader), pollOptions);
+      const endRevision = await poll(
+        () => this.#writeEndMarker(reader).catch(recordError),
+        pollOptions,
+      );
       const finalReads = await poll(
         () => this.#readFinalValues(reader).catch(recordError),
         pollOptions,
@@ -224,7 +227,7 @@ export class Workload {
 
   /**
    * Makes a final write, and returns its revision as the target that the watchers must reach.
-   * Returns 0 if there are no watchers, and undefined if the write fails.
+   * Returns 0 if there are no watchers. Rejects if the write fails.
    */
   async #writeEndMarker(writer: StoreClient): Promise<number | undefined> {
     if (this.#watchers === undefined) return 0;
@@ -235,7 +238,8 @@ export class Workload {
       value: `end-${clientNumber}`,
     });
     this.#record(clientNumber, completed);
-    return completed.outcome.kind === 'ok' ? completed.outcome.node?.modifiedIndex : undefined;
+    if (completed.outcome.kind !== 'ok') throw new Error(completed.failure);
+    return completed.outcome.node?.modifiedIndex;
   }
 
   #readFinalValues(reader: StoreClient): Promise<readonly Operation[]> {
