@@ -1,4 +1,4 @@
-// Computes the difference between two reads of the leases. Pure.
+// Computes the difference between two reads of the leases. Does no I/O.
 import { leaseName } from './lease.js';
 import type { Lease } from './lease.js';
 

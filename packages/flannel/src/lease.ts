@@ -1,4 +1,4 @@
-// The format of leases in etcd. A key's name is the subnet, and its value identifies the holder. Pure.
+// The format of leases in etcd. A key's name is the subnet, and its value identifies the holder. Does no I/O.
 import type { EtcdNode } from '@corral/etcd-client';
 import { formatAddress, parseAddress, networkAddress } from './subnet.js';
 import type { Subnet } from './subnet.js';

@@ -1,4 +1,4 @@
-// Parses, formats and compares IPv4 addresses and subnets. Pure.
+// Parses, formats and compares IPv4 addresses and subnets. Does no I/O.
 import { isIPv4 } from 'node:net';
 
 export type Subnet = {

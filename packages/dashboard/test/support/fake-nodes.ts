@@ -1,5 +1,5 @@
 // Computes the effect of faults on a fake cluster: which nodes are up, which can reach each other,
-// and which one leads. Pure.
+// and which one leads. Does no I/O.
 import type { ClusterStatus, Fault, FaultRecord, NodeStatus } from '@corral/cluster';
 import { blockedLinks } from '@corral/trials/faults';
 

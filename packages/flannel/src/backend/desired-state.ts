@@ -1,4 +1,4 @@
-// The kernel state that a backend needs, in the syntax of `ip` and `bridge`. Pure.
+// The kernel state that a backend needs, in the syntax of `ip` and `bridge`. Does no I/O.
 
 /**
  * The protocol number that marks flanneld's routes. Other programs use other numbers (rtnetlink(7),

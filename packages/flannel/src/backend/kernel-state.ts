@@ -1,4 +1,4 @@
-// Parses flanneld's part of the kernel state from the JSON output of `ip` and `bridge`. Pure.
+// Parses flanneld's part of the kernel state from the JSON output of `ip` and `bridge`. Does no I/O.
 import { deviceAlias, routeProtocol } from './desired-state.js';
 import type { Device } from './desired-state.js';
 

@@ -1,4 +1,4 @@
-// Computes the commands that take the kernel from its current state to the desired state. Pure.
+// Computes the commands that take the kernel from its current state to the desired state. Does no I/O.
 import type { KernelState, KernelDevice } from './kernel-state.js';
 import { deviceAlias, routeProtocol } from './desired-state.js';
 import type { Device, DesiredState } from './desired-state.js';

@@ -1,5 +1,5 @@
 // Computes the iptables rules that a network's containers need. The rules are kept in a dedicated
-// chain. Pure.
+// chain. Does no I/O.
 import { formatSubnet } from '../subnet.js';
 import type { Subnet } from '../subnet.js';
 

@@ -173,7 +173,7 @@ export class Workload {
     await this.#environment.catchUp?.();
     if (this.#hasFinalReads) return this.history;
     const endpoints = [...this.#nodeNamesByUrl.keys()];
-    // `poll` retries the reads below. `cause` keeps their last error for the timeout message.
+    // `poll` retries the requests below. `cause` keeps their last error for the timeout message.
     const reader = this.#api.connect({ endpoints });
     let cause: unknown;
     const recordError = (error: unknown): undefined => void (cause = error);

@@ -122,8 +122,8 @@ export abstract class Run {
   }
 
   /**
-   * Calls `onEnd` once the fault's outcome is known. If the request reaches the member, the outcome
-   * includes its response.
+   * Calls `onEnd` once the fault's outcome is known. For a read or write that is delayed or whose
+   * response is dropped, the outcome includes the member's response.
    */
   #reportOutcome(
     entry: RequestEntry,

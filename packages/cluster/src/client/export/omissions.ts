@@ -1,5 +1,5 @@
 // Decides which parts of the cloud-configs are exported with the store, and which are omitted. The
-// exporters generate names, addresses, file paths and discovery settings themselves. Pure.
+// exporters generate names, addresses, file paths and discovery settings themselves. Does no I/O.
 import type { CloudConfig } from '@corral/cloudinit';
 import type { Omission } from '@corral/export';
 import { checkSetting, resolveSettingName } from '@corral/kv-raft/settings';

@@ -1,5 +1,5 @@
 // Converts fleet's registry to the status that users see, with node names in place of machine IDs.
-// Pure.
+// Does no I/O.
 import { explainUnit } from '@corral/fleet/client';
 import type { Job, Snapshot, TargetState } from '@corral/fleet/client';
 

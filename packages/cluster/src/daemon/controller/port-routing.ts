@@ -1,4 +1,4 @@
-// Chooses the member that a connection to a `--port` is forwarded to. Pure.
+// Chooses the member that a connection to a `--port` is forwarded to. Does no I/O.
 import type { FaultRecord } from '@corral/trials';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { urlsForClients } from '../../model/status/targets.js';

@@ -1,5 +1,5 @@
 // The Corral programs that `corral dev` can deploy to a running cluster: their sources, their file
-// names on a node, and how each is reloaded. Pure.
+// names on a node, and how each is reloaded. Does no I/O.
 import { ClusterError, builtinPrograms } from '@corral/kit';
 import type { BuiltinProgram, ReloadStrategy, componentNames } from '@corral/kit';
 import type { NodeStatus } from '../../model/status/status.js';

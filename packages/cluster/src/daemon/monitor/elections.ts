@@ -1,4 +1,4 @@
-// Reconstructs elections from the members' logs, in Corral's format and in that of etcd 3.4. Pure.
+// Reconstructs elections from the members' logs, in Corral's format and in that of etcd 3.4. Does no I/O.
 import { blockedLinks } from '@corral/trials/faults';
 import { eventEndTime } from '../../model/events/event-times.js';
 import type { ClusterEvent, ElectionStep, ClusterEventData } from '../../model/events/events.js';

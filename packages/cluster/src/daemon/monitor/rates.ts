@@ -1,4 +1,4 @@
-// Computes the clients' write rate and latency from two samples of the members' metrics. Pure.
+// Computes the clients' write rate and latency from two samples of the members' metrics. Does no I/O.
 import type { WriteRates } from '../../model/events/events.js';
 
 /** One member's counters since it started. */

@@ -1,4 +1,4 @@
-// The health checks of a rollout, which compare a cluster and its nodes with their earlier state. Pure.
+// The health checks of a rollout, which compare a cluster and its nodes with their earlier state. Does no I/O.
 import { leaderOf } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 

@@ -1,4 +1,4 @@
-// Selects the nodes for a rollout, and their order. Pure.
+// Selects the nodes for a rollout, and their order. Does no I/O.
 import { ClusterError } from '@corral/kit';
 import { nameFlag } from '../../model/status/missing-nodes.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';

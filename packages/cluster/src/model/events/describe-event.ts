@@ -1,4 +1,4 @@
-// Describes cluster events as text. Pure.
+// Describes cluster events as text. Does no I/O.
 import type { ClusterEvent } from './events.js';
 import { describeInjection, describeHealing } from './describe-fault.js';
 

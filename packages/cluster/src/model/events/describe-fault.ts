@@ -1,4 +1,4 @@
-// Describes faults as text, either as a label or as a sentence about what happened. Pure.
+// Describes faults as text, either as a label or as a sentence about what happened. Does no I/O.
 import {
   linkFaults,
   nodeFaults,

@@ -1,4 +1,4 @@
-// Helpers for the times and IDs of events. Pure.
+// Helpers for the times and IDs of events. Does no I/O.
 import type { ClusterEvent } from './events.js';
 
 /**

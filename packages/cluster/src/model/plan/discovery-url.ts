@@ -1,4 +1,4 @@
-// Determines which discovery service a URL in a cloud-config refers to. Pure.
+// Determines which discovery service a URL in a cloud-config refers to. Does no I/O.
 
 export const publicHost = 'discovery.etcd.io';
 

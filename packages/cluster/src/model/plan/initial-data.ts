@@ -1,4 +1,4 @@
-// Adds imported data (`--from`) to a cluster's plan, and describes it for the user. Pure.
+// Adds imported data (`--from`) to a cluster's plan, and describes it for the user. Does no I/O.
 import { pluralize } from '@corral/kit';
 import type { ImportSummary } from '@corral/kv-raft/data';
 import type { ClusterPlan, InitialData, NodePlan } from './cluster-plan.js';

@@ -1,5 +1,5 @@
 // Checks, before anything is created, that all central nodes are configured as members of one etcd
-// cluster. Pure.
+// cluster. Does no I/O.
 import { ClusterError, shellQuote } from '@corral/kit';
 import { locateSetting } from '../plan/cloud-config.js';
 import { isProxy, nodeUrls } from '../store-settings/store-urls.js';

@@ -1,4 +1,4 @@
-// Rejects cluster specs that can never be satisfied, before the host is inspected. Pure.
+// Rejects cluster specs that can never be satisfied, before the host is inspected. Does no I/O.
 import { ClusterError } from '@corral/kit';
 import { presetLayouts, constrainNodeCounts } from '../plan/presets.js';
 import type { Preset } from '../plan/presets.js';

@@ -1,5 +1,5 @@
 // Warns about units that connect to etcd on the loopback address. On process nodes, that address
-// belongs to the host and not to the node. Pure.
+// belongs to the host and not to the node. Does no I/O.
 import { parseUserData } from '@corral/cloudinit';
 import type { NodePlan } from '../plan/cluster-plan.js';
 

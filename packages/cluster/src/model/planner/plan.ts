@@ -1,5 +1,5 @@
 // Turns a cluster spec into a plan with names, numbers, addresses and cloud-configs. The plan is
-// stored on disk, so that a restarted cluster is the same cluster. Pure.
+// stored on disk, so that a restarted cluster is the same cluster. Does no I/O.
 import { createHash } from 'node:crypto';
 import { ClusterError } from '@corral/kit';
 import { nodeAddress } from '../plan/addresses.js';

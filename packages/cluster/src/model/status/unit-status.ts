@@ -1,6 +1,6 @@
 // Maps a unit's systemd state to the state that `corral status` shows, for all runtimes. The three
 // states `active`, `failed` and `skipped` are a public contract, and `reason` carries systemd's
-// finer distinctions. Pure.
+// finer distinctions. Does no I/O.
 import type { NodeUnitInfo } from '../runtime/runtime.js';
 
 export type UnitStatus = {

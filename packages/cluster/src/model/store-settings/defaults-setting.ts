@@ -1,6 +1,6 @@
 // Decides whether a cluster's members use the default settings of etcd 2.3 or 3.6. The choice is
 // made when the cluster is created, and stored in each node's ETCD_DEFAULTS. Older builds of
-// Corral's etcd ignore that variable, with a warning. Pure.
+// Corral's etcd ignore that variable, with a warning. Does no I/O.
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
 import { builtInName, presets } from '../plan/presets.js';
 import { storeSettings } from './store-settings.js';

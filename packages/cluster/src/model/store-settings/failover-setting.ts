@@ -1,5 +1,5 @@
 // The failover mode. With `etcd`, clients see a leader failure as they would with a real etcd. With
-// `quick`, as much of it as possible is hidden. Pure.
+// `quick`, as much of it as possible is hidden. Does no I/O.
 import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { ClusterPlan, ClusterSpec, Failover, NodePlan } from '../plan/cluster-plan.js';

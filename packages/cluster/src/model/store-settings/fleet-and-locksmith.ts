@@ -1,5 +1,5 @@
 // Points a node's fleet and locksmith at the node's own etcd, unless the cloud-config overrides
-// that. Pure.
+// that. Does no I/O.
 import type { CloudConfig } from '@corral/cloudinit';
 import type { NodePlan } from '../plan/cluster-plan.js';
 import { nodeUrls } from './store-urls.js';

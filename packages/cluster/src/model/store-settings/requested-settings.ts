@@ -1,5 +1,5 @@
 // Validates and applies the etcd settings that all members share (`--set`), and warns about
-// settings in cloud-configs that have no effect. Pure.
+// settings in cloud-configs that have no effect. Does no I/O.
 import { ClusterError, nearestName, parseGoBoolean } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import {

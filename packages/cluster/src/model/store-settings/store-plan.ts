@@ -1,7 +1,7 @@
 // Decides how a cluster's members find each other, and which settings each needs in addition to its
 // cloud-config. These settings supply missing values and replace unusable ones, such as an unfilled
 // discovery token. They go into etcd's environment, so the file is never modified. Mistakes in the
-// user's file produce warnings. Pure.
+// user's file produce warnings. Does no I/O.
 import { locateSetting } from '../plan/cloud-config.js';
 import { findExternalHost } from '../plan/discovery-url.js';
 import { planEtcd } from './etcd-plan.js';

@@ -1,5 +1,5 @@
 // Computes the environment that etcd2 actually gets on a node. Combines the cloud-config's `etcd2`
-// section, drop-ins and unit files as systemd would, and adds the cluster's own overrides. Pure.
+// section, drop-ins and unit files as systemd would, and adds the cluster's own overrides. Does no I/O.
 import type { CloudConfig } from '@corral/cloudinit';
 import { shippedUnits } from '@corral/images/shipped';
 import {

@@ -1,5 +1,5 @@
 // The systemd unit that runs etcd on a node, for either implementation, and Corral's drop-in for
-// it. Pure.
+// it. Does no I/O.
 import { quoteUnitFileWord } from '@corral/kit';
 import type { NodePlan } from '../plan/cluster-plan.js';
 

@@ -1,5 +1,5 @@
 // Works with the URLs in etcd settings: where a member listens, which nodes they refer to, and
-// whether they are valid. Pure.
+// whether they are valid. Does no I/O.
 import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { locateSetting } from '../plan/cloud-config.js';

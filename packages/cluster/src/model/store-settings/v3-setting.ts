@@ -1,4 +1,4 @@
-// Determines whether a cluster serves the v3 API, and enables that API in Corral's etcd. Pure.
+// Determines whether a cluster serves the v3 API, and enables that API in Corral's etcd. Does no I/O.
 import type { Remedy } from '@corral/kit';
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
 import { storeSettings, storeVariables } from './store-settings.js';

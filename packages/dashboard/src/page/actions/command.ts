@@ -1,4 +1,4 @@
-// Formats the `corral` command that is equivalent to an action on the dashboard. Pure.
+// Formats the `corral` command that is equivalent to an action on the dashboard. Does no I/O.
 import { nameFlag } from '@corral/cluster/status';
 import { shellQuote } from '@corral/kit/page';
 import {

@@ -1,4 +1,4 @@
-// Converts the active faults into the faulty links that the diagram draws. Pure.
+// Converts the active faults into the faulty links that the diagram draws. Does no I/O.
 import { linksAmong } from '@corral/trials/faults';
 import type { Fault, FaultRecord } from '@corral/trials/faults';
 import { describeLinkEffect, formatPercent, describeSlowLink } from '@corral/cluster/words';

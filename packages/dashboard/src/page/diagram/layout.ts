@@ -1,4 +1,4 @@
-// Lays out the cluster diagram, with the central nodes on a ring and the workers outside it. Pure.
+// Lays out the cluster diagram, with the central nodes on a ring and the workers outside it. Does no I/O.
 
 export type Point = { readonly x: number; readonly y: number };
 

@@ -1,4 +1,4 @@
-// Describes each node's condition in a word or two, and the cluster's health as a headline. Pure.
+// Describes each node's condition in a word or two, and the cluster's health as a headline. Does no I/O.
 import { alarmNames, describeVerdict, explainAbsent } from '@corral/cluster/status';
 import type { ClusterStatus, NodeStatus } from '@corral/cluster';
 import type { StatusResponse } from '../../server/api-types.js';

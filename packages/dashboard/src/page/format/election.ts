@@ -1,5 +1,5 @@
 // Describes a failover in sentences: which leader was lost, who campaigned, who voted, and how long
-// writes waited. Pure.
+// writes waited. Does no I/O.
 import type { ClusterEvent, ElectionStep } from '@corral/cluster';
 import {
   describeInjection,

@@ -1,4 +1,4 @@
-// Formats times and durations for display. Pure.
+// Formats times and durations for display. Does no I/O.
 export const second = 1_000;
 export const minute = 60 * second;
 export const hour = 60 * minute;

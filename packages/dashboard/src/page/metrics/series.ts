@@ -1,4 +1,4 @@
-// Converts metric samples to the column arrays that a chart takes. Pure.
+// Converts metric samples to the column arrays that a chart takes. Does no I/O.
 import type { WriteRates } from '@corral/cluster';
 
 /** Samples arrive about once a second. A sample older than this is stale. */

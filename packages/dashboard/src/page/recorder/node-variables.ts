@@ -1,5 +1,5 @@
 // Chooses the variables that refer to nodes in a generated test. The node that was the leader
-// during the recording becomes whichever node is the leader when the test runs. Pure.
+// during the recording becomes whichever node is the leader when the test runs. Does no I/O.
 import type { NodeStatus } from '@corral/cluster';
 
 export class NodeVariables {

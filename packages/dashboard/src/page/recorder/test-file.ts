@@ -1,5 +1,5 @@
 // Generates a vitest test that replays the user's recorded actions while a workload writes. The
-// test refers to nodes by role instead of by name, since the leader may differ between runs. Pure.
+// test refers to nodes by role instead of by name, since the leader may differ between runs. Does no I/O.
 import type { ClusterStatus } from '@corral/cluster';
 import { getFaultParameters, getAffectedNodes, getPartitionSides } from '@corral/trials/faults';
 import type { Fault } from '@corral/trials/faults';

@@ -1,5 +1,5 @@
 // Converts events into the lanes of the timeline chart: leaders, faults with their durations, and
-// other changes. Pure.
+// other changes. Does no I/O.
 import type { ClusterEvent, ElectionStep } from '@corral/cluster';
 import { eventEndTime, formatFaultLabel, formatEventTitle } from '@corral/cluster/words';
 import { formatDuration } from '../format/time.js';

@@ -1,4 +1,4 @@
-// Zooms and pans a time range, and computes the ticks of its axis. Pure.
+// Zooms and pans a time range, and computes the ticks of its axis. Does no I/O.
 import { formatClockTime, day, hour, minute, second } from '../format/time.js';
 
 /** A time range in Unix milliseconds. */

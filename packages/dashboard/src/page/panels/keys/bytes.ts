@@ -1,4 +1,4 @@
-// Formats the v3 API's byte strings for display, as text where possible and as hex otherwise. Pure.
+// Formats the v3 API's byte strings for display, as text where possible and as hex otherwise. Does no I/O.
 import { escapeControls } from '@corral/kit/page';
 import type { Bytes } from './v3-client.js';
 

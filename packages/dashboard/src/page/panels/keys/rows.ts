@@ -1,4 +1,4 @@
-// Flattens the key tree into rows, and implements keyboard navigation between them. Pure.
+// Flattens the key tree into rows, and implements keyboard navigation between them. Does no I/O.
 import { joinPath, basename, dirname } from './key-tree.js';
 import type { Key, KeyTree } from './key-tree.js';
 

@@ -1,4 +1,4 @@
-// Formats values for display, always as text and truncated if they are long. Pure.
+// Formats values for display, always as text and truncated if they are long. Does no I/O.
 import { escapeControls } from '@corral/kit/page';
 
 /** Longer values are truncated for display, because browsers are slow to lay out that much text. */

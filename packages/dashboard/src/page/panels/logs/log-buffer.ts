@@ -1,5 +1,5 @@
 // A buffer of the most recent log lines. Lines are stored in blocks that never change once full, so
-// that each block is rendered only once. Pure.
+// that each block is rendered only once. Does no I/O.
 import type { LogLine } from '@corral/cluster';
 import { escapeControls, splitLogLine } from '@corral/kit/page';
 

@@ -1,5 +1,5 @@
 // Builds the table of fleet units by machine, and compares each unit's desired state with its
-// actual state. Pure.
+// actual state. Does no I/O.
 import type { FleetStatus, FleetUnit } from '@corral/cluster';
 
 /**
