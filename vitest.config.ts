@@ -78,10 +78,7 @@ const longestFiles = [
   '/remedies/processes.slow.test.ts',
 ];
 
-/**
- * Starts the longest files and their projects first. A long file that starts last leaves the other
- * workers idle.
- */
+/** A long file that starts last leaves the other workers idle. */
 class LongestFirstSequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
@@ -94,7 +91,6 @@ class LongestFirstSequencer extends BaseSequencer {
   }
 }
 
-/** Defines a vitest project for the tests in `dir` that match `include`. */
 function project(
   name: string,
   dir: string,
@@ -107,7 +103,7 @@ function project(
 }
 
 const isolatedOptions = { isolate: true, exclude: excludedDirs };
-/** Adds the setup file that makes a quick test fail if it starts one of Corral's programs. */
+/** Makes a quick test fail if it starts Node or one of Corral's programs. */
 const quickTestOptions = { setupFiles: ['./tools/quick-tests.ts'] };
 const clusterTestOptions = { setupFiles: ['./e2e/support/destroy-shared-cluster.ts'] };
 const hasDocker = (): boolean => spawnSync('docker', ['version']).status === 0;

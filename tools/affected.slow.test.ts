@@ -25,7 +25,7 @@ function commit(repository: string): string {
   return git(repository, 'rev-parse', 'HEAD');
 }
 
-/** Clones a repository whose main branch has four commits. Its .ci/base names the first commit. */
+/** The origin's main branch has four commits, and its .ci/base names the first. */
 function createClone(...options: string[]): { clone: string; commits: readonly string[] } {
   const directory = mkdtempSync(join(tmpdir(), 'corral-base-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
@@ -99,7 +99,7 @@ describe('the nx project graph', () => {
       .map(([name]) => name)
       .sort();
 
-  /** Returns the project `name` and all its direct and indirect dependencies. */
+  /** The result includes `name` itself. */
   function transitiveDependencies(name: string): ReadonlySet<string> {
     const closure = new Set([name]);
     for (const project of closure)

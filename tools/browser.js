@@ -13,10 +13,7 @@ import { createServer as createSocketServer } from 'node:net';
 
 const programFlag = '--program=';
 const args = process.argv.slice(2);
-/**
- * The path of the real browser. The tests start this script as if it were the browser, so they pass
- * the path as a flag.
- */
+/** The tests start this script in place of the browser, and pass the real browser's path as a flag. */
 const browserPath =
   args.find((arg) => arg.startsWith(programFlag))?.slice(programFlag.length) ?? '';
 const unshareFlags = [...(process.getuid?.() === 0 ? [] : ['--map-root-user']), '--net'];

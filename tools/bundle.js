@@ -47,8 +47,8 @@ const bundlerFiles = [
   'current-bundle.js',
 ].map((name) => join(import.meta.dirname, name));
 /**
- * Programs that load their modules lazily. They usually exit before they need a socket, a child
- * process or the YAML library, which are slow to load.
+ * These programs load their modules lazily, because they usually exit before they need sockets,
+ * child processes or the YAML library.
  */
 const shortLivedPrograms = new Set(['coreos-cloudinit']);
 

@@ -1,4 +1,5 @@
-// `.ci/run` installs system packages, so it must reject a machine that it was not written for before it changes anything.
+// `.ci/run` installs system packages, so it must reject an unsupported machine before it changes
+// anything.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,8 +10,8 @@ const script = join(import.meta.dirname, '../.ci/run');
 const firstStepExitCode = 42;
 
 /**
- * Runs the script with only fake programs on PATH. The script's first step calls `mktemp`, whose
- * fake fails and so stops it.
+ * Runs the script with only fake programs on PATH. The fake `mktemp` fails, which stops the script
+ * at its first step.
  */
 function runOnFakeMachine(machine: { readonly uid: number; readonly osRelease: string }): {
   readonly status: number | null;

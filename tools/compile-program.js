@@ -116,7 +116,6 @@ async function runDiscoveryService() {
   process.exit();
 }
 
-/** Applies `typicalConfig` once with each report format. */
 async function applyConfig() {
   const file = join(dataDir, 'user_data');
   writeFileSync(file, typicalConfig);
@@ -130,13 +129,13 @@ async function applyConfig() {
   exit();
 }
 
-/** Lists clusters with an empty CORRAL_HOME and no Docker daemon, so that the host's clusters are not touched. */
+/** An empty CORRAL_HOME and an unreachable Docker socket keep the host's clusters untouched. */
 function listClusters() {
   Object.assign(process.env, { CORRAL_HOME: dataDir, DOCKER_HOST: `unix://${dataDir}/none` });
   run(['list']);
 }
 
-/** Runs the cluster daemon, which exits on its own because no client tells it to boot the cluster. */
+/** The daemon exits on its own, because no client tells it to boot the cluster. */
 function runDaemon() {
   const spec = { name: 'k', central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
   const planOptions = { number: 0, discoveryPort: 0, token: 't', createdAt: '' };

@@ -14,7 +14,6 @@ const forwardedEntries = {
   'kubernetes/dist/envtest/stand-in-main.js': 'kubernetes/dist/envtest/shim-main.js',
 };
 
-/** Writes the entry points of a clone into the packages' dist/ directories. */
 export async function writeEntryPoints() {
   for (const [entry, module] of Object.entries(forwardedEntries)) {
     const specifier = `./${relative(dirname(entry), module)}`;

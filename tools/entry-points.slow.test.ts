@@ -11,7 +11,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 
 const root = join(import.meta.dirname, '..');
 
-/** Copies a module to an empty directory, where it cannot import anything but Node's built-in modules. */
+/** In the empty directory, the module can import only Node's built-in modules. */
 function copyToEmptyDir(module: string): string {
   const dir = mkdtempSync(join(tmpdir(), 'corral-entry-'));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));

@@ -18,7 +18,6 @@ const usage = `usage: node tools/fuzz-cloudinit.js [--seconds 60] [--seed N]
 Fuzzes the cloud-config parser with random mutations of the files in examples/. Run "npm run build" first.
 Prints the seed. If an input fails, prints the smallest version of it that still fails, and exits with 1.
 `;
-/** An input that takes longer than this to process counts as a failure. */
 const slowInputMs = 3_000;
 const hangTimeoutMs = 20_000;
 

@@ -6,7 +6,7 @@ const importPattern = /(?:^(?:import|export)\s[^;]*?from |\bimport\()'(\.[^']+)\
 
 type ImportGraph = ReadonlyMap<string, ReadonlySet<string>>;
 
-/** Maps each of `files` to the files that it imports. Imports of files outside `files` are ignored. */
+/** Ignores imports of files outside `files`. */
 export function buildImportGraph(
   files: readonly string[],
   read: (path: string) => string,
@@ -23,7 +23,6 @@ export function buildImportGraph(
   );
 }
 
-/** Collapses a graph of imports between files into a graph of imports between their directories. */
 export function toDirectoryGraph(imports: ImportGraph): ImportGraph {
   const graph = new Map<string, Set<string>>();
   for (const [file, targets] of imports) {

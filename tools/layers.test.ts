@@ -33,7 +33,6 @@ const layerOf = (name: string): string =>
     .nx?.tags?.find((tag) => tag.startsWith('layer:'))
     ?.slice('layer:'.length) ?? '';
 
-/** Lists the Corral packages that the package `name` declares in package.json or imports in its sources. */
 function listDependencies(name: string): readonly string[] {
   const declared = Object.keys(readManifest(name).dependencies).flatMap(
     (dependency) => /^@corral\/(.+)/.exec(dependency)?.[1] ?? [],

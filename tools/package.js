@@ -28,10 +28,7 @@ const outDir = join(root, 'dist');
 /** @param {string} path */
 const packagePath = (path) => join(root, 'packages', path);
 const programs = programNamesIn('everywhere', 'installation');
-/**
- * Programs that are on the PATH of cluster nodes only, because they would shadow the host's
- * commands of the same name.
- */
+/** Only on the PATH of cluster nodes, because they would shadow the host's commands of the same name. */
 const nodeOnlyPrograms = programNamesIn('process nodes');
 const imageOnlyPrograms = programNamesIn('component image');
 /** The entry points that users import. They must match `exports` in package.json. */
@@ -73,7 +70,7 @@ collectTypes(Object.values(libraryEntries), {
   out: join(outDir, 'types'),
 });
 
-/** Bundles the library and the internal entry points. Returns the IDs of the bundled modules. */
+/** Returns the IDs of the bundled modules. */
 async function bundleLibrary() {
   const inputs = Object.entries({ ...libraryEntries, ...internalEntries });
   const input = Object.fromEntries(inputs.map(([name, path]) => [name, packagePath(path)]));

@@ -11,7 +11,6 @@ import { chromium } from 'playwright-core';
 const root = join(import.meta.dirname, '..');
 const tempDir = mkdtempSync(join(tmpdir(), 'corral-finding-'));
 const reportPath = join(tempDir, 'page.html');
-/** The exit code of `corral try` when it reports a finding. */
 const findingExitCode = 9;
 
 try {

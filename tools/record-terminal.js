@@ -85,8 +85,7 @@ try {
   const options = { title: commands.join(', '), columns, height, endMs: Math.round(nowMs) };
   writeFileSync(join(root, 'docs/recording.svg'), renderSvg(frames, options));
 } finally {
-  // Clean up the cluster. This does not appear in the recording, because the SVG file is already
-  // written.
+  // The SVG file is already written, so this command is not in the recording.
   await run('corral down --all --yes');
   rmSync(home, { recursive: true, force: true });
 }

@@ -25,10 +25,7 @@ import { rolldown } from 'rolldown';
 
 const root = join(import.meta.dirname, '..');
 const cacheDir = join(root, '.cache/programs');
-/**
- * How long an unused bundle stays in the cache. Evicting a bundle does not affect a running
- * program, which has already read it at startup.
- */
+/** Evicting an unused bundle does not affect a running program, which has already read it. */
 const cacheTtlMs = 24 * 3_600_000;
 
 /**
@@ -137,7 +134,7 @@ function writeToCache(id, output) {
   return bundleDir;
 }
 
-/** Describes the working tree, for example "commit 0123abcd, with changes in packages/raft/src/election.ts". */
+/** For example, "commit 0123abcd, with changes in packages/raft/src/election.ts". */
 function describeCode() {
   /** @param {string[]} args */
   const git = (...args) =>

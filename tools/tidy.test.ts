@@ -36,7 +36,6 @@ function readLines(path: string): string[] {
   return read(path).trimEnd().split('\n');
 }
 
-/** Returns "path:line: text" for every line in `paths` that matches `pattern`. */
 function grep(paths: readonly string[], pattern: RegExp): string[] {
   return paths.flatMap((path) =>
     readLines(path)
@@ -163,7 +162,7 @@ describe('Markdown files', () => {
   });
 });
 
-/** Returns the link anchors that GitHub generates for the headings in `text`. */
+/** Follows GitHub's rules for turning a heading into an anchor. */
 function listHeadingAnchors(text: string): readonly string[] {
   return [...text.matchAll(/^#+ (.+)$/gm)].map(([, title = '']) =>
     title
@@ -305,7 +304,7 @@ describe('terminology', () => {
     term,
   }));
 
-  /** Returns "path: word (write term)" for each nonstandard word in `text`, also inside camelCase names. */
+  /** Also finds words inside camelCase names. */
   function findNonstandardWords(path: string, text: string): string[] {
     const words = text.replace(/`[^`]*`/g, '').replace(/([a-z])([A-Z])/g, '$1 $2');
     return rules.flatMap(({ pattern, term }) => {
@@ -314,7 +313,6 @@ describe('terminology', () => {
     });
   }
 
-  /** Returns the nonstandard words in those parts of the code files that match `pattern`. */
   function findNonstandardWordsInCode(pattern: RegExp): string[] {
     return codeFiles.flatMap((path) =>
       findNonstandardWords(path, read(path).match(pattern)?.join('\n') ?? ''),

@@ -66,8 +66,8 @@ describe.each(readdirSync(workflowsDir))('%s', (name) => {
 });
 
 /**
- * Runs tools/publish.sh with fake programs, and returns their command lines in `calls`, one per
- * line. The `view` option is a shell script that fakes `npm view`.
+ * Runs tools/publish.sh with fake programs. `calls` contains their command lines, one per line.
+ * `view` is a shell script that fakes `npm view`.
  */
 function publish(
   subcommand: string,
@@ -96,12 +96,11 @@ const repositoryUrl = 'git+https://github.com/some/corral.git';
 const npmErrorScript = (code: string): string => `echo 'npm error code ${code}' >&2; exit 1`;
 const releaseWorkflow = readFileSync(join(workflowsDir, 'release.yml'), 'utf8');
 
-/** Returns the YAML text of a job in release.yml. */
 function getReleaseJob(name: string): string {
   return new RegExp(`^  ${name}:\n(    .*\n)+`, 'm').exec(releaseWorkflow)?.[0] ?? '';
 }
 
-/** Returns the jobs in release.yml that do not wait for `prerequisite`, directly or through other jobs. */
+/** A job that waits for `prerequisite` through other jobs counts as dependent. */
 function listReleaseJobsIndependentOf(prerequisite: string): readonly string[] {
   const dependsOnPrerequisite = (job: string): boolean => {
     const [, needs = ''] = /^ {4}needs: (.*)$/m.exec(getReleaseJob(job)) ?? [];

@@ -7,7 +7,7 @@ import { packageNames } from '@corral/kit';
 
 const repoRoot = join(import.meta.dirname, '../..');
 
-/** Builds `commit` in `dir`, with the dependencies in that commit's lock file. */
+/** Uses the dependencies in that commit's lock file. */
 export function buildCommit(commit: string, dir: string, repository = repoRoot): void {
   mkdirSync(dir, { recursive: true });
   const archive = execFileSync('git', ['archive', commit], {
@@ -25,13 +25,12 @@ export function buildCommit(commit: string, dir: string, repository = repoRoot):
   npm('run', '--silent', 'build');
 }
 
-/** Copies the repository's node_modules into `dir`, which is faster than `npm ci` and needs no registry. */
+/** Faster than `npm ci`, and needs no registry. */
 function copyNodeModules(repository: string, dir: string): void {
   const packageDirs = ['.', ...packageNames(repository).map((name) => `packages/${name}`)];
   for (const packageDir of packageDirs) {
     const nodeModules = join(repository, packageDir, 'node_modules');
-    // The workspace symlinks are relative. Copied verbatim, they point to the packages of the
-    // commit in `dir`.
+    // Copy the relative workspace symlinks verbatim, so that they point to the packages in `dir`.
     if (!existsSync(nodeModules) || !existsSync(join(dir, packageDir))) continue;
     cpSync(nodeModules, join(dir, packageDir, 'node_modules'), {
       recursive: true,

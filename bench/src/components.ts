@@ -51,7 +51,6 @@ export const components: readonly Component[] = [
   { description: 'HTTP: PUT without disk and peers', measure: (dir) => measureHttp(dir, 1) },
 ];
 
-/** Prints each component's median over several rounds. */
 export async function measureComponents(print: (line: string) => void): Promise<void> {
   for (const { description, measure } of components) {
     const samples: number[] = [];

@@ -29,7 +29,7 @@ const { values } = parseArgs({
 });
 const settleMs = 3_000;
 const fakeServer = join(import.meta.dirname, '../../packages/dashboard/test/support/serve-fake.js');
-/** How long to run the workload so that the charts have enough data for a screenshot. */
+/** Long enough to fill the charts for a screenshot. */
 const historyMs = 15_000;
 
 async function main(): Promise<void> {
@@ -70,10 +70,7 @@ async function measureRealCluster(cluster: Cluster, browser: Browser): Promise<v
   );
 }
 
-/**
- * Measures the longest main-thread task while the dashboard shows a large fake cluster. There is no
- * user input, but new metrics arrive every second.
- */
+/** Measures the longest main-thread task. There is no user input, but new metrics arrive every second. */
 async function measureLargeCluster(browser: Browser): Promise<void> {
   const server = spawn(process.execPath, [fakeServer, '0', 'large'], {
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -103,7 +100,6 @@ async function measureLargeCluster(browser: Browser): Promise<void> {
   }
 }
 
-/** Takes a screenshot that shows a leader being killed while clients write. */
 async function takeScreenshot(cluster: Cluster, browser: Browser, path: string): Promise<void> {
   const page = await openDashboard(cluster, browser);
   const workload = cluster.workload({ clients: 6, rate: 300 });
@@ -136,7 +132,7 @@ async function measureCoreUsage(clusterDir: string): Promise<number> {
   return (processTreeCpuMs(Number(daemonPid)) - cpuMsBefore) / (systemClock.now() - startMs);
 }
 
-/** Returns a process's arguments, or an empty array if the process has exited. */
+/** Returns an empty array if the process has exited. */
 function readCommandLine(pid: string): readonly string[] {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');

@@ -115,10 +115,7 @@ async function runBenchmarks(
   return results;
 }
 
-/**
- * Reruns the benchmarks whose CPU time exceeds `--tolerance`, and returns those that exceed it
- * again. Returns none if `--tolerance` is not set.
- */
+/** Reruns the benchmarks that exceed `--tolerance`, and returns those that exceed it again. */
 async function confirmRegressions(
   results: readonly BenchmarkResult[],
   { benchmarks, tolerance }: BenchOptions,
@@ -135,7 +132,7 @@ function withoutGoal({ what, unit, values }: Metric): Metric {
   return { what, unit, values };
 }
 
-/** Lists the required programs, each with its Debian package. */
+/** Each entry is a program and its Debian package. */
 function listRequiredPrograms({ kind, against }: BenchOptions): (readonly [string, string])[] {
   if (kind === 'trace') return [];
   const etcd = kind === 'rows' && against === undefined ? [['etcd', 'etcd-server'] as const] : [];
@@ -207,7 +204,7 @@ async function main(options: BenchOptions): Promise<number> {
   }
 }
 
-/** Writes the result files. Benchmarks that did not run this time keep their previous results. */
+/** Benchmarks that did not run this time keep their previous results. */
 function writeResults(dir: string, newResults: readonly BenchmarkResult[], runInfo: RunInfo): void {
   mkdirSync(dir, { recursive: true });
   const path = join(dir, 'results.json');

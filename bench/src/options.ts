@@ -44,7 +44,7 @@ function formatUsageNote({ isLong, isHuge }: Benchmark): string {
   return isLong === true ? ' (minutes)' : '';
 }
 
-/** Parses the arguments. Throws a user-facing error if they are invalid. */
+/** Throws a user-facing error if the arguments are invalid. */
 export function parseOptions(args: readonly string[]): BenchOptions | 'help' {
   const { values, positionals } = parseArgs({
     args: [...args],
@@ -113,7 +113,6 @@ function parsePositiveInteger(name: string, text: string): number {
   throw new Error(`${name} ${text}: expected a whole number`);
 }
 
-/** Formats an argument error, followed by a pointer to `--help`. */
 export function formatUsageError(error: unknown): string {
   return `${parseArgsErrorMessage(error)}\nSee npm run bench -- --help\n`;
 }

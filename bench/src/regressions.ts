@@ -4,10 +4,6 @@
 import { medianRatio } from './report.js';
 import type { BenchmarkResult } from './report.js';
 
-/**
- * Returns the results in which Corral's CPU time per request is over (1 + `tolerance`) times that
- * of the other side.
- */
 export function findRegressions(
   results: readonly BenchmarkResult[],
   tolerance: number,

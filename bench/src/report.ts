@@ -2,10 +2,7 @@
 import { median, formatNumber } from './harness/statistics.js';
 import type { Metric, Goal, PerSide } from './harness/benchmark.js';
 
-/**
- * The result of one benchmark. The field names are those of results.json, where `what` is the
- * description and `figures` are the metrics.
- */
+/** The field names are those of results.json: `what` is the description, and `figures` are the metrics. */
 export type BenchmarkResult = {
   readonly id: string;
   readonly what: string;
@@ -39,7 +36,6 @@ type TableLine = {
 const barWidth = 300;
 const lineHeight = 22;
 const labelWidth = 560;
-/** Bars in the chart are capped at this ratio. */
 const chartRatioMax = 8;
 
 /**
@@ -50,7 +46,7 @@ export function medianRatio({ values: [corralValues, otherValues] }: Metric): nu
   return median(corralValues.map((value, i) => value / (otherValues[i] ?? Number.NaN)));
 }
 
-/** Returns whether the metric meets its goal, or undefined if it has no goal. */
+/** Returns undefined if the metric has no goal. */
 export function isGoalMet(metric: Metric): boolean | undefined {
   const { ratioLeast: ratioMin, ratioMost: ratioMax, most: valueMax } = metric.goal ?? {};
   const ratio = medianRatio(metric);
@@ -80,10 +76,6 @@ export function renderTable(results: readonly BenchmarkResult[], sides: PerSide<
     .concat('\n');
 }
 
-/**
- * Returns the column headings for the two sides. The second one includes the etcd version if all
- * results share it.
- */
 function formatSideNames(
   results: readonly BenchmarkResult[],
   [corralName, otherName]: PerSide<string>,
@@ -144,8 +136,8 @@ export function renderJson(results: readonly BenchmarkResult[], runInfo: RunInfo
 }
 
 /**
- * Parses the output of `renderJson`, and sets each result's commit. Returns no results if the file
- * compared different sides.
+ * Parses the output of `renderJson`. Returns no results if the file compared other implementations
+ * than `sides`.
  */
 export function parseResults(json: string, sides: PerSide<string>): readonly BenchmarkResult[] {
   type JsonRow = Omit<BenchmarkResult, 'figures'> & {
@@ -214,10 +206,7 @@ ${rows.join('\n')}
 `;
 }
 
-/**
- * Lists which etcd version each benchmark used, because the v2 benchmarks may need an older etcd.
- * Returns an empty string if all used the same version.
- */
+/** The v2 benchmarks may need an older etcd. Returns '' if all benchmarks used the same version. */
 function formatEtcdVersions(results: readonly BenchmarkResult[]): string {
   const versions = [...new Set(results.map(({ etcd }) => etcd))].filter(
     (version) => version !== undefined,
@@ -231,10 +220,7 @@ function formatEtcdVersions(results: readonly BenchmarkResult[]): string {
     .join('');
 }
 
-/**
- * Lists how many rounds each benchmark ran. The counts can differ, because results may come from
- * different runs.
- */
+/** The counts can differ, because results may come from different runs. */
 function formatRoundCounts(results: readonly BenchmarkResult[]): string {
   const countRounds = ({ figures: metrics }: BenchmarkResult): number =>
     metrics[0]?.values[0].length ?? 0;
@@ -270,7 +256,7 @@ function toTableLines({ what: description, figures: metrics }: BenchmarkResult):
         `${formatNumber(median(corralValues))}${unit}`,
         otherValues.length === 0 ? '' : formatNumber(median(otherValues)),
       ],
-      // Leave the ratio empty if it is undefined, as for 0 divided by 0.
+      // The ratio is not finite for 0 divided by 0, for example.
       ratio: Number.isFinite(medianRatio(metric)) ? medianRatio(metric).toFixed(2) : '',
       goal: formatGoal(metric.goal, unit),
       verdict: isMet === undefined ? '' : isMet ? 'met' : 'missed',

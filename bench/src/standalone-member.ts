@@ -32,7 +32,7 @@ const noopTransport: Transport = {
   close: () => resolved,
 };
 
-/** Starts a single-member cluster, whose member elects itself within one election timeout. */
+/** The member elects itself within one election timeout. */
 export function startStandaloneMember(): EtcdServer {
   const context = encodeChangeContext({ peerUrls, session: 0, sequence: 0 });
   const change = { kind: 'add', node: id, context } as const;

@@ -1,5 +1,5 @@
-// Probes refer to the store's files and methods by name. These tests fail if those names are out of
-// date.
+// The benchmark probes refer to the store's files and methods by name. These tests fail if those
+// names are out of date.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -20,7 +20,6 @@ export type RunOptions = {
 };
 
 export type RunningCommand = {
-  /** The output so far. */
   readonly output: { readonly stdout: string; readonly stderr: string };
   readonly exited: Promise<RunResult>;
   stop(): Promise<RunResult>;

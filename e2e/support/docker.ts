@@ -5,8 +5,8 @@ import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { poll, systemClock } from '@corral/kit';
 
 /**
- * Lists the IDs of the Docker containers, networks and volumes that belong to a CORRAL_HOME. Each
- * string holds the IDs of one resource type. The array is empty if there are no resources.
+ * Returns one string of IDs for each resource type (container, network, volume) that has resources
+ * labeled with this CORRAL_HOME.
  */
 export function listDockerResources(home: string): string[] {
   const filter = ['--filter', `label=io.corral.home=${home}`];
@@ -53,7 +53,7 @@ function listSocketInodes(pid: number): readonly string[] {
   });
 }
 
-/** Returns the target of a symlink, or '' if the link no longer exists. */
+/** Returns '' if the link no longer exists. */
 function tryReadLink(path: string): string {
   try {
     return readlinkSync(path);
@@ -62,7 +62,6 @@ function tryReadLink(path: string): string {
   }
 }
 
-/** Finds the pid of a daemon that runs a cluster in the given CORRAL_HOME. */
 export function findDaemonPid(home: string): number | undefined {
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
   const daemonPid = pids.find((pid) => {

@@ -24,7 +24,6 @@ type Fixtures = {
 /** The runtimes that are available on this host, for `it.for` or `describe.each`. */
 export const runtimes = await detectRuntimes();
 
-/** The cluster that the tests of the current file share. */
 let currentCluster: TestCluster | undefined;
 
 export const it = test.extend<Fixtures>({
@@ -51,7 +50,7 @@ export const it = test.extend<Fixtures>({
   },
 });
 
-/** Removes the shared cluster. destroy-shared-cluster.ts calls this at the end of each test file. */
+/** Called by destroy-shared-cluster.ts at the end of each test file. */
 export async function destroySharedCluster(): Promise<void> {
   const cluster = currentCluster;
   currentCluster = undefined;

@@ -13,15 +13,12 @@ import type {
 import { EtcdClient } from '@corral/etcd-client';
 import { poll, systemClock } from '@corral/kit';
 
-/**
- * Requests per second for a client that is pinned to one node. The rate is low enough to leave CPU
- * time for nodes that are starting.
- */
+/** Requests per second, low enough to leave CPU time for nodes that are starting. */
 const pinnedClientRate = 20;
 /**
- * Requests per second for a client that knows all members, and must see no errors when one stops.
- * The higher rate keeps its connections busy. A member closes idle connections without notice,
- * which can race with the next request.
+ * Requests per second. An unpinned client must see no errors when a member stops, so the higher
+ * rate keeps its connections busy: a member closes idle ones without notice, which can race with
+ * the next request.
  */
 const unpinnedClientRate = 30;
 /** With three members, this gives each member one client, so stopping any member affects a client. */
@@ -65,7 +62,7 @@ export async function startWorkload(
   return workload;
 }
 
-/** Stops everything that `createClient` and `startWorkload` started. The fixtures call it after each test. */
+/** Stops what `createClient` and `startWorkload` started. The fixtures call it after each test. */
 export async function stopClients(cluster: Cluster): Promise<void> {
   const workloads = workloadsByCluster.get(cluster)?.splice(0) ?? [];
   await Promise.all(workloads.map((workload) => workload.halt()));
@@ -129,7 +126,7 @@ export async function readMemberLog(cluster: Cluster, name: string, lines = 200)
   return (await access.lastLines('etcd2.service', lines)).join('\n');
 }
 
-/** Returns the names of the central nodes, with the leader first. */
+/** The leader comes first. */
 export function centralNodeNames(status: ClusterStatus): string[] {
   const names = status.nodes.filter((node) => node.role === 'central').map((node) => node.name);
   return names.sort((a, b) => Number(b === status.leader) - Number(a === status.leader));

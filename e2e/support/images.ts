@@ -7,7 +7,6 @@ import { extract } from '@corral/images/tar';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll } from 'vitest';
 
-/** Finds the container engine. If there is none, reports why the image tests are skipped. */
 export async function findEngineOrReport(): Promise<Engine | undefined> {
   const result = await findEngine(process.env);
   if (result.engine === undefined)
@@ -16,8 +15,8 @@ export async function findEngineOrReport(): Promise<Engine | undefined> {
 }
 
 /**
- * Registers hooks that build the images before a test suite, and remove the newly built ones after
- * it. Returns a function that gives the image reference of a target.
+ * Registers hooks that build the images before a suite, and remove the newly built ones after it.
+ * Returns a function that maps a target to its image reference.
  */
 export function useImages<Target extends ImageTarget>(
   engine: Engine,
@@ -55,10 +54,7 @@ export function useImages<Target extends ImageTarget>(
   return (target) => references.get(target) ?? `${target} was not built`;
 }
 
-/**
- * Returns the files and links in an image, as a map from absolute path to content. Only the paths
- * that `shouldRead` accepts are read. The others map to ''.
- */
+/** Maps the absolute path of each file and link to its content, or to '' unless `shouldRead` accepts the path. */
 export async function listImageFiles(
   { docker }: Engine,
   image: string,

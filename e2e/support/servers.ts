@@ -8,7 +8,7 @@ import { onTestFinished } from 'vitest';
 
 const repoRoot = join(import.meta.dirname, '../..');
 
-/** Starts a server that runs until the test finishes, and waits until `url` responds successfully. */
+/** Resolves when `url` responds successfully. */
 export async function startServer(
   program: string,
   args: readonly string[],

@@ -11,14 +11,14 @@ import { stopClients } from './helpers.js';
 /** A `Cluster` with the settings that it was booted with. Disposing of it also removes `home`. */
 export type TestCluster = Cluster & { readonly home: string; readonly spec: ClusterSpec };
 
-/** Options for a test cluster. The default is three central nodes and two workers on the process runtime. */
+/** Defaults to three central nodes and two workers on the process runtime. */
 export type ClusterOptions = Partial<Omit<ClusterSpec, 'name'>>;
 
 const homePattern = /^corral-e2e-(\d+)-/;
 let staleHomeCleanup: Promise<void> | undefined;
 let bootCount = 0;
 
-/** Boots a new cluster. If `signal` aborts, cleans up and then rejects. */
+/** If `signal` aborts, cleans up and then rejects. */
 export async function bootTestCluster(
   options: ClusterOptions,
   signal?: AbortSignal,
@@ -48,8 +48,8 @@ export async function destroyTestCluster(cluster: TestCluster): Promise<void> {
 }
 
 /**
- * Heals and empties a used cluster, so that another test can use it. Returns false if the cluster
- * was booted with other options, or if it no longer has its original nodes and code.
+ * Heals and empties the cluster. Returns false if that fails, if the cluster was booted with other
+ * options, or if it no longer has its original nodes and code.
  */
 export async function resetForReuse(
   cluster: TestCluster,
@@ -71,10 +71,7 @@ export async function resetForReuse(
   }
 }
 
-/**
- * Returns the options that most scenario tests use. The nodes are configured as in the default
- * cluster, except that a crashed member restarts after 5 seconds instead of CoreOS's 10.
- */
+/** The options of most scenario tests. A crashed member restarts after 5 seconds instead of CoreOS's 10. */
 export function fastRestartOptions(runtime: RuntimeKind): ClusterOptions {
   const central = {
     file: 'fast-restart.yaml',
@@ -97,10 +94,7 @@ coreos:
   return { runtime, central: 3, workers: 1, cloudConfigs: { central }, set: { defaults: '3.6' } };
 }
 
-/**
- * Fills in the default options. Failover is `quick` unless a test overrides it, so that most tests
- * need not wait for an election timeout.
- */
+/** Failover defaults to `quick`, so that most tests need not wait for an election timeout. */
 function buildSpec(options: ClusterOptions, name: string): ClusterSpec {
   const defaults = { runtime: 'process', central: 3, workers: 2, cloudConfigs: {} } as const;
   const failover = options.store === 'etcd' ? undefined : 'quick';

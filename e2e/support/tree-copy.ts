@@ -23,7 +23,6 @@ export class TreeCopy {
     symlinkSync(join(repoRoot, 'node_modules'), join(this.dir, 'node_modules'));
   }
 
-  /** Replaces `oldText`, which must occur exactly once in the file. */
   edit(path: string, oldText: string, newText: string): void {
     const file = join(this.dir, path);
     const parts = readFileSync(file, 'utf8').split(oldText);

@@ -29,10 +29,7 @@ export function findBreakingChanges(released: Contract, current: Contract): read
   return [...exportProblems, ...flagProblems, ...responseProblems];
 }
 
-/**
- * Compares two fields of the form "PATH TYPE". A field has no type if its value was null, and then
- * it matches every type.
- */
+/** A field has the form "PATH TYPE". If its value was null, it has no type and matches every type. */
 function isSameField(released: string, current: string): boolean {
   const [releasedPath, releasedType] = released.split(' ');
   const [currentPath, currentType] = current.split(' ');

@@ -12,13 +12,13 @@ import type { FlagsByCommand } from './programs.js';
 export type Contract = {
   readonly exports: Exports;
   readonly programs: FlagsByCommand;
-  /** The response shapes. The field keeps this name because the recorded contract files use it. */
+  /** The response shapes, under the name that the recorded contract files use. */
   readonly answers: ResponseShapes;
 };
 
 const contractsDir = join(import.meta.dirname, 'contracts');
 
-/** Records the contract of the built checkout at `root` in contracts/NAME.json. */
+/** Records the built checkout at `root`, and returns the path of the new contract file. */
 export async function recordContract(root: string, name: string): Promise<string> {
   const contract: Contract = {
     exports: listExports(root),
@@ -30,7 +30,7 @@ export async function recordContract(root: string, name: string): Promise<string
   return path;
 }
 
-/** Returns the recorded contracts as pairs of release name and contract. */
+/** Each entry starts with the release's name. */
 export function readContracts(): readonly (readonly [string, Contract])[] {
   return readdirSync(contractsDir).map((file) => {
     const text = readFileSync(join(contractsDir, file), 'utf8');

@@ -8,8 +8,8 @@ import { packageNames } from '@corral/kit';
 export type FlagsByCommand = Readonly<Record<string, readonly string[]>>;
 
 /**
- * Lists the commands and flags of the programs built in `root`. Hidden commands appear in no help
- * text, so any of the `releasedCommands` that is still missing is tried directly with `--help`.
+ * Hidden commands appear in no help text, so each of `releasedCommands` that is not found is tried
+ * directly with `--help`.
  */
 export async function listCommandFlags(
   root: string,
@@ -59,7 +59,7 @@ async function readHelpTexts(
   return JSON.parse(text) as string[];
 }
 
-/** Runs a program and returns its stdout and stderr, whatever its exit code. */
+/** Returns stdout and stderr, whatever the exit code. */
 function captureOutput(path: string, args: readonly string[]): Promise<string> {
   return new Promise((resolve) => {
     const env = { ...process.env, COLUMNS: '200', NO_COLOR: '1' };
@@ -69,7 +69,7 @@ function captureOutput(path: string, args: readonly string[]): Promise<string> {
   });
 }
 
-/** Extracts the flags from the first column of a help text, and ignores flags that the descriptions mention. */
+/** Reads only the first column, to ignore flags that the descriptions mention. */
 function parseFlags(help: string, program: string): readonly string[] {
   const flags = help.split('\n').flatMap((line) => {
     // A line that is indented further continues the description of the previous flag.

@@ -42,7 +42,7 @@ const proxyRoutes = 'GET /v2/keys/dir/b|GET /v2/config/local/proxy|GET /metrics|
 const discoveryRoutes = `GET /|GET /new?size=3|PUT /new|GET /TOKEN|GET /TOKEN/_config/size|GET /health
   GET /metrics|GET /robots.txt`;
 
-/** Boots a temporary cluster with the programs built in `root`, and returns the shapes of its responses. */
+/** Boots a temporary cluster with the programs built in `root`. */
 export async function listResponseShapes(root: string): Promise<ResponseShapes> {
   const home = mkdtempSync(join(tmpdir(), 'corral-released-'));
   const name = `released-${process.pid}`;

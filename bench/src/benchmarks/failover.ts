@@ -113,8 +113,8 @@ async function runFailoverBenchmark(
       values: quantiles(0.99),
       goal: options.isBusy ? undefined : p99Goal,
     },
-    // This is reported because the killed leader's connections stay open until its process has
-    // exited. Before that, the followers cannot detect the failure.
+    // The killed leader's connections stay open until its process has exited. Before that, the
+    // followers cannot detect the failure.
     {
       what: 'p50 until the process has exited',
       unit: 'ms',
@@ -154,7 +154,6 @@ async function measureFailovers(
   return failovers;
 }
 
-/** Writes to all members as background load, and ignores failed requests. */
 async function runBackgroundWrites({ dir }: BenchContext, cluster: BenchCluster): Promise<void> {
   const urls = cluster.members.map(({ clientUrl }) => clientUrl);
   await runWrk(dir, { name: 'beside', writeRatio: 1 }, { urls, connections: 48, seconds: 2 });

@@ -84,10 +84,7 @@ async function measureGrowth(context: BenchContext, sideIndex: 0 | 1): Promise<G
   };
 }
 
-/**
- * Returns the slowest response time during each snapshot. The cluster has one member, because more
- * members would compete for the host's CPU and add latency.
- */
+/** Uses one member, because more would compete for the host's CPU and add latency. */
 async function measureSnapshotLatencies(
   context: BenchContext,
   sideIndex: 0 | 1,

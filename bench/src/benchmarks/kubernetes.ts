@@ -109,8 +109,8 @@ async function runKubernetesBenchmark({
   const throughputLosses = proxied.map(
     ({ rate }, i) => 100 * (1 - rate / (direct[i]?.rate ?? Number.NaN)),
   );
-  // The noise in the throughput is larger than the cost of the client proxies. So also report their
-  // share of the total CPU time, which is more stable. The proxies run in the daemon.
+  // Throughput is too noisy to show the cost of the client proxies, so also report their share of
+  // the total CPU time. They run in the daemon.
   const cpuShares = proxied.map(({ cpu }, i) => {
     const proxyCpu = cpu.daemon - (direct[i]?.cpu.daemon ?? Number.NaN);
     return (100 * proxyCpu) / (cpu.apiServer + cpu.members + cpu.daemon);
@@ -189,7 +189,6 @@ async function createObjects({ api, pids }: Target, count: number): Promise<Roun
   };
 }
 
-/** Returns the pids of the processes whose command line contains `text`. */
 function findPids(text: string): number[] {
   return readdirSync('/proc').flatMap((pid) => {
     try {

@@ -15,15 +15,11 @@ import type { BenchCluster } from '../harness/bench-cluster.js';
 export type LargeRequest = {
   readonly description: string;
   /**
-   * How many times to send the request. By default, it is repeated until the round ends. A request
-   * that adds data needs a fixed count. Otherwise the faster side or a longer round would add more
-   * data and skew all later measurements.
+   * By default, the request is repeated until the round ends. One that adds data needs a fixed
+   * count, or the faster side would add more and skew later measurements.
    */
   readonly times?: number | undefined;
-  /**
-   * Sends the request and returns its duration in milliseconds. A failed request rejects, and is
-   * recorded with an infinite duration.
-   */
+  /** Returns the request's duration in milliseconds. A rejection is recorded as an infinite duration. */
   readonly run: (cluster: BenchCluster) => Promise<number>;
 };
 
@@ -115,10 +111,6 @@ async function measureRequests(
   return { baseline, requests: requestResults };
 }
 
-/**
- * Calls `run` repeatedly, and returns the duration of each call. Stops after `times` calls, or
- * after `seconds` if `times` is undefined.
- */
 async function repeat(
   { times, seconds }: Pick<LargeRequest, 'times'> & Pick<BenchContext, 'seconds'>,
   run: () => Promise<number>,
@@ -192,7 +184,6 @@ function toMetrics(
   ];
 }
 
-/** Returns the background clients' latency metrics, both undisturbed and during the worst of the large requests. */
 function toLatencyMetrics(
   results: PerSide<readonly RoundResult[]>,
   kind: keyof Latencies,

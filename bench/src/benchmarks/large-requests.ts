@@ -90,15 +90,12 @@ function listRequests(
 }
 
 /**
- * The value for the members' `--snapshot-count` flag. A new member receives a snapshot only after
- * the log was compacted, and etcd keeps 5,000 more entries than this value.
+ * A new member receives a snapshot only after the log was compacted, and etcd keeps 5,000 more
+ * entries than `--snapshot-count`.
  */
 const snapshotCount = 5_000;
 const updatePasses = 2;
-/**
- * How many large transactions to send. Each adds 10,000 key versions, which slow down the later
- * watch, member join and restart.
- */
+/** Each transaction adds 10,000 key versions, which slow down the later watch, member join and restart. */
 const transactionCount = 30;
 const watchCount = 3;
 

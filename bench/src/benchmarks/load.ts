@@ -11,7 +11,6 @@ type LoadSpec = {
   readonly description: string;
   readonly workload: Omit<Workload, 'name'>;
   readonly connections: number;
-  /** Whether the requests are spread evenly over all members, or sent only to the leader. */
   readonly target: 'all' | 'leader';
   readonly rateGoal: Goal;
   readonly p99Goal?: Goal;

@@ -82,7 +82,6 @@ async function runRestartBenchmark(context: BenchContext): Promise<readonly Metr
   ];
 }
 
-/** Measures the restart time and the memory usage with a million v3 keys. */
 async function runV3RestartBenchmark({
   dir,
   scale,

@@ -113,10 +113,7 @@ async function listRepeatedly({ dir, scale }: BenchContext, cluster: BenchCluste
   }
 }
 
-/**
- * Returns the percentage of time spent in each category. "idle" is relative to the total time, and
- * all others are relative to the busy time.
- */
+/** The idle share is a percentage of the total time. All others are percentages of the busy time. */
 export function computeTimeShares(
   { nodes, samples, timeDeltas }: CpuProfile,
   window = analysisWindow,

@@ -29,10 +29,7 @@ type RoundResult = {
   readonly proxiedPuts: LoadResult;
 };
 
-/**
- * Runs only one cluster at a time, because even the idle members of a second cluster would compete
- * for the host.
- */
+/** Runs one cluster at a time, because even idle members would compete for the host. */
 async function runScaleBenchmark(
   members: number,
   context: BenchContext,

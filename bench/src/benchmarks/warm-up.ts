@@ -9,7 +9,6 @@ const warmUpSeconds = 15;
 const connections = 64;
 const warmClusters = new WeakSet<BenchCluster>();
 
-/** Returns the shared v2 clusters, and warms them up on first use. */
 export async function getWarmClusters(context: BenchContext): Promise<PerSide<BenchCluster>> {
   const clusters = await context.getSharedClusters('v2');
   const coldClusters = clusters.filter((cluster) => !warmClusters.has(cluster));
@@ -28,7 +27,6 @@ export async function getWarmClusters(context: BenchContext): Promise<PerSide<Be
   return clusters;
 }
 
-/** Writes the keys that the read benchmarks fetch. */
 async function loadKeys({ members }: BenchCluster): Promise<void> {
   const clientUrl = members[0]?.clientUrl ?? '';
   const value = `value=${'v'.repeat(32)}`;

@@ -11,23 +11,16 @@ import type { BenchCluster } from '../harness/bench-cluster.js';
 import { getWarmClusters } from './warm-up.js';
 
 const connectBatchSize = 250;
-/**
- * The number of events to deliver before measuring, because V8 optimizes code only after enough
- * calls. Both APIs use the same number.
- */
+/** Events to deliver before measuring, because V8 optimizes code only after enough calls. */
 const warmUpEvents = 20_000;
 /** File descriptors to leave for the members, the log files and this process's own use. */
 const reservedFiles = 200;
-/**
- * The v3 watch ID. The benchmark searches the raw bytes for it to detect that the watch was
- * created, so it must be unlikely to occur by chance.
- */
+/** The raw response bytes are searched for this v3 watch ID, so it must be unlikely to occur by chance. */
 const watchId = 2 ** 40 + 77;
 
 type WatchProtocol = {
   readonly watcherCount: number;
   readonly getClusters: (context: BenchContext) => Promise<PerSide<BenchCluster>>;
-  /** Returns the bytes that start a watch on `key`. */
   readonly encodeWatch: (host: string, key: string) => string | Buffer;
   /** Text that appears in the response once the watch is established. */
   readonly startedMarker: string;
@@ -82,7 +75,6 @@ async function runWatchBenchmark(
   const watcherCount = Math.max(1, Math.min(protocol.watcherCount, openFilesMax() - reservedFiles));
   if (watcherCount < protocol.watcherCount)
     context.log(`${watcherCount} clients: limited by the number of open files`);
-  // Warm up the watch code paths without measuring.
   for (const cluster of clusters) {
     for (let eventCount = 0; eventCount < warmUpEvents; eventCount += watcherCount) {
       await measureFanOut(protocol, cluster, `warm${eventCount}`, watcherCount);

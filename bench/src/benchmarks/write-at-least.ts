@@ -7,7 +7,7 @@ import type { LoadResult, Workload } from '../clients/wrk.js';
 export type WriteOptions = {
   readonly countMin: number;
   readonly workload: Workload;
-  /** The URLs to send to. Defaults to all members. */
+  /** Defaults to all members. */
   readonly urls?: readonly string[];
   readonly connections?: number;
 };

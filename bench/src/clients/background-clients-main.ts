@@ -12,10 +12,7 @@ const urls = process.argv.slice(2);
 let latencies: { -readonly [Kind in keyof Latencies]: number[] } = { writes: [], reads: [] };
 const inFlight = new Set<Promise<void>>();
 
-/**
- * Sends a request until it succeeds, and records the latency including all retries, as a real
- * client would experience it.
- */
+/** The recorded latency includes all retries, as a real client would experience it. */
 async function sendWithRetry(url: string, kind: keyof Latencies, dueAt: number): Promise<void> {
   const { [kind]: samples } = latencies;
   const key = `steady/${url}`;

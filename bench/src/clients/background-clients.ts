@@ -7,13 +7,10 @@ import { trackChild } from '../harness/child-processes.js';
 import { environment } from '../harness/bench-cluster.js';
 import type { BenchCluster } from '../harness/bench-cluster.js';
 
-/**
- * The script of the child process. The path points into dist/, because Node cannot run the
- * TypeScript source from which tests import this module.
- */
+/** In dist/, because tests import this module from src/, and Node cannot run the TypeScript source. */
 const childScript = join(import.meta.dirname, '../../dist/clients/background-clients-main.js');
 
-/** The minimum duration of a measurement. A shorter one might contain no requests. */
+/** A shorter measurement might contain no requests. */
 const windowMinMs = 150;
 
 /** The latency of each request, in milliseconds. */
@@ -27,7 +24,6 @@ export class BackgroundClients implements Disposable {
     this.#child = trackChild(fork(childScript, urls, { env: environment, execArgv: [] }));
   }
 
-  /** Runs `work`, and returns its result with the clients' latencies during that time. */
   async measureDuring<T>(
     work: () => Promise<T>,
   ): Promise<{ readonly result: T; readonly latencies: Latencies }> {

@@ -14,8 +14,7 @@ export class GrpcClient implements Disposable {
 
   constructor(url: string) {
     this.#session = connect(url, { settings: { initialWindowSize: windowBytes } });
-    // Enlarge the HTTP/2 flow-control window. With the default size, a long response would arrive
-    // in many small chunks.
+    // With the default HTTP/2 flow-control window, a long response would arrive in many small chunks.
     this.#session.on('connect', () => this.#session.setLocalWindowSize(windowBytes));
     // Ignore session errors, because the pending calls report them too.
     this.#session.on('error', () => undefined);

@@ -3,7 +3,6 @@ const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
 const frameTypes = { data: 0, headers: 1, settings: 4 };
 const endHeadersFlag = 4;
 
-/** Adds gRPC's length prefix to an uncompressed message. */
 export function frameMessage(message: Uint8Array): Buffer {
   const header = Buffer.alloc(5);
   header.writeUInt32BE(message.length, 1);
@@ -28,7 +27,7 @@ export function encodeStreamingCall(host: string, path: string, message: Uint8Ar
   ]);
 }
 
-/** Encodes a string literal of at most 126 bytes for an HPACK header block. */
+/** `text` must be at most 126 bytes long. */
 function encodeHpackString(text: string): Buffer {
   return Buffer.concat([Buffer.of(text.length), Buffer.from(text)]);
 }

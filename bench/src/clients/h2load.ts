@@ -27,7 +27,7 @@ const headers = ['content-type: application/grpc', 'te: trailers'].flatMap((head
   header,
 ]);
 
-/** Repeats `call` against all `urls` for `seconds`, with `concurrency` calls in flight in total. */
+/** `concurrency` is the total across all `urls`. */
 export async function runGrpcLoad(
   dir: string,
   call: GrpcCall,
@@ -48,9 +48,9 @@ export async function runGrpcLoad(
       );
       const latenciesMs = readFileSync(logPath, 'latin1').trimEnd().split('\n').map(parseLatencyMs);
       rmSync(logPath);
-      // A failed gRPC call also has HTTP status 200, but no message. So estimate the number of
-      // errors from the missing bytes. A successful response is never shorter than the one to the
-      // `probe` call, because the revisions in it only grow.
+      // A failed gRPC call also has HTTP status 200, but no message, so estimate the errors from
+      // the missing bytes. No successful response is shorter than the probe's, because revisions
+      // only grow.
       const errors = Math.max(0, requests - Math.floor(dataBytes / probe.dataBytes));
       return { requests, errors, p50Ms: median(latenciesMs), p99Ms: quantile(latenciesMs, 0.99) };
     }),
@@ -71,7 +71,6 @@ type RepeatOptions = {
   readonly concurrency?: number;
 };
 
-/** Sends `call` a fixed number of times, sequentially by default. */
 export async function repeatGrpcCall(
   dir: string,
   call: GrpcCall,
@@ -131,10 +130,7 @@ function prepareCallArgs(dir: string, { name, path, message }: GrpcCall, url: st
   return ['-d', bodyPath, ...headers, `${url}${path}`];
 }
 
-/**
- * Returns the number of concurrent streams on each of a member's connections, dividing
- * `concurrency` as evenly as possible.
- */
+/** Divides `concurrency` as evenly as possible among all connections. */
 function streamsPerConnection(
   memberIndex: number,
   urls: readonly string[],
@@ -143,7 +139,6 @@ function streamsPerConnection(
   return Math.floor((concurrency / connectionsPerMember + memberIndex) / urls.length);
 }
 
-/** Parses the summary that h2load prints when it finishes. */
 export function parseSummary(text: string): { requests: number; dataBytes: number } {
   const requests = /^requests: .* (\d+) succeeded/m.exec(text)?.[1];
   const dataBytes = /\((\d+)\) data$/m.exec(text)?.[1];
@@ -159,7 +154,7 @@ export async function runH2load(args: readonly string[]): Promise<string> {
   return (await running).stdout;
 }
 
-/** Parses a line of h2load's log. Its third column is the time to the end of the response, in microseconds. */
+/** The third column of h2load's log is the time to the end of the response, in microseconds. */
 function parseLatencyMs(line: string): number {
   return Number(line.split('\t')[2]) / 1000;
 }

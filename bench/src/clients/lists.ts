@@ -8,13 +8,9 @@ import { runH2load, parseSummary } from './h2load.js';
 
 export type ListApi = 'gRPC' | 'JSON' | 'v2';
 
-/** The h2load arguments and the URL path of a list request. */
 type ListRequest = { readonly args: readonly string[]; readonly path: string };
 
-/**
- * The minimum size of a valid list response. Errors are detected by size, because gRPC sends them
- * with HTTP status 200.
- */
+/** Errors are detected by the response's size, because gRPC sends them with HTTP status 200. */
 export type ExpectedSize = { readonly bytesMin: number };
 
 /**

@@ -49,7 +49,7 @@ export async function fillV3(cluster: BenchCluster, objects: ObjectSet): Promise
   });
 }
 
-/** Builds a transaction that writes the objects from index `start` up to, but not including, `end`. */
+/** `end` is exclusive. */
 export function buildPutTransaction(objects: ObjectSet, start: number, end: number) {
   const value = 'v'.repeat(objects.valueBytes);
   const success = Array.from({ length: end - start }, (_, i) => ({
@@ -58,7 +58,6 @@ export function buildPutTransaction(objects: ObjectSet, start: number, end: numb
   return { success };
 }
 
-/** Writes the objects through the v2 API, which takes one key per request. */
 export async function fillV2(cluster: BenchCluster, objects: ObjectSet): Promise<void> {
   const { clientUrl } = await cluster.waitForLeader();
   const body = `value=${'v'.repeat(objects.valueBytes)}`;
@@ -77,7 +76,7 @@ export async function fillV2(cluster: BenchCluster, objects: ObjectSet): Promise
   agent.destroy();
 }
 
-/** Retries a write, because a member under this much load may reject some. Writing a key twice is harmless. */
+/** A member under this much load may reject writes. Writing a key twice is harmless. */
 async function retryWrite(write: () => Promise<unknown>): Promise<void> {
   const deadline = performance.now() + retryTimeoutMs;
   for (;;) {

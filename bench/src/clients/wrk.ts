@@ -35,7 +35,7 @@ export type LoadResult = {
 /** Numbers the wrk runs, so that concurrent runs do not write to the same script file. */
 let runCount = 0;
 
-/** Runs a workload against all `urls` for `seconds`, dividing `connections` among them. */
+/** `connections` is the total across all `urls`. */
 export async function runWrk(
   dir: string,
   workload: Workload,

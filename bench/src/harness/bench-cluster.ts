@@ -26,7 +26,7 @@ export type Side = {
   readonly v3Flags: readonly string[];
 };
 
-/** Returns the `Side` that runs Corral's store from `tree`, a built checkout of this repository. */
+/** `tree` is a built checkout of this repository. */
 export function createCorralSide(name: string, tree: string): Side {
   const program = [process.execPath, join(tree, 'packages/kv-raft/bin/etcd2.js')];
   return { name, program, v3Flags: ['--enable-v3'] };
@@ -43,7 +43,7 @@ export type BenchClusterOptions = {
   readonly side: Side;
   readonly dir: string;
   readonly members?: number;
-  /** 'v3' enables the v3 API. By default, only v2 is enabled. */
+  /** Defaults to v2. */
   readonly api?: Api;
   /** Extra member flags, which both Corral and etcd must support. */
   readonly flags?: readonly string[];
@@ -54,8 +54,8 @@ export type BenchClusterOptions = {
 const clockTicksPerSecond = 100;
 
 /**
- * This variable is removed from the members' environment, because it makes every Node process spend
- * 40 ms reading certificates at startup.
+ * Removed from the members' environment, because it makes every Node process spend 40 ms reading
+ * certificates at startup.
  */
 const extraCaCertsVariable = 'NODE_EXTRA_CA_CERTS';
 
@@ -74,7 +74,6 @@ export const environment = {
 };
 const leaderTimeoutMs = 20_000;
 
-/** Returns the newest real etcd on PATH that supports `api`. */
 export function findNewestEtcdSide(api: Api): Side | undefined {
   const etcd = findRealEtcds(searchPath).find(({ hasV2 }) => api === 'v3' || hasV2);
   if (etcd === undefined) return undefined;
@@ -118,7 +117,6 @@ export class BenchCluster implements AsyncDisposable {
     }));
   }
 
-  /** Starts all members and waits until they accept writes. */
   static async start(options: BenchClusterOptions): Promise<BenchCluster> {
     const cluster = new BenchCluster(options);
     try {
@@ -135,7 +133,6 @@ export class BenchCluster implements AsyncDisposable {
     return this.members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
   }
 
-  /** Returns the name and URLs for an additional member, without starting it. */
   planExtraMember(): Member {
     const name = `m${this.members.length + 1}`;
     const [firstMember] = this.members;
@@ -148,7 +145,7 @@ export class BenchCluster implements AsyncDisposable {
     };
   }
 
-  /** Starts a member's process. `extraFlags` override the common flags. */
+  /** `extraFlags` override the common flags. */
   startMember(member: Member, extraFlags: readonly string[] = []): void {
     const { dir, flags = [], side, api, failover } = this.#options;
     const { name, clientUrl, peerUrl } = member;
@@ -216,7 +213,6 @@ export class BenchCluster implements AsyncDisposable {
     });
   }
 
-  /** Returns the total user and system CPU time of all members so far. */
   cpuMs(): number {
     return sum(this.members, ({ child }) => readCpuMs(child?.pid));
   }
@@ -235,7 +231,6 @@ export class BenchCluster implements AsyncDisposable {
   }
 }
 
-/** Kills a member's process and waits for it to exit. */
 export async function stopMember(
   member: Member,
   signal: NodeJS.Signals = 'SIGKILL',
@@ -247,7 +242,7 @@ export async function stopMember(
   await exited;
 }
 
-/** Reads a process's user and system CPU time from /proc/PID/stat. */
+/** Includes both user and system time. */
 export function readCpuMs(pid: number | undefined): number {
   if (pid === undefined) return 0;
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');

@@ -47,24 +47,20 @@ export type BenchContext = {
 export type Benchmark = {
   readonly id: string;
   readonly description: string;
-  /** True if the benchmark takes minutes. It then runs only when named or with --all. */
+  /** A benchmark that takes minutes runs only when named or with --all. */
   readonly isLong?: boolean;
-  /** True if real etcd needs more memory for the benchmark than most hosts have. It then runs only when named. */
+  /** Real etcd needs more memory for this benchmark than most hosts have, so it runs only when named. */
   readonly isHuge?: boolean;
   /** The API that the benchmark requires. The default is v2, which the newest etcd versions lack. */
   readonly api?: Api;
-  /**
-   * True if the benchmark uses `getSharedClusters`. Otherwise the shared clusters are stopped
-   * before it runs, so that it has the host to itself.
-   */
+  /** Unless this is set, the shared clusters are stopped first, so that the benchmark has the host to itself. */
   readonly usesSharedClusters?: boolean;
   readonly run: (context: BenchContext) => Promise<readonly Metric[]>;
 };
 
 /**
- * Measures both sides in each round, and swaps their order from one round to the next. Aftereffects
- * of a measurement, such as dirty pages that are still being flushed, then affect both sides
- * equally.
+ * Swaps the order of the two sides in each round, so that aftereffects such as dirty pages being
+ * flushed hit both equally.
  */
 export async function runRounds<T>(
   context: Pick<BenchContext, 'rounds' | 'log'>,
@@ -79,7 +75,6 @@ export async function runRounds<T>(
   return results;
 }
 
-/** Builds a metric by selecting one value from each round's result. */
 export function toMetric<T>(
   results: PerSide<readonly T[]>,
   name: string,

@@ -74,7 +74,7 @@ export async function waitUntilWritable(
   await retryUntil(`write at ${clientUrl}`, readyTimeoutMs, tryWrite, signal);
 }
 
-/** Returns whether the member is the leader. Rejects if it is not running. */
+/** Rejects if the member is not running. */
 export async function isLeader(clientUrl: string, api: Api): Promise<boolean> {
   if (api === 'v3') {
     const { text } = await sendRequest('POST', `${clientUrl}/v3/maintenance/status`, '{}');

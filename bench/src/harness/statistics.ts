@@ -4,10 +4,7 @@ export function median(numbers: readonly number[]): number {
   return quantile(numbers, 0.5);
 }
 
-/**
- * Returns the `q`-quantile of `numbers`, such as the median for 0.5. It rounds up to an actual
- * value, without interpolating.
- */
+/** Rounds up to an actual value, without interpolating. */
 export function quantile(numbers: readonly number[], q: number): number {
   const sorted = [...numbers].sort((a, b) => a - b);
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * q))] ?? Number.NaN;
@@ -17,7 +14,7 @@ export function sum<T>(items: readonly T[], valueOf: (item: T) => number): numbe
   return items.reduce((total, item) => total + valueOf(item), 0);
 }
 
-/** Formats a number with about three significant digits, which is as precise as these measurements are. */
+/** Keeps about three significant digits, which is as precise as these measurements are. */
 export function formatNumber(value: number): string {
   if (!Number.isFinite(value)) return '-';
   const digits = Math.max(0, 2 - Math.floor(Math.log10(Math.abs(value) || 1)));

@@ -12,8 +12,8 @@ export const packagesDir = join(import.meta.dirname, '../../../packages');
 const reportTimeoutMs = 30_000;
 
 /**
- * Starts a cluster whose members preload `probe`. They run tsc's output instead of the bundle,
- * because a probe cannot find classes or file names in a bundle.
+ * The members preload `probe`. They run tsc's output, because a probe cannot find classes or file
+ * names in a bundle.
  */
 export function startProbedCluster(probe: URL, dir: string): Promise<BenchCluster> {
   const main = join(packagesDir, 'kv-raft/dist/main.js');

@@ -13,10 +13,7 @@ type ReceiveArgs = [from: string, commands: readonly Uint8Array[]];
 type ProposeResult = ReturnType<RaftNode['propose']>;
 type Batch = { readonly runs: readonly (readonly Entry[])[] };
 
-/**
- * The capacity of `marks`. A large value is cheap, because the kernel allocates memory only for the
- * pages that are written.
- */
+/** A large capacity is cheap, because the kernel allocates memory only for the pages that are written. */
 const marksMax = 8_000_000;
 /** Limits how often schedstat is read, because each read takes a few microseconds. */
 const sampleIntervalMs = 0.25;

@@ -12,7 +12,6 @@ import type { Step, RequestTimeline } from './timelines.js';
 /** The maximum number of evenly spaced calls that are sampled for the "All calls" table. */
 const sampleMax = 5_000;
 
-/** Runs `call` as load against a probed cluster, and returns a text report of where the calls waited. */
 export async function explainSlowest(
   call: GrpcCall,
   dir: string,
@@ -59,10 +58,7 @@ async function traceCalls(
   return buildTimelines(await collectProbeReports<Float64Array>(cluster, dir), timings);
 }
 
-/**
- * Formats a table of the time per step and cause. It shows means, because unlike medians they add
- * up to the total.
- */
+/** Shows means, because unlike medians they add up to the total. */
 function formatTable(title: string, timelines: readonly RequestTimeline[]): string {
   const steps = timelines.flatMap((timeline) => timeline.steps());
   const computeMeans = (selectedSteps: readonly Step[]): number[] => {

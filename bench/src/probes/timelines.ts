@@ -28,10 +28,7 @@ type StepSpec = readonly [
   Cause,
 ];
 
-/**
- * Builds a timeline for each call. Omits calls that were only partly recorded, which happens at the
- * start and end of the load.
- */
+/** Omits calls that were only partly recorded, which happens at the start and end of the load. */
 export function buildTimelines(
   reports: readonly Float64Array[],
   timings: readonly (readonly CallTiming[])[],
@@ -88,10 +85,7 @@ export function buildTimelines(
   });
 }
 
-/**
- * Returns the cause of the time that a request spends queued. A leader holds commands back while it
- * writes to disk, so its queueing time counts as disk time.
- */
+/** A leader holds commands back while it writes to disk, so its queueing time counts as disk time. */
 function queueCause(servingMember: MemberMarks, leader: MemberMarks): Cause {
   return servingMember === leader ? 'disk' : 'event loop';
 }
@@ -133,8 +127,7 @@ function toSteps({ sentAt, doneAt }: CallTiming, stepSpecs: readonly StepSpec[])
       at,
     ]);
     const gcMs = overlapMs(member?.gcPause ?? [], from, to, ({ at, first }) => [at, at + first]);
-    // Time in which the garbage collector waited for a CPU counts as garbage collection, not as 'no
-    // core'.
+    // A CPU wait during garbage collection counts as garbage collection, not as `no core`.
     const ms = {
       disk: 0,
       'garbage collector': gcMs,
@@ -165,7 +158,6 @@ function overlapMs(
   }
 }
 
-/** Returns the time of the first mark whose log index is at least `index`. */
 function timeOfIndex(marks: readonly Mark[], index: number): number | undefined {
   return marks[binarySearch(marks, ({ first }) => first >= index)]?.at;
 }

@@ -33,7 +33,7 @@ export type Stack = {
   readonly tracepoint: { readonly file: string | undefined; readonly name: string };
 };
 
-/** One call in a chain. `file` is a source path under packages/. */
+/** `file` is a source path under packages/. */
 type Step = { readonly name: string; readonly file: string | undefined; readonly line?: number };
 export type Chain = { readonly member: string; readonly steps: readonly Step[] };
 type TimeRange = { readonly from: bigint; readonly to: bigint };

@@ -7,7 +7,6 @@ export async function importPackageFile<Module>(file: string): Promise<Module> {
   return (await import(pathToFileURL(join(packagesDir, file)).href)) as Module;
 }
 
-/** Replaces a method with `wrapper`, which calls the original through `run`. */
 export async function wrapMethod<Result>(
   file: string,
   name: `${string}.${string}`,

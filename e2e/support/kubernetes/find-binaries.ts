@@ -4,7 +4,6 @@ import { reportNotTested } from '@corral/kit/testing';
 import { findBinaries } from '@corral/kubernetes';
 import type { KubernetesBinaries } from '@corral/kubernetes';
 
-/** Finds the Kubernetes binaries. If they are missing, reports why the tests are skipped and returns undefined. */
 export function findKubernetesOrReport(
   options: Parameters<typeof findBinaries>[1],
 ): KubernetesBinaries | undefined {

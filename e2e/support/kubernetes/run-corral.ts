@@ -29,7 +29,6 @@ export async function runCorral(
   return { code: child.exitCode, stdout, stderr };
 }
 
-/** Returns the command lines of the processes whose working directory is inside `dir`. */
 export function listProcessesInDir(dir: string): readonly string[] {
   return readdirSync('/proc').flatMap((pid) => {
     try {

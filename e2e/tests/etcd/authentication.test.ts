@@ -11,10 +11,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster[Symbol.asyncDispose]());
 
-/**
- * Runs `corral etcdctl` with long timeouts. On a busy host, hashing a password can take longer than
- * etcdctl's default timeout.
- */
+/** Uses long timeouts, because hashing a password on a busy host can exceed etcdctl's default. */
 function etcdctl(commandLine: string, options?: RunOptions): Promise<RunResult> {
   const args = commandLine.split(' ');
   const isV2 = selectApi(args, options?.env?.['ETCDCTL_API']) === '2';
@@ -32,7 +29,7 @@ async function expectRejected(commandLine: string, expectedError: string | RegEx
   expect([code === 0, stdout], commandLine).toEqual([false, '']);
 }
 
-/** Sends a request without credentials to every member and worker proxy, and returns the distinct status codes. */
+/** Sends the request to every member and worker proxy, and returns the distinct status codes. */
 async function fetchAnonymousStatuses(
   path: string,
   request: RequestInit = {},
@@ -48,7 +45,7 @@ const readV3Anonymously = (): Promise<readonly number[]> =>
     body: JSON.stringify({ key: btoa('foo') }),
   });
 
-/** Adds a member that never starts, and removes it again. */
+/** The added member is never started. Also checks that removing it requires credentials. */
 async function addAndRemoveMember(credentials: string, urls: string): Promise<void> {
   let addOutput = '';
   // The cluster rejects a new member until all existing members have been connected for a few seconds.

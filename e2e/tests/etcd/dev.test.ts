@@ -62,9 +62,9 @@ describe('Cluster.dev', () => {
     const { state, nodes } = await cluster.status();
     expect([state, ...nodes.map(({ dev }) => dev)]).toEqual(['healthy', {}, {}, {}, {}]);
     const counts = await expectNoDataLoss(workload);
-    // Only writes that definitely failed (`notTaken`) are errors here. Writes with an unknown
-    // outcome are allowed, because the old release closes its connections 100 ms after it is told
-    // to stop. On a busy host, a write may still be in flight then.
+    // Only writes that definitely failed (`notTaken`) count as errors. An unknown outcome is
+    // allowed, because the old release closes its connections 100 ms after it is told to stop, when
+    // a write may still be in flight.
     expect(counts.notTaken, workload.failures.join('\n')).toBe(0);
   });
 });

@@ -91,8 +91,7 @@ describe('membership', () => {
     // its timeout among all endpoints, including those of removed members.
     const workload = await startWorkload(cluster, undefined, { mix: { set: 1 } });
     await workload.progress(30, 10_000);
-    // Adds a member, then tells the clients about its endpoint. Clients never forget an endpoint,
-    // even after its member is removed.
+    // Clients never forget an endpoint that they have learned, even after its member is removed.
     const grow = async (): Promise<void> => {
       await cluster.addNode('central');
       await workload.learn();
@@ -168,7 +167,7 @@ coreos:
   });
 });
 
-/** Sends `count` pipelined writes on one connection, and returns how many succeeded. */
+/** Sends `count` writes on one connection, and returns how many succeeded. */
 async function pipelineWrites(url: string, count: number): Promise<number> {
   const { hostname, port } = new URL(url);
   const socket = connect(Number(port), hostname);

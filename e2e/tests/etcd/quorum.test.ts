@@ -88,8 +88,8 @@ describe('quorum', () => {
     await cluster.waitFor.healthy({ within: '20s' });
     await workload.progress(20, 15_000);
 
-    // The fault must explain one of the gaps between writes, but not necessarily the longest. A
-    // busy host or a second election after healing may cause a longer gap.
+    // At least one gap between writes must be attributed to the fault. It need not be the longest
+    // gap, because a busy host or a second election may cause a longer one.
     const gaps = findWriteGaps(await workload.stop(20_000));
     expect(nodes.map(({ state }) => state)).toEqual(nodes.map(() => 'running'));
     expect(writeError).toBeInstanceOf(Error);

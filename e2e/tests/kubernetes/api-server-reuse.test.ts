@@ -211,7 +211,7 @@ describe.runIf(binaries !== undefined)('API server reuse in corral try', () => {
       await using env = await startEnvironment({ 'service-cluster-ip-range': '10.7.0.0/24' });
       expect((await env.request('GET', `${services}/kubernetes`)).body).toContain('10.7.0.1');
     });
-    // Expect three API servers: two idle ones kept for reuse, and the one that KUBECONFIG points to.
+    // Two idle API servers are kept for reuse, and KUBECONFIG points to the third.
     await expect.poll(listApiServerPids).toHaveLength(3);
   });
 
@@ -304,7 +304,7 @@ type Kubeconfig = {
   users: [{ user: { token: string } }];
 };
 
-/** Resets the testbed, then runs `testBody` and records its object changes, as `corral try` does. */
+/** Runs `testBody` and records its object changes in the same way as `corral try`. */
 async function recordRun(
   testBody: () => Promise<void>,
   needsNewServer = false,

@@ -14,7 +14,7 @@ import { findKubernetesOrReport } from '../../support/kubernetes/find-binaries.j
 
 const hasKubernetes = findKubernetesOrReport({ hasControllers: true }) !== undefined;
 
-/** A test script that creates objects with fixed names. It fails if a previous run left one of them behind. */
+/** This script creates objects with fixed names, so it fails if a previous run left one behind. */
 const script = `
 import { readFileSync } from 'node:fs';
 import { KubernetesApi } from '${repoRoot}/packages/kubernetes/dist/control-plane/api.js';
@@ -100,8 +100,8 @@ it.runIf(hasKubernetes)(
     expect(JSON.parse(stdout)).toMatchObject({
       findings: [],
       ofTest: expect.arrayContaining(['create configmap in default#1']) as unknown,
-      // This controller does not write a controller library's log lines, so Corral cannot tell
-      // whether the controller or the test retried the request.
+      // Corral relies on the log lines of a controller library to tell whether the controller or
+      // the test retried a request. This controller logs no such lines.
       unattributed: expect.arrayContaining([
         expect.objectContaining({ id: 'create job in default#1=answer-lost' }),
       ]) as unknown,

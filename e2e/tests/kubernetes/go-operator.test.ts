@@ -13,10 +13,7 @@ import { findKubernetesOrReport } from '../../support/kubernetes/find-binaries.j
 const examplePath = 'examples/operator/go';
 const goEnv = findNewerGo(examplePath);
 const env = { ...process.env, ...goEnv };
-/**
- * The timeout is long because the first build of controller-runtime takes minutes, and each run
- * starts an API server.
- */
+/** The first build of controller-runtime takes minutes, and each run starts an API server. */
 const timeoutMs = 900_000;
 const fault = 'create configmap in default#1=answer-lost';
 

@@ -26,7 +26,7 @@ describe.runIf(hasKubernetes)('corral with a Kubernetes API server', () => {
       hasHelp: true,
       username: 'ann',
       groups: ['cooks', 'guests', 'system:authenticated'],
-      // The statuses of four create requests: one failed by the fail-next fault, one accepted, one
+      // The statuses of four create requests: one hit by the `fail-next` fault, one accepted, one
       // from a user without permissions, and one from an anonymous user.
       created: [503, 201, 403, 403],
       isInCluster: true,

@@ -1,5 +1,5 @@
-// Tests the archive that `npm run release` builds. It is run as a non-root user, in a Debian
-// container without Node or a network.
+// Tests the archive that `npm run release` builds, by running Corral from it as a non-root user in
+// a Debian container without Node or a network.
 import { execFile } from 'node:child_process';
 import { mkdir, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -78,7 +78,7 @@ const script = `set -e
   corral down >&2
   corral ls -o json`;
 
-/** Builds the release archive. Returns undefined if npm cannot download a Node binary. */
+/** Returns undefined if npm cannot download a Node binary. */
 async function buildArchive(outDir: string): Promise<typeof build> {
   // Disable retries. Without a network, npm would retry for minutes before it falls back to its cache.
   const env = { ...process.env, npm_config_fetch_retries: '0', XZ_OPT: '-0' };

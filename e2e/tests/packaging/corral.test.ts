@@ -1,4 +1,4 @@
-// Smoke tests for coreos-cloudinit and corral as they are distributed to users.
+// Smoke tests for `coreos-cloudinit` and `corral` as they are distributed to users.
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

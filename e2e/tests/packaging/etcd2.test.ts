@@ -1,5 +1,6 @@
 // Smoke tests for etcd2, its proxy mode and the discovery service as they are distributed to users.
-// The tests cover every way to start them, but check only that they serve requests.
+// The tests check that every way to start these programs works. Detailed behavior is tested
+// elsewhere.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePort, createTestAuthority, hasOpenssl, startDns } from '@corral/kit/testing';

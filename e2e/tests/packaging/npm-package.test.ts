@@ -71,7 +71,7 @@ it('the npm package works in a project that installs it', async () => {
   await corral('up', 'mine', '--runtime', 'process', '--central', '1', '--workers', '0');
   const { stdout: keys } = await corral('exec', 'n1', '-n', 'mine', '--', 'etcdctl', 'ls', '/');
   const { stdout: downOutput } = await corral('down', 'mine');
-  // Checks that etcdctl can find the etcd2 program, which it runs to perform `snapshot restore`.
+  // To restore a snapshot, etcdctl runs the etcd2 program, so this checks that etcdctl can find it.
   const restoreError = await run('node_modules/.bin/etcdctl', ['snapshot', 'restore', 'none.db'], {
     ...execOptions,
     env: { ...execOptions.env, ETCDCTL_API: '3' },
@@ -134,7 +134,6 @@ async function installPackage(dir: string) {
   return { npm: npmInstall, project };
 }
 
-/** Maps each test file in vitest's JSON report to `passed` or to its failure messages. */
 function parseTestOutcomes(json: string): Readonly<Record<string, string>> {
   const { testResults } = JSON.parse(json) as {
     readonly testResults: readonly {

@@ -9,7 +9,7 @@ import { createTempDir } from './support/distributions.js';
 
 const binDir = join(import.meta.dirname, '../../../node_modules/.bin');
 
-// These commands are chosen because they change nothing, even if the version check fails to stop them.
+// These commands change nothing, even if the version check fails to stop them.
 it.each([
   ...['up --dry-run', 'status', 'down', '--help'].map((args) => `corral ${args}`),
   ...programNamesIn('everywhere', 'installation').map((name) => `${name} --version`),

@@ -67,7 +67,6 @@ const languages: Readonly<Record<string, Language>> = {
 
 const ports = [2379, 22379, 32379, 8080];
 
-/** Returns the reason why the container cannot run on this host, or undefined if it can. */
 async function findSkipReason(): Promise<string | undefined> {
   const dockerVersion = await run('docker', ['version']).catch(() => undefined);
   if (dockerVersion === undefined) return 'no Docker daemon responds';

@@ -1,5 +1,5 @@
-// Tests the image of the `corral` command. It is tested separately from the other images because
-// its build needs a Debian mirror.
+// Tests the container image of the `corral` command. It is tested separately from the other images
+// because building it needs a Debian mirror.
 import { findTool, systemBinDirs } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
 import { createContainer } from '@corral/images/engine';

@@ -23,7 +23,7 @@ type ConnectedClients = {
   readonly get: (path?: string) => Promise<string>;
 };
 
-/** Creates a gRPC client and an HTTP client, and sends one request with each to open its connection. */
+/** Sends one request with each client, so that both have an open connection. */
 async function connectClients(cluster: Cluster): Promise<ConnectedClients> {
   const node = (await cluster.waitFor.leader()).name;
   const [address = ''] = await cluster.endpoints();
@@ -163,10 +163,7 @@ describe.each(runtimes)('faults between clients and a cluster on the %s runtime'
   );
 });
 
-/**
- * Opens a v3 watch stream. `opened` resolves on its first response, and `closeStatus` resolves with
- * the gRPC status that ends it.
- */
+/** `opened` resolves on the first response, and `closeStatus` with the gRPC status that ends the stream. */
 function openWatch(url: URL): {
   readonly opened: Promise<unknown>;
   readonly closeStatus: Promise<string>;

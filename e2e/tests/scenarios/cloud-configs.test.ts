@@ -17,7 +17,7 @@ const urlSettings = [
   '    listen-peer-urls: http://$private_ipv4:2380',
 ];
 
-/** Writes a cloud-config with the given lines under `coreos:` to a temporary file, and reads it back. */
+/** Writes a temporary cloud-config file with `lines` under `coreos:`. */
 function writeCloudConfig(...lines: readonly string[]): CloudConfigFile {
   const dir = mkdtempSync(join(tmpdir(), 'corral-cloud-config-'));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));

@@ -12,10 +12,7 @@ import {
 } from '../../support/helpers.js';
 import { fastRestartOptions } from '../../support/test-cluster.js';
 
-/**
- * The number of datagrams to send. With 50% packet loss, the chance that all or none of them are
- * lost is below one in a million.
- */
+/** With 50% packet loss, the chance of losing all or none of these datagrams is below one in a million. */
 const datagramCount = 100;
 const receiverScript = `
 const socket = require('dgram').createSocket('udp4');
@@ -39,7 +36,6 @@ require('dns').lookup(process.argv[1], 4, (error, address) => {
   }, 20);
 });`;
 
-/** Sends `datagramCount` UDP datagrams from one node to another, and returns how many arrive. */
 async function countDeliveredDatagrams(
   cluster: Cluster,
   from: string,
@@ -53,10 +49,7 @@ async function countDeliveredDatagrams(
   return Number((await execOnNode(cluster, to, ['sh', '-c', readCount])).stdout);
 }
 
-/**
- * Runs curl on node `from` to fetch /version from node `to`. Returns curl's exit code, which is 0
- * on success and 28 on a timeout.
- */
+/** Returns curl's exit code: 0 on success and 28 on a timeout. */
 async function curlVersion(cluster: Cluster, from: string, to: string): Promise<number> {
   const url = `http://${to}:2379/version`;
   return (

@@ -18,7 +18,7 @@ import { createClient, execOnNode, expectReplicated } from '../../support/helper
 const runtime = 'docker';
 const corralBin = join(import.meta.dirname, '../../../packages/cli/bin/corral.js');
 
-/** Sends an HTTP GET, and returns the response body or the error message. */
+/** Returns the response body, or the error message if the request fails. */
 function httpGet(url: string): Promise<string> {
   return new Promise((resolve) => {
     const httpRequest = request(url, (response) => {

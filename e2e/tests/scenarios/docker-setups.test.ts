@@ -1,5 +1,6 @@
-// Tests Corral with two other Docker daemon setups, which tools/other-engine.sh starts. With cgroup
-// v2, a cluster must work. With rootless Docker, Corral must report that cgroups are missing.
+// Tests Corral on a Docker daemon with cgroup v2, where a cluster must work, and on rootless
+// Docker, where Corral must report that cgroups are missing. tools/other-engine.sh starts both
+// daemons.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

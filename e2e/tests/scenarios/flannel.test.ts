@@ -16,15 +16,12 @@ const text = readFileSync(join(import.meta.dirname, '../../..', file), 'utf8');
 const networkConfigKey = '/coreos.com/network/config';
 const dropInPath = '/etc/systemd/system/flanneld.service.d/50-network-config.conf';
 
-/**
- * A script that builds an image from the node's socat binary, and starts a container that runs a
- * TCP echo server.
- */
+/** Builds an image from the node's socat binary, and runs a TCP echo server in a container. */
 const echoServerScript = `set -e
 tar -chf - -C / usr/bin/socat $(ldd /usr/bin/socat | grep -o '/[^ ]*' | cut -c 2-) | docker import - socat
 docker run -d --name echo --restart always --stop-signal KILL socat /usr/bin/socat -d -d TCP-LISTEN:7,fork,reuseaddr PIPE`;
 
-/** Waits until the status of flanneld.service on a node, formatted as "state: reason", matches `expected`. */
+/** `expected` is matched against the unit's status, formatted as "state: reason". */
 async function waitForFlanneld(cluster: Cluster, node: string, expected: RegExp): Promise<void> {
   const check = async (): Promise<true | undefined> => {
     const { units } = await cluster.resolve(node);
@@ -54,10 +51,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     return (await execOnNode(cluster, 'n1', ['sh', '-c', script])).stdout === 'across\n';
   }
 
-  /**
-   * Waits until the echo container is reachable. flanneld adds the route to a subnet shortly after
-   * the subnet is leased.
-   */
+  /** Polls, because flanneld adds the route to a subnet shortly after the subnet is leased. */
   const waitUntilReachable = (): Promise<true> =>
     poll(async () => ((await canReachEcho()) ? true : undefined), {
       clock: systemClock,
@@ -142,7 +136,7 @@ describe.runIf(runtimes.includes('docker'))('containers on two nodes with flanne
     await Promise.all(
       ['n1', 'w1'].map((node) => sh(node, `rm ${dropInPath} && systemctl daemon-reload`)),
     );
-    // The restart must not block on the missing network config, just as a boot does not.
+    // The restart must complete even though the network config is missing, as a boot would.
     await sh('w1', 'docker stop echo && rm /run/flannel/subnet.env && systemctl restart flanneld');
     await waitForFlanneld(cluster, 'w1', /^active: waiting for the network configuration/);
     const foreignLease = '{"PublicIP":"10.255.0.1","BackendType":"vxlan"}';

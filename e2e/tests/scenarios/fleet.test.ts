@@ -28,10 +28,7 @@ const workerConfig = makeCloudConfig('disk=ssd').replace(
   / {4}initial-adv.*\n.*\n/,
   '    proxy: on\n',
 );
-/**
- * The command that the test unit runs. The duration contains this process's pid, so that the
- * command line is unique on the host.
- */
+/** The duration contains this process's pid, so that the command line is unique on the host. */
 const sleepCommand = `sleep 1000.${process.pid}`;
 const unitFile = `[Service]
 ExecStart=/bin/sh -c 'echo here is $(hostname); exec ${sleepCommand}'
@@ -90,7 +87,6 @@ describe.each(runtimes)('fleet on %s nodes', (runtime) => {
     const secondWorker = firstWorker === 'w1' ? 'w2' : 'w1';
     const status = await fleetctl('status a');
     expect(status).toContain('Active: active (running)');
-    // The unit's output must appear in the journal exactly once.
     expect((await fleetctl('journal a')).match(/here is \w+/g)).toEqual([`here is ${firstWorker}`]);
 
     if (central > 1) {
@@ -124,7 +120,6 @@ function parseMainPid(status: string): string | undefined {
   return /Main PID: (\d+)/.exec(status)?.[1];
 }
 
-/** Counts the host's processes that have exactly this command line. */
 function countProcesses(commandLine: string): number {
   const pids = readdirSync('/proc').filter((name) => {
     try {

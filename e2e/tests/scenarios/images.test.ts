@@ -12,8 +12,8 @@ import { findEngineOrReport, listImageFiles, useImages } from '../../support/ima
 const engine = await findEngineOrReport();
 
 /**
- * Files that every image may contain: those that Docker adds to each container, plus Node and the
- * system files that it needs.
+ * Any image may contain the files that Docker adds to each container, Node, and the system files
+ * that Node needs.
  */
 const baseFilePatterns = [
   /^\/(\.dockerenv|dev\/console|etc\/(hostname|hosts|mtab|resolv\.conf))$/,
@@ -209,7 +209,6 @@ async function createServiceNetwork() {
   };
 }
 
-/** A container with one published HTTP port. */
 class Service {
   readonly name: string;
   readonly container: Container;
@@ -222,7 +221,7 @@ class Service {
     this.#port = port;
   }
 
-  /** Starts the container and looks up its host port, which changes at each start. */
+  /** Docker assigns a new host port at each start. */
   async start(): Promise<void> {
     await this.container.start();
     const { Ports: ports } = (await this.container.inspect()).NetworkSettings;
@@ -230,9 +229,8 @@ class Service {
   }
 
   /**
-   * Sends a GET, or a PUT if `formBody` is given, and returns the response body. This does not use
-   * fetch(), whose first request hangs if Docker accepts and closes the connection before the
-   * server is listening.
+   * Avoids fetch(), whose first request hangs if Docker accepts and closes the connection before
+   * the server is listening.
    */
   async requestText(path: string, formBody?: string): Promise<string> {
     const httpRequest = request(this.#url + path, {
@@ -261,8 +259,8 @@ class Service {
   }
 
   /**
-   * Runs the image's health check now and returns its exit code. Docker would not run it until a
-   * minute after the start.
+   * Returns the exit code of the image's health check. Runs the check directly, because Docker
+   * would wait a minute after the start.
    */
   async healthCheck(): Promise<number | null> {
     const [, ...Cmd] = (await this.container.inspect()).Config.Healthcheck?.Test ?? [];

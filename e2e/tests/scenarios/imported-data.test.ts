@@ -18,7 +18,7 @@ const configurations = [
 ];
 
 /**
- * Creates an etcd 3.6 data directory from a fixture. The fixture was recorded by
+ * The fixture is an etcd 3.6 data directory, recorded by
  * packages/kv-raft/test/etcd-data/newer-etcd.slow.test.ts.
  */
 function createEtcdDataDir(): string {
@@ -35,7 +35,6 @@ function createEtcdDataDir(): string {
   return dir;
 }
 
-/** Logs in as root and reads a key from one member's local state, with a serializable read. */
 async function readLocalValue(url: string, key: string): Promise<string | undefined> {
   const post = async (path: string, body: object, headers = {}): Promise<unknown> => {
     const response = await fetch(`${url}/v3/${path}`, {

@@ -11,10 +11,7 @@ import { execOnNode } from '../../support/helpers.js';
 const exampleDir = join(import.meta.dirname, '../../../examples/production');
 const readExample = (file: string): string => readFileSync(join(exampleDir, file), 'utf8');
 
-/**
- * Creates a copy of a container's image that differs only by a label. The copy is removed when the
- * test finishes.
- */
+/** The copy of the container's image differs only by a label, and is removed when the test finishes. */
 function createRelabeledImage(container: string): string {
   const image = `corral/node:e2e-${process.pid}`;
   const tempContainer = docker('create', docker('inspect', '-f', '{{.Image}}', container));

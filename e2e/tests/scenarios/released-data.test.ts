@@ -15,7 +15,6 @@ const repoRoot = join(import.meta.dirname, '../../..');
 const releases = ['697853d', '1d3751a6', 'd0acffe8', '745b3ee7', 'f94488f1'] as const;
 type Release = (typeof releases)[number];
 
-/** Extracts one directory from a release's archive to a temporary location, and returns its path. */
 function extractReleasedData(release: Release, name: string): string {
   const dir = mkdtempSync(join(tmpdir(), 'corral-stored-'));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
@@ -36,8 +35,8 @@ function readRecordedResponse(release: Release, name: string): unknown {
 }
 
 /**
- * Parses JSON and drops the `ttl` fields, because the remaining TTL shrinks over time. Expiration
- * times are stable, so they are kept.
+ * Drops the `ttl` fields, because the remaining TTL shrinks over time. Expiration times are stable,
+ * so they are kept.
  */
 function parseWithoutTtl(text: string): unknown {
   return JSON.parse(text, (key, value: unknown) => (key === 'ttl' ? undefined : value));

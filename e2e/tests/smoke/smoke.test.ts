@@ -11,7 +11,6 @@ const repoRoot = join(import.meta.dirname, '../../..');
 const binDir = join(repoRoot, 'node_modules/.bin');
 type RunResult = { readonly code: number; readonly stdout: string; readonly stderr: string };
 
-/** Creates a temporary directory that serves as both CORRAL_HOME and the working directory. */
 function createHome(onTestFinished: (cleanup: () => void) => void): string {
   const home = mkdtempSync(join(tmpdir(), 'corral-smoke-'));
   onTestFinished(() => rmSync(home, { recursive: true, force: true }));
@@ -77,7 +76,6 @@ describe.concurrent('the default cluster', () => {
 });
 
 describe.concurrent('corral try', () => {
-  /** Runs `corral try` on a copy of examples/jobs/node. If `isFixed` is true, applies the example's fix first. */
   async function tryService(home: string, isFixed: boolean): Promise<RunResult> {
     cpSync(join(repoRoot, 'examples/jobs/node'), home, { recursive: true });
     writeFileSync(join(home, 'package.json'), '{ "type": "module" }');

@@ -26,7 +26,6 @@ const requestPattern = 'Txn: *jobs/0';
 /** The GOPATH in which Debian installs etcd's source, including its Go client. */
 const goPath = '/usr/share/gocode';
 
-/** Copies examples/jobs for one language into a new directory, and applies its fix if `isFixed` is set. */
 function copyExample(language: string, isFixed: boolean): string {
   const dir = join(scratchDir, `${language}${isFixed ? '-fixed' : ''}`);
   cpSync(join(repoRoot, 'examples/jobs', language), dir, { recursive: true });
@@ -67,7 +66,7 @@ const languages: Readonly<Record<string, Language>> = {
   },
 };
 
-/** Adds the fault to the example's test, runs the test under `corral run`, and returns the exit code and output. */
+/** Adds the fault to the example's test, and runs that test under `corral run`. */
 function runExampleTests(
   name: string,
   isFixed: boolean,

@@ -16,12 +16,8 @@ import type { Server } from './servers.js';
 export type Comparison = ScriptLine & {
   /** The real etcd's response. */
   readonly reference: string;
-  /** Corral's response. */
   readonly corral: string;
-  /**
-   * The response that Corral must give. This equals `reference`, except that the CORS header is
-   * removed for the default cluster, which does not send it.
-   */
+  /** Equals `reference`, minus the CORS header when testing the default cluster, which does not send it. */
   readonly expected: string;
   /** The known.txt entry that allows the responses to differ. */
   readonly knownDifference: KnownDifference | undefined;
@@ -31,8 +27,8 @@ export type KnownDifference = {
   readonly pattern: string;
   readonly reason: string;
   /**
-   * True if it is not an error when no difference matches this entry. The default cluster shares
-   * the entries for Corral's single member, but may not need them all because its timing differs.
+   * Whether the entry may go unused. The default cluster shares the entries for Corral's single
+   * member, but may not need them all because its timing differs.
    */
   readonly isOptional: boolean;
 };
@@ -48,20 +44,17 @@ export type CompareOptions = {
   readonly reference?: Server | undefined;
   readonly corral: Server;
   readonly referenceVersion: string;
-  /** The only request file to send. By default, all files are sent. */
+  /** By default, all request files are sent. */
   readonly requestFile?: string | undefined;
 };
 
 /**
- * Returns true for etcd 3.5 and later. etcd 3.4 cannot serve as a reference, because it has a
- * different JSON gateway, checks fewer permissions, and crashes on some requests.
+ * etcd 3.4 cannot serve as a reference, because it has a different JSON gateway, checks fewer
+ * permissions, and crashes on some requests.
  */
 export const isComparable = (version: string): boolean => /^3\.([5-9]|\d\d)\./.test(version);
 
-/**
- * Sends every request to both servers and pairs their responses. `toolDir` is the directory that
- * contains requests/, recorded/ and known.txt.
- */
+/** `toolDir` contains requests/, recorded/ and known.txt. */
 export async function compareResponses(
   toolDir: string,
   options: CompareOptions,
@@ -91,17 +84,11 @@ export async function compareResponses(
   return comparisons;
 }
 
-/**
- * Returns true if Corral gave the expected response. A request that timed out on both servers does
- * not count as a match.
- */
+/** A request that timed out on both servers does not count as a match. */
 export const isMatch = ({ expected, corral }: Comparison): boolean =>
   expected === corral && corral !== noResponse;
 
-/**
- * Returns a message for each difference that known.txt does not list, and for each known.txt entry
- * that is obsolete.
- */
+/** Reports the differences that known.txt does not list, and its obsolete entries. */
 export function findProblems(comparisons: readonly Comparison[]): readonly string[] {
   const differing = comparisons.filter((comparison) => !isMatch(comparison));
   const usedEntries = new Set(differing.map(({ knownDifference }) => knownDifference));
@@ -130,13 +117,9 @@ export function formatComparison({
   return `${location}  ${text}\n  etcd   ${indent(reference)}\n  Corral ${indent(corral)}${reasonLine}`;
 }
 
-/**
- * Returns the path of the recorded responses for a request file. In that file, each request is on a
- * line that starts with `> `, followed by etcd's response.
- */
+/** In a recording, each request is on a line that starts with `> `, followed by etcd's response. */
 const recordingPath = (toolDir: string, file: string): string => join(toolDir, 'recorded', file);
 
-/** Saves the real etcd's responses as the new recording. */
 export function saveRecording(toolDir: string, comparisons: readonly Comparison[]): void {
   for (const file of new Set(comparisons.map(fileNameOf))) {
     const responses = comparisons.filter((comparison) => fileNameOf(comparison) === file);

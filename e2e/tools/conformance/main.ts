@@ -71,7 +71,7 @@ async function main(): Promise<number> {
   return problemCount > 0 ? 1 : 0;
 }
 
-/** Prints the comparison results for one server, and returns the number of problems. */
+/** Returns the number of problems. */
 function printReport(
   comparisons: readonly Comparison[],
   heading: string,

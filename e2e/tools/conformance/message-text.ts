@@ -4,7 +4,6 @@ import type { Field, MessageTable } from '@corral/etcd3';
 import { protoNameOf } from '@corral/etcd3';
 import { parse } from 'yaml';
 
-/** Parses a message from its YAML notation. Throws if the text has a field that the message type lacks. */
 export function parseMessage(table: MessageTable, text: string): object {
   return toMessage(table, parse(text, { intAsBigInt: true }));
 }
@@ -44,7 +43,7 @@ function toFieldValue(field: Field, value: unknown): unknown {
   }
 }
 
-/** Formats a message in YAML notation, omitting fields that have their zero value. */
+/** Omits fields that have their zero value. */
 export function formatMessage(table: MessageTable, message: object): string {
   const values = message as Readonly<Record<string, unknown>>;
   const formattedFields = Object.entries(table.fields).flatMap(([name, field]) => {

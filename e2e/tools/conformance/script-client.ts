@@ -21,7 +21,7 @@ const comparedHeaders = [
   'x-content-type-options',
   'access-control-allow-origin',
 ];
-/** The timeout for each response. It is generous because the host may be busy. */
+/** Generous, because the host may be busy. */
 const responseTimeoutMs = 5_000;
 export const noResponse = `nothing within ${responseTimeoutMs} ms`;
 
@@ -33,7 +33,6 @@ export class ScriptClient implements Disposable {
   readonly #tokens = new Map<string, string>();
   #memberId = '';
   #clusterId = '';
-  /** The name and URLs that the member advertises. */
   #self = { name: '', peerUrl: '', clientUrl: '' };
   #otherMemberIds: readonly bigint[] = [];
   #lastAddedMemberId = '$ADDED';
@@ -48,7 +47,6 @@ export class ScriptClient implements Disposable {
     this.#client[Symbol.dispose]();
   }
 
-  /** Executes one line of a script, and returns the masked response. */
   async send(line: string): Promise<string> {
     if (this.#memberId === '') await this.#loadIdentity();
     const [, user, requestText = ''] = /^(?:([\w.-]+)> )?(.*)$/.exec(line) ?? [];
@@ -150,7 +148,6 @@ export class ScriptClient implements Disposable {
     }
   }
 
-  /** Returns the stream's next message, `end` if the stream has finished, or the gRPC error. */
   async #readNext({ name, stream }: OpenStream): Promise<string> {
     try {
       const response = await stream.next();
@@ -253,10 +250,7 @@ export class ScriptClient implements Disposable {
   }
 }
 
-/**
- * Masks for values that differ even between two runs of the same server. They apply to both gRPC
- * messages and JSON.
- */
+/** Values that differ even between two runs of the same server, in gRPC messages and in JSON. */
 const masks: readonly (readonly [pattern: RegExp, mask: string])[] = [
   // Drop the storage version, because etcd sets it only a few seconds after it starts.
   [/"?storageVersion"?: ?"?[\w.]+"?, /g, ''],

@@ -31,10 +31,7 @@ export const corralServers = {
   cluster: { name: 'default cluster', start: startCluster },
 } as const satisfies Readonly<Record<string, Server>>;
 
-/**
- * Starts the default cluster and returns the leader's client URL. Requests must go to the leader,
- * because the single-member reference etcd is also a leader.
- */
+/** Returns the leader's URL, because the single-member reference etcd is also a leader. */
 async function startCluster(lines: readonly ScriptLine[]): Promise<RunningServer> {
   const cluster = await DefaultCluster.up();
   try {
@@ -55,9 +52,8 @@ async function startCluster(lines: readonly ScriptLine[]): Promise<RunningServer
 }
 
 /**
- * Checks whether the cluster accepts new members yet. Like etcd, Corral does so only after all
- * members have been connected for a few seconds. The probe uses a peer URL that is already taken,
- * so it never adds a member.
+ * Like etcd, Corral accepts new members only after all members have been connected for a few
+ * seconds. The probe uses a peer URL that is already taken, so it never adds a member.
  */
 async function acceptsMembers(url: string, peerURLs: readonly string[]): Promise<true | undefined> {
   const request = { method: 'POST', path: '/v3/cluster/member/add' };

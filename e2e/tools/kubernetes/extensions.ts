@@ -22,8 +22,8 @@ export function makeCrd(kind: string, group = 'shop.test'): Crd {
 }
 
 /**
- * Starts a conversion webhook that adds `note` to every object that it converts. Returns a CRD with
- * versions v1 and v2 that uses the webhook.
+ * The webhook adds `note` to every object that it converts. The returned CRD has versions v1 and
+ * v2, and uses the webhook.
  */
 export async function startConversionWebhook(
   kind: string,
@@ -44,7 +44,6 @@ export async function startConversionWebhook(
   return { ...server, crd: { metadata, spec: { ...spec, versions, conversion } } };
 }
 
-/** Starts an admission webhook that denies the creation of ConfigMaps, and returns its configuration. */
 export async function startDenyingWebhook(): Promise<AsyncDisposable & { configuration: object }> {
   const { clientConfig, ...server } = await startWebhookServer(() => ({ allowed: false }));
   const webhook = {

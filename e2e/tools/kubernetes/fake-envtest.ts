@@ -33,7 +33,7 @@ export class FakeEnvtest implements AsyncDisposable {
   readonly #servingCa: ReturnType<typeof createTestAuthority>;
   readonly #clientCa: ReturnType<typeof createTestAuthority>;
   readonly #adminCredentials: Credentials;
-  /** The running child processes. The API server comes first, so that it is stopped before etcd. */
+  /** The API server comes first, so that it is stopped before etcd. */
   readonly #processes: ChildProcess[] = [];
 
   private constructor(options: Options, etcdPort: number, port: number) {
@@ -81,7 +81,6 @@ export class FakeEnvtest implements AsyncDisposable {
     await this.waitForDiscovery(crd.metadata.name);
   }
 
-  /** Waits until API discovery lists the named CRD in version v1. */
   async waitForDiscovery(name: string): Promise<void> {
     const [plural = '', ...group] = name.split('.');
     await waitUntil(async () =>

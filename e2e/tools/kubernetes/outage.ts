@@ -22,9 +22,7 @@ export type OutageResult = {
 type WriteStats = { slowestWriteMs: number; failedAttempts: number; failedButWritten: number };
 
 const writerCount = 16;
-/** How long the fault on the leader lasts. */
 const outageMs = 10_000;
-/** The delay before a failed write is retried. */
 const retryDelayMs = 100;
 const retryTimeoutMs = 60_000;
 export const configMapsPath = '/api/v1/namespaces/default/configmaps';
@@ -99,7 +97,7 @@ async function createWithRetry(
   stats.slowestWriteMs = Math.max(stats.slowestWriteMs, systemClock.now() - startMs);
 }
 
-/** Injects a fault into the leader, and returns the leader's name once the fault is verified. */
+/** Returns the leader's name once the fault is in effect. */
 async function injectLeaderFault(cluster: Cluster, kind: OutageKind): Promise<string> {
   const { name } = await cluster.waitFor.leader();
   if (kind === 'cut') await cluster.isolate(name);

@@ -32,13 +32,10 @@ const replicasPerStep = 10;
 /** Kubernetes creates this ConfigMap in every namespace. */
 const rootCaConfigMap = 'kube-root-ca.crt';
 const certificateConfigMaps = [rootCaConfigMap, 'extension-apiserver-authentication'];
-/**
- * The timeout for Kubernetes to converge. It is long because the controllers wait for their own
- * timeouts before they retry.
- */
+/** Long, because the controllers wait for their own timeouts before they retry. */
 const controllerTimeoutMs = 90_000;
 
-/** Runs the whole trial. Throws if Kubernetes loses data or fails to make progress. */
+/** Throws if Kubernetes loses data or fails to make progress. */
 export async function runTrial(options: TrialOptions): Promise<void> {
   const dir = mkdtempSync(join(tmpdir(), 'corral-kubernetes-'));
   const snapshot = join(dir, 'snapshot.db');
@@ -75,10 +72,6 @@ type TrialEnvironment = {
   readonly signal: AbortSignal;
 };
 
-/**
- * Boots a cluster with a Kubernetes control plane, and keeps both running until `work` finishes or
- * the trial is interrupted.
- */
 async function withKubernetes<T>(
   { binaries, log, signal: interruptSignal }: TrialOptions,
   clusterOptions: ClusterOptions,
@@ -154,10 +147,7 @@ async function runOutages(
   return listStableObjects(api);
 }
 
-/**
- * Waits until the deployment has `replicas` ready pods. This shows that the controllers, the
- * scheduler and the nodes all work.
- */
+/** Ready pods show that the controllers, the scheduler and the nodes all work. */
 async function waitForReadyPods(api: KubernetesApi, replicas: number): Promise<void> {
   await poll(
     async () => {
@@ -168,10 +158,7 @@ async function waitForReadyPods(api: KubernetesApi, replicas: number): Promise<v
   );
 }
 
-/**
- * Checks that every etcd member stores exactly these ConfigMaps. It queries the members directly,
- * because the API server responds from a cache.
- */
+/** Queries the etcd members directly, because the API server responds from a cache. */
 async function checkStored(cluster: Cluster, names: readonly string[]): Promise<void> {
   const prefix = '/registry/configmaps/default/';
   const toBase64 = (text: string): string => Buffer.from(text).toString('base64');

@@ -16,7 +16,6 @@ export type MatrixOptions = {
   readonly seed: number;
   readonly minutes: number | undefined;
   readonly json: boolean;
-  /** The directory in which to save the table as Markdown. */
   readonly markdownDir: string | undefined;
 };
 
@@ -41,7 +40,7 @@ ${allScenarios
 Exit codes: 0 every row that could run passed, 2 usage error, 9 a guarantee was violated, 130 interrupted.
 `;
 
-/** Parses the arguments of `npm run matrix`. Throws a user-facing error if they are invalid. */
+/** Throws a user-facing error if the arguments are invalid. */
 export function parseOptions(args: readonly string[], defaultSeed: number): MatrixOptions | 'help' {
   const { values, positionals } = parseArgs({
     args: [...args],
@@ -85,7 +84,6 @@ function parseTarget(storeName: string, apiName: string | undefined): Target {
   return { api, store };
 }
 
-/** Formats an argument error, followed by a pointer to `--help`. */
 export function formatUsageError(error: unknown): string {
   return `${parseArgsErrorMessage(error)}\nSee npm run matrix -- --help\n`;
 }

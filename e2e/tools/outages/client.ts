@@ -6,7 +6,7 @@ import type { ClientDuplexStream, ServiceError, StatusObject } from '@grpc/grpc-
 import { rpcs } from '@corral/etcd3';
 import { systemClock } from '@corral/kit';
 
-/** The outcome of one request. `result` is `ok` or an error message. The times are from `systemClock`. */
+/** `result` is `ok` or an error message. The times are from `systemClock`. */
 export type RequestResult = {
   readonly result: string;
   readonly startedAt: number;
@@ -24,10 +24,7 @@ export interface ProbeClient {
   close(): void;
 }
 
-/**
- * The client-side timeout. It is longer than any server-side timeout, even one that starts after a
- * ten-second outage has ended.
- */
+/** Longer than any server-side timeout, even one that starts after a ten-second outage has ended. */
 const requestTimeoutMs = 20_000;
 const passThrough = (bytes: Buffer): Buffer => bytes;
 
@@ -49,7 +46,7 @@ export function createV3Client(url: string, operation: Operation, defaultKey: st
   };
 }
 
-/** Creates a v2 client. It uses quorum reads, to match the linearizable reads of the v3 API. */
+/** Uses quorum reads, to match the linearizable reads of the v3 API. */
 export function createV2Client(url: string, operation: Operation, key: string): ProbeClient {
   const agent = new Agent({ keepAlive: true });
   const isPut = operation === 'put';
@@ -92,7 +89,7 @@ export function watchIdleKey(
   );
 }
 
-/** Grants a lease, attaches `key` to it, and returns the lease's ID. */
+/** Attaches `key` to the new lease, and returns the lease's ID. */
 export async function grantLease(url: string, ttlSeconds: number, key: string): Promise<bigint> {
   const client = connect(url);
   const id = BigInt(Math.ceil(systemClock.wallTime()));
@@ -106,8 +103,8 @@ export async function grantLease(url: string, ttlSeconds: number, key: string): 
 }
 
 /**
- * Returns true if the key exists, and false if it does not or the request fails. Unless
- * `isLinearizable` is set, the member reads its local state, which works without a leader.
+ * Also returns false if the request fails. Unless `isLinearizable` is set, the member reads its
+ * local state, which works without a leader.
  */
 export async function hasKey(url: string, key: string, isLinearizable = false): Promise<boolean> {
   const { path, request, response } = rpcs.range;

@@ -3,7 +3,7 @@
 // each outcome may differ widely, and times may differ by a factor of two.
 import type { Outcome, Observations } from './outage.js';
 
-/** One kind of outcome. `share` is the fraction of clients that observed it, and `ms` is their median time. */
+/** `share` is the fraction of clients that observed `result`, and `ms` is their median time. */
 export type OutcomeShare = { readonly result: string; readonly share: number; readonly ms: number };
 
 export type ComparisonRow = {
@@ -32,7 +32,7 @@ export function compareObservations(
   });
 }
 
-/** Groups outcomes by their result, with the most frequent first. */
+/** The most frequent result comes first. */
 export function computeShares(outcomes: readonly Outcome[]): readonly OutcomeShare[] {
   const kinds = [...new Set(outcomes.map(({ result }) => result))];
   return kinds
@@ -70,7 +70,6 @@ function areTimesClose(aMs: number, bMs: number): boolean {
   return longerMs - shorterMs <= timeToleranceMs || longerMs <= timeFactorMax * shorterMs;
 }
 
-/** Formats the comparison as a Markdown table. */
 export function formatTable(
   rows: readonly ComparisonRow[],
   stores: readonly [string, string],

@@ -16,28 +16,24 @@ import type { RequestResult, ProbeClient } from './client.js';
 export type OutageKind = 'pause' | 'kill' | 'cut' | 'stop' | 'no-leader';
 export const outageKinds: readonly OutageKind[] = ['pause', 'kill', 'cut', 'stop', 'no-leader'];
 
-/** How a request ended, and how long that took from the start of the outage. */
+/** How a request ended, and how long its client waited. */
 export type Outcome = { readonly result: string; readonly ms: number };
 /** Outcomes by kind of client, such as "v3 put at a follower". */
 export type Observations = ReadonlyMap<string, readonly Outcome[]>;
 
 const clientsPerKind = 6;
-/** The pause between a client's requests. */
 const requestIntervalMs = 20;
 /** A request that takes at most this long counts as unaffected by the outage. */
 const slowThresholdMs = 60;
 /**
- * How long the clients run before the outage. It is chosen so that the `leaseSeconds` lease, which
- * is granted at the start, has nearly expired when the outage begins.
+ * Chosen so that the `leaseSeconds` lease, which is granted at the start, has nearly expired when
+ * the outage begins.
  */
 const warmUpMs = 4_000;
 const leaseSeconds = 5;
-/** The duration of an outage. It is long enough for all of etcd's timeouts to expire. */
+/** Long enough for all of etcd's timeouts to expire. */
 const outageMs = 10_000;
-/**
- * The duration of the `no-leader` outage. It is short enough for pending writes to reach the new
- * leader before they time out.
- */
+/** The `no-leader` outage is short enough for pending writes to reach the new leader before they time out. */
 const leaderlessMs = 5_000;
 
 type ClientOutcome = Outcome & { readonly key?: string | undefined };
@@ -48,10 +44,6 @@ type RunningClient = {
   readonly results: Promise<readonly RequestResult[]>;
 };
 
-/**
- * Runs one outage and returns what the clients observed. If `hasV2` is true, v2 clients run
- * alongside the v3 clients.
- */
 export async function runOutage(
   cluster: Cluster,
   kind: OutageKind,
@@ -123,7 +115,7 @@ export async function runOutage(
   ]);
 }
 
-/** Starts the clients for one member. Each keeps a single connection from before the outage until its end. */
+/** Each client reuses its connection from before the outage. */
 function startClients(
   url: string,
   location: string,
@@ -139,7 +131,7 @@ function startClients(
   );
 }
 
-/** Sends requests in sequence until `signal` aborts, and returns those that failed or were slow. */
+/** Returns the requests that failed or were slow. */
 async function runClient(
   client: ProbeClient,
   signal: AbortSignal,
@@ -172,10 +164,7 @@ function findWorstOutcome(results: readonly RequestResult[], outageStartMs: numb
   return outcomes.find(({ result }) => result !== 'ok') ?? longest;
 }
 
-/**
- * Starts a write every 50 ms without waiting for the previous one, and returns the times at which
- * writes succeeded.
- */
+/** Does not wait for one write before starting the next. Returns the times at which writes succeeded. */
 async function writeAtFixedRate(url: string, signal: AbortSignal): Promise<readonly number[]> {
   const client = createV3Client(url, 'put', 'steady');
   const successTimes: number[] = [];

@@ -27,7 +27,6 @@ export function isSuccess(results: readonly TrialResult[], missedMax: number): b
   return evaluated.length > 0 && isConclusive && missed.length <= missedMax;
 }
 
-/** Formats a trial as one table cell. */
 export function formatTrial(trial: Trial): string {
   const { findingIds, survived, toReview, propagated, inconclusive, verdict, exitCode } = trial;
   return [

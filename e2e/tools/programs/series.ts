@@ -19,14 +19,10 @@ export type Series = {
   /** The placeholder for a program name in `usage`. */
   readonly placeholder: string;
   readonly programs: readonly SampleProgram[];
-  /** Extra flags for `corral try`. */
   readonly flags: readonly string[];
   /** The reason why the series cannot run on this host, if any. */
   readonly skipReason?: string | undefined;
-  /**
-   * How many bugs may be missed. `whenAll` applies when all programs run, and `whenNamed` when the
-   * command line lists the programs.
-   */
+  /** How many bugs may be missed when all programs run, and when the command line names some. */
   readonly missedMax: { readonly whenAll: number; readonly whenNamed: number };
   /**
    * The exit code if too many bugs are missed, a fixed program does not pass, a search aborts, or
@@ -37,7 +33,7 @@ export type Series = {
 
 const repoRoot = join(import.meta.dirname, '../../../..');
 
-/** Runs the programs that the command line selects, and returns the exit code. */
+/** Returns the exit code. */
 export async function runSeries(series: Series): Promise<number> {
   try {
     const names = parseProgramNames(series);
@@ -61,7 +57,7 @@ function parseProgramNames({ placeholder, programs }: Series): readonly string[]
   return positionals.map((arg) => parseChoice(placeholder, arg, names));
 }
 
-/** Runs the named programs, or all of them if `names` is empty, and returns the exit code. */
+/** Empty `names` selects all programs. */
 async function runPrograms(series: Series, names: readonly string[]): Promise<number> {
   if (series.skipReason !== undefined) {
     process.stderr.write(`${series.skipReason}\n`);
@@ -89,7 +85,6 @@ async function runPrograms(series: Series, names: readonly string[]): Promise<nu
   return isSuccess(results, missedMax) ? 0 : series.failureCode;
 }
 
-/** Tests the buggy and the fixed version of a program, and prints a table row for each. */
 async function runProgram(
   { name, bug, exposedBy, killPattern }: SampleProgram,
   series: Series,

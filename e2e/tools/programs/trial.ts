@@ -58,20 +58,17 @@ export function findMissingPackages(programDir: string): string | undefined {
   return detectLanguage(programDir).language.findMissingPackages();
 }
 
-/** A summary of one `corral try` run on a sample program. */
 export type Trial = {
   /** The IDs of the faults that break the program. */
   readonly findingIds: readonly string[];
   /** The fault kind of each entry in `findingIds`. */
   readonly findingKinds: readonly string[];
-  /** The number of faults that the program survived. */
   readonly survived: number;
   readonly toReview: number;
   readonly propagated: number;
   readonly verdict: string;
   /** Null if `corral try` was killed by a signal. */
   readonly exitCode: number | null;
-  /** The IDs of the faults without a conclusive result. */
   readonly inconclusive: readonly string[];
   readonly time: string;
 };
@@ -90,10 +87,7 @@ export type Report = {
   readonly untried: readonly string[];
 };
 
-/**
- * Runs `corral try` on a copy of the program. If that produces no report, throws an error with the
- * command's output.
- */
+/** If `corral try` produces no report, throws an error with its output. */
 export async function tryProgram(
   programDir: string,
   options: {
@@ -103,7 +97,6 @@ export async function tryProgram(
     readonly scratchDir: string;
     /** The value for `corral try --kill`. */
     readonly killPattern?: string | undefined;
-    /** Extra flags for `corral try`. */
     readonly flags?: readonly string[];
   },
 ): Promise<Trial> {

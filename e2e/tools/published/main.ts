@@ -53,10 +53,7 @@ function printRow(...cells: readonly string[]): void {
   process.stdout.write(`| ${cells.join(' | ')} |\n`);
 }
 
-/**
- * Runs `corral try` on a program and prints its table row. Returns false if the findings differ
- * from the known ones, or if there is no report.
- */
+/** Returns false if the findings differ from the known ones, or if there is no report. */
 async function runProgram(
   program: PublishedProgram,
   flags: readonly string[],

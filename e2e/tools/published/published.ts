@@ -78,9 +78,8 @@ export const publishedPrograms: readonly PublishedProgram[] = [
 ];
 
 /**
- * Lists the differences between a trial and the program's known results. A difference is a known
- * fault that no longer breaks the program, or a new finding in a program that should survive all
- * faults.
+ * Lists the known faults that no longer break the program or, if it should survive all faults, its
+ * new findings.
  */
 export function findDeviations(
   { breakingFaults }: Pick<PublishedProgram, 'breakingFaults'>,
@@ -91,7 +90,6 @@ export function findDeviations(
   return survived === 0 ? ['it survived nothing'] : findingIds.map((id) => `now ${id}`);
 }
 
-/** Returns the program's package and version, or the packages that are missing. */
 export function checkInstallation({
   debianPackages,
 }: PublishedProgram): { readonly version: string } | { readonly missing: string } {

@@ -12,8 +12,8 @@ const violationExitCode = 9;
 const machines = ['w1', 'w2', 'w3'] as const;
 
 /**
- * A cloud-config fragment that starts Docker with DOCKER_SERVICE_PREFER_OFFLINE_IMAGE. Otherwise
- * Docker would contact a registry every time it starts a service container.
+ * Without DOCKER_SERVICE_PREFER_OFFLINE_IMAGE, Docker would contact a registry every time it starts
+ * a service container.
  */
 const dockerUnit = `  units:
     - name: docker.service
@@ -24,10 +24,7 @@ const dockerUnit = `  units:
             [Service]
             Environment=DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1
 `;
-/**
- * The cloud-config of the swarm manager. This node runs its own etcd, which is not part of the
- * stack under test.
- */
+/** The swarm manager runs its own etcd, which is not part of the stack under test. */
 const managerConfig = `#cloud-config
 coreos:
   etcd2:
@@ -37,7 +34,6 @@ coreos:
     initial-advertise-peer-urls: http://$private_ipv4:2380
 ${dockerUnit}`;
 
-/** Exports a cluster as stack.yaml and returns the file's content. */
 async function exportStack(shell: ShellSession, dir: string): Promise<string> {
   await shell.run('corral up default --runtime process --central 3 --workers 0 --enable-v3');
   await shell.run('corral export swarm default --out .');
@@ -45,10 +41,7 @@ async function exportStack(shell: ShellSession, dir: string): Promise<string> {
   return readFileSync(join(dir, 'stack.yaml'), 'utf8');
 }
 
-/**
- * Boots nodes and joins their Docker daemons into a swarm. Returns the etcd endpoint that each
- * worker will serve once the stack is deployed.
- */
+/** Returns the etcd endpoint that each worker will serve once the stack is deployed. */
 async function createSwarm(shell: ShellSession, dir: string): Promise<ReadonlyMap<string, string>> {
   writeFileSync(join(dir, 'manager.yaml'), managerConfig);
   writeFileSync(join(dir, 'machine.yaml'), `#cloud-config\ncoreos:\n${dockerUnit}`);
@@ -72,7 +65,7 @@ async function createSwarm(shell: ShellSession, dir: string): Promise<ReadonlyMa
   return endpoints;
 }
 
-/** Deploys the stack, following the instructions in the comments of stack.yaml. */
+/** Follows the instructions in the comments of stack.yaml. */
 async function deploy(shell: ShellSession, stack: string): Promise<void> {
   const [, image = ''] = /^ {2}image: (\S+)$/m.exec(stack) ?? [];
   for (const machine of machines) {

@@ -15,7 +15,7 @@ export class ShellSession {
     this.#environment = environment;
   }
 
-  /** Runs a shell command and returns its stdout. Rejects if it fails. */
+  /** Returns the command's stdout. Rejects if it fails. */
   async run(command: string): Promise<string> {
     const { signal } = this.#abortController;
     signal.throwIfAborted();
@@ -26,7 +26,7 @@ export class ShellSession {
     throw new Error(`exited with ${code}: ${command}`);
   }
 
-  /** Runs a cleanup command, even if an earlier command failed or the session was interrupted. */
+  /** Runs even if the session was interrupted. */
   async runCleanup(command: string): Promise<void> {
     const { code } = await this.#spawn(command);
     if (code !== 0) this.exitCode ||= code;

@@ -84,7 +84,7 @@ export async function runCommand(rawArgs: readonly string[], context: Context): 
   }
 }
 
-/** Returns the subcommand that `args` select, and its path, such as `check run`. */
+/** `path` is the full name of the subcommand, such as `check run`. */
 function findCommand(
   program: Command,
   args: readonly string[],

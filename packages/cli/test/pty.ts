@@ -15,14 +15,11 @@ export type PtySession = {
   /** Waits until the output matches `pattern`, and returns all of it. */
   readonly waitForOutput: (pattern: RegExp) => Promise<string>;
   readonly close: () => void;
-  /** Returns the exit status as a shell reports it, which is 128 plus the signal number after a signal. */
+  /** Returns the exit status as a shell reports it: 128 plus the signal number if a signal killed the CLI. */
   readonly waitForExit: () => Promise<number>;
 };
 
-/**
- * Starts the CLI in a pseudo-terminal. The wrapping shell ignores the hang-up and does not forward
- * it, so after `close` the CLI sees only failing writes.
- */
+/** The wrapping shell ignores SIGHUP and does not forward it, so after `close` the CLI sees only failing writes. */
 export function runInPty(
   args: readonly string[],
   options: { readonly home: string; readonly onCleanup: (cleanup: () => void) => void },

@@ -16,7 +16,6 @@ export type RunResult = {
   readonly stderr: string;
 };
 
-/** Not a TTY, but with a UTF-8 locale. */
 export const nonInteractiveTerminal: Terminal = {
   live: false,
   screen: false,
@@ -43,7 +42,7 @@ export async function runInProcess(
   args: readonly string[],
   options: {
     readonly home: string;
-    /** The working directory. Defaults to `home`. */
+    /** Defaults to `home`. */
     readonly cwd?: string;
     readonly environment?: Record<string, string>;
     readonly terminal?: Partial<Terminal>;
@@ -51,9 +50,7 @@ export async function runInProcess(
     readonly signal?: AbortSignal;
     readonly stdin?: Buffer;
     readonly onLeave?: (notice: InterruptNotice | undefined) => void;
-    /** Called with each chunk that Corral prints to stdout. */
     readonly onStdout?: (text: string) => void;
-    /** Called with each chunk that Corral prints to stderr. */
     readonly onStderr?: (text: string) => void;
   },
 ): Promise<RunResult> {
@@ -101,10 +98,7 @@ const bin = join(import.meta.dirname, '../bin/corral.js');
 /** The shell script that is installed as `corral`. */
 export const launcher = join(import.meta.dirname, '../bin/corral');
 
-/**
- * Returns the environment for a subprocess, without the variables that the developer may have set
- * for their own clusters.
- */
+/** Omits variables that would affect the CLI, such as the developer's own `CORRAL_*` settings. */
 export function subprocessEnv(home: string): NodeJS.ProcessEnv {
   const excludedPattern = /^(npm_|CORRAL_|GITHUB_ACTIONS$|FORCE_COLOR$)/;
   const inherited = Object.entries(process.env).filter(([name]) => !excludedPattern.test(name));

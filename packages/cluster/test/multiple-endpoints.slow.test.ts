@@ -1,5 +1,5 @@
 // Tests the fault proxy with applications that use several endpoints. A fault targets a request by
-// its name and occurrence count, so neither may depend on which member receives the request.
+// name and occurrence count, so these must not depend on which member receives the request.
 import { Etcd3 } from 'etcd3';
 import type { IOptions } from 'etcd3';
 import { systemClock } from '@corral/kit';

@@ -4,6 +4,6 @@ export const page: {
   readonly html: string;
   /** The Content-Security-Policy source expression that allows the inline script. */
   readonly scriptSource: string;
-  /** The same for the inline style. */
+  /** The Content-Security-Policy source expression that allows the inline style. */
   readonly styleSource: string;
 };

@@ -119,10 +119,7 @@ function formatAddressVariables(text: string): string {
     .join('');
 }
 
-/**
- * Inserts `header` after the first line, because "#cloud-config" must stay at the top to identify
- * the file type.
- */
+/** "#cloud-config" must stay on the first line, because it identifies the file type. */
 function insertHeader(text: string, header: string): string {
   const [first = '', ...lines] = text.split('\n');
   return [first, header.trimEnd(), ...lines].join('\n');
@@ -180,8 +177,8 @@ function rewriteCloudConfig(
 }
 
 /**
- * Reports the units that the file lists without defining their content. The export does not provide
- * them, so they must already exist on the machine.
+ * The export does not provide units that the file lists without content, so they must already exist
+ * on the machine.
  */
 function undefinedUnitOmissions(coreos: YAMLMap, file: string): Omission[] {
   const units = coreos.get('units');
@@ -206,10 +203,7 @@ function ensureStoreUnit(coreos: YAMLMap): YAMLMap {
   return unit;
 }
 
-/**
- * Sets the unit's content and its `start` command. Returns false, and changes nothing, if the unit
- * already has content.
- */
+/** Also sets the `start` command. Returns false, and changes nothing, if the unit already has content. */
 function setContentIfAbsent(unit: YAMLMap, content: string): boolean {
   if (unit.has('content')) return false;
   unit.set('command', 'start');
@@ -217,10 +211,7 @@ function setContentIfAbsent(unit: YAMLMap, content: string): boolean {
   return true;
 }
 
-/**
- * Adds a drop-in with `settings` after the unit's other drop-ins, as on the cluster's nodes. Its
- * settings therefore override the `etcd2` section.
- */
+/** The drop-in comes last, as on the cluster's nodes, so its settings override the `etcd2` section. */
 function addDropIn(unit: YAMLMap, settings: readonly (readonly [string, string])[]): void {
   const lines = settings.map(
     ([name, value]) => `Environment=${quoteUnitFileWord(`${name}=${value}`)}\n`,
@@ -246,8 +237,8 @@ function toBlockScalar(text: string): Scalar {
 }
 
 /**
- * Returns the unit that runs the store in a container. coreos-cloudinit passes the `etcd2` section
- * to the unit as environment variables, which the unit forwards to the container by name.
+ * coreos-cloudinit passes the `etcd2` section to the unit as environment variables, which the unit
+ * forwards to the container by name.
  */
 function formatStoreUnit(cluster: ExportedCluster, node: ExportedNode): string {
   const { name, store, token } = cluster;
@@ -298,7 +289,7 @@ RestartSec=10
 `;
 }
 
-/** Quotes an argument for a unit's command line, in which systemd expands `%` and `$`. */
+/** systemd expands `%` and `$` in a unit's command line. */
 function quoteExecArg(text: string): string {
   return shellQuote(text).replaceAll('%', '%%').replaceAll('$', '$$$$');
 }

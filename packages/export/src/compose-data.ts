@@ -6,10 +6,7 @@ import type { ExportedCluster, ExportedNode } from './exported-cluster.js';
 import { dataDirToMount, initialDataDir, keepDirNotice, restoreCommand } from './initial-data.js';
 import { storeDataDir, initialCluster, membersOf, peerUrl } from './store-settings.js';
 
-/**
- * Returns the `volumes` entry that mounts `dir` into a member, or an empty string. It uses the long
- * syntax because the short one cannot express a colon in a path.
- */
+/** Uses the long `volumes` syntax, because the short one cannot express a colon in a path. */
 export function formatDataMount(node: ExportedNode, dir: string | undefined): string {
   if (node.role !== 'member' || dir === undefined) return '';
   const target = `target: ${initialDataDir}, read_only: true`;
@@ -37,10 +34,7 @@ export function dataUsage(cluster: ExportedCluster, composeCommand: string): rea
   return ['', 'Before the first start, restore the data of each member:', ...restoreCommands];
 }
 
-/**
- * Returns the command that restores a member's data. It must run in a container that mounts the
- * member's volume and the exported directory.
- */
+/** The command must run in a container that mounts the member's volume and the exported directory. */
 export function memberRestoreCommand(cluster: ExportedCluster, node: ExportedNode): string {
   return restoreCommand(cluster, `${initialDataDir}/snapshot.db`, {
     name: node.name,

@@ -6,13 +6,10 @@ import type { Environment } from './store-settings.js';
 import { tlsFileNames } from './tls-files.js';
 import { formatScalar } from './yaml-format.js';
 
-/**
- * Returns the service name of a node, which is also its host name on the network. Dots are
- * replaced, because Swarm does not allow them.
- */
+/** Also the node's host name on the network. Swarm does not allow dots. */
 export const serviceName = ({ name }: ExportedNode): string => name.replaceAll('.', '-');
 
-/** Formats a YAML value for a Compose file. `$` is escaped, because Docker would substitute `$NAME`. */
+/** Escapes `$`, because Docker would substitute `$NAME`. */
 export function formatValue(text: string): string {
   return formatScalar(text.replaceAll('$', '$$$$'));
 }
@@ -26,13 +23,9 @@ export const loggingBlock = `  logging:
     options: { max-size: 10m, max-file: "3" }
 `;
 
-/**
- * Returns the YAML key of a node's service and volume. It may need quotes, because a node can be
- * named "on" or "1e3".
- */
+/** The YAML key may need quotes, because a node can be named "on" or "1e3". */
 export const serviceKey = (node: ExportedNode): string => formatScalar(serviceName(node));
 
-/** Returns the name of a member's Docker volume on its machine. */
 export const volumeName = ({ token }: ExportedCluster, { name }: ExportedNode): string =>
   `${token}-${name}`;
 
@@ -42,10 +35,7 @@ export function formatVolumes(cluster: ExportedCluster): string {
     .join('');
 }
 
-/**
- * Returns the header lines that tell the user which certificates to provide. `clientHostNames` is a
- * phrase for the host names that clients use, such as "localhost".
- */
+/** `clientHostNames` describes the host names that clients use, such as "localhost". */
 export function tlsUsage(cluster: ExportedCluster, clientHostNames: string): readonly string[] {
   const files = [...tlsFileNames(cluster).values()];
   if (files.length === 0) return [];

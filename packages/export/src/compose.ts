@@ -87,8 +87,8 @@ function formatService(cluster: ExportedCluster, node: ExportedNode): string {
 }
 
 /**
- * Returns the setting that makes a member advertise two client URLs: one that other containers can
- * reach, and one for the host. Clients in either location can then use the member list.
+ * A member advertises one client URL for other containers and one for the host, so that clients in
+ * either place can use the member list.
  */
 function advertisedUrlSettings(cluster: ExportedCluster, node: ExportedNode): Environment {
   const publishedNode = { ...node, clientPorts: [hostPort(cluster, node)] };
@@ -96,10 +96,7 @@ function advertisedUrlSettings(cluster: ExportedCluster, node: ExportedNode): En
   return { ETCD_ADVERTISE_CLIENT_URLS: urls.join(',') };
 }
 
-/**
- * Returns the port on which a node is published: 2379, 2389, 2399 and so on. Each node needs its
- * own, because all of them share one machine.
- */
+/** Each node needs its own port, because all of them share one machine. */
 function hostPort({ nodes }: ExportedCluster, node: ExportedNode): number {
   return 2379 + 10 * nodes.indexOf(node);
 }

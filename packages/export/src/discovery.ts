@@ -37,8 +37,8 @@ export function rewriteDiscovery(
 }
 
 /**
- * Reports that `text` still mentions the public discovery service. This happens when the user's own
- * units or files do, because the export does not rewrite those.
+ * The user's own units and files may still mention the public discovery service, because the export
+ * does not rewrite them.
  */
 export function publicDiscoveryOmissions(text: string, file: string): readonly Omission[] {
   if (!text.includes(publicDiscoveryHost)) return [];
@@ -83,9 +83,8 @@ function useStaticMemberList(
 }
 
 /**
- * Removes YAML comment lines that mention the public discovery service, which many example files
- * contain. The comments of `section` itself are checked too, because the parser attaches a comment
- * above the first key to the map.
+ * Many example files mention the public discovery service in comments. `section` itself is checked
+ * too, because the parser attaches a comment above the first key to the map.
  */
 function removePublicDiscoveryComments(section: YAMLMap): void {
   const scalars = section.items.flatMap(({ key, value }) => [key, value]).filter(isScalar);
@@ -100,7 +99,7 @@ function removePublicDiscoveryComments(section: YAMLMap): void {
   }
 }
 
-/** Finds a key in `section`. Like coreos-cloudinit, it treats `_` as `-`. */
+/** Like coreos-cloudinit, treats `_` in a key as `-`. */
 function findEntry(section: YAMLMap, name: string): YAMLMap['items'][number] | undefined {
   return section.items.find(({ key }) => String(key).replaceAll('_', '-') === name);
 }

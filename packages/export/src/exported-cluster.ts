@@ -2,13 +2,12 @@
 // Kubernetes or cloud-config. An exported cluster describes its nodes and their etcd settings, but
 // has no addresses of the host that it ran on.
 
-/** The store that the members run: Corral's or a real etcd. */
 export type ExportedStore = {
   readonly kind: 'corral' | 'etcd';
   /** The container image reference, such as `corral/etcd2:0.2.0`. */
   readonly image: string;
   readonly servesV2: boolean;
-  /** Whether the store serves the v3 API. A real etcd always does, but Corral's store must be configured to. */
+  /** A real etcd always serves the v3 API, but Corral's store must be configured to. */
   readonly servesV3: boolean;
   /** True if the store does not support discovery URLs, as in etcd 3.7 and later. */
   readonly lacksDiscovery?: boolean;
@@ -52,7 +51,6 @@ export type ExportedNode = {
   readonly cloudConfig: string;
 };
 
-/** The data that the new cluster starts with. */
 export type InitialData = {
   /** The data directory as the exported file refers to it, such as `./data` or an absolute path. */
   readonly folder: string;

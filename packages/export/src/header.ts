@@ -3,10 +3,7 @@ import type { ExportedCluster, Omission } from './exported-cluster.js';
 import { membersOf, proxiesOf } from './store-settings.js';
 import { formatComment } from './yaml-format.js';
 
-/**
- * Returns the header comment, ending in a newline. `targetName` is the display name of the export
- * target, and `usageLines` explain how to use the file.
- */
+/** The result ends in a newline. `targetName` is the display name of the export target. */
 export function formatHeader(
   cluster: ExportedCluster,
   targetName: string,
@@ -38,7 +35,6 @@ export function describeOmission({ what, why, instead }: Omission): string {
   return `${what}: ${why}${instead === undefined ? '' : `; ${instead}`}`;
 }
 
-/** Returns the hint that is written as a comment above the `image` key in a Compose or Swarm file. */
 export function imageHint({ store }: ExportedCluster): string {
   return store.kind === 'corral'
     ? 'Build it with "corral image build etcd2". For other machines: docker save IMAGE | ssh MACHINE docker load'

@@ -6,9 +6,8 @@ import { clientPort, membersOf } from './store-settings.js';
 import { tlsDir, tlsFileNames } from './tls-files.js';
 
 /**
- * Returns the health check command for a node. The `quorum` check passes if the node can write. The
- * `process` check passes if the node responds at all. Use `process` with an orchestrator that kills
- * unhealthy containers.
+ * The `quorum` check passes if the node can write, and the `process` check if it responds at all.
+ * Use `process` with an orchestrator that kills unhealthy containers.
  */
 export function healthCheckCommand(
   cluster: ExportedCluster,

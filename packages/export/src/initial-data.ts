@@ -7,26 +7,18 @@ import type { ExportedCluster, ExportedStore } from './exported-cluster.js';
 /** The directory in the container where Corral's store finds the initial data. */
 export const initialDataDir = '/initial-data';
 
-/**
- * A warning for the file header. Some targets refuse to start a container once its mounted
- * directory has been deleted.
- */
+/** Some targets refuse to start a container once its mounted directory has been deleted. */
 export const keepDirNotice =
   'Keep that directory: no member starts without it. Before you delete it, remove the lines in this file that mount it.';
 
-/**
- * Returns the initial data directory to mount into the members. Returns `undefined` for a real
- * etcd, because only Corral's store can load initial data at startup.
- */
+/** Undefined for a real etcd, because only Corral's store can load initial data at startup. */
 export function dataDirToMount({ store, data }: ExportedCluster): string | undefined {
   return store.kind === 'corral' ? data?.folder : undefined;
 }
 
-/** Returns the directory for the initial data on a machine that runs a member. */
 export const machineDataDir = ({ token }: ExportedCluster): string =>
   `/var/lib/${token}-initial-data`;
 
-/** Returns the command with which the user copies the data to a machine before its member starts. */
 export function copyCommand(cluster: ExportedCluster, dir: string): string {
   return `scp -r ${shellQuote(dir)} MACHINE:${machineDataDir(cluster)}`;
 }
@@ -38,7 +30,6 @@ export type RestoreSettings = {
   readonly initialCluster: string;
 };
 
-/** Returns the command that creates a member's data directory from the file at `snapshot`. */
 export function restoreCommand(
   { store, token }: ExportedCluster,
   snapshot: string,
@@ -64,15 +55,12 @@ export function restoreCommand(
 }
 
 /**
- * Returns the tool that restores a snapshot. etcd 3.6 moved that command to `etcdutl`. It also
- * dropped the v2 API, so `servesV2` identifies the older versions.
+ * etcd 3.6 moved `snapshot restore` to `etcdutl`. It also dropped the v2 API, so `servesV2`
+ * identifies the older versions.
  */
 const restoreTool = ({ servesV2 }: ExportedStore): string => (servesV2 ? 'etcdctl' : 'etcdutl');
 
-/**
- * Returns the command that imports the v2 keys through the member at `endpoint`, or `undefined` if
- * there are none.
- */
+/** Returns undefined if there are no v2 keys to import. */
 export function importCommand({ data }: ExportedCluster, endpoint: string): string | undefined {
   if (data?.v2Keys === undefined) return undefined;
   const hiddenFlags = data.v2Keys.hidden.flatMap((key) => ['--hidden', key]);

@@ -4,7 +4,7 @@ import { shellQuote } from '@corral/kit';
 import type { ExportedCluster, Omission } from './exported-cluster.js';
 import { importCommand } from './initial-data.js';
 
-/** Returns the instructions for importing v2 keys, which a real etcd cannot load at startup. */
+/** A real etcd cannot load v2 keys at startup. */
 export function importV2KeysUsage(cluster: ExportedCluster, endpoint: string): readonly string[] {
   if (cluster.store.kind === 'corral') return [];
   const command = importCommand(cluster, endpoint);
@@ -18,10 +18,7 @@ export function importV2KeysUsage(cluster: ExportedCluster, endpoint: string): r
   ];
 }
 
-/**
- * Returns the instructions for copying v2 and v3 keys into running members. Used for targets that
- * cannot restore a snapshot before the members start.
- */
+/** For targets that cannot restore a snapshot before the members start. */
 export function copyKeysUsage(cluster: ExportedCluster, endpoint: string): readonly string[] {
   const { name, data, store } = cluster;
   if (store.kind === 'corral') return [];

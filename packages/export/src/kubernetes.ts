@@ -40,8 +40,8 @@ export const kubernetesWriter: Writer = (cluster) => {
 };
 
 /**
- * Converts a cluster name into the base name of its Kubernetes objects. A Service name must start
- * with a letter and contain no underscore, and "kubernetes" is taken by the API server's Service.
+ * A Service name must start with a letter and contain no underscore, and "kubernetes" is taken by
+ * the API server's Service.
  */
 function objectName(clusterName: string): string {
   const name = clusterName.replaceAll('_', '-').replace(/-+$/, '');
@@ -49,8 +49,8 @@ function objectName(clusterName: string): string {
 }
 
 /**
- * Returns the name of the volume claim, based on the cluster's unique token. Volumes outlive their
- * StatefulSet, so with a fixed name, a later cluster of the same name would reuse the old data.
+ * Uses the cluster's unique token. Volumes outlive their StatefulSet, so with a fixed name, a later
+ * cluster of the same name would reuse the old data.
  */
 const claimName = ({ token }: ExportedCluster): string => objectName(token);
 
@@ -78,10 +78,7 @@ function proxyOmissions(cluster: ExportedCluster): readonly Omission[] {
   ];
 }
 
-/**
- * Returns an omission for each setting that differs between members, because all pods of a
- * StatefulSet are identical.
- */
+/** All pods of a StatefulSet have the same settings. */
 function differingSettingOmissions(members: readonly ExportedNode[]): readonly Omission[] {
   const [first, ...others] = members;
   const variables = new Set(members.flatMap(({ settings }) => Object.keys(settings)));
@@ -129,10 +126,6 @@ function usageLines(cluster: ExportedCluster, member: ExportedNode): readonly st
   ];
 }
 
-/**
- * Returns the instructions for copying the initial data into the pods' volumes. Each pod's init
- * container waits for the copy.
- */
 function dataUsage(cluster: ExportedCluster, name: string): readonly string[] {
   const dir = dataDirToMount(cluster);
   if (dir === undefined) return [];
@@ -151,7 +144,6 @@ function dataUsage(cluster: ExportedCluster, name: string): readonly string[] {
 
 const podHostName = (name: string, ordinal: number): string => `${name}-${ordinal}.${name}-peers`;
 
-/** Returns the instructions for creating the TLS Secret, without which the pods do not start. */
 function secretUsage(cluster: ExportedCluster, name: string): readonly string[] {
   const fromFileFlags = [...tlsFileNames(cluster)].map(
     ([path, file]) => `  --from-file=${shellQuote(`${file}=${path}`)}`,
@@ -171,9 +163,8 @@ function secretUsage(cluster: ExportedCluster, name: string): readonly string[] 
 }
 
 /**
- * Returns the instructions for copying keys into a running real etcd through a port forward. A
- * snapshot restore is not offered, because it would have to run before a pod's first start but not
- * before later ones.
+ * Keys are copied into a running real etcd. A snapshot restore is not offered, because it would
+ * have to run before a pod's first start but not before later ones.
  */
 function portForwardUsage(cluster: ExportedCluster, member: ExportedNode): readonly string[] {
   const port = 12_379;
@@ -284,10 +275,7 @@ ${formatPlacement(name)}${formatInitContainer(cluster)}      containers:
 ${formatContainer(cluster, member, count)}${tlsFileNames(cluster).size === 0 ? '' : formatTlsVolume(name)}${formatVolumeClaim(cluster)}`;
 }
 
-/**
- * Returns the scheduling rules that put each member on its own machine, and in its own zone if
- * there are enough zones.
- */
+/** Puts each member on its own machine, and in its own zone if there are enough zones. */
 function formatPlacement(name: string): string {
   return `      affinity:
         podAntiAffinity:

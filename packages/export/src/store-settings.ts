@@ -11,8 +11,8 @@ export type HostResolver = (node: ExportedNode) => string;
 
 export const volumeDir = '/var/lib/etcd';
 /**
- * The data directory. It is a subdirectory of the volume, because etcd wants it to be private to
- * its user, and the root of some volumes is not empty to begin with.
+ * A subdirectory of the volume, because etcd wants its data directory to be private, and the root
+ * of some volumes is not empty.
  */
 export const storeDataDir = `${volumeDir}/data`;
 
@@ -34,10 +34,7 @@ export function clientUrl(node: ExportedNode, host: string): string {
   return `${node.clientTls === undefined ? 'http' : 'https'}://${host}:${clientPort(node)}`;
 }
 
-/**
- * Returns the loopback host for a node's client URL. With TLS it is `localhost`, because that is
- * the name in the certificates.
- */
+/** With TLS, the host must be `localhost`, which is the name in the certificates. */
 export function loopbackHost({ clientTls }: ExportedNode): string {
   return clientTls === undefined ? '127.0.0.1' : 'localhost';
 }
@@ -46,17 +43,13 @@ export function peerUrl(node: ExportedNode, host: string): string {
   return `${node.peerTls === undefined ? 'http' : 'https'}://${host}:${peerPort(node)}`;
 }
 
-/** Returns the `initial-cluster` value, with `name=url` for each member. */
 export function initialCluster(cluster: ExportedCluster, getHost: HostResolver): string {
   return membersOf(cluster)
     .map((node) => `${node.name}=${peerUrl(node, getHost(node))}`)
     .join(',');
 }
 
-/**
- * Returns the environment of a node's store. It is empty for the proxy of a real etcd, which
- * `storeCommand` configures instead.
- */
+/** Empty for the proxy of a real etcd, which `storeCommand` configures instead. */
 export function storeEnvironment(
   cluster: ExportedCluster,
   node: ExportedNode,
@@ -88,10 +81,7 @@ export function storeEnvironment(
   };
 }
 
-/**
- * Returns the setting that enables the store's non-default API, if the cluster serves it: v2 for a
- * real etcd, and v3 for Corral's store.
- */
+/** Enables the store's non-default API if the cluster serves it: v2 for a real etcd, and v3 for Corral's store. */
 export function apiSettings({ store }: ExportedCluster): Environment {
   if (store.kind === 'etcd') return store.servesV2 ? { ETCD_ENABLE_V2: 'true' } : {};
   return store.servesV3 ? { ETCD_ENABLE_V3: 'true' } : {};
@@ -115,8 +105,8 @@ function tlsSettings(
 }
 
 /**
- * Returns the command for a proxy node of a real etcd, which runs `etcd gateway`. Returns
- * `undefined` for all other nodes, which use the image's default command.
+ * The proxy of a real etcd runs `etcd gateway`. Undefined for all other nodes, which use the
+ * image's default command.
  */
 export function storeCommand(
   cluster: ExportedCluster,

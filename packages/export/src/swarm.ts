@@ -48,7 +48,7 @@ ${formatSecrets(cluster)}`,
   return { files: [{ name: 'stack.yaml', text }], omissions };
 };
 
-/** Returns the node label that pins members to machines. A label must start with a letter. */
+/** The node label that pins members to machines. A label must start with a letter. */
 const memberLabel = ({ token }: ExportedCluster): string => `etcd-${token}`;
 
 /**
@@ -95,7 +95,6 @@ function labelCommands(label: string, nodes: readonly ExportedNode[]): readonly 
   );
 }
 
-/** Returns warnings about side effects that a user would not expect from a generated file. */
 function warningLines({ store, nodes: [node] }: ExportedCluster): readonly string[] {
   const isPortOpen = node !== undefined && node.clientTls?.checksClients !== true;
   return [
@@ -158,8 +157,8 @@ x-deploy: &deploy
 }
 
 /**
- * Returns the `healthcheck` key. It is disabled for a real etcd, to avoid a deadlock: etcd responds
- * only after it has found its peers, but Swarm resolves only the names of healthy containers.
+ * Disabled for a real etcd, to avoid a deadlock: etcd responds only after it has found its peers,
+ * but Swarm resolves only the names of healthy containers.
  */
 function formatHealthCheck(cluster: ExportedCluster): string {
   if (cluster.store.kind === 'etcd') {

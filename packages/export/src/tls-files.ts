@@ -4,10 +4,7 @@ import type { ExportedCluster } from './exported-cluster.js';
 
 export const tlsDir = '/etc/etcd/tls';
 
-/**
- * Maps the path of each TLS file on the nodes to its name in `tlsDir`. The map is empty if the
- * cluster does not use TLS.
- */
+/** Maps the path of each TLS file on the nodes to its name in `tlsDir`. Empty without TLS. */
 export function tlsFileNames({ nodes }: ExportedCluster): ReadonlyMap<string, string> {
   const allPaths = nodes.flatMap(({ clientTls, peerTls }) =>
     [clientTls, peerTls].flatMap((tls) => [tls?.certificate, tls?.key, tls?.trustedCa]),

@@ -21,10 +21,7 @@ const unsafeCharPattern = /[\u007f-\u009f\u2028-\u202e\u2066-\u2069\ufeff]/g;
 const escapeChar = (char: string): string =>
   `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
-/**
- * Formats each line of `text` as a comment at `indent`. Control characters are escaped, because
- * names in the text may contain terminal escape sequences.
- */
+/** Escapes control characters, because names in the text may contain terminal escape sequences. */
 export function formatComment(text: string, indent = ''): string {
   return text
     .split(/\r\n|[\r\n\u0085\u2028\u2029]/)

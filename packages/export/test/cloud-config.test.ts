@@ -70,8 +70,7 @@ test('writes valid cloud-configs with a unit that runs the store in Docker', () 
     if (data.kind !== 'cloud-config') throw new Error(data.kind);
     const unit = data.config.units.find(({ name }) => name === 'etcd2.service');
     expect(unit).toMatchObject({ command: 'start' });
-    // The image must not be pulled, because someone else may have published one with the same name
-    // on Docker Hub.
+    // Never pull the image: someone else may have published one with the same name on Docker Hub.
     expect(unit?.content).toMatch(/ --pull never .* corral\/etcd2:0123456789ab\n/);
     expect(data.config.etcd2).toContainEqual({
       variable: 'ETCD_DISCOVERY',

@@ -32,10 +32,7 @@ function exportCompose(
   return { text, file: parse(text, { merge: true, version: '1.1' }) as ComposeFile };
 }
 
-/**
- * Asserts that `fragments` appear in `text` in this order. Order matters, because users run the
- * commands in a file from top to bottom.
- */
+/** Order matters, because users run the commands in a file from top to bottom. */
 function expectInOrder(text: string, fragments: readonly string[]): void {
   const offsets = fragments.map((fragment) => text.indexOf(fragment));
   expect(offsets).not.toContain(-1);
@@ -57,7 +54,8 @@ it('gives each member a name, a volume and a host port', () => {
   expect(Object.values(services).map(({ ports }) => ports)).toEqual(
     [2379, 2389, 2399, 2409].map((port) => [`127.0.0.1:${port}:2379`]),
   );
-  // Volume names contain the token, so that another cluster of the same name does not get this data.
+  // Volume names contain the token, so that another cluster with the same name cannot pick up this
+  // data.
   const names = ['try-1-n1', 'try-1-n2', 'try-1-n3'];
   expect(Object.values(volumes)).toEqual(names.map((name) => ({ name })));
 });
@@ -162,12 +160,10 @@ it('pins Swarm members by label and gives them a health check that needs no quor
   });
   expect(JSON.stringify(services['n2']?.healthcheck)).toContain('/debug/member');
   expect(volumes['n2']).toEqual({ name: 'try-1-n2' });
-  // The network has no fixed name, so each stack gets its own. On a shared network, the service
-  // names of two stacks would collide.
+  // Without a fixed name, each stack gets its own network, so the service names of two stacks
+  // cannot collide.
   expect(networks?.['store']).not.toHaveProperty('name');
 
-  // The file warns that the published port is open to others, and that Docker looks for the image
-  // in a registry.
   const warnings = ['Port 2379 is open to anyone', 'DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1'];
   for (const warning of warnings) expect(text).toContain(warning);
   expect(exportCompose(tlsCluster, 'swarm').text).not.toMatch(/is open|OFFLINE/);
@@ -219,8 +215,8 @@ it('places Swarm proxies on separate machines by giving each its own label value
     expect(file.services[name]).toMatchObject({ deploy: { placement } });
     expectInOrder(text, [`--label-add etcd-try-1-proxy=${name} MACHINE-${i + 1}`, 'stack deploy']);
   }
-  // Swarm's spread preference would not work. It only spreads the tasks of one service, and each
-  // node is a separate service.
+  // Swarm's `spread` preference would not work: it spreads the tasks of one service, and each node
+  // is a separate service.
   expect(text).not.toContain('spread');
   expect(exportCompose(createCluster({ nodes: [createNode('n1')] }), 'swarm').text).not.toMatch(
     /prox/i,

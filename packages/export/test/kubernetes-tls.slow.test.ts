@@ -1,6 +1,6 @@
-// Tests that a certificate works if it has the host names that the exported Kubernetes file asks
-// for. It must pass Node's host name check, which Corral's store uses. It must also pass the checks
-// of a real etcd, which verifies a connecting peer through DNS.
+// Tests that the host names that the Kubernetes export asks for are sufficient for a certificate.
+// Corral's store uses Node's host name check, and a real etcd verifies a connecting peer through
+// DNS.
 import { spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -21,7 +21,6 @@ const exported = createCluster({
   nodes: ['n1', 'n2', 'n3'].map((name) => createNode(name, { clientTls: tls, peerTls: tls })),
 });
 
-/** Issues a certificate, in a temporary directory, for the names that the exported file asks for. */
 function issueRequestedCertificate() {
   const dir = mkdtempSync(join(tmpdir(), 'corral-export-'));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
@@ -63,10 +62,7 @@ it.runIf(hasOpenssl)(
   },
 );
 
-/**
- * A script that runs three etcd members and a client in a separate network namespace, with a DNS
- * server that imitates that of Kubernetes.
- */
+/** Runs three etcd members and a client in a separate network namespace, with a fake Kubernetes DNS server. */
 const podsScript = `
 ip link set lo up
 mount --bind "$1/resolv.conf" /etc/resolv.conf

@@ -14,7 +14,7 @@ function exportObjects(exported: ExportedCluster): readonly Fields[] {
   });
 }
 
-/** Returns the value at a path such as `spec/ports/0`, or `undefined` if there is none. */
+/** Returns the value at a path such as `spec/ports/0`. */
 function getPath(object: unknown, path: string): unknown {
   let child = object;
   for (const key of path.split('/')) child = (child as Fields | undefined)?.[key];
@@ -133,8 +133,8 @@ test('reports member names, proxies and per-member settings as omissions', () =>
 });
 
 /**
- * The directory of the npm package `kubernetes-models`, which provides the Kubernetes API schema as
- * validation functions.
+ * The directory of the npm package `kubernetes-models`, which validates objects against the
+ * Kubernetes API schema.
  */
 const schemaDir = process.env['CORRAL_TEST_KUBERNETES'] ?? '';
 if (schemaDir === '') {
@@ -161,9 +161,8 @@ describe.skipIf(schemaDir === '')('validation against the Kubernetes schema', ()
   }
 
   /**
-   * Wraps `value` in proxies, so that `unreadPaths` ends up with the paths of the fields that were
-   * never read. The validator accepts unknown fields but does not read them, so those paths are the
-   * unknown fields.
+   * Wraps `value` in proxies that leave the paths of unread fields in `unreadPaths`. This finds
+   * unknown fields, which the validator accepts but never reads.
    */
   function trackReads(value: unknown, path: string, unreadPaths: Set<string>): unknown {
     if (typeof value !== 'object' || value === null) return value;

@@ -1,5 +1,4 @@
-// Pulls and inspects a base image: an existing image with Node and apt, on which Corral's images
-// can be built.
+// Pulls and inspects a base image: an image with Node and apt on which Corral's images are built.
 import type Docker from 'dockerode';
 import { ClusterError, shellQuote } from '@corral/kit';
 import { createContainer } from './engine/create.js';
@@ -18,10 +17,7 @@ export type BaseImage = {
 
 const nodePaths = ['/usr/bin/node', '/usr/local/bin/node'];
 
-/**
- * Finds the ID and the Node binary of a local base image. Throws ClusterError E_IMAGE_MISSING if
- * the image is absent, and E_IMAGE_BUILD if it has no Node.
- */
+/** Throws ClusterError E_IMAGE_MISSING if the image is absent, and E_IMAGE_BUILD if it has no Node. */
 export async function inspectBaseImage(engine: Engine, name: string): Promise<BaseImage> {
   const image = await inspectImage(engine, name);
   if (image === undefined) {
@@ -47,10 +43,7 @@ export async function inspectBaseImage(engine: Engine, name: string): Promise<Ba
   );
 }
 
-/**
- * Pulls a base image. Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW with the message from the
- * registry or the Docker daemon.
- */
+/** Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW. */
 export async function pullBaseImage(
   engine: Engine,
   name: string,

@@ -75,7 +75,7 @@ export async function writeBuildContext(
   options: {
     readonly target: ImageTarget;
     readonly installDir: string;
-    /** The directory of the bundles, or `undefined` if the image has none. */
+    /** `undefined` if the image has no bundles. */
     readonly bundlesDir: string | undefined;
     readonly binary: NodeBinary | undefined;
     readonly base: BaseImage | undefined;

@@ -1,17 +1,13 @@
-// Checks for enough disk space before a build starts, and recognizes a full disk in the output of a
-// build that ran out of space anyway.
+// Checks the free disk space before a build, and recognizes a full disk in the output of a failed one.
 import { statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { ClusterError } from '@corral/kit';
 import type { Engine } from './engine/engine.js';
 
 const mebibyte = 1_048_576;
-/**
- * The disk space needed for Corral's programs and Node, including the build context, which the
- * Docker daemon unpacks first.
- */
+/** Space for Corral's programs and Node, including the unpacked build context. */
 const imageBytes = 400 * mebibyte;
-/** The disk space needed for the root image, a Debian system with Docker installed. */
+/** Space for the root image, a Debian system with Docker installed. */
 const rootBytes = 700 * mebibyte;
 const cleanupRemedies = ['corral image rm --all', 'corral gc'] as const;
 
@@ -31,10 +27,6 @@ export async function checkDiskSpace(
   requireFreeSpace(dir, await freeBytes(dir), imageBytes + (buildsRoot ? rootBytes : 0));
 }
 
-/**
- * Creates the error for a failed build step. It is E_DISK_LOW, with cleanup remedies, if `output`
- * mentions a full disk, and E_IMAGE_BUILD otherwise.
- */
 export function createBuildError(
   message: string,
   output: string,
@@ -48,7 +40,6 @@ export function createBuildError(
   });
 }
 
-/** Throws ClusterError E_DISK_LOW if the free space is known and too small. Exported for tests. */
 export function requireFreeSpace(
   dir: string,
   availableBytes: number | undefined,
@@ -65,10 +56,7 @@ export function requireFreeSpace(
   );
 }
 
-/**
- * Returns `undefined` if the free space is unknown, for example because only the Docker daemon may
- * access its directory.
- */
+/** Returns `undefined` on failure, such as when only the Docker daemon may access `dir`. */
 async function freeBytes(dir: string): Promise<number | undefined> {
   try {
     const { bavail, bsize } = await statfs(dir);

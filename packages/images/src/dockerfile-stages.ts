@@ -2,10 +2,7 @@
 // precedes the target, whether it is needed or not. See FROM and COPY --from in the Dockerfile
 // reference at docs.docker.com.
 
-/**
- * Removes all stages from a Dockerfile except `target` and those that it depends on. Text before
- * the first stage is kept.
- */
+/** Keeps only the preamble, the `target` stage and the stages that it depends on. */
 export function pruneStages(dockerfile: string, target: string): string {
   const [preamble = '', ...stageTexts] = dockerfile.split(/^(?=FROM )/m);
   const stages = stageTexts.map((text) => {

@@ -23,8 +23,8 @@ export type EngineBuildOptions = {
 const logLinesMax = 20;
 
 /**
- * Builds and tags an image. Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW. A failed or aborted
- * build leaves no partial image behind.
+ * Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW. Tries to remove the partial image of a failed or
+ * aborted build.
  */
 export async function buildOnEngine(engine: Engine, options: EngineBuildOptions): Promise<void> {
   const { target, tags, signal } = options;
@@ -64,7 +64,6 @@ export async function buildOnEngine(engine: Engine, options: EngineBuildOptions)
   }
 }
 
-/** Keeps the last lines of a build's output, and the ID of the last layer that was built. */
 class BuildLog {
   readonly lines: string[] = [];
   readonly #onLine: ((line: string) => void) | undefined;

@@ -47,7 +47,6 @@ export type BuiltImage = {
   readonly reference: string;
   readonly id: string;
   readonly bytes: number;
-  /** Whether the image already existed and was not rebuilt. */
   readonly cached: boolean;
 };
 
@@ -56,7 +55,7 @@ export type BuildOptions = {
   readonly targets?: readonly ImageTarget[];
   /** The environment of the build tools (PATH, TMPDIR, http_proxy). Defaults to `process.env`. */
   readonly environment?: Environment;
-  /** Directories to search for tools in addition to PATH. Defaults to the system's bin directories. */
+  /** Where to search for tools besides PATH. Defaults to the system's bin directories. */
   readonly systemFolders?: readonly string[];
   /** The URL of a Debian mirror. Defaults to the official one. */
   readonly mirror?: string | undefined;
@@ -81,10 +80,7 @@ type BuildState = {
   readonly base: BaseImage | undefined;
 };
 
-/**
- * Returns the reference of the node image for the current source tree: `corral/node:` followed by
- * the 12-digit content hash.
- */
+/** Returns `corral/node:HASH`, where HASH is the content hash of the current source tree. */
 export function nodeImageReference(): string {
   return imageReference('node');
 }
@@ -93,10 +89,7 @@ export function imageReference(target: ImageTarget): string {
   return `${repositoryName(target)}:${contentHash(target, findInstallDir())}`;
 }
 
-/**
- * Returns the reference of the node image for the current source tree, or `undefined` if the Docker
- * daemon does not have it.
- */
+/** Returns `nodeImageReference()`, or `undefined` if the Docker daemon lacks that image. */
 export async function findNodeImage(engine: Engine): Promise<string | undefined> {
   const hash = contentHash('node', findInstallDir());
   const existing = await inspectCurrentImage(engine, 'node', hash);
@@ -184,8 +177,8 @@ async function buildImage(state: BuildState, target: ImageTarget): Promise<Built
 }
 
 /**
- * Returns the reference of the root image, the Debian system that `target` is built on, and a
- * `create` function that builds it. `create` is `undefined` if the image already exists.
+ * Plans the root image, the Debian system that `target` is built on. `create` is `undefined` if the
+ * image already exists.
  */
 async function planRootImage(
   { engine, installDir, options, base }: BuildState,

@@ -28,7 +28,7 @@ type LockfileEntry = {
  */
 const excludedPathPattern = /\.(map|[cm]?ts|md|node|markdown)$|\/(test|tests|docs|\.github)\//;
 
-/** Returns the files and symlinks to copy, with paths relative to `installDir`. */
+/** The returned paths are relative to `installDir`. */
 export function listInstallationFiles(installDir: string): {
   readonly files: readonly SourceFile[];
   readonly links: readonly Symlink[];
@@ -56,8 +56,7 @@ export function listInstallationFiles(installDir: string): {
     }
   }
   for (const path of findDependencyDirs(packages, lockfile)) {
-    // Skip the library's nested node_modules. Any nested library that is needed is copied by its
-    // own iteration of this loop.
+    // Skip nested node_modules. The nested libraries that are needed get their own iteration.
     files.push(
       ...readIncludedFiles(installDir, path).filter(
         (file) => !file.path.startsWith(`${path}/node_modules/`),

@@ -11,7 +11,7 @@ import type { ImageTarget } from './names.js';
 import { contentHash, findInstallDir } from './sources.js';
 
 export type StoredImage = {
-  /** The image's build target, such as "node", or "root" for the minimal Debian that node images are built on. */
+  /** The build target, such as "node", or "root" for the Debian that node images are built on. */
   readonly name: string;
   readonly id: string;
   /** The image's tags in the form corral/NAME:TAG, sorted. */
@@ -19,7 +19,7 @@ export type StoredImage = {
   /** The content hash from the image's label, if it has one. */
   readonly content: string | undefined;
   readonly bytes: number;
-  /** The creation time in ISO 8601 format. */
+  /** In ISO 8601 format. */
   readonly createdAt: string;
   /** Whether the current source tree would build this same image. */
   readonly current: boolean;
@@ -71,19 +71,16 @@ export async function inspectCurrentImage(
   return latest;
 }
 
-/** Removes an image if it has no tags and nothing uses it. */
 export async function removeIfUntagged(engine: Engine, id: string): Promise<void> {
   try {
     const image = engine.docker.getImage(id);
     const { RepoTags: tags } = await image.inspect();
     if (tags.length === 0) await image.remove();
   } catch {
-    // The image is gone, or another image or a container uses it. Either way there is nothing to
-    // clean up.
+    // The image is already gone, or another image or a container uses it.
   }
 }
 
-/** Lists Corral's images, sorted by name and then newest first. */
 export async function listImages(engine: Engine): Promise<readonly StoredImage[]> {
   const summaries = await engine.docker.listImages({ filters: { label: [imageLabel] } });
   const images = summaries.flatMap((image): StoredImage[] => {
@@ -146,7 +143,7 @@ export async function removeImages(
   return removed;
 }
 
-/** Loads images from a `docker save` archive. Throws ClusterError E_FAILED if the input is not such an archive. */
+/** Throws ClusterError E_FAILED if `archive` is not the output of `docker save`. */
 export async function loadImage(
   engine: Engine,
   archive: Readable,

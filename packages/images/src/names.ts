@@ -23,7 +23,6 @@ export const defaultBaseImage = 'node:24-bookworm-slim';
  */
 export const rootImageName = 'root';
 
-/** Returns the names of Corral's programs that an image contains. Each is bundled as one file. */
 export function listImagePrograms(target: ImageTarget): readonly string[] {
   if (target === 'node') return programNamesIn('everywhere');
   return builtinPrograms.flatMap(({ name, image, aloneIn }: BuiltinProgram) =>
@@ -31,12 +30,11 @@ export function listImagePrograms(target: ImageTarget): readonly string[] {
   );
 }
 
-/** Whether the image contains a copy of this Corral installation. */
 export function includesInstallation(target: ImageTarget): boolean {
   return target === 'cli' || target === 'cluster';
 }
 
-/** Whether the image is built on a Debian root image. The others are built from scratch or on a base image. */
+/** The images without a Debian root image are built from scratch or on a base image. */
 export function usesRootImage(target: ImageTarget): boolean {
   return target === 'node' || target === 'cli';
 }
@@ -45,6 +43,5 @@ export function repositoryName(name: ImageTarget | typeof rootImageName): string
   return `corral/${name}`;
 }
 
-/** The remedy suggested on a host that cannot build images. */
 export const loadImageRemedy =
   'corral image load FILE.tar  # create it on another machine with: docker save -o FILE.tar corral/node:latest';

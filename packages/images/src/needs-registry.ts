@@ -15,7 +15,6 @@ export async function needsRegistry(
   options: {
     readonly mirror?: string | undefined;
     readonly environment?: Environment | undefined;
-    /** Directories to search for tools in addition to PATH. */
     readonly systemFolders?: readonly string[];
   },
 ): Promise<boolean> {

@@ -20,10 +20,7 @@ export type NodeBinary = {
   readonly libraries: readonly { readonly path: string; readonly file: string }[];
 };
 
-/**
- * Lists the shared libraries of a Node binary. Throws ClusterError E_IMAGE_BUILD if it needs any
- * that a minimal Debian lacks.
- */
+/** Throws ClusterError E_IMAGE_BUILD if the binary needs a library that a minimal Debian lacks. */
 export async function readNodeBinary(binary: string = process.execPath): Promise<NodeBinary> {
   const output = await new Promise<string>((resolve, reject) => {
     execFile('ldd', [binary], (error, stdout, stderr) => {
@@ -46,10 +43,7 @@ const baseImageRemedies = [
   'corral image build --pull  # uses a Node image from the registry',
 ] as const;
 
-/**
- * Returns the library paths in the output of ldd(1). Throws ClusterError E_IMAGE_BUILD for a
- * missing or nonstandard library.
- */
+/** Returns the library paths. Throws ClusterError E_IMAGE_BUILD for a missing or nonstandard library. */
 export function parseLddOutput(output: string, binary: string): readonly string[] {
   const paths: string[] = [];
   const unsupported: string[] = [];

@@ -9,10 +9,7 @@ export type ProgressMessage = {
   readonly errorDetail?: { readonly message?: string };
 };
 
-/**
- * Calls `onMessage` for each progress message. Throws an Error with the Docker daemon's message if
- * the operation failed.
- */
+/** Throws an Error with the Docker daemon's message if the operation failed. */
 export async function followProgress(
   response: NodeJS.ReadableStream,
   onMessage: (message: ProgressMessage) => void,

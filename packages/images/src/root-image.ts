@@ -22,10 +22,7 @@ import type { Environment, RunningTool, ToolResult, ToolCommand } from './tool.j
 
 const debianSuite = 'bookworm';
 const defaultMirror = 'http://deb.debian.org/debian';
-/**
- * Directories under /usr/share that are left out of the image. No node needs them, and they would
- * make up a third of its size.
- */
+/** Subdirectories of /usr/share that no node needs, and that would make up a third of the image. */
 const excludedShareDirs = ['doc', 'man', 'locale', 'info', 'lintian', 'doc-base'];
 
 export type RootSystem = {
@@ -48,10 +45,7 @@ export function rootImageReference({ packages, mirror }: RootSystem): string {
   return `${repositoryName(rootImageName)}:${hash.digest('hex').slice(0, 12)}`;
 }
 
-/**
- * Picks the tool to bootstrap Debian with, without running it. Throws ClusterError E_IMAGE_BUILD,
- * naming the tool to install, if none is usable.
- */
+/** Throws ClusterError E_IMAGE_BUILD if neither mmdebstrap nor debootstrap is usable. */
 export function findBootstrapper(
   environment: Environment | undefined,
   uid: number = process.getuid?.() ?? 0,
@@ -83,7 +77,7 @@ export function baseRootImageReference(packages: readonly string[], base: BaseIm
   return `${repositoryName(rootImageName)}:${hash.digest('hex').slice(0, 12)}`;
 }
 
-/** Builds a root image by installing packages on a base image. Throws ClusterError E_IMAGE_BUILD. */
+/** Builds a root image. Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW. */
 export async function installPackagesOnBase(
   engine: Engine,
   image: {
@@ -114,10 +108,7 @@ export async function installPackagesOnBase(
   });
 }
 
-/**
- * Bootstraps a Debian system and imports it into the Docker daemon as the root image. Throws
- * ClusterError E_IMAGE_BUILD or E_DISK_LOW.
- */
+/** Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW. */
 export async function buildRootImage(
   engine: Engine,
   system: RootSystem,
@@ -152,7 +143,7 @@ function startMmdebstrap(
     '--format=tar',
     ...includeFlags(system),
     ...excludeFlags,
-    // Skip fsync. Durability does not matter, because the files are discarded if the build fails.
+    // Skip fsync, because the files are discarded if the build fails.
     '--dpkgopt=force-unsafe-io',
     debianSuite,
     '-',
@@ -167,10 +158,7 @@ function includeFlags({ packages }: RootSystem): readonly string[] {
   return packages.length === 0 ? [] : [`--include=${packages.join(',')}`];
 }
 
-/**
- * Wraps a command so that it runs with only the system directories on PATH. Debian's package
- * scripts expect Debian's programs, not ones that the user has put earlier on PATH.
- */
+/** Debian's package scripts expect Debian's programs, not ones that come earlier on the user's PATH. */
 function withSystemPath(options: BootstrapOptions, args: readonly string[]): ToolCommand {
   return { ...options, program: 'env', args: [`PATH=${systemBinDirs.join(':')}`, ...args] };
 }

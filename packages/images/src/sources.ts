@@ -14,7 +14,6 @@ import { pruneStages } from './dockerfile-stages.js';
 export type SourceFile = {
   readonly path: string;
   readonly bytes: Buffer;
-  /** Permission bits. */
   readonly mode: number;
 };
 
@@ -23,8 +22,8 @@ export const bundlerScripts = ['bundle', 'bundle-plugins', 'compile-program'].ma
 );
 
 /**
- * Returns the root of the Corral installation: the nearest directory at or above `startDir` that
- * contains docker/Dockerfile. Throws ClusterError E_IMAGE_BUILD if there is none.
+ * Finds the nearest directory at or above `startDir` that contains docker/Dockerfile. Throws
+ * ClusterError E_IMAGE_BUILD if there is none.
  */
 export function findInstallDir(startDir: string = import.meta.dirname): string {
   for (let dir = startDir; ; dir = dirname(dir)) {
@@ -44,7 +43,7 @@ export function readDockerfile(target: ImageTarget, installDir: string): string 
   return pruneStages(readFileSync(join(installDir, 'docker', 'Dockerfile'), 'utf8'), target);
 }
 
-/** Returns the files of the build context, except for the programs and the Node binary. */
+/** Excludes the programs and the Node binary. */
 export function readContextFiles(target: ImageTarget, installDir: string): readonly SourceFile[] {
   const dockerDir = join(installDir, 'docker');
   if (target === 'node') {
@@ -67,10 +66,7 @@ export function readContextFiles(target: ImageTarget, installDir: string): reado
   return [...readFilesRecursively(dockerDir, 'component'), ...componentEntrypoints(target)];
 }
 
-/**
- * Returns a 12-digit hex hash of the image's inputs. It does not depend on when or where the files
- * were written.
- */
+/** Returns 12 hex digits. The hash does not depend on when or where the files were written. */
 export function contentHash(target: ImageTarget, installDir: string): string {
   const hash = createHash('sha256');
   const add = (name: string, bytes: Buffer | string, mode = 0): void => {
@@ -86,15 +82,11 @@ export function contentHash(target: ImageTarget, installDir: string): string {
   return hash.digest('hex').slice(0, 12);
 }
 
-/**
- * Whether Corral was installed as a package, which includes prebuilt bundles. A Git clone has to
- * build them instead.
- */
+/** A packaged install includes prebuilt bundles, whereas a Git clone has to build them. */
 export function isPackagedInstall(installDir: string): boolean {
   return !existsSync(join(installDir, 'tools', 'bundle.js'));
 }
 
-/** Returns the paths of the code files that determine the content of an image. */
 function listCodeFiles(target: ImageTarget, installDir: string): readonly string[] {
   if (isPackagedInstall(installDir)) {
     if (includesInstallation(target)) return listCompiledFiles(installDir, 'dist');
@@ -111,14 +103,13 @@ function listCodeFiles(target: ImageTarget, installDir: string): readonly string
   ];
 }
 
-/** Whether `path`, relative to the directory of bundles, belongs to one of the programs of `target`. */
+/** `path` is relative to the directory of the bundles. */
 export function isProgramFile(target: ImageTarget, path: string): boolean {
   return listImagePrograms(target).some(
     (name) => path === `${name}.mjs` || path.startsWith(`${name}/`),
   );
 }
 
-/** Returns the sorted names of the workspace packages whose code is in the image of `target`. */
 export function listWorkspacePackages(target: ImageTarget, installDir: string): readonly string[] {
   const programs = listImagePrograms(target);
   // An image that contains the Corral installation needs all built-in programs, because its
@@ -133,7 +124,6 @@ export function listWorkspacePackages(target: ImageTarget, installDir: string): 
   );
 }
 
-/** Returns `packages` and the workspace packages that they depend on, sorted. */
 function withDependencies(packages: readonly string[], installDir: string): readonly string[] {
   const names = new Set(packages);
   // A Set iterator also visits the entries that are added during the loop.
@@ -148,10 +138,7 @@ function withDependencies(packages: readonly string[], installDir: string): read
   return [...names].sort();
 }
 
-/**
- * Returns the Debian packages that `target` needs on top of a minimal system. The cli image needs
- * none, because the minimal shell and utilities are enough.
- */
+/** Returns the packages that `target` needs on top of a minimal Debian. */
 export function readDebianPackages(target: ImageTarget, installDir: string): readonly string[] {
   if (target !== 'node') return [];
   const text = readFileSync(join(installDir, 'docker', 'packages.txt'), 'utf8');
@@ -194,7 +181,6 @@ function shippedSourceFiles(): readonly SourceFile[] {
   }));
 }
 
-/** Returns the entrypoint script of the cluster image, which runs a whole cluster in one container. */
 function clusterEntrypoint(installDir: string): SourceFile {
   const main = isPackagedInstall(installDir)
     ? 'dist/container.js'
@@ -205,10 +191,7 @@ function clusterEntrypoint(installDir: string): SourceFile {
   return { path: 'entries/corral-cluster', bytes: Buffer.from(text), mode: 0o755 };
 }
 
-/**
- * Returns the scripts that start a component's programs. They are Node scripts because a component
- * image has no shell.
- */
+/** The entrypoints are Node scripts, because a component image has no shell. */
 function componentEntrypoints(target: ImageTarget): readonly SourceFile[] {
   return listImagePrograms(target).map((program) => ({
     path: `entries/${program === 'etcd2' ? 'etcd' : program}`,
@@ -217,7 +200,7 @@ function componentEntrypoints(target: ImageTarget): readonly SourceFile[] {
   }));
 }
 
-/** Reads the files at or below `path`, in sorted order. The tree is expected to contain no symlinks. */
+/** Returns the files in sorted order. The tree must contain no symlinks. */
 export function readFilesRecursively(
   rootDir: string,
   path: string,

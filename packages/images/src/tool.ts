@@ -17,7 +17,7 @@ export type ToolCommand = {
 };
 
 export type ToolResult = {
-  /** The exit code, or `null` if the tool could not be started or was killed by a signal. */
+  /** `null` if the tool could not be started or was killed by a signal. */
   readonly code: number | null;
   /** The last lines of output. */
   readonly log: readonly string[];
@@ -29,16 +29,15 @@ const logLinesMax = 20;
 const killAfterMs = 5_000;
 
 /**
- * Starts a tool. Its `exited` promise never rejects. If `exposeStdout` is set, the caller must read
- * stdout. Otherwise stdout is logged along with stderr.
+ * `exited` never rejects. With `exposeStdout`, the caller must read stdout. Otherwise it is logged
+ * along with stderr.
  */
 export function startTool(
   command: ToolCommand,
   options: { readonly exposeStdout: boolean } = { exposeStdout: false },
 ): RunningTool {
   const log: string[] = [];
-  // Give the tool its own process group. It starts child processes, and the terminal's Ctrl-C must
-  // not reach them directly, because this process handles the abort.
+  // Use a separate process group, so that Ctrl-C reaches only this process, which handles the abort.
   const child = spawn(command.program, [...command.args], {
     ...(command.environment && { env: { ...command.environment } }),
     stdio: ['ignore', 'pipe', 'pipe'],

@@ -11,10 +11,7 @@ const containerRoutes = {
   'DELETE /containers/c1': { status: 204, json: undefined },
 };
 
-/**
- * Counts the busy HTTP connections to `engine`. Connections to other servers are ignored, because
- * they may belong to other tests in this process.
- */
+/** Ignores connections to other servers, which may belong to other tests in this process. */
 function countBusyConnections({ engine }: FakeEngine): number {
   const { port } = new URL(engine.address);
   const hosts = Object.entries(globalAgent.sockets).filter(([name]) => name.includes(`:${port}:`));
@@ -53,8 +50,7 @@ describe('inspecting a base image', () => {
 
     expect(base).toEqual({ name: 'mine:1', id: 'sha256:b', nodePath: '/usr/local/bin/node' });
     expect(fake.routes.at(-1)).toBe('DELETE /containers/c1');
-    // Check that all responses were read. An unread one would keep its connection open and the
-    // process alive.
+    // An unread response would keep its connection open, and the process alive.
     await poll(() => (countBusyConnections(fake) === 0 ? true : undefined), {
       clock: systemClock,
       what: 'all responses to be read',

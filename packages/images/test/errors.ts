@@ -1,7 +1,7 @@
 // A helper for tests that expect a ClusterError.
 import { ClusterError } from '@corral/kit';
 
-/** Returns the ClusterError that `action` throws. Any other outcome fails the test. */
+/** Fails the test if `action` throws nothing, or another kind of error. */
 export async function catchClusterError(action: () => unknown): Promise<ClusterError> {
   try {
     await action();

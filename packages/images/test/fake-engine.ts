@@ -1,5 +1,4 @@
-// A fake Docker daemon: an HTTP server that sends scripted responses and records the requests. It
-// covers only what this package needs.
+// A fake Docker daemon: an HTTP server that sends scripted responses and records the requests.
 import { createServer } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { once } from 'node:events';
@@ -19,7 +18,6 @@ export type FakeResponse =
   | { readonly status?: number; readonly json: unknown }
   /** A stream of JSON lines, as sent during a build. */
   | { readonly lines: readonly unknown[] }
-  /** Never responds. */
   | 'no-response'
   /** Closes the connection before the request body has been read. */
   | 'disconnect';
@@ -43,10 +41,7 @@ export class FakeEngine implements AsyncDisposable {
     };
   }
 
-  /**
-   * Starts the server. `responses` is keyed by "METHOD /path", optionally followed by "?path=...".
-   * Any other request gets a 404.
-   */
+  /** `responses` is keyed by "METHOD /path", optionally followed by "?path=...". Any other request gets a 404. */
   static async start(responses: Readonly<Record<string, FakeResponse>>): Promise<FakeEngine> {
     const server = createServer();
     // Disable the idle timeout, so that only the client closes connections.
@@ -61,7 +56,6 @@ export class FakeEngine implements AsyncDisposable {
     return fake;
   }
 
-  /** The method and path of each recorded request. */
   get routes(): readonly string[] {
     return this.requests.map(({ route }) => route);
   }

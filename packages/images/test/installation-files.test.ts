@@ -1,5 +1,4 @@
-// Tests that the cli image contains the files that Corral needs at run time, such as the entry
-// point of every library.
+// Tests that the `cli` image contains the files that Corral needs at run time.
 import { readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';

@@ -125,10 +125,7 @@ describe('removing images', () => {
 });
 
 describe('loading an archive', () => {
-  /**
-   * Returns the responses of a Docker daemon that loads corral/node:latest, labeled with the
-   * content hash `hash`.
-   */
+  /** The responses of a Docker daemon that loads `corral/node:latest` with the content hash `hash`. */
   const loadRoutes = (hash: string): Parameters<typeof FakeEngine.start>[0] => {
     const labels = { 'io.corral.image': 'node', 'io.corral.image.content': hash };
     return {

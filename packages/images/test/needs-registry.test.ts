@@ -36,8 +36,7 @@ it('needs a registry for the node image only if there is no bootstrap tool and n
   chmodSync(join(PATH, 'mmdebstrap'), 0o755);
 
   expect(withoutTool).toBe(true);
-  // A pulled base image would ignore the mirror, so with a mirror the build fails and reports the
-  // missing tool.
+  // Pulling a base image would ignore the mirror, so the build fails with the missing tool instead.
   expect(withMirror).toBe(false);
   expect(await needsRegistry(fake.engine, ['node'], installDir, options)).toBe(false);
 });
@@ -49,7 +48,7 @@ it('needs no registry for scratch images or when the root image exists', async (
 
   expect(await needsRegistry(fake.engine, ['etcd2'], installDir, options)).toBe(false);
   expect(await needsRegistry(fake.engine, ['node'], installDir, options)).toBe(false);
-  // The cli image needs a different root image, which does not exist.
+  // The `cli` image needs a different root image, which does not exist.
   expect(await needsRegistry(fake.engine, ['node', 'cli'], installDir, options)).toBe(true);
 });
 

@@ -18,10 +18,7 @@ import { FakeEngine } from './fake-engine.js';
 const system = { packages: ['systemd', 'curl'], mirror: undefined };
 const environment = { PATH: process.env['PATH'] };
 
-/**
- * Creates a temporary directory with a shell script that fakes mmdebstrap or debootstrap. The
- * directory is deleted when disposed.
- */
+/** Writes `script` as a fake mmdebstrap or debootstrap into a temporary directory. */
 function createFakeTool(
   name: Bootstrapper['name'],
   script: string,

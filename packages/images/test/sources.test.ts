@@ -24,7 +24,6 @@ const targetsWithStore = [
   'cluster',
 ] as const;
 
-/** Applies `change` to a test installation, and returns the targets whose content hash changed. */
 function findAffectedTargets(
   change: (writeFile: (path: string, text: string) => void, dir: string) => void,
 ): {

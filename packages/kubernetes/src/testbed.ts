@@ -26,7 +26,6 @@ export type TestbedOptions = ControlPlaneOptions & {
   readonly isForSearch?: boolean;
 };
 
-/** What a run did on its API servers. */
 export type RunRecording = {
   readonly hasReusedServer: boolean;
   /** Undefined if the changes could not be recorded completely. */

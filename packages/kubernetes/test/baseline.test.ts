@@ -3,7 +3,7 @@ import type { Etcd3Client, Operation } from '@corral/etcd-client/v3';
 import { expect, it } from 'vitest';
 import { Baseline } from '../src/control-plane/baseline.js';
 
-/** Returns a baseline for a store in which a deleted pod reappears `times` times. */
+/** In the baseline's store, a deleted pod reappears `times` times. */
 async function createBaselineWithRecreatedPod(
   times: number,
 ): Promise<[Baseline, deleted: Operation[]]> {

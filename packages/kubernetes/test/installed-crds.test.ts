@@ -1,4 +1,4 @@
-// Tests which CRDs stay on a pooled server.
+// Tests which CRDs a pooled API server keeps for the next test run.
 import { expect, it } from 'vitest';
 import { findInstalledCrds } from '../src/pool/installed-crds.js';
 

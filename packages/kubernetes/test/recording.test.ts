@@ -1,4 +1,4 @@
-// Tests what a run's recording contains, and its limits.
+// Tests which object changes are recorded during a test run, and the limits on the size of a recording.
 import type { WatchEvent } from '@corral/etcd-client/v3';
 import { expect, it } from 'vitest';
 import { crdKeyPrefix, mainServerPrefix } from '../src/changes/stored-objects.js';

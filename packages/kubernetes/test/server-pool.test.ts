@@ -1,11 +1,11 @@
-// Tests when the pool stops booting servers for a test suite's flags.
+// Tests when the pool gives up booting API servers for a test suite's flags.
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { PooledServer } from '../src/pool/pooled-server.js';
 import { ServerPool } from '../src/pool/server-pool.js';
 
 /**
- * Acquires a server three times, and returns whether each attempt succeeded. `failures[i]` says
- * whether the first reset of the i-th new server fails.
+ * Returns whether each attempt succeeded. `failures[i]` says whether the first reset of the i-th
+ * new server fails.
  */
 async function acquireThreeTimes(failures: readonly boolean[]): Promise<boolean[]> {
   onTestFinished(() => void vi.restoreAllMocks());

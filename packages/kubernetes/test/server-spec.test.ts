@@ -7,7 +7,7 @@ import { toServerSpec } from '../src/envtest/server-spec.js';
 
 let port = 4_000;
 
-/** Returns the spec key for an API server command line with a unique port, directory and key files. */
+/** Each call uses a different port, directory and key file. */
 function getSpecKey(
   extraArgs: readonly string[],
   { tokens = '', variables = {} } = {},

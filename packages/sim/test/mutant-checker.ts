@@ -4,7 +4,7 @@ import { runSeed } from '../src/index.js';
 import { profile } from '../src/options/profiles.js';
 import type { ProfileName } from '../src/options/profiles.js';
 
-/** Runs one seed and returns its failure, if there is one. An empty `profileName` selects the default profile. */
+/** An empty `profileName` selects the default profile. */
 export async function findFailure(
   seed: number,
   profileName: string,

@@ -10,7 +10,7 @@ import type { ApiName } from './store/store-apis.js';
 import type { ClusterView, NodeView } from './cluster-view.js';
 
 export type WaitOptions = {
-  /** The timeout. Default: 15 seconds. */
+  /** Default: 15 seconds. */
   readonly within?: Duration;
   readonly signal?: AbortSignal | undefined;
 };
@@ -116,7 +116,7 @@ export class ClusterWaiter<View extends ClusterView> {
   }
 }
 
-/** Whether a leader has lost its quorum. Such a node still reports itself as the leader until it notices. */
+/** A leader that has lost its quorum still reports itself as the leader until it notices. */
 function hasLostQuorum({ name, raft, faults }: NodeView, nodes: readonly NodeView[]): boolean {
   const voters = nodes.filter((node) => node.role === 'central' && node.raft?.learner !== true);
   const unreachable = voters.filter(

@@ -1,12 +1,12 @@
-// Checks whether all members hold the same data, by reading all keys from each. It does not rely on
-// the log positions that they report.
+// Compares the members' data by reading all keys from each, rather than trusting the log positions
+// that they report.
 import { ClusterError } from '@corral/kit';
 import type { StoreApi } from './store/store-api.js';
 import type { ClusterView } from './cluster-view.js';
 
 /**
- * Compares the data of all voting members. Returns:
- * - undefined if they all hold the same data.
+ * Returns one of:
+ * - undefined if all voting members hold the same data.
  * - 'different' if a member is lagging or unreachable, or there is no leader.
  * - an E_DIVERGED error if they differ at the same index. This may be transient while a change is
  *   being applied.

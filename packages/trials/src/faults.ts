@@ -8,10 +8,7 @@
  */
 export type DirectedLink = { readonly from: string; readonly to: string };
 
-/**
- * The name of the link endpoint that represents etcd clients running on the host, outside any node.
- * It does not include Corral's own connections.
- */
+/** The link endpoint that represents etcd clients on the host, other than Corral's own connections. */
 export const clientEndpoint = 'client';
 
 export type Fault =
@@ -49,7 +46,7 @@ type ClusterFaultKind = Exclude<Fault['kind'], NodeFaultKind | LinkFaultKind>;
 export type FaultRecord = {
   readonly id: number;
   readonly spec: Fault;
-  /** When the fault was injected, as an ISO 8601 timestamp. */
+  /** When the fault was injected (ISO 8601). */
   readonly since: string;
   /** When the fault heals by itself (ISO 8601), or null if it lasts until it is healed. */
   readonly until: string | null;
@@ -64,7 +61,7 @@ type FaultDescription = {
   readonly button?: string;
 };
 
-/** Descriptions of the faults that target a running node. Each is also a method of the node's handle. */
+/** The faults that target a running node. Each is also a method of the node's handle. */
 export const nodeFaults: Readonly<Record<NodeFaultKind, FaultDescription>> = {
   kill: {
     help: 'send SIGKILL to all processes of a node; it stays down until healed',
@@ -129,7 +126,7 @@ export const linkFaults: Readonly<Record<LinkFaultKind, LinkFaultDescription>> =
 type FaultParameterName = 'delayMs' | 'jitterMs' | 'bytesPerSecond' | 'lossRatio';
 
 type FaultParameter = {
-  /** The command-line flag, without dashes. */
+  /** Without the leading dashes. */
   readonly flag: 'delay' | 'jitter' | 'rate' | 'loss';
   /** The format of the flag's value, such as 80ms, 1mbit or 30%. */
   readonly value: 'duration' | 'rate' | 'percent';
@@ -192,10 +189,7 @@ export const clusterFaults = {
 
 type ClusterFaultTexts = Readonly<Record<'where' | 'mark' | 'title' | 'story' | 'healed', string>>;
 
-/**
- * Returns the display texts of a cluster-wide fault. Falls back to generic texts for an unknown
- * kind, which a newer daemon may report.
- */
+/** Falls back to generic texts for an unknown kind, which a newer daemon may report. */
 export function getClusterFaultTexts(kind: string): ClusterFaultTexts {
   const textsByKind: Readonly<Record<string, ClusterFaultTexts>> = clusterFaults;
   const [where, story, healed] = [kind, `${kind} began`, `${kind} is over`];
@@ -206,7 +200,6 @@ export const nodeFaultKinds = Object.keys(nodeFaults) as readonly NodeFaultKind[
 export const linkFaultKinds = Object.keys(linkFaults) as readonly LinkFaultKind[];
 export const clusterFaultKinds = Object.keys(clusterFaults) as readonly ClusterFaultKind[];
 
-/** The link fault kinds that block all traffic. */
 export const blockingKinds = linkFaultKinds.filter((kind) => linkFaults[kind].blocks === true);
 
 export function isNodeKind(kind: unknown): kind is NodeFaultKind {
@@ -236,7 +229,6 @@ export function getAffectedNodes(spec: Fault): readonly string[] {
   return [...endpoints].filter((name) => name !== clientEndpoint);
 }
 
-/** Returns the severity parameters that are set on the fault. */
 export function getFaultParameters(
   spec: LinkFault,
 ): readonly (readonly [FaultParameterName, number])[] {
@@ -247,12 +239,10 @@ export function getFaultParameters(
   });
 }
 
-/** Returns the links on which the fault blocks all traffic. */
 export function blockedLinks(spec: Fault): readonly DirectedLink[] {
   return 'links' in spec && linkFaults[spec.kind].blocks === true ? spec.links : [];
 }
 
-/** Returns all links between two groups, in both directions unless `oneWay` is set. */
 export function linksBetween(
   a: readonly string[],
   b: readonly string[],
@@ -270,7 +260,6 @@ export function linksBetween(
   );
 }
 
-/** Returns all links within a group of nodes, in both directions. */
 export function linksAmong(names: readonly string[]): readonly DirectedLink[] {
   return names.flatMap((name, i) => linksBetween([name], names.slice(i + 1)));
 }

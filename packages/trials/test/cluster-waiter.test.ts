@@ -1,11 +1,9 @@
-// Tests that `ClusterWaiter` resolves only once a condition is observed, and describes the cluster
-// on a timeout.
 import { describe, expect, it } from 'vitest';
 import { ClusterWaiter } from '../src/cluster-waiter.js';
 import type { ClusterView, NodeView } from '../src/cluster-view.js';
 import { FakeStore } from './support/fake-store.js';
 
-/** Returns a running central node that follows no leader, with `overrides` applied. */
+/** Returns a running central node that follows no leader. */
 function createNode(name: string, overrides: Partial<NodeView> = {}): NodeView {
   const raft = { role: 'candidate', term: 3, applied: 1 };
   return {

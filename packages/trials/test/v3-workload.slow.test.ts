@@ -27,7 +27,7 @@ function createWorkload(url: string, name: (typeof workloadNames)[number]): Work
   return new Workload({ ...workloads[name], clients: 3, seed: 1 }, { stores, api: 'v3' });
 }
 
-/** Starts a workload on a fake store. `misbehavior` sets the store's fault flags before the first request. */
+/** `misbehavior` sets the fake store's fault flags before the first request. */
 async function startWorkload(
   name: (typeof workloadNames)[number],
   misbehavior: Partial<FakeGateway> = {},
@@ -166,7 +166,6 @@ const etcdPath = '/usr/bin/etcd';
 if (!existsSync(etcdPath))
   reportNotTested(`no ${etcdPath} installed: v3 workloads are tested only against a fake store`);
 
-/** Starts a single member that is stopped when the test finishes. */
 async function startEtcd(): Promise<string> {
   const dir = mkdtempSync(join(tmpdir(), 'corral-trials-'));
   const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);

@@ -1,5 +1,4 @@
-// Tests that a workload's history accurately records successful, rejected and unknown operations.
-// The tests run the checker on histories from a correct store and from a misbehaving one.
+// Runs the checker on workload histories from a correct store and from a misbehaving one.
 import { checkHistory } from '@corral/checker';
 import type { Operation } from '@corral/checker';
 import { systemClock } from '@corral/kit';

@@ -120,8 +120,7 @@ export function useDistributions(
     execFileSync(process.execPath, [tool, '--out', bundleDir, ...programs]);
   });
   afterAll(() => rmSync(bundleDir, { recursive: true, force: true }));
-  // Images contain the Node version that built them, so the bundles are tested only on the current
-  // Node.
+  // An image contains the Node version that built it, so test the bundles only on the current Node.
   const bundled = new Distribution(process.execPath, bundleDir);
   return [
     ...installedDistributions().slice(1),
@@ -129,10 +128,7 @@ export function useDistributions(
   ];
 }
 
-/**
- * Returns a [label, distribution] pair that runs the installed commands, for each available and
- * supported Node version.
- */
+/** Returns a [label, distribution] pair for each available Node version that Corral supports. */
 export function installedDistributions(): readonly (readonly [string, Distribution])[] {
   return listSupportedNodeBinaries().map(([version, node]) => [
     `installed commands, Node ${version}`,
@@ -162,7 +158,6 @@ export function listConfiguredNodeBinaries(): readonly (readonly [string, string
   });
 }
 
-/** Creates a temporary directory that is removed on disposal. */
 export async function createTempDir(): Promise<AsyncDisposable & { readonly path: string }> {
   const path = await mkdtemp(join(tmpdir(), 'corral-shipped-'));
   return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true, force: true }) };

@@ -1,4 +1,4 @@
-// Builds command-line flags for etcd members, using ports that were free at the time of the call.
+// Builds command-line flags for etcd members, using free ports.
 import { join } from 'node:path';
 import { freePorts } from '@corral/kit/testing';
 

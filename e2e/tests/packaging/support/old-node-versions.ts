@@ -8,10 +8,7 @@ import { checkNodeVersion } from '@corral/kit/needed-node';
 import { listConfiguredNodeBinaries, createTempDir } from './distributions.js';
 import type { RunResult } from './distributions.js';
 
-/**
- * The time after which a program that did not exit on an old Node is killed. It is long because
- * dozens of programs may start at once.
- */
+/** The timeout is long because dozens of programs may start at once. */
 const timeoutMs = 100_000;
 const fakeVersion = '18.20.8';
 const fakeVersionScript = `const versions = { ...process.versions, node: '${fakeVersion}' };
@@ -19,10 +16,7 @@ Object.defineProperty(process, 'versions', { value: versions });
 Object.defineProperty(process, 'version', { value: 'v${fakeVersion}' });
 `;
 
-/**
- * Runs a command on each unsupported Node version. Each result includes the error message that the
- * command is expected to print.
- */
+/** Each result includes `expectedStderr`, the error message that the command should print. */
 export async function runOnOldNodeVersions(
   file: string,
   args: readonly string[] = [],

@@ -22,12 +22,12 @@ export async function findDataDir(
   throw new Error(`Docker's files for ${node} are not on this host: ${dir}`);
 }
 
-/** Returns the paths of the WAL segments, oldest first. */
+/** Oldest first. */
 export function listWalSegments(dir: string): readonly string[] {
   return listFiles(join(dir, 'member/wal'), '.wal');
 }
 
-/** Returns the paths of the snapshots, oldest first. */
+/** Oldest first. */
 export function listSnapshots(dir: string): readonly string[] {
   return listFiles(join(dir, 'member/snap'), '.snap');
 }
@@ -40,14 +40,13 @@ export function findEndOfData(path: string): number {
   return end;
 }
 
-/** Overwrites a range of a file with zeros, to simulate a lost write. */
+/** Simulates a lost write. */
 export function zeroRange(path: string, from: number, to: number): void {
   const bytes = readFileSync(path);
   bytes.fill(0, Math.max(0, from), to);
   writeFileSync(path, bytes);
 }
 
-/** Overwrites a range of a file with bytes that are not a valid WAL record. */
 export function overwriteWithGarbage(path: string, from: number, to: number): void {
   const bytes = readFileSync(path);
   bytes.fill('half a record', from, to);

@@ -10,7 +10,7 @@ import { waitUntil } from '../harness/polling.js';
 
 /** The root of the cgroup v1 memory hierarchy. See cgroups(7). */
 const memoryCgroupRoot = '/sys/fs/cgroup/memory';
-/** A script that runs inside a container and prints its memory usage in bytes. It supports cgroup v1 and v2. */
+/** Prints a container's memory usage in bytes, under cgroup v1 or v2. */
 const readUsageScript =
   'cat /sys/fs/cgroup/memory.current 2>/dev/null || cat /sys/fs/cgroup/memory/memory.usage_in_bytes';
 

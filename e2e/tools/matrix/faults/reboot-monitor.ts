@@ -8,7 +8,6 @@ const rebootLockKey = '/coreos.com/updateengine/rebootlock/semaphore';
 const pollIntervalMs = 50;
 
 export class RebootMonitor {
-  /** The largest number of nodes that were observed down at the same time. */
   downNodesMax = 0;
   /**
    * The machines that acquired the lock, in order. Machines that held it at the same time share one

@@ -7,7 +7,6 @@ import { findMemberPid } from '../harness/process-info.js';
 import type { ScenarioContext } from '../harness/context.js';
 import { waitUntil } from '../harness/polling.js';
 
-/** Returns the reason why strace cannot be used on this host, or undefined if it can. */
 export function straceSkipReason(): string | undefined {
   if (spawnSync('strace', ['-V']).error !== undefined) return 'strace is not installed';
   const ptraceScopePath = '/proc/sys/kernel/yama/ptrace_scope';

@@ -19,13 +19,11 @@ import { findDataDir } from './data-dir.js';
 
 const fillerFile = 'ballast';
 
-/** Returns the reason why a volume cannot be mounted here, or undefined if it can. */
 export function volumeSkipReason(runtime: RuntimeKind): string | undefined {
   if (runtime === 'docker') return "all containers share Docker's disk";
   return process.getuid?.() === 0 ? undefined : 'mounting a disk for a node needs root';
 }
 
-/** Returns the reason why a power failure cannot be simulated here, or undefined if it can. */
 export function powerCutSkipReason(runtime: RuntimeKind): string | undefined {
   const reason = volumeSkipReason(runtime);
   if (reason !== undefined) return reason;
@@ -54,7 +52,7 @@ export class Volume {
     );
   }
 
-  /** Mounts an ext4 file system on a loop device. This kind of volume supports `cutPower`. */
+  /** Mounts on a loop device, which `cutPower` requires. */
   static mountExt4(context: ScenarioContext, node: string, mebibytes: number): Promise<Volume> {
     const imageFile = join(context.cluster.home, `${node}.disk`);
     run('truncate', '-s', `${mebibytes}M`, imageFile);
@@ -95,7 +93,6 @@ export class Volume {
     return volume;
   }
 
-  /** Writes a filler file until the volume has no space left. */
   fill(): void {
     const file = openSync(join(this.dir, fillerFile), 'w');
     for (let bytes = 1024 * 1024; bytes >= 512;) {
@@ -156,7 +153,7 @@ function run(file: string, ...args: readonly string[]): string {
   return execFileSync(file, args, { stdio: ['ignore', 'pipe', 'pipe'] }).toString();
 }
 
-/** Copies a directory without its sockets. A killed member leaves a socket behind, which `cpSync` cannot copy. */
+/** Skips sockets: a killed member leaves one behind, which `cpSync` cannot copy. */
 function copyDir(from: string, to: string): void {
   cpSync(from, to, { recursive: true, filter: (path) => !lstatSync(path).isSocket() });
 }

@@ -9,7 +9,6 @@ const faketimeLibrary = findFaketimeLibrary();
 const hourMs = 3_600_000;
 const clockFile = '/var/lib/wall-clock';
 
-/** Returns the reason why clocks cannot be shifted here, or undefined if they can. */
 export function faketimeSkipReason(runtime: RuntimeKind): string | undefined {
   if (runtime === 'docker') return 'the node image has no libfaketime';
   return faketimeLibrary === undefined
@@ -24,9 +23,8 @@ const faketimeEnv = [
 ];
 
 /**
- * The lines that etcd2.service needs for `shiftWallClock` to work. They wrap etcd2 in `env`, so
- * that it starts inside the node. Otherwise it would run directly on the host, and not get
- * LD_PRELOAD from its unit.
+ * The lines that etcd2.service needs for `shiftWallClock`. Wrapping etcd2 in `env` makes it start
+ * inside the node. Otherwise it would run directly on the host, without the unit's LD_PRELOAD.
  */
 export const faketimeServiceLines: readonly string[] = [
   'ExecStart=',

@@ -28,8 +28,8 @@ import { waitUntil } from './polling.js';
 import { Watcher } from './watcher.js';
 
 /**
- * The timeout for anything that must happen eventually. It is generous, because scenarios check
- * their time limits separately.
+ * For anything that must happen eventually. It is generous, because scenarios check their time
+ * limits separately.
  */
 export const waitTimeoutMs = 60_000;
 const slowWriteMs = 30;
@@ -39,7 +39,6 @@ const notableSlowdown = 1.5;
 export type ScenarioContextOptions = {
   readonly cluster: TestCluster;
   readonly runtime: RuntimeKind;
-  /** The API that the clients use. */
   readonly api: ApiName;
   readonly seed: number;
   readonly prng: Prng;
@@ -65,10 +64,7 @@ export class ScenarioContext {
   readonly violations: string[] = [];
   /** Limits that were exceeded while the host was too busy to count them as violations. */
   readonly inconclusiveReasons: string[] = [];
-  /**
-   * The reason why this host cannot inject the scenario's fault, if that became apparent only while
-   * injecting it.
-   */
+  /** Set if it turns out during the scenario that this host cannot inject its fault. */
   unavailableReason: string | undefined;
   readonly #slowdownMeter = new SlowdownMeter();
   readonly #cleanups: (() => Promise<unknown>)[] = [];
@@ -92,8 +88,8 @@ export class ScenarioContext {
     return readMemberLog(this.cluster, node, lines);
   }
 
-  // The following waits allow four times as long as the e2e tests do, so that they also succeed on
-  // a busy host. Scenarios check their time limits separately.
+  // The following waits allow at least four times the usual timeout, so that they also succeed on a
+  // busy host.
 
   waitForLeader(): Promise<NodeStatus> {
     return this.cluster.waitFor.leader({ within: waitTimeoutMs });
@@ -111,7 +107,7 @@ export class ScenarioContext {
     return expectReplicated(this.cluster, key, value, 40_000);
   }
 
-  /** Returns the names of the central nodes, with the leader first. */
+  /** Lists the central nodes, with the leader first. */
   async memberNames(): Promise<string[]> {
     await this.waitForLeader();
     return centralNodeNames(await this.cluster.status({ units: false }));
@@ -151,7 +147,6 @@ export class ScenarioContext {
     return workload;
   }
 
-  /** Waits until `count` more writes are acknowledged. The timeout grows with `count`, to allow for a busy host. */
   waitForWrites(workload: Workload, count: number): Promise<void> {
     return workload.progress(count, waitTimeoutMs + count * slowWriteMs);
   }
@@ -166,7 +161,6 @@ export class ScenarioContext {
     return this.#injectAndVerify(node, 'pause', 'paused');
   }
 
-  /** Injects a fault of any kind. Kills and pauses are verified, as in `kill` and `pause`. */
   async inject(spec: FaultSpec): Promise<void> {
     if (spec.kind === 'kill') await this.kill(spec.node);
     else if (spec.kind === 'pause') await this.pause(spec.node);
@@ -181,10 +175,7 @@ export class ScenarioContext {
     this.cluster.timeline.note(systemClock.now(), description, 'fault');
   }
 
-  /**
-   * Describes each fault that took effect, without node names. Link cuts are included because the
-   * cluster probes the link after cutting it.
-   */
+  /** Describes each fault on the timeline, without node names. */
   get injected(): readonly string[] {
     const faults = this.cluster.timeline.marks.filter(({ kind }) => kind === 'fault');
     return faults.map(({ text }) => text.replace(/ [nw]\d.*/, ''));
@@ -227,8 +218,8 @@ export class ScenarioContext {
 
   /**
    * Records a count of leader or term changes, which must not exceed `max`. On a very busy host, a
-   * higher count is inconclusive instead of a violation. A leader that gets no CPU time for an
-   * election timeout is correctly replaced.
+   * higher count is only inconclusive, because it is correct to replace a leader that gets no CPU
+   * time.
    */
   recordElections(name: string, changes: number, max = 0): void {
     const isHostIdle = this.slowdown < slowdownMax;
@@ -237,7 +228,6 @@ export class ScenarioContext {
     this.inconclusiveReasons.push(`${name}: ${changes}, expected at most ${max}`);
   }
 
-  /** The host's slowdown factor since the scenario started, relative to an idle host. */
   get slowdown(): number {
     return this.#slowdownMeter.slowdown;
   }
@@ -266,7 +256,6 @@ export class ScenarioContext {
     }
   }
 
-  /** Stops the leader tracker, the workloads and the watchers. */
   async stop(): Promise<void> {
     await this.leaders.stop();
     await Promise.all([
@@ -285,7 +274,6 @@ export class ScenarioContext {
     return systemClock.now() - startMs;
   }
 
-  /** Injects the fault, and rejects unless the node's etcd process reaches `expectedState`. */
   async #injectAndVerify(
     node: string,
     kind: 'kill' | 'pause',

@@ -32,18 +32,12 @@ export async function checkInvariants(context: ScenarioContext): Promise<void> {
     context.violations.push(`two leaders in one term: ${termsWithMultipleLeaders.join('; ')}`);
 }
 
-/**
- * Counts the operations that got a definite response. This excludes requests that no member
- * accepted, and those with an unknown outcome.
- */
+/** Counts the operations that got a definite response. */
 export function countCompleted({ operations, notTaken, unknown }: OperationCounts): number {
   return operations - notTaken - unknown;
 }
 
-/**
- * Checks that a history is linearizable. This also detects lost writes, because the history ends
- * with a read of every key.
- */
+/** Also detects lost writes, because the history ends with a read of every key. */
 function checkLinearizability(context: ScenarioContext, history: History): void {
   checkWatchesAndLocks(context, history);
   const verdict = checkHistory(history);
@@ -65,7 +59,6 @@ function checkLinearizability(context: ScenarioContext, history: History): void 
   );
 }
 
-/** Checks the v3 watchers and lock holders that a history recorded. */
 function checkWatchesAndLocks(context: ScenarioContext, history: History): void {
   const { watchers, holds } = history;
   if (watchers !== undefined) {

@@ -39,19 +39,17 @@ export class LeaderTracker {
     return this.#highestTerm;
   }
 
-  /** Counts the leader changes observed since `since`, a `systemClock` time. */
+  /** `since` is a `systemClock` time. */
   changesSince(since: number): number {
     return this.#leaderTerms.filter((leaderTerm) => leaderTerm.observedAt >= since).length;
   }
 
-  /** Describes each term in which more than one node claimed to be the leader. */
   get termsWithMultipleLeaders(): readonly string[] {
     return [...this.#leadersByTerm]
       .filter(([, names]) => names.size > 1)
       .map(([term, names]) => `term ${term}: ${[...names].join(' and ')}`);
   }
 
-  /** Records the leaders and terms in one status. */
   record(status: ClusterStatus): void {
     for (const { name, raft } of status.nodes) {
       if (raft === null) continue;

@@ -5,16 +5,13 @@ import { readFileSync } from 'node:fs';
 export type Metric = {
   readonly name: string;
   readonly value: number;
-  /** The unit to print after the value, such as `ms` or `MiB`. It is '' for a count. */
+  /** Such as `ms` or `MiB`, or '' for a count. */
   readonly unit: string;
   readonly max?: number;
   readonly min?: number;
 };
 
-/**
- * Multiplies a time limit by the host's slowdown. The factor is capped at `slowdownMax`, because
- * the nodes themselves may be the cause of the slowdown.
- */
+/** The factor is capped at `slowdownMax`, because the nodes themselves may be causing the slowdown. */
 export function scaleTimeLimit(metric: Metric, slowdown: number): Metric {
   const { max, unit } = metric;
   if (max === undefined || unit !== 'ms') return metric;
@@ -54,7 +51,7 @@ export class SlowdownMeter {
   }
 }
 
-/** Reads the scheduler statistics of the JavaScript thread from /proc/pid/schedstat (proc(5)). */
+/** Reads the statistics of the JavaScript thread. See /proc/pid/schedstat in proc(5). */
 function readSchedulerTimes(): SchedulerTimes {
   try {
     const [runNs = 0, waitNs = 0] = readFileSync('/proc/self/schedstat', 'utf8')

@@ -2,10 +2,7 @@
 import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
 
-/**
- * Waits until `condition` is true. `description` completes "waiting for …" in the timeout error,
- * for example "the disk to be free".
- */
+/** `description` completes "waiting for …" in the timeout error, as in "the disk to be free". */
 export async function waitUntil(
   description: string,
   condition: () => boolean,
@@ -14,7 +11,7 @@ export async function waitUntil(
   await poll(() => condition() || undefined, { clock: systemClock, what: description, timeoutMs });
 }
 
-/** Calls `onStatus` with the cluster's status in a loop, and returns a function that stops the loop. */
+/** Returns a function that stops the polling. */
 export function pollStatus(
   cluster: Cluster,
   intervalMs: number,

@@ -22,8 +22,8 @@ export async function findMemberPid(
 }
 
 /**
- * Reads a process's state from /proc/pid/stat (see proc(5)). `paused` means that it is stopped by a
- * signal or frozen with its container.
+ * `paused` covers the states T (stopped by a signal) and D (which includes frozen with its
+ * container) of /proc/pid/stat. See proc(5).
  */
 export function readProcessState(pid: number): 'alive' | 'paused' | 'gone' {
   try {
@@ -42,7 +42,6 @@ export async function readMemberMemoryMiB(
   return readRssMiB(await findMemberPid({ cluster }, node));
 }
 
-/** Returns the resident memory of a process (VmRSS in proc(5)). */
 export function readRssMiB(pid: number): number {
   const [, kib] = /VmRSS:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
   return Number(kib) / 1024;

@@ -68,7 +68,7 @@ export class Watcher {
     };
   }
 
-  /** Stops watching immediately, without waiting for outstanding events. */
+  /** Unlike `stop`, does not wait for outstanding events. */
   async close(): Promise<void> {
     this.#stopController.abort();
     await this.#watchLoop;

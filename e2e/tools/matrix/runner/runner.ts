@@ -27,7 +27,7 @@ export type RunResult = {
   readonly metrics: readonly Metric[];
   /** Observations that are not numeric. */
   readonly notes: readonly string[];
-  /** One sentence for each violation, or the reason why the scenario was skipped. */
+  /** The violations or, for the verdicts `not here` and `not judged`, the reasons for that verdict. */
   readonly violations: readonly string[];
   readonly durationMs: number;
 };
@@ -39,14 +39,10 @@ export type RunOptions = {
   readonly seed: number;
   readonly minutes?: number | undefined;
   readonly log?: (text: string) => void;
-  /** Aborts the scenario and cleans up after it. */
   readonly signal?: AbortSignal;
 };
 
-/**
- * Boots a cluster, runs the scenario on it and checks the invariants. Never rejects, because errors
- * are reported in the result.
- */
+/** Errors during the run are reported in the result, not thrown. */
 export async function runScenario(scenario: Scenario, options: RunOptions): Promise<RunResult> {
   const { runtime, seed, minutes, log = () => undefined, signal } = options;
   const { api, store } = options.target ?? { api: 'v2', store: 'corral' };
@@ -119,8 +115,8 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
 }
 
 /**
- * Runs the scenario, then checks the invariants. The checks run even if the scenario threw, because
- * incorrect responses to clients matter more than any other failure.
+ * Checks the invariants even if the scenario threw, because incorrect responses to clients matter
+ * more than any other failure.
  */
 async function runAndCheck(
   scenario: Scenario,
@@ -145,10 +141,7 @@ async function runAndCheck(
   }
 }
 
-/**
- * Waits for `work`, but rejects as soon as `signal` aborts. `work` is not canceled, and fails later
- * once its cluster is removed.
- */
+/** Rejects as soon as `signal` aborts. `work` is not canceled, and fails later once its cluster is removed. */
 async function raceAbort(work: Promise<void>, signal?: AbortSignal): Promise<void> {
   if (signal === undefined) return work;
   signal.throwIfAborted();

@@ -8,7 +8,7 @@ export type Summary = {
   readonly scenario: Scenario;
   readonly verdict: RunResult['verdict'];
   readonly runs: number;
-  /** What was observed: short descriptions of the injected faults, the metrics and the notes. */
+  /** Short descriptions of the injected faults, the metrics and the notes. */
   readonly seen: readonly string[];
   /** The distinct violations with their seeds, or the reason why the scenario was skipped. */
   readonly reasons: readonly string[];

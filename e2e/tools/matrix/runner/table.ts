@@ -44,7 +44,6 @@ ${table.join('\n')}
 `;
 }
 
-/** Formats the line that is printed as soon as a run finishes. */
 export function formatRunLine({
   scenario,
   verdict,
@@ -70,7 +69,6 @@ function toCells({ scenario, verdict, runs, seen: observations, reasons }: Summa
   ];
 }
 
-/** Renders one table row, wrapping each cell to its column's width. */
 function renderRow(cells: readonly string[], widths: readonly number[]): string {
   const columns = cells.map((cell, i) => wrap(cell, widths[i] ?? 0));
   const height = Math.max(...columns.map((column) => column.length));

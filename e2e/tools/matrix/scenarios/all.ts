@@ -57,7 +57,7 @@ function matchesSelector(scenario: Scenario, selector: string): boolean {
   return scenario.id === id || `E${number}` === id;
 }
 
-/** Returns the number in a scenario's ID. Returns Infinity if there is none, so that the scenario sorts last. */
+/** An ID without a number gives Infinity, so that it sorts last. */
 function parseIdNumber({ id }: Scenario): number {
   const number = Number.parseInt(id.slice(1), 10);
   return Number.isNaN(number) ? Infinity : number;

@@ -17,7 +17,7 @@ import type { Scenario } from './scenario.js';
 
 const lostEntriesPattern = /entries that (it|this member) had acknowledged are gone/;
 
-/** Takes snapshots often, which keeps the log after the latest snapshot short. */
+/** Frequent snapshots keep the log after the latest snapshot short. */
 const frequentSnapshotsConfig = centralConfig({ etcd2: { 'snapshot-count': 500 } });
 
 export const corruptionScenarios: readonly Scenario[] = [
@@ -93,8 +93,7 @@ export const corruptionScenarios: readonly Scenario[] = [
       const [, follower = ''] = await context.memberNames();
       const workload = await context.startWorkload({ clients: 12 });
       for (const damageKind of ['flipped', 'gone']) {
-        // Write enough to trigger at least two snapshots, so that there is an older one to fall
-        // back to.
+        // Trigger at least two snapshots, so that there is an older one to fall back to.
         await context.waitForWrites(workload, 1_500);
         await context.kill(follower);
         const snapshots = listSnapshots(await findDataDir(context, follower));
@@ -155,7 +154,6 @@ async function corruptFollower(
   await expectExitAndReplace(context, follower, expectedError);
 }
 
-/** Starts a node, checks that its member exits with `expectedError`, and then replaces the node. */
 async function expectExitAndReplace(
   context: ScenarioContext,
   node: string,
@@ -184,7 +182,7 @@ function isDown({ nodes }: ClusterStatus, name: string): boolean {
   return nodes.find((node) => node.name === name)?.raft === null;
 }
 
-/** Returns the last error message in a JSON Lines log. */
+/** `log` is in JSON Lines format. */
 function findLastError(log: string): string {
   const messages = log.split('\n').flatMap((line) => {
     const [, text = ''] =

@@ -110,9 +110,9 @@ export const discoveryScenarios: readonly Scenario[] = [
 ];
 
 /**
- * Starts a local discovery service, and calls `body` with a function that boots a cluster using it.
- * If `isLate` is true, the service starts only after a node has failed to connect. If `size` is
- * undefined, the discovery token is not registered.
+ * Calls `body` with a function that boots a cluster against a local discovery service. With
+ * `isLate`, the service starts only after a node has failed to connect. If `size` is undefined, the
+ * discovery token is not registered.
  */
 async function withDiscoveryService(
   context: ScenarioContext,
@@ -146,7 +146,6 @@ async function withDiscoveryService(
   }
 }
 
-/** Listens on `port`, drops the first connection, and then frees the port. */
 async function dropFirstConnection(port: number): Promise<void> {
   const server = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1');
   await once(server, 'connection');
@@ -154,7 +153,7 @@ async function dropFirstConnection(port: number): Promise<void> {
   await once(server, 'close');
 }
 
-/** Returns the error's message and its details, which include the node's log lines. */
+/** The details include the node's log lines. */
 function formatErrorWithDetails(error: unknown): string {
   const details = error instanceof ClusterError ? JSON.stringify(error.details) : '';
   return `${errorMessage(error)}\n${details}`;

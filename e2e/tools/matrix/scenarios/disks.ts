@@ -9,10 +9,7 @@ import type { ScenarioContext } from '../harness/context.js';
 import { longestGapMs, writeLatencyMs } from './latency.js';
 import type { Scenario } from './scenario.js';
 
-/**
- * Restarts etcd one second after it exits. CoreOS's default of ten seconds would only slow these
- * scenarios down.
- */
+/** CoreOS's default restart delay of ten seconds would only slow these scenarios down. */
 const fastRestartConfig = centralConfig({ service: ['RestartSec=1s', 'StartLimitInterval=0'] });
 const diskMiB = 48;
 
@@ -145,7 +142,6 @@ async function failWalWrite(context: ScenarioContext): Promise<void> {
   context.check('it was restarted', (await findMemberPid(context, leader)) !== pid);
 }
 
-/** Returns the median write latency over the next `durationMs`. */
 async function measureWriteP50(context: ScenarioContext, durationMs: number): Promise<number> {
   const from = systemClock.now();
   await context.sleep(durationMs);
@@ -203,10 +199,7 @@ async function fillDisks(
   context.recordMetric('recovered after', recoveryMs, 'ms', { max: 30_000 });
 }
 
-/**
- * Grows the WAL by `mebibytes`, by repeatedly writing a large value to one key. Returns the error
- * messages of the failed writes.
- */
+/** Grows the WAL by `mebibytes`, and returns the errors of failed writes. Gives up after 20 errors. */
 async function writeLargeValues(client: EtcdClient, mebibytes: number): Promise<readonly string[]> {
   const value = 'x'.repeat(256 * 1024);
   const writeErrors: string[] = [];

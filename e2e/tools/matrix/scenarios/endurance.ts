@@ -14,10 +14,7 @@ const minuteMs = 60_000;
 /** The fault kinds that both runtimes support on any kernel. */
 const faultKinds = checkFaultKinds.filter((kind) => kind !== 'slow' && kind !== 'drop');
 const soakMinutes = 60;
-/**
- * Requests per second for all clients together. The rate is low, so that the host stays usable
- * during the soak test.
- */
+/** Requests per second, across all clients. It is low so that the host stays usable. */
 const soakRate = 100;
 const millionOperations = 1_000_000;
 
@@ -67,8 +64,8 @@ async function runSoak(context: ScenarioContext): Promise<void> {
 }
 
 /**
- * Compares the write latency at the end of the soak test with that of a fresh cluster. Both
- * clusters run at the same time, so the host's load affects them equally.
+ * Runs the fresh cluster alongside the soaked one, so that the host's load affects their write
+ * latencies equally.
  */
 async function compareWithFreshCluster(
   context: ScenarioContext,
@@ -123,7 +120,6 @@ async function runMillionOperations(context: ScenarioContext): Promise<void> {
   );
 }
 
-/** Generates random faults as `corral check` does. Each affects at most `targetsMax` of the three members. */
 function createFaultGenerator(
   { prng }: ScenarioContext,
   targetsMax: number,

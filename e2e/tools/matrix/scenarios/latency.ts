@@ -2,12 +2,12 @@
 import type { History, Operation } from '@corral/checker';
 import { systemClock } from '@corral/kit';
 
-/** A time range, on the same clock as the history. */
+/** On the same clock as the history. */
 export type TimeRange = { readonly from: number; readonly to?: number };
 
 /**
- * Returns the longest time in the range during which no write was acknowledged. This includes the
- * time from the last write to the end of the range, which defaults to now.
+ * The longest time without an acknowledged write, including the time from the last write to the end
+ * of the range.
  */
 export function longestGapMs(
   history: History,
@@ -24,7 +24,7 @@ export function longestGapMs(
   return Math.max(longestMs, to - previous);
 }
 
-/** Returns latency quantiles of the acknowledged writes in the range, or NaN if there are none. */
+/** Counts only acknowledged writes. The quantiles are NaN if there are none. */
 export function writeLatencyMs(
   history: History,
   range: TimeRange,
@@ -38,7 +38,7 @@ export function writeLatencyMs(
   return { p50: quantile(0.5), p99: quantile(0.99), count: times.length };
 }
 
-/** Returns the operations that started in the range and either failed or have an unknown outcome. */
+/** Returns the operations started in the range that no member accepted, or whose outcome is unknown. */
 export function failedOperations(
   history: History,
   { from, to = Infinity }: TimeRange,

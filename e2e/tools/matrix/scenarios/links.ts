@@ -89,10 +89,6 @@ export const linkScenarios: readonly Scenario[] = [
   },
 ];
 
-/**
- * Delays every link by `delayMs` in each direction, with 10% jitter, and checks the write latency
- * and the number of elections.
- */
 async function measureWithDelay(context: ScenarioContext, delayMs: number): Promise<void> {
   const [workload] = context.workloads;
   const links = await listMemberLinks(context);

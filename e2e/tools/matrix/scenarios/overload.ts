@@ -19,10 +19,7 @@ const slowSocketCount = 1_000;
 const watchedKey = '/watched';
 const eventCount = 3;
 
-/**
- * The number of file descriptors to leave unused for the rest of this process. The nodes inherit
- * the same limit.
- */
+/** Left unused for the rest of this process. The nodes inherit the same `ulimit -n`. */
 const reservedFileDescriptors = 2_000;
 /**
  * The connection limit on the Docker runtime, where every published port goes through docker-proxy.
@@ -30,10 +27,7 @@ const reservedFileDescriptors = 2_000;
  */
 const dockerProxyConnectionsMax = 2_000;
 
-/**
- * A cloud-config that limits the size of request bodies. By default, a member accepts 10 MB bodies
- * like etcd does, and is slowed down by them.
- */
+/** By default, a member accepts 10 MB request bodies as etcd does, and is slowed down by them. */
 const bodyLimitConfig = centralConfig({ service: ['Environment=ETCD_LIMIT_FORM_BYTES=1500000'] });
 
 export const overloadScenarios: readonly Scenario[] = [
@@ -174,13 +168,10 @@ async function floodLeader(context: ScenarioContext): Promise<void> {
   context.recordElections('leader changes', context.leaders.changesSince(from));
 }
 
-/**
- * The body of every large write. It is built once, because building it per request would make the
- * clients the bottleneck.
- */
+/** Built once, because building it per request would make the clients the bottleneck. */
 const largeBody = Buffer.from(`value=${'x'.repeat(9_900_000)}`);
 
-/** Sends `largeBody` in a PUT. Returns the response's status code, or 0 if the request failed. */
+/** Returns the status code, or 0 if the request failed. */
 function putLargeValue(target: URL): Promise<number> {
   return new Promise((resolve) => {
     const httpRequest = request(new URL('/v2/keys/huge', target), {
@@ -196,10 +187,6 @@ function putLargeValue(target: URL): Promise<number> {
   });
 }
 
-/**
- * Caps a number of sockets to what `ulimit -n` or docker-proxy allows, and adds a note to the
- * result if it was reduced.
- */
 function capSocketCount(context: ScenarioContext, requested: number): number {
   const limits = readFileSync('/proc/self/limits', 'utf8');
   const [, softLimit = '1024'] = /^Max open files\s+(\d+)/m.exec(limits) ?? [];

@@ -141,7 +141,6 @@ async function isolateLeader(context: ScenarioContext): Promise<void> {
   context.recordMetric('rejected after', Math.max(write.ms, quorumRead.ms), 'ms', { max: 8_000 });
 }
 
-/** Drops the traffic from the first group of nodes to the second, while clients send requests to every node. */
 async function cutOneWay(
   context: ScenarioContext,
   selectGroups: (leader: string, followers: string[]) => readonly [string[], string[]],
@@ -168,10 +167,7 @@ async function cutOneWay(
   context.notes.push(name === leader ? 'the leader is unchanged' : 'the leader changed');
 }
 
-/**
- * Cuts some links but leaves at least one member connected to a majority, and checks that the
- * cluster keeps working.
- */
+/** Cutting `links` must leave at least one member connected to a majority. */
 async function runPartialPartition(
   context: ScenarioContext,
   links: readonly DirectedLink[],

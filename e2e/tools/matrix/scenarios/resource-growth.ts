@@ -15,10 +15,7 @@ const resources = [
   { name: 'files on disk', unit: '', allowedGrowth: 6 },
 ] as const;
 
-/**
- * Starts sampling the members' resource use, and returns a function that stops sampling and checks
- * for growth. The check compares the medians of the first and last third of the samples.
- */
+/** Returns a function that stops sampling, and compares the medians of the first and last third of the samples. */
 export function trackResourceGrowth(context: ScenarioContext): () => Promise<void> {
   /** Each sample has one value per entry of `resources`, in the same order. */
   const samples: (readonly number[])[] = [];

@@ -11,7 +11,7 @@ import type { Scenario } from './scenario.js';
 
 const diskMiB = 96;
 const memoryLimitMiB = 64;
-/** The size of each request body. A member buffers a body until it is complete, and etcd accepts up to 10 MiB. */
+/** A member buffers a request body until it is complete, and etcd accepts up to 10 MiB. */
 const bodyMiB = 8;
 const bodyCount = 40;
 

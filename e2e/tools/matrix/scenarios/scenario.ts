@@ -4,10 +4,7 @@ import type { ClusterSpec, RuntimeKind } from '@corral/cluster';
 import type { ScenarioContext } from '../harness/context.js';
 
 export type Scenario = {
-  /**
-   * The ID that selects the scenario, as in `npm run matrix -- E5`. Variants share a number, such
-   * as E5 and E5b.
-   */
+  /** As in `npm run matrix -- E5`. Variants share a number, such as E5 and E5b. */
   readonly id: string;
   readonly fault: string;
   readonly guarantee: string;
@@ -18,12 +15,12 @@ export type Scenario = {
   /** Injects the faults and records observations in `context`. A thrown error counts as a violation. */
   readonly run: (context: ScenarioContext) => Promise<void>;
   /**
-   * True if the scenario cannot run against a real etcd, because it inspects Corral's data files or
-   * uses the v2 API.
+   * Set if the scenario cannot run against a real etcd, for example because it inspects Corral's
+   * data files or uses the v2 API.
    */
   readonly needsCorral?: boolean;
-  /** True if the scenario is short enough to run in the e2e test suite too. */
+  /** Short scenarios also run in the e2e test suite. */
   readonly isShort?: boolean;
-  /** True for long-running scenarios, which run only when they are selected by ID. */
+  /** An opt-in scenario runs only when it is selected by ID. */
   readonly isOptIn?: boolean;
 };

@@ -48,7 +48,7 @@ export function withClusterSuggestions(
   return error.withRemedies([...remedies, ...error.remedies]);
 }
 
-/** Suggests adding `-n NAME` when the command line names no cluster and there is no default cluster. */
+/** For a command line that names no cluster when there is no default cluster. */
 function suggestNameOption(
   command: string,
   args: readonly string[],

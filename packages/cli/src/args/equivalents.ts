@@ -94,7 +94,6 @@ export async function suggestEquivalentCommand(
   return `Did you mean: corral ${equivalent.replace('*', () => toCommandLine(rest))}`;
 }
 
-/** Returns a hint for an option that `command` does not have. */
 export function suggestEquivalentOption(
   command: string,
   option: string,
@@ -116,10 +115,7 @@ export function toCommandLine(args: readonly string[]): string {
   return args.map(shellQuote).join(' ');
 }
 
-/**
- * Separates Corral's `-n` and `-o` options and their values, which may appear anywhere, from the
- * other arguments.
- */
+/** Extracts `-n` and `-o` and their values, which may appear anywhere. */
 function splitCorralOptions(rawArgs: readonly string[]): {
   readonly corralOptions: readonly string[];
   readonly args: readonly string[];

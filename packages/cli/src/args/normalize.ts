@@ -1,7 +1,6 @@
 // Normalizes a command line into the order and spelling that the command tree expects.
 import type { Command } from 'commander';
 
-/** Finds a subcommand by its name or an alias. */
 export function findSubcommand(group: Command, name: string): Command | undefined {
   return group.commands.find(
     (subcommand) => subcommand.name() === name || subcommand.aliases().includes(name),
@@ -31,8 +30,8 @@ export function normalizeArgs(program: Command, args: readonly string[]): readon
 }
 
 /**
- * Counts the arguments before the command name: options and their values. Returns 0 if they include
- * `-h`, `--help` or `--`.
+ * Counts the options and option values before the command name. Returns 0 if they include `-h`,
+ * `--help` or `--`.
  */
 function countLeadingOptionArgs(program: Command, args: readonly string[]): number {
   const valueOptions = new Set(
@@ -49,7 +48,7 @@ function countLeadingOptionArgs(program: Command, args: readonly string[]): numb
   return i;
 }
 
-/** Counts the leading arguments that name a command, such as two for `check run`. */
+/** Returns 2 for `check run`, for example. */
 function commandDepth(program: Command, args: readonly string[]): number {
   let command: Command | undefined = program;
   for (const [i, arg] of args.entries()) {

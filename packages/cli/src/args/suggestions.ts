@@ -103,8 +103,8 @@ function stripDashes(input: string): string {
 }
 
 /**
- * Returns the edit distance. Input of four or more characters may be abbreviated as well as
- * mistyped, so it is also compared with the candidate's prefix.
+ * Input of four or more characters may be abbreviated as well as mistyped, so it is also compared
+ * with the candidate's prefix.
  */
 function typoDistance(typed: string, candidate: string): number {
   const fullDistance = editDistance(typed, candidate);

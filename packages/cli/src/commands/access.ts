@@ -6,7 +6,6 @@ import { withNoProxy } from '../context/no-proxy.js';
 import type { CommonOptions } from '../options/output-format.js';
 import { findNode, openCluster } from '../options/options.js';
 
-/** Runs a command on a node and returns its exit code. */
 export async function runExec(
   target: string,
   args: readonly string[],
@@ -73,7 +72,7 @@ async function openNode(
   return { cluster, access: cluster.access(node, environment) };
 }
 
-/** Quotes a path for an ssh option, where a space would separate two paths. */
+/** Unquoted, a space in an ssh option would separate two paths. */
 function quoteSshPath(path: string): string {
   return `"${path.replaceAll('%', '%%').replaceAll('"', '\\"')}"`;
 }

@@ -33,7 +33,7 @@ export type DevFlags = CommonOptions & {
   readonly timeout?: string;
 };
 
-/** Changes are debounced, because editors write a file in several steps. */
+/** Editors write a file in several steps. */
 const debounceMs = 20;
 const printedProblemsMax = 10;
 
@@ -143,7 +143,7 @@ class DevSession {
     this.#options = options;
   }
 
-  /** Builds the component and rolls it out. If a type check runs concurrently, its result is reported last. */
+  /** Builds the component and rolls it out. The type check, if any, runs concurrently. */
   deploy(): Promise<void> {
     return withRolloutTimeout(this.#options, (signal) => this.#deploy(signal));
   }
@@ -231,10 +231,7 @@ function describeBuild({ hash, text, modules }: BuiltCode): string {
   return `${hash} · ${modules} modules, ${Math.round(text.length / 1024)} KiB`;
 }
 
-/**
- * Waits for the type check, which may outlast the rollout, and prints its result. Prints nothing if
- * a later check canceled this one.
- */
+/** The type check may outlast the rollout. Prints no result if the check was canceled. */
 async function reportTypeCheck(
   check: Promise<TypeReport>,
   flags: DevFlags,
@@ -350,12 +347,10 @@ async function reset(
     printOut(context, 'nothing to reset: all nodes run the installed code\n');
 }
 
-/** Returns a filter for components. If nodes are named, it excludes those that do not run on a node. */
 function matchesTargets(targets: readonly string[]): (component: Component) => boolean {
   return ({ renewal }) => renewal.by !== 'cluster' || targets.length === 0;
 }
 
-/** Returns the running nodes that have development code for any of `candidates`. */
 async function findNodesWithDevCode(
   cluster: Cluster,
   candidates: readonly Component[],

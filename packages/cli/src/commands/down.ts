@@ -26,7 +26,7 @@ type RemovalResult = {
   readonly bytes: number;
 };
 
-/** Removes one cluster, or all with `--all`, in which case the JSON output is an array. */
+/** With `--all`, the JSON output is an array. */
 export async function runDown(
   name: string | undefined,
   flags: DownFlags,
@@ -65,8 +65,8 @@ export async function runDown(
 }
 
 /**
- * Opens the cluster. If it does not exist, returns an empty list with `--if-exists`, and throws
- * ClusterError E_UNKNOWN_CLUSTER otherwise.
+ * If the cluster does not exist, returns an empty list with `--if-exists`, and throws ClusterError
+ * E_UNKNOWN_CLUSTER otherwise.
  */
 async function openIfExists(
   name: string | undefined,
@@ -155,7 +155,6 @@ export async function runGc(
   printOut(context, describeGarbage(garbage, dryRun));
 }
 
-/** Summarizes what `gc` found, and lists the clusters skipped because they are already shutting down. */
 export function describeGarbage(garbage: Garbage, dryRun: boolean): string {
   const killVerb = dryRun ? 'would kill' : 'killed';
   const partialClusters =

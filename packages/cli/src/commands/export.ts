@@ -73,7 +73,6 @@ export async function runExport(
   if (flags.quiet !== true) printOmissions(omissions, context);
 }
 
-/** Exports only the data, and prints the command that starts a store from it. */
 async function exportDataOnly(flags: ExportFlags, context: Context): Promise<void> {
   const { data, out } = flags;
   if (data === undefined || out !== undefined) {
@@ -134,7 +133,7 @@ function toRelativePath(outDir: string, dir: string): string {
   return path.startsWith('..') ? path : `./${path}`;
 }
 
-/** Refuses to overwrite a file, because the user may have edited it. */
+/** Never overwrite a file, because the user may have edited it. */
 function requireFilesAbsent(dir: string, files: readonly ExportedFile[]): void {
   const existingPath = files.map(({ name }) => join(dir, name)).find((path) => existsSync(path));
   if (existingPath !== undefined) throw cannotWriteError(dir, `${existingPath} already exists`);

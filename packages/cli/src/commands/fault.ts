@@ -44,7 +44,7 @@ export type FaultFlags = CommonOptions & {
   readonly rate?: string;
   readonly loss?: string;
   readonly all?: boolean;
-  /** If false, the command returns as soon as the fault is active, without waiting for the cluster to settle. */
+  /** If false, the command does not wait for the cluster to settle. */
   readonly wait?: boolean;
   /** Validate the fault without injecting it. `corral run` uses this before it starts its command. */
   readonly check?: boolean;
@@ -79,19 +79,13 @@ export async function injectNodeFault(
   });
 }
 
-/**
- * Returns true if `--check` was given. Also validates `--for`, which `--check` would otherwise
- * skip, and throws UsageError if it is invalid.
- */
+/** Also validates `--for`, which `--check` would otherwise skip. Throws UsageError. */
 function isValidateOnly(flags: FaultFlags): boolean {
   readHealAfterMs(flags.for);
   return flags.check === true;
 }
 
-/**
- * Parses `--for`, the time after which the fault heals. Returns 0 (never) if it is absent, and
- * rejects an explicit zero.
- */
+/** Returns 0 (never heal) if `--for` is absent. Rejects an explicit zero. */
 function readHealAfterMs(text: string | undefined): number {
   const forMs = readDuration('--for', text);
   if (text === undefined || forMs > 0) return forMs;
@@ -100,10 +94,7 @@ function readHealAfterMs(text: string | undefined): number {
   );
 }
 
-/**
- * Requests a clock or disk fault. No runtime can simulate these, so the cluster rejects the request
- * and explains why.
- */
+/** No runtime can simulate clock or disk faults, so the cluster rejects the request and explains why. */
 export async function injectHostFault(
   kind: 'clock' | 'disk',
   target: string,
@@ -147,8 +138,8 @@ export async function partition(
 }
 
 /**
- * Warns that a fault on a client link does not affect the addresses that container nodes advertise.
- * Process nodes need no warning: they advertise the client proxy, where the fault is injected
+ * A fault on a client link does not affect the addresses that container nodes advertise. Process
+ * nodes need no warning: they advertise the client proxy, where the fault is injected
  * (plan/client-proxy-addresses.ts).
  */
 function warnOfUnaffectedAddresses(
@@ -191,7 +182,6 @@ export async function loseLeader(flags: FaultFlags, context: Context): Promise<v
   await reportAction(cluster, status, message, flags, context);
 }
 
-/** Injects a fault into the traffic from one node to another. */
 export async function injectLinkFault(
   kind: LinkFaultKind,
   text: string,
@@ -267,10 +257,7 @@ export async function heal(
   await reportAction(cluster, status, message, flags, context);
 }
 
-/**
- * Resolves the argument of `fault heal` to a node or a fault ID. Undefined means all faults. Throws
- * UsageError if no active fault has the ID.
- */
+/** Undefined means all faults. Throws UsageError if `target` is an ID that no active fault has. */
 async function resolveHealTarget(
   cluster: Cluster,
   target: string | undefined,
@@ -290,7 +277,6 @@ type Injection = {
   readonly lostNode?: string | undefined;
 };
 
-/** Injects a fault and prints the resulting cluster status. */
 async function injectAndReport(
   cluster: Cluster,
   flags: FaultFlags,
@@ -313,10 +299,7 @@ async function injectAndReport(
   );
 }
 
-/**
- * Injects a fault, waits for the cluster to settle, and returns its status. `healedNote` is
- * non-empty if the fault expired in the meantime.
- */
+/** `healedNote` is non-empty if the fault expired while the cluster was settling. */
 async function injectAndSettle(
   cluster: Cluster,
   flags: FaultFlags,
@@ -343,7 +326,7 @@ async function injectAndSettle(
   return { status, healedNote };
 }
 
-/** Shows a spinner during `work`, because verifying a fault and waiting for an election take seconds. */
+/** Shows a spinner, because verifying a fault and waiting for an election take seconds. */
 function withSettlingProgress(
   flags: FaultFlags,
   context: Context,

@@ -20,7 +20,6 @@ import { loadStatusView } from '../status-view/report.js';
 /** fleetctl flags that would select a different fleet. */
 const connectionFlags = ['endpoint', 'driver', 'tunnel', 'etcd-key-prefix', 'experimental-api'];
 
-/** Runs fleetctl against the cluster, and passes its output and exit code through. */
 export async function runFleetctl(
   args: readonly string[],
   flags: CommonOptions,
@@ -64,15 +63,12 @@ export async function runFleetctl(
   return code;
 }
 
-/** Prevents fleetctl from running programs on the host, because they know nothing about the cluster. */
+/** Programs on the host know nothing about the cluster, so fleetctl must not run them. */
 function rejectHostProgram([name = '']: readonly string[]): never {
   throw new Error(`corral fleetctl does not run ${name} on this machine`);
 }
 
-/**
- * Returns the first of `connectionFlags` that is set. Uses fleetctl's parser, because arguments
- * after `ssh NODE` belong to another program.
- */
+/** Uses fleetctl's parser, because the arguments after `ssh NODE` belong to another program. */
 function findConnectionFlag(args: readonly string[]): string | undefined {
   try {
     const { flags } = readCommandLine(args, {});
@@ -120,7 +116,6 @@ async function requireFleet(cluster: Cluster, { name }: ClusterStatus): Promise<
   });
 }
 
-/** Returns a runner that executes a fleet machine's commands on the matching process or container node. */
 function createMachineRunner(cluster: Cluster, context: Context): MachineRunner {
   const accessMachine = async (machineId: string): Promise<NodeAccess> => {
     const node = cluster.plan.nodes.find((candidate) => candidate.machineId === machineId);

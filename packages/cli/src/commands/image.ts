@@ -31,7 +31,6 @@ export type BuildFlags = CommonOptions & {
 
 export type RemoveFlags = CommonOptions & { readonly all?: boolean };
 
-/** Builds images. With `-v`, the output of the build tools goes to stderr. */
 export async function runImageBuild(
   args: readonly string[],
   flags: BuildFlags,
@@ -142,10 +141,7 @@ function parseImageTarget(arg: string): ImageTarget {
   );
 }
 
-/**
- * Opens the archive. Call this before contacting the Docker daemon, so that a bad path is reported
- * as a file error.
- */
+/** Call this before contacting the Docker daemon, so that a bad path is reported as a file error. */
 async function openArchive(file: string): Promise<Readable> {
   const archive = createReadStream(file === '-' ? '/dev/stdin' : file);
   try {

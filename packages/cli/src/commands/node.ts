@@ -33,7 +33,6 @@ export async function runNodeList(
   } else printOut(context, renderNodes(status, context, format === 'wide'));
 }
 
-/** Prints a node's status, together with details from the plan and its disk usage. */
 export async function runInspect(
   target: string,
   flags: CommonOptions,

@@ -6,7 +6,7 @@ import { printOut, printErr } from '../context/context.js';
 import type { CommonOptions } from '../options/output-format.js';
 import { openCluster } from '../options/options.js';
 
-/** Prints the dashboard's URL and, on a terminal, also opens it in a browser. Throws ClusterError. */
+/** Prints the dashboard's URL and, on a terminal, opens it. Throws ClusterError. */
 export async function runOpen(
   name: string | undefined,
   flags: CommonOptions,

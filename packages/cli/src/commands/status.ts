@@ -23,7 +23,7 @@ const watchIntervalMs = 500;
 const optionalColumns = ['AGE', 'RUNTIME', 'DISK', 'LEADER'];
 const clearScreen = '\u001b[H\u001b[2J';
 
-/** Prints the status. With `--watch`, repeats until Ctrl-C (exit code 130) or until the cluster is removed. */
+/** With `--watch`, repeats until Ctrl-C (exit code 130) or until the cluster is removed. */
 export async function runStatus(
   name: string | undefined,
   flags: StatusFlags,
@@ -61,7 +61,6 @@ export async function runStatus(
   exit(130);
 }
 
-/** Adds fleet's units to the view if any node runs fleet. */
 async function withFleet(cluster: Cluster, view: StatusView): Promise<StatusView> {
   const runsFleet = view.status.nodes.some(({ units }) =>
     units.some(({ name, state }) => name === 'fleet.service' && state === 'active'),

@@ -93,10 +93,7 @@ function parseCondition(condition: string, cluster: Cluster): Condition {
 
 type UnitCondition = { readonly name: string; readonly state: string };
 
-/**
- * Parses a condition on a fleet unit, such as `unit/web@1=running`. Throws UsageError for an
- * unknown unit state.
- */
+/** Parses a condition such as `unit/web@1=running`. Throws UsageError for an unknown state. */
 function parseUnitCondition(condition: string): UnitCondition | undefined {
   const [, name, state = ''] = /^unit\/([^=]+)=(.*)$/.exec(condition) ?? [];
   if (name === undefined) return undefined;
@@ -114,7 +111,6 @@ async function isUnitInState(cluster: Cluster, { name, state }: UnitCondition): 
   return unit !== undefined && isInState(unit, state);
 }
 
-/** Describes where a unit runs, or why it is not scheduled. */
 async function describeUnitPlacement(cluster: Cluster, name: string): Promise<string> {
   try {
     return describeUnitLocation(await cluster.fleet().status(), name);
@@ -123,10 +119,7 @@ async function describeUnitPlacement(cluster: Cluster, name: string): Promise<st
   }
 }
 
-/**
- * Summarizes the cluster in one line, such as "degraded, leader n1, applied n1:41 n3:41, n2 killed
- * 12 s ago by fault #2".
- */
+/** For example: "degraded, leader n1, applied n1:41 n3:41, n2 killed 12 s ago by fault #2". */
 async function describeState(cluster: Cluster): Promise<string> {
   const view = await loadStatusView(cluster);
   const { status } = view;

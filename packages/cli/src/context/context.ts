@@ -39,14 +39,10 @@ export type Context = {
     | undefined;
   /** Removes the command's arguments from the process list, where other users can read them. */
   readonly hideWords?: (() => void) | undefined;
-  /**
-   * Sets the messages for Ctrl-C. The first Ctrl-C prints `undoing`, and a second one prints `hint`
-   * and exits immediately. Pass undefined when nothing is left to undo.
-   */
+  /** Sets the messages for Ctrl-C. Pass undefined when nothing is left to undo. */
   readonly onLeave: (notice: InterruptNotice | undefined) => void;
 };
 
-/** Returns Corral's state directory: `$CORRAL_HOME`, or else `corral` in the XDG state directory. */
 export function stateHome(environment: Readonly<Record<string, string | undefined>>): string {
   const corralHome = environment['CORRAL_HOME'];
   if (corralHome !== undefined && corralHome !== '') return corralHome;
@@ -84,8 +80,8 @@ export function withNpxPrefix({ environment }: Context, text: string): string {
 }
 
 /**
- * Returns the npx prefix for suggested commands. It must resolve to this installation, because npx
- * otherwise downloads an unrelated package named `corral`.
+ * The prefix must resolve to this installation, because npx otherwise downloads an unrelated
+ * package named `corral`.
  */
 function findNpxPrefix(environment: Context['environment']): string {
   const { npm_config_local_prefix: project, npm_config_package: packages } = environment;

@@ -23,12 +23,12 @@ export class InterruptHandler {
   readonly #process: NodeJS.Process;
   readonly #ignoresHangUp: boolean;
   readonly #abortController = new AbortController();
-  /** One listener for each child process that currently owns the terminal. Signals are forwarded to them. */
+  /** One listener for each child process that currently owns the terminal. */
   readonly #childListeners = new Set<SignalListener>();
-  /** The cause of the interruption. Undefined for Ctrl-C. */
+  /** Undefined for Ctrl-C. */
   #cause: InterruptCause | undefined;
   #notice: InterruptNotice | undefined;
-  /** How many duplicate signals to ignore. npm forwards a Ctrl-C that the terminal has already delivered. */
+  /** npm forwards a Ctrl-C that the terminal has already delivered. */
   #duplicateSignalsToIgnore: number;
 
   constructor({ process, ignoresHangUp }: InterruptHandlerOptions) {
@@ -49,10 +49,6 @@ export class InterruptHandler {
     return this.#abortController.signal;
   }
 
-  /**
-   * Sets the messages for the first Ctrl-C, which starts the cleanup, and for the second, which
-   * exits immediately.
-   */
   readonly setNotice = (notice: InterruptNotice | undefined): void => {
     this.#notice = notice;
   };
@@ -125,7 +121,6 @@ export class InterruptHandler {
   }
 }
 
-/** Returns true if the parent process is npm. */
 function isChildOfNpm(ppid: number): boolean {
   try {
     return readFileSync(`/proc/${ppid}/cmdline`, 'latin1').startsWith('npm ');

@@ -10,7 +10,6 @@ const noProxyVariables = ['no_proxy', 'NO_PROXY', 'no_grpc_proxy'] as const;
 /** Matches the addresses that cluster plans assign to nodes, but not 127.0.0.1. */
 const nodeAddressPattern = /^127\.[1-9]\d*\.0\.\d+$/;
 
-/** Returns the name of the first proxy variable that is set. */
 export function findProxyVariable(environment: Environment): string | undefined {
   return [...proxyVariables, ...proxyVariables.map((name) => name.toUpperCase())].find(
     (name) => (environment[name] ?? '') !== '',
@@ -52,10 +51,7 @@ export function noProxyChanges(
   });
 }
 
-/**
- * Removes the node addresses of all clusters from the `no_proxy` variables. Returns the changed
- * variables as name-value pairs.
- */
+/** Returns the `no_proxy` variables that list nodes of any cluster, with those addresses removed. */
 export function noProxyWithoutNodes(
   environment: Environment,
 ): readonly (readonly [string, string])[] {

@@ -37,12 +37,10 @@ export function describeTerminal(
   };
 }
 
-/** Returns true if the variable `CI` is set to anything but "false", "0" or "". */
 export function isCi(environment: Environment): boolean {
   return !['', 'false', '0'].includes(environment['CI'] ?? '');
 }
 
-/** Replaces Corral's Unicode symbols with ASCII, for terminals without UTF-8. */
 export function toAscii(text: string): string {
   return text.replace(/[✓✗…·→⠋⠙⠸⠴⠦⠇]/g, (symbol) => asciiFallbacks[symbol] ?? '.');
 }
@@ -62,10 +60,7 @@ function readColorPreference(environment: Environment): boolean | undefined {
   return (environment['NO_COLOR'] ?? '') === '' ? undefined : false;
 }
 
-/**
- * Returns true if the locale is UTF-8. As in POSIX, the first of `LC_ALL`, `LC_CTYPE` and `LANG`
- * that is set applies, and the default is the C locale.
- */
+/** As in POSIX, the first of these variables that is set applies, and the default is the C locale. */
 function isUtf8(environment: Environment): boolean {
   const locales = ['LC_ALL', 'LC_CTYPE', 'LANG'].map((name) => environment[name] ?? '');
   return /utf-?8/i.test(locales.find((value) => value !== '') ?? '');

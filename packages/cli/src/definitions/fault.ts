@@ -62,7 +62,6 @@ function addNodeFaults(fault: Command, context: Context): void {
   }
 }
 
-/** Adds the faults that cut many links at once. */
 function addPartitions(fault: Command, context: Context): void {
   addTimedFaultOptions(
     fault
@@ -109,8 +108,8 @@ function addLinkFaults(fault: Command, context: Context): void {
 }
 
 /**
- * Adds hidden `clock` and `disk` commands, which exist only to explain why these faults are
- * unsupported: all nodes share the host's clock and disk.
+ * The hidden `clock` and `disk` commands exist only to explain why these faults are unsupported:
+ * all nodes share the host's clock and disk.
  */
 function addUnsupportedFaults(fault: Command, context: Context): void {
   for (const kind of ['clock', 'disk'] as const) {

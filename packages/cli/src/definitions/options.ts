@@ -14,22 +14,18 @@ export function addVerbosityOptions(command: Command): Command {
     .option('-v, --verbose', 'print more details');
 }
 
-/** Adds `-o` to a command that performs an action. */
 export function addOutputOption(command: Command): Command {
   return command.option('-o, --output <format>', 'output format: table, json or yaml');
 }
 
-/** Adds the `ls` subcommand to a command group. */
 export function addListCommand(group: Command, description: string): Command {
   return group.command('ls').alias('list').description(description);
 }
 
-/** Adds `-o` to a command that prints a list. */
 export function addListOutputOption(command: Command): Command {
   return command.option('-o, --output <format>', 'output format: table, wide, name, json or yaml');
 }
 
-/** Adds the options of destructive commands. */
 export function addConfirmOptions(command: Command): Command {
   return command
     .option('--dry-run', 'show what would be done, without changing anything')
@@ -37,12 +33,10 @@ export function addConfirmOptions(command: Command): Command {
     .option('--no-input', 'never prompt, as when there is no terminal');
 }
 
-/** Accumulates the values of a repeatable option. */
 export function collect(value: string, previous: readonly string[] = []): readonly string[] {
   return [...previous, value];
 }
 
-/** Adds `--from` and `--set`, for commands that boot a cluster. */
 export function addStoreOptions(command: Command): Command {
   return command
     .option(
@@ -58,7 +52,6 @@ export function addStoreOptions(command: Command): Command {
     );
 }
 
-/** Shared by `run` and `try`, as is `controllersOption`. */
 export const kubernetesOption = [
   '--kubernetes',
   'run a Kubernetes API server on the cluster; tests reach it through KUBECONFIG or envtest',
@@ -68,7 +61,6 @@ export const controllersOption = [
   'with --kubernetes: also run the built-in controllers and the scheduler, with simulated nodes that accept every pod',
 ] as const;
 
-/** Shared by `up`, `run` and `try`. */
 export const portOption = [
   '--port <number>',
   'also listen on this localhost port, and forward each connection to a live member; repeatable',

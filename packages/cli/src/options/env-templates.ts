@@ -38,8 +38,8 @@ export function hasAddress({ template }: EnvTemplate): boolean {
 }
 
 /**
- * Returns true if a template uses `{url}`, `{host}` or `{port}`. These describe one address, so
- * they need a local port that forwards to a live member.
+ * `{url}`, `{host}` and `{port}` describe one address, so they need a local port that forwards to a
+ * live member.
  */
 export function needsSingleAddress(templates: readonly EnvTemplate[]): boolean {
   return templates.some(({ template }) =>
@@ -48,18 +48,15 @@ export function needsSingleAddress(templates: readonly EnvTemplate[]): boolean {
 }
 
 /**
- * Returns true if the templates use `{host}` but not `{port}`. The tests would then connect to
- * their own default port, where another program may be listening.
+ * With `{host}` but no `{port}`, the tests would connect to their own default port, where another
+ * program may be listening.
  */
 export function lacksPort(templates: readonly EnvTemplate[]): boolean {
   const used = templates.flatMap(({ template }) => findPlaceholders(template));
   return used.includes('host') && !used.includes('port');
 }
 
-/**
- * Expands the templates. `urls` is the comma-separated list of member URLs. `port` is the localhost
- * port for `{url}` and `{port}`.
- */
+/** `urls` is the comma-separated list of member URLs. `port` is the localhost port for `{url}` and `{port}`. */
 export function fillTemplates(
   templates: readonly EnvTemplate[],
   urls: string,

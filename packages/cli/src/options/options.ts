@@ -12,7 +12,6 @@ import type { CommonOptions } from './output-format.js';
 
 const nameVariable = 'CORRAL_NAME';
 
-/** Returns the cluster name from the argument, `--name` or `CORRAL_NAME`, in that order. Defaults to "default". */
 export function resolveClusterName(
   argument: string | undefined,
   options: CommonOptions,
@@ -23,11 +22,11 @@ export function resolveClusterName(
 }
 
 /**
- * Opens the cluster that a command applies to. In order of precedence: the argument, `--name`,
- * `CORRAL_NAME`, the only cluster, the only running cluster, or "default".
- * Prints the chosen name on stderr unless the command line gave it. With `announce: 'ambiguous'`,
- * prints it only if there are several clusters, which suits commands that pass another program's
- * stderr through.
+ * Opens the first of these that applies: the argument, `--name`, `CORRAL_NAME`, the only cluster,
+ * the only running cluster, "default".
+ * Unless `--quiet` is set, a name that was not on the command line is printed on stderr.
+ * `announce: 'ambiguous'` prints it only if there are several clusters, which suits commands that
+ * pass another program's stderr through.
  */
 export async function openCluster(
   argument: string | undefined,
@@ -63,10 +62,7 @@ export async function openCluster(
   return cluster;
 }
 
-/**
- * Returns `options` with `name` set from the positional argument. Throws UsageError if the two name
- * different clusters.
- */
+/** Throws UsageError if the argument and `--name` name different clusters. */
 export function withClusterName<T extends CommonOptions>(
   argument: string | undefined,
   options: T,
@@ -105,12 +101,11 @@ function hasNode(home: string, cluster: string, arg: string): boolean {
   }
 }
 
-/** Splits node arguments at commas, so that both `n1 n2` and `n1,n2` work. */
+/** Accepts both `n1 n2` and `n1,n2`. */
 export function splitNodeList(args: readonly string[]): readonly string[] {
   return args.flatMap((arg) => arg.split(',')).filter((arg) => arg !== '');
 }
 
-/** Creates a progress reporter that honors `--quiet`. */
 export function createProgress(
   options: CommonOptions,
   context: Context,
@@ -126,7 +121,7 @@ export function createProgress(
   });
 }
 
-/** Parses a duration into milliseconds, or returns 0 if it is absent. Throws a UsageError that names the option. */
+/** Returns milliseconds, or 0 if the option is absent. Throws UsageError. */
 export function readDuration(option: string, text: string | undefined): number {
   if (text === undefined) return 0;
   const value = parseDuration(text);
@@ -134,10 +129,7 @@ export function readDuration(option: string, text: string | undefined): number {
   throw new UsageError(`${option} ${text}: expected a duration such as 250ms, 5s or 2m`);
 }
 
-/**
- * Parses a rate in tc's syntax, such as 1mbit or 64kbit, into bytes per second. Throws a UsageError
- * that names the option.
- */
+/** Parses a rate in tc's syntax, such as `1mbit`, into bytes per second. Throws UsageError. */
 export function readRate(option: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const match = /^(\d+(?:\.\d+)?)(k|m|g)?bit$/.exec(text);
@@ -188,12 +180,10 @@ export function readStore(text: string | undefined): ClusterSpec['store'] {
   return text === undefined ? undefined : readChoice('--store', text, ['corral', 'etcd'] as const);
 }
 
-/** Parses `--failover`. Throws UsageError. */
 export function readFailover(text: string | undefined): ClusterSpec['failover'] {
   return text === undefined ? undefined : readChoice('--failover', text, failoverModes);
 }
 
-/** Returns `text` if it is one of `choices`, and throws UsageError otherwise. */
 export function readChoice<T extends string>(
   option: string,
   text: string,
@@ -204,13 +194,11 @@ export function readChoice<T extends string>(
   throw new UsageError(`${option} ${text}: expected one of: ${choices.join(', ')}`);
 }
 
-/** Parses a non-negative integer. Throws UsageError. */
 export function readInteger(option: string, text: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text);
   throw new UsageError(`${option} ${text}: expected a whole number`);
 }
 
-/** Parses the `--set NAME=VALUE` options. Throws UsageError. */
 export function readSettings(list: readonly string[] = []): ClusterSpec['set'] {
   return Object.fromEntries(
     list.map((setting) => {

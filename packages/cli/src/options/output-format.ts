@@ -9,13 +9,12 @@ export type CommonOptions = {
   readonly verbose?: boolean;
 };
 
-/** The output formats of commands that print a list. Other commands support only `resultFormats`. */
 export const listFormats = ['table', 'wide', 'name', 'json', 'yaml'] as const;
 export const resultFormats = ['table', 'json', 'yaml'] as const;
 export type ListFormat = (typeof listFormats)[number];
 export type ResultFormat = (typeof resultFormats)[number];
 
-/** Parses `-o`. Throws a UsageError that lists the supported formats. */
+/** Throws a UsageError that lists the supported formats. */
 export function readOutputFormat(flags: CommonOptions): ResultFormat;
 export function readOutputFormat<Format extends string>(
   flags: CommonOptions,

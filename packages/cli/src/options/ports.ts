@@ -1,7 +1,7 @@
 // Parses `--port`.
 import { UsageError } from '../render/error.js';
 
-/** Returns the distinct ports, or undefined if the option was not given. Throws UsageError. */
+/** Returns undefined if the option was not given. Throws UsageError. */
 export function readPorts(list: readonly string[] | undefined): readonly number[] | undefined {
   return list && [...new Set(list.map(readPort))];
 }

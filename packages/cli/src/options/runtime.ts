@@ -5,7 +5,7 @@ import type { RuntimeKind } from '@corral/cluster';
 import type { Context } from '../context/context.js';
 import { UsageError } from '../render/error.js';
 
-/** Returns the runtime. `why` is the reason for an automatic choice, and empty otherwise. Throws UsageError. */
+/** `why` is the reason for an automatic choice, and empty otherwise. Throws UsageError. */
 export async function resolveRuntime(
   option: string | undefined,
   context: Context,
@@ -16,7 +16,6 @@ export async function resolveRuntime(
     : { runtime: requested, why: '' };
 }
 
-/** Reads `--runtime` or `CORRAL_RUNTIME`. Throws UsageError for an unknown runtime. */
 export function readRequestedRuntime(
   option: string | undefined,
   context: Context,

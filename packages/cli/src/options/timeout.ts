@@ -17,7 +17,7 @@ export type TimeoutOptions = {
   readonly commandName: string;
   /** A sentence that tells the user what happens to the unfinished work. */
   readonly cleanupMessage: string;
-  /** Returns the cluster, or undefined if it does not exist yet. */
+  /** Returns undefined if the cluster does not exist yet. */
   readonly cluster: () => Cluster | undefined;
 };
 
@@ -104,10 +104,7 @@ function describeDelay(node: NodeStatus, leader: string | null): string {
     : `${node.name} serves requests, but the test write has not been confirmed yet`;
 }
 
-/**
- * Explains why the node's etcd is not ready. Prefers the reason that the etcd unit reports, which
- * is the most specific.
- */
+/** Prefers the reason that the etcd unit reports, which is the most specific. */
 export function describeNotReady({
   name,
   state,

@@ -5,7 +5,6 @@ import type { Context } from '../context/context.js';
 import { createColors, withNpxPrefix, escapeForTerminal, printErr } from '../context/context.js';
 import { printObject } from './objects.js';
 
-/** An invalid command line. */
 export class UsageError extends CodedError<'E_USAGE'> {
   constructor(message: string, details: Readonly<Record<string, unknown>> = {}) {
     super('E_USAGE', message, { details });
@@ -19,10 +18,7 @@ export type ErrorStyle = {
   readonly helpTopic?: string;
 };
 
-/**
- * Returns the error's exit code from the shared `exitCodes` table. An error without an ID is a bug,
- * and exits with 10.
- */
+/** An error without an ID is a bug, and exits with 10. */
 export function errorExitCode(error: unknown): number {
   if (!(error instanceof CodedError)) return 10;
   const codes: Readonly<Record<string, number>> = exitCodes;
@@ -67,13 +63,9 @@ type Finding = {
   readonly hint?: string;
 };
 
-/**
- * Limits the findings that are printed. Each repeats its whole source line, so a long line with
- * many findings would produce quadratic output.
- */
+/** Each finding repeats its whole source line, so a long line with many findings would produce quadratic output. */
 const printedFindingsMax = 20;
 
-/** Matches the color codes that programs write to their logs. */
 const colorCodePattern = /\u001b\[[\d;]*m/g;
 
 function printDetails(details: Readonly<Record<string, unknown>>, context: Context): void {

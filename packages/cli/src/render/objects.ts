@@ -2,7 +2,6 @@
 import { escapeControls } from '@corral/kit';
 import type { Context } from '../context/context.js';
 
-/** Prints `value` as JSON or YAML. The YAML library is loaded only when needed. */
 export async function printObject(
   { streams }: Pick<Context, 'streams'>,
   format: 'json' | 'yaml',

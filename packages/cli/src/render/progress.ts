@@ -34,7 +34,7 @@ export class ProgressReporter {
     this.#options = options;
   }
 
-  /** Handles a progress event. Pass it as `onProgress` to the cluster library. */
+  /** Pass this as `onProgress` to the cluster library. */
   readonly on = (progress: Progress): void => {
     if (progress.kind === 'warning') {
       this.#printLine(`  ${this.#colors.yellow('warning')}  ${progress.text}`);
@@ -146,7 +146,7 @@ export class ProgressReporter {
     );
   }
 
-  /** Prints a line. If a step is in progress, redraws that step's line below it. */
+  /** If a step is in progress, redraws its line below `text`. */
   #printLine(text: string): void {
     const { context, quiet } = this.#options;
     if (!this.#isLive) this.#openGroup();

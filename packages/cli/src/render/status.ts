@@ -28,13 +28,9 @@ import { formatUnitProblems } from './unit-problems.js';
 
 /** Columns to drop on a narrow terminal, least important first. `-o wide` shows all. */
 const optionalColumns = ['LAG', 'COMMIT', 'STORE', 'TERM', 'APPLIED'];
-/**
- * The minimum width of the FAULTS column, which fits "cut:n1>n2 cut:n2>n1". The faults are listed
- * again below the table.
- */
+/** Fits "cut:n1>n2 cut:n2>n1". The faults are listed again below the table. */
 const faultsColumnMin = 19;
 
-/** The data for one status screen: the cluster's status, its faults and the current time. */
 export type StatusView = QuorumView & {
   readonly status: ClusterStatus;
   /** fleet's units, if fleet runs and the command asked for them. Null if they could not be read from etcd. */
@@ -66,24 +62,22 @@ export function renderStatus(view: StatusView, context: Context, wide = false): 
   return `${parts.join('\n')}\n`;
 }
 
-/** Returns the etcd version for the headline, or nothing if the members run Corral's own etcd. */
+/** Empty if the members run Corral's own etcd. */
 function storeSuffix({ etcd }: ClusterStatus): string {
   return etcd === undefined ? '' : ` · etcd ${etcd.version}`;
 }
 
-/** Renders only the node table, for `corral node ls`. */
 export function renderNodes(status: ClusterStatus, context: Context, wide = false): string {
   return `${nodeTable(nodeRows(status, wide), context, wide)}\n`;
 }
 
-/** Formats what a fault applies to, such as "n2" or "n1:n2 n2:n1". */
+/** For example "n2" or "n1:n2 n2:n1". */
 export function formatFaultTarget({ spec }: FaultRecord): string {
   if ('node' in spec) return spec.node;
   if (!('links' in spec)) return getClusterFaultTexts(spec.kind).where;
   return spec.links.map(({ from, to }) => `${from}:${to}`).join(' ');
 }
 
-/** Formats when a fault ends: "in 8 s", or "when healed". */
 export function formatFaultExpiry({ until }: FaultRecord, wallTime: number): string {
   if (until === null) return 'when healed';
   return `in ${Math.max(0, Math.ceil((Date.parse(until) - wallTime) / 1000))} s`;
@@ -96,7 +90,7 @@ function healthLine(view: StatusView, context: Context): string {
   return stateColors[view.status.state](`${title}  ${summary}`);
 }
 
-/** Lists the members that were added by hand and are not nodes of this cluster. */
+/** Lists the members that were added by hand, and so are not nodes of this cluster. */
 function otherMemberLines({ otherMembers = [] }: ClusterStatus): readonly string[] {
   const count = otherMembers.length;
   if (count === 0) return [];
@@ -241,9 +235,8 @@ function wideNodeCells(node: NodeStatus, hasMixedCode: boolean): readonly string
 }
 
 /**
- * Formats the DEV column: the programs that run code from a working tree, as in "etcd2
- * 0123456789ab". If Corral was rebuilt between the starts of two nodes, so that their installed
- * code differs, shows "installed 0123456789ab".
+ * Lists the programs that run code from a working tree, as in "etcd2 0123456789ab". If there are
+ * none, but Corral was rebuilt between the starts of two nodes, shows "installed 0123456789ab".
  */
 function formatDevCell({ dev, code }: NodeStatus, hasMixedCode: boolean): string {
   const devPrograms = Object.entries(dev).map(([program, hash]) => `${program} ${hash}`);
@@ -251,10 +244,8 @@ function formatDevCell({ dev, code }: NodeStatus, hasMixedCode: boolean): string
   return devPrograms.join(', ') || installed;
 }
 
-/** The number of fleet units to list without `-o wide`. */
 const listedUnitsMax = 20;
 
-/** Lists fleet's units, except the inactive ones. Returns no lines if none remain. */
 function fleetLines(fleet: FleetStatus | null, wide: boolean): readonly string[] {
   if (fleet === null)
     return ['fleet', '  the store is unavailable, so units cannot be listed or scheduled'];
@@ -273,7 +264,7 @@ function fleetLines(fleet: FleetStatus | null, wide: boolean): readonly string[]
   ];
 }
 
-/** Formats where a unit runs, such as "running on n1 w1, failed on w2" or "not scheduled: ...". */
+/** For example "running on n1 w1, failed on w2". */
 function formatPlacement({ places: placements, why: reason }: FleetUnit): string {
   if (placements.length === 0) return `not scheduled: ${reason ?? 'it has not been started'}`;
   const nodes = new Map<string, string[]>();

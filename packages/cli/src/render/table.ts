@@ -1,7 +1,7 @@
 // Text layout helpers: tables, wrapping, truncation and byte sizes.
 export { pluralize } from '@corral/kit';
 
-/** Pads each column except the last to its widest cell. Lines longer than `width` are truncated and end in "…". */
+/** Lines longer than `width` are truncated and end in "…". */
 export function formatTable(rows: readonly (readonly string[])[], width = Infinity): string {
   const widths: number[] = [];
   for (const row of rows) {
@@ -55,7 +55,6 @@ export function truncate(line: string, width: number): string {
   return line.length <= width ? line : `${line.slice(0, Math.max(0, width - 1))}…`;
 }
 
-/** Wraps `text` at `width` characters, and starts each line with `indent`. */
 export function wrap(text: string, width: number, indent = ''): string {
   const lines: string[] = [];
   let line = indent;

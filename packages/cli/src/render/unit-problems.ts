@@ -10,10 +10,7 @@ type Unit = ClusterStatus['nodes'][number]['units'][number];
  */
 const transitionReasons: readonly (string | undefined)[] = ['starting', 'stopping', 'stopped'];
 
-/**
- * Returns one line per problem. `include.warnings` adds each unit's warnings, such as ignored
- * settings in its unit file.
- */
+/** `include.warnings` adds each unit's warnings, such as ignored settings in its unit file. */
 export function formatUnitProblems(
   { nodes, notes = [] }: Pick<ClusterStatus, 'nodes' | 'notes'>,
   include = { warnings: true },

@@ -26,10 +26,7 @@ export type CheckMetadata = {
   readonly code?: string;
 };
 
-/**
- * Returns the exit code for a check. A cluster that did not recover never passes, even if all its
- * responses were correct.
- */
+/** A cluster that did not recover never passes, even if all its responses were correct. */
 export function verdictExitCode(
   { verdict }: CheckResult,
   { trouble, troubleId = '' }: CheckMetadata,
@@ -40,10 +37,8 @@ export function verdictExitCode(
   return verdict === 'passed' ? 0 : undecidedExitCode;
 }
 
-/** The exit code for a check that proved neither success nor failure. */
 const undecidedExitCode = 1;
 
-/** Returns the object that `-o json` prints. */
 export function toVerdictJson(
   result: CheckResult,
   metadata: CheckMetadata,
@@ -121,10 +116,7 @@ function describeLocks(locks: NonNullable<CheckResult['locks']>): string {
   return `yes: ${pluralize(locks.holds, 'acquisition')}`;
 }
 
-/**
- * Returns the reason for the headline. A violation comes first. Next comes a failed recovery, which
- * explains an inconclusive result.
- */
+/** A failed recovery takes precedence unless there is a violation, because it explains an inconclusive result. */
 function verdictReason(result: CheckResult, { trouble }: CheckMetadata): string | undefined {
   const reason = explainFailure(result);
   return result.verdict === 'violation' ? reason : (trouble ?? reason);

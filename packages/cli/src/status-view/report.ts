@@ -11,16 +11,10 @@ import type { StatusView } from '../render/status.js';
 import { readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
 
-/**
- * How long to wait for the cluster to settle. Election timeouts are 1 to 2 s, and an isolated
- * leader takes as long to step down.
- */
+/** Election timeouts are 1 to 2 s, and an isolated leader takes as long to step down. */
 export const settleTimeoutMs = 5_000;
 
-/**
- * Describes the leader after a fault on `lostNode`, with the time since `startedAt`. The leader can
- * be `lostNode` itself if that node has recovered.
- */
+/** The leader can be `lostNode` itself if that node has recovered. */
 export function describeNewLeader(
   status: ClusterStatus,
   startedAt: number,
@@ -33,7 +27,6 @@ export function describeNewLeader(
   return ` · ${leader.name} is the leader, term ${leader.raft?.term ?? 0}, observed after ${ms} ms`;
 }
 
-/** Returns the cluster's status together with its active faults and the current time. */
 export async function loadStatusView(
   cluster: Cluster,
   knownStatus?: ClusterStatus,

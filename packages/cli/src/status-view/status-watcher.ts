@@ -22,8 +22,8 @@ export class StatusWatcher {
   }
 
   /**
-   * Subscribes to the daemon's status updates. Resolves at the first update, or as soon as the
-   * subscription fails, because the cluster is stopped or its daemon is too old.
+   * Resolves at the first update, or when the subscription fails because the cluster is stopped or
+   * its daemon is too old.
    */
   #subscribe(cluster: Cluster): Promise<void> {
     this.#isSubscribed = true;

@@ -36,7 +36,6 @@ export type BootFlags = CommonOptions & {
   readonly controllers?: boolean;
 };
 
-/** Formats the flags that define the cluster, for a reproduce command. */
 export function formatBootFlags(flags: BootFlags): readonly string[] {
   const names = ['central', 'workers', 'store', 'failover', 'runtime'] as const;
   const presentNames = names.filter((name) => flags[name] !== undefined);
@@ -52,7 +51,6 @@ export function formatBootFlags(flags: BootFlags): readonly string[] {
   ];
 }
 
-/** Throws UsageError for flags that conflict. */
 export function checkBootFlags({ tls, kubernetes, controllers, port, env }: BootFlags): void {
   const hasAddressFlag = [readPorts(port) ?? [], readEnvTemplates(env)].flat().length > 0;
   if (hasAddressFlag && kubernetes === true) {
@@ -70,7 +68,7 @@ export function checkBootFlags({ tls, kubernetes, controllers, port, env }: Boot
   }
 }
 
-/** Returns the members' own client URLs. They bypass the client proxy, so client link faults do not affect them. */
+/** These URLs bypass the client proxy, so faults on the `client` link do not affect them. */
 export async function directMemberUrls(cluster: Cluster): Promise<readonly string[]> {
   const { nodes } = await cluster.status({ units: false });
   return nodes
@@ -87,7 +85,7 @@ export function requireProgram([file = '']: readonly string[], { environment }: 
   throw new ClusterError('E_PROGRAM_MISSING', `command not found: ${file}`);
 }
 
-/** Boots a cluster whose name starts with `commandName`. Its daemon listens on `ports`. */
+/** The cluster daemon listens on `ports`. */
 export async function bootTemporaryCluster(
   commandName: 'run' | 'try',
   flags: BootFlags,

@@ -11,7 +11,7 @@ import { uncachedGoFlags } from './go-flags.js';
 export type EnvironmentOverrides = {
   /** URLs to use instead of the members' endpoints. */
   readonly urls?: readonly string[];
-  /** The cluster's endpoints, if already known. Passing them saves a status query. */
+  /** Passing the cluster's endpoints saves a status query. */
   readonly endpoints?: readonly string[];
   readonly variables: Environment;
   /** Applied last, for values that depend on other variables. */

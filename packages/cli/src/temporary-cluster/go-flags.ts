@@ -7,18 +7,15 @@ import type { Environment } from '../context/no-proxy.js';
 const fileBytesMax = 1024 * 1024;
 
 /**
- * Returns GOFLAGS with `-count=1` added. Includes the flags stored by `go env -w`, which setting
- * GOFLAGS would otherwise hide.
+ * Keeps an existing `-count` flag. Includes the flags stored by `go env -w`, which setting GOFLAGS
+ * would otherwise hide.
  */
 export function uncachedGoFlags(environment: Environment): string {
   const flags = environment['GOFLAGS'] || readStoredFlags(environment);
   return /(^|\s)--?(test\.)?count=/.test(flags) ? flags : `${flags} -count=1`.trim();
 }
 
-/**
- * Reads the flags stored by `go env -w` from Go's config file. Running `go env` could download a
- * toolchain, and `go` may not be on PATH.
- */
+/** Reads Go's config file directly, because `go env` could download a toolchain, and `go` may not be on PATH. */
 function readStoredFlags({ GOENV, HOME = '', XDG_CONFIG_HOME }: Environment): string {
   if (GOENV === 'off') return '';
   const configDir =

@@ -10,10 +10,7 @@ import { RecordedOutput } from './recorded-output.js';
 
 export type CommandResult = Pick<Attempt, 'from' | 'code' | 'isHung' | 'lengthMs' | 'output'>;
 
-/**
- * How many output lines to keep. The failed tests are named near the end, but an operator may log
- * many lines after that.
- */
+/** The failed tests are named near the end of the output, but an operator may log many lines after that. */
 const outputLinesMax = 2_000;
 /** The exit code to report for a command that timed out but then exited with 0 on SIGTERM. */
 const terminatedExitCode = 128 + constants.signals.SIGTERM;
@@ -75,7 +72,6 @@ export async function runCommandUnderTest(
     state.isHung = true;
     stop();
   });
-  // Limit the size of `stdoutFile`, so that endless output cannot fill the disk.
   const sizeCheck =
     stdoutFile === undefined
       ? undefined

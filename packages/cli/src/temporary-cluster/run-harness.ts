@@ -7,7 +7,7 @@ import type { EnvironmentOverrides } from './command-env.js';
 export type ClusterUsage = 'reached' | 'unreached' | 'own-etcd';
 
 export interface RunHarness extends EnvironmentOverrides {
-  /** Checks whether the command has used the cluster. Undefined if the command does not connect to etcd itself. */
+  /** Undefined if the command does not connect to etcd itself. */
   readonly checkUsage?: () => Promise<ClusterUsage>;
   /**
    * Returns an error if the command has sent no request. This replaces `checkUsage` for protocols

@@ -22,7 +22,6 @@ export type TestEnvironmentOptions = {
 };
 
 export interface TestEnvironment extends Stage {
-  /** Removes the cluster and all other resources. */
   close(): Promise<void>;
 }
 

@@ -1,6 +1,5 @@
-// Boots the cloud-configs in examples/architectures as a user would. Other tests check that they
-// match the presets (in the cluster package) and boot the production architecture (in
-// examples/production).
+// Boots the cloud-configs in examples/architectures as a user would. The cluster package checks
+// that they match the presets, and examples/production boots the `production` architecture.
 import { join } from 'node:path';
 import type { ClusterStatus } from '@corral/cluster';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
@@ -60,8 +59,7 @@ it.each([
     await fetch(proxy ?? '', { method: 'PUT', body: new URLSearchParams({ value: 'there' }) });
     expect(await (await fetch(member ?? '')).json()).toMatchObject({ node: { value: 'there' } });
     const fleet = nodes[1]?.units.find((unit) => unit.name === 'fleet.service');
-    // Some hosts do not allow the namespaces that fleet needs. The unit is then skipped with that
-    // reason.
+    // On hosts that do not allow the namespaces that fleet needs, the unit is skipped.
     expect(fleet?.state === 'skipped' ? fleet.reason : fleet?.state).toMatch(/^active$|namespace/);
   },
 );

@@ -1,5 +1,5 @@
-// Kills commands and daemons midway. No process, port, file or directory may be left behind that
-// `corral gc` does not remove.
+// Kills commands and daemons midway, and checks that no process, port or file remains after
+// `corral gc`.
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -14,19 +14,13 @@ import type { RunResult } from '../run-cli.js';
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 const smallCluster = ['--central', '1', '--workers', '1'];
-/**
- * Returns a function that runs `corral` in this process, which is faster. Use it for commands that
- * the test does not kill.
- */
+/** Runs `corral` in this process, which is faster. Use it for commands that the test does not kill. */
 const createCorral =
   (home: string) =>
   (...args: readonly string[]): Promise<RunResult> =>
     runInProcess(args, { home });
 
-/**
- * Returns the PIDs of all processes of the clusters in `home`. Nodes are identified by
- * `CORRAL_NODE`, and daemons by their command line.
- */
+/** Identifies nodes by their `CORRAL_NODE` variable, and daemons by their command line. */
 function findClusterPids(home: string): number[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid)
@@ -185,7 +179,7 @@ describe('a running cluster', () => {
   const corral = createCorral(home);
   const file = join(home, 'units.yaml');
   const upArgs = ['up', ...smallCluster, '--cloud-config', `central=${file}`];
-  /** Boots or starts the cluster if necessary, depending on what the previous test left. */
+  /** The previous test may have stopped or removed the cluster. */
   const ensureUp = async (): Promise<void> => {
     const { code, stderr } = await corral(...upArgs);
     expect(code, stderr).toBe(0);

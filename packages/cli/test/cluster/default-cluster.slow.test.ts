@@ -1,6 +1,6 @@
 // Tests the safety checks of the cluster that `corral up` boots by default. It reports itself as
-// etcd 3.6, so it must be as safe as that version. The tests access it as users do, through its
-// printed addresses and `corral etcdctl`. They share one cluster, and each leaves it healthy.
+// etcd 3.6, so it must be as safe as that version. The tests share one cluster, and each leaves it
+// healthy.
 import type { ClusterStatus } from '@corral/cluster';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runInProcess, createTempHome } from '../run-cli.js';
@@ -9,7 +9,6 @@ import type { RunResult } from '../run-cli.js';
 const home = createTempHome(afterAll);
 const name = `safe-${process.pid}`;
 const unreachableUrl = 'http://127.0.0.1:9';
-/** The client URLs that `corral env` prints. */
 let urls: readonly string[] = [];
 let workerUrl = '';
 
@@ -40,7 +39,6 @@ async function findFollowers() {
   return { first: first!, second: second!, url: leader!.doorUrls![0]! };
 }
 
-/** Sends a request and returns the status code and the body as one string. */
 async function send(url: string, method: string, body?: object, user?: string): Promise<string> {
   const response = await fetch(url, {
     method,
@@ -232,8 +230,8 @@ describe('the default cluster', () => {
     const [learnerMember] = (await status()).otherMembers!;
     await corralOk(`etcdctl --user root:pw member remove ${learnerMember!.id}`, v3);
 
-    // With authentication enabled in both APIs, the request must pass both, and each root password
-    // passes only one.
+    // With both v2 and v3 authentication enabled, a request must pass both checks. The two root
+    // passwords differ, so each fails one check.
     await send(`${url}/v2/auth/users/root`, 'PUT', { user: 'root', password: 'other' });
     expect(await send(`${url}/v2/auth/enable`, 'PUT')).toMatch(/^200/);
     for (const user of ['root:pw', 'root:other']) {

@@ -11,7 +11,7 @@ const skipReason =
   runtime === 'docker' ? (process.getuid?.() === 0 ? '' : 'this needs root') : runtimeReason;
 if (skipReason !== '') reportNotTested(`cannot simulate a host without /proc: ${skipReason}`);
 
-/** Hides /proc and ldd in a private mount namespace, which all child processes inherit, including the daemon. */
+/** Hides /proc and ldd in a private mount namespace, which the daemon inherits. */
 const hideLinuxScript = [
   'mount -t tmpfs none /proc',
   'for tool in /usr/bin/ldd /bin/ldd; do mount --bind /dev/null "$tool"; done',

@@ -1,6 +1,5 @@
-// Runs every command against one small cluster. The built CLI boots it. Most other commands run in
-// this process, because starting Node and loading the code takes longer than the commands
-// themselves.
+// Runs the CLI's commands against one small cluster. Most run in this process, because starting
+// Node and loading the code takes longer than the commands themselves.
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

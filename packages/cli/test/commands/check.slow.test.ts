@@ -12,10 +12,7 @@ vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 const home = createTempHome(afterAll);
 const corral = (...args: readonly string[]): Promise<RunResult> => runInProcess(args, { home });
 const recoveryErrorJson = '"trouble":"waited for health","troubleId":"E_TIMEOUT"';
-/**
- * Runs `corral check run` at a low request rate, which reduces the load on the members and is still
- * enough for a verdict.
- */
+/** A low request rate reduces the load on the members, and is still enough for a verdict. */
 const check = (...args: readonly string[]): Promise<RunResult> =>
   corral('check', 'run', '--rate', '50', '--seed', '5', ...args);
 

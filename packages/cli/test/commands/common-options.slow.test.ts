@@ -1,5 +1,5 @@
 // Tests output formats, cluster selection, dry runs, confirmation, timeouts, following logs and
-// Ctrl-C on one small cluster. Commands run in this process where possible, which is faster.
+// Ctrl-C on one small cluster.
 import {
   appendFileSync,
   existsSync,

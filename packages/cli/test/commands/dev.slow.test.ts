@@ -15,7 +15,6 @@ const repository = join(import.meta.dirname, '../../../..');
 const home = createTempHome(afterAll);
 const tree = join(createTempHome(afterAll), 'tree');
 const corral = (...args: readonly string[]): Promise<RunResult> => runInProcess(args, { home });
-/** The client URL of each node, by name. */
 const urlsByNode = new Map<string, string>();
 
 function copyTree(): void {
@@ -31,16 +30,14 @@ function copyTree(): void {
   symlinkSync(join(repository, 'node_modules'), join(tree, 'node_modules'));
 }
 
-/** The source file that contains each program's version. */
 const versionFiles = {
   'kv-raft': 'packages/kv-raft/src/config/version.ts',
   etcdctl: 'packages/etcd-client/src/etcdctl/help.ts',
 };
 
-/** The version in each of those files, which a new cluster reports to clients. */
+/** The version strings in the unmodified `versionFiles`. */
 const originalVersions = { 'kv-raft': '3.6.14', etcdctl: '2.3.8' };
 
-/** Changes a program's version in the copied tree, and appends `extraCode` to the file. */
 function setVersion(program: keyof typeof versionFiles, version: string, extraCode = ''): void {
   const file = versionFiles[program];
   const original = readFileSync(join(repository, file), 'utf8');

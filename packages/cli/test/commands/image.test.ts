@@ -16,10 +16,7 @@ const run = (
   environment: Record<string, string> = noDockerEnvironment,
 ): Promise<RunResult> => runInProcess(args, { home: createTempHome(onTestFinished), environment });
 
-/**
- * Starts a fake Docker daemon that serves `responses` by path. Returns its `DOCKER_HOST` and the
- * requests that it receives.
- */
+/** Serves `responses` by path, and records the requests that it receives. */
 async function startFakeDocker(responses: Readonly<Record<string, unknown>>): Promise<{
   readonly environment: Record<string, string>;
   readonly requests: readonly string[];

@@ -153,8 +153,8 @@ describe('corral run', () => {
   });
 
   it("lets the host's etcdctl work with or without --endpoints", async () => {
-    // Like etcdctl 3.6, this fake rejects a flag whose variable is also set, and warns about
-    // `ETCDCTL_API`.
+    // Like etcdctl 3.6, this fake rejects a flag if the matching environment variable is also set,
+    // and warns about `ETCDCTL_API`.
     const fakeEtcdctl =
       '#!/bin/sh\ncase "$1:${ETCDCTL_ENDPOINTS:+set}" in --endpoints*:set | put:) exit 1 ;; esac\n' +
       '[ -z "$ETCDCTL_API" ] || echo "unrecognized environment variable" >&2';

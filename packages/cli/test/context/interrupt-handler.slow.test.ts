@@ -17,9 +17,7 @@ const sighupExitCode = 129;
 
 const cleanups: (() => void)[] = [];
 const home = createTempHome((cleanup) => cleanups.push(cleanup));
-/** A low request rate is enough, because these tests are not about the responses. */
 const checkArgs = ['check', 'run', '--time', '60s', '--rate', '20', '--faults'];
-/** Commands that the test does not interrupt run in this process, which is faster. */
 const corral = (...args: readonly string[]): Promise<RunResult> => runInProcess(args, { home });
 
 afterAll(async () => {

@@ -1,4 +1,3 @@
-// Tests the detection of color, Unicode, line redrawing and width.
 import { describe, expect, it } from 'vitest';
 import { describeTerminal, isCi, toAscii } from '../../src/context/terminal.js';
 

@@ -35,14 +35,13 @@ const until = async (action) => {
 const put = (url, key) => post(url, 'kv/put', { key: btoa(key) });
 `;
 
-/** Writes a script that consists of `suitePrelude` and `code`, and returns the command that runs it. */
+/** Returns the command that runs the written script. */
 export function writeSuite(dir: string, name: string, code: string): readonly string[] {
   const file = join(dir, `${name}.mjs`);
   writeFileSync(file, suitePrelude + code);
   return [process.execPath, file];
 }
 
-/** Listens on a free port until the test ends, and counts the connections. */
 export async function occupyPort(host: string): Promise<{ port: number; connections: number }> {
   const listener = { port: await findFreePort(), connections: 0 };
   const server = createServer((socket) => {

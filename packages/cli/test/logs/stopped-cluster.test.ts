@@ -23,7 +23,7 @@ beforeAll(() => {
   writeFileSync(join(clusterDir, 'nodes/n1/log/etcd2.service.log'), lines.join(''));
 });
 
-/** Runs `corral logs` with `args`, and interrupts it as soon as it starts waiting for more lines. */
+/** Interrupts the command as soon as it starts waiting for more lines. */
 async function logs(args: string, screen = false) {
   const interrupt = new AbortController();
   const { code, stdout, stderr } = await runInProcess(

@@ -9,7 +9,7 @@ const storeConfig = [
   '    advertise-client-urls: http://$private_ipv4:2379',
   '',
 ].join('\\n');
-/** Settings that prevent the store from starting, because these files do not exist. */
+/** Prevents the store from starting, because these files do not exist. */
 const missingCerts = '    peer-cert-file: /none\\n    peer-key-file: /none\\n';
 /** Simulates a cluster that an older version booted without the v3 API. */
 const withoutV3 = [
@@ -29,9 +29,8 @@ const writeConfig = (path: string, extraConfig = ''): string =>
   `printf '${storeConfig}${extraConfig}' > '${path}'`;
 
 /**
- * Returns the commands that boot two clusters, so that neither is selected by default. `one` has
- * three central nodes and a worker. `two` has one central node with a custom cloud-config. Each
- * case leaves both as it found them.
+ * Boots two clusters, so that neither is selected by default. The cluster `one` has three central
+ * nodes and a worker. The cluster `two` has one central node with a custom cloud-config.
  */
 export function bootCommands(dir: string): readonly string[] {
   const file = configPath(dir);
@@ -40,7 +39,6 @@ export function bootCommands(dir: string): readonly string[] {
   return ['corral up one --workers 1', boot];
 }
 
-/** Returns the test cases. They write their files to `dir`. */
 export function processCases(dir: string, repository: string) {
   const file = configPath(dir);
   const configFlag = `--cloud-config central=${file}`;
@@ -185,9 +183,8 @@ export function processCases(dir: string, repository: string) {
       isDryRun: true,
       expectedOutput: /^would boot /m,
     },
-    // Commands that `corral help` suggests for an error.
     ...helpTextCases(repository),
-    // Cases with missing nodes.
+    // Cases with killed, stopped or slowed nodes.
     {
       remedy: 'corral node start *',
       setup: killTwoMembers.slice(0, 1),
@@ -254,7 +251,7 @@ export function processCases(dir: string, repository: string) {
       concurrentCommand: `${signalStore('CONT')} && corral fault heal --all -n one`,
       verify: 'corral etcdctl -n one set /a b',
     },
-    // Cases in which `two` is stopped.
+    // Cases in which the cluster `two` is stopped.
     {
       remedy: 'corral start *',
       setup: ['corral stop two'],
@@ -367,8 +364,8 @@ export function processCases(dir: string, repository: string) {
       trigger: 'corral etcdctl -n two ls color',
       expectedOutput: /^color\n/,
     },
-    // This case adds nodes to `two`, so it follows the cases that restart `two`, which would
-    // otherwise restart those nodes too.
+    // This case adds nodes to the cluster `two`. It comes after the cases that restart that
+    // cluster, so that they have fewer nodes to restart.
     {
       remedy: 'for i in $(seq *); do * || break; done',
       trigger: 'corral check run --time 1s --rate 20 --faults pause -n two',
@@ -464,7 +461,7 @@ function signalStore(name: 'STOP' | 'CONT'): string {
   return `kill -${name} $(${json} | grep -o '"pid":[0-9]*' | cut -d: -f2)`;
 }
 
-/** Cases for commands that only `corral help ID` suggests, not the errors themselves. */
+/** Cases for commands that `corral help ID` suggests. */
 function helpTextCases(repository: string) {
   const program = '/tmp/program';
   const placeholders = { NODE: 'n1', FILE: program, COMPONENT: 'etcdctl', DIR: repository };

@@ -21,14 +21,14 @@ export type RemedyCase<Tested extends CommandTemplate = CommandTemplate> = {
    */
   readonly cancelWith?: 'no' | RegExp;
   /**
-   * Runs `trigger` as a subprocess, so that a second Ctrl-C can end it immediately. In this process
+   * Runs `trigger` as a subprocess, so that a second Ctrl-C can end it immediately. Run in-process,
    * it would keep waiting for something that the remedy removes.
    */
   readonly isSubprocess?: boolean;
   /** Why the error does not occur on some hosts. The case is skipped if `trigger` succeeds. */
   readonly skipReason?: string;
   readonly environment?: Readonly<Record<string, string>>;
-  /** A shell command that runs before `trigger` and before the remedy, in the same shell. */
+  /** A shell command that is prepended to both `trigger` and the remedy, for example to export a variable. */
   readonly shellSetup?: string;
   /** Values for the uppercase placeholders that a user would replace. */
   readonly placeholders?: Readonly<Record<string, string>>;
@@ -42,21 +42,24 @@ export type RemedyCase<Tested extends CommandTemplate = CommandTemplate> = {
   readonly verify?: string;
   /** Other commands that the same output suggests. They run before `remedy`, and must not fix the error. */
   readonly otherRemedies?: readonly Pick<RemedyCase<Tested>, 'remedy' | 'expectedOutput'>[];
-  /** Cases that share this case's setup. They run first, and must not fix the error. */
+  /** These run before this case's remedy, and must not fix the error. */
   readonly priorCases?: readonly RemedyCase<Tested>[];
   /** Other commands whose error or hint must suggest the same command line in this state. */
   readonly otherTriggers?: readonly Pick<RemedyCase, 'trigger' | 'cancelWith'>[];
   readonly cleanup?: readonly string[];
 };
 
-/** Returns `cases` unchanged, but preserves the literal types of their remedies. */
+/** Preserves the literal types of the remedies in `cases`. */
 export function defineCases<Tested extends CommandTemplate>(
   cases: readonly RemedyCase<Tested>[],
 ): readonly RemedyCase<Tested>[] {
   return cases;
 }
 
-/** Converts a command template to a regular expression in which `*` and `%` match any text, even an empty one. */
+/**
+ * Returns the source of a regular expression in which the template's `*` and `%` match zero or more
+ * characters within a line.
+ */
 export function templateToPattern(template: string): string {
   return template
     .split(/[*%]/)

@@ -17,7 +17,6 @@ type TriggerResult = Omit<RunResult, 'code'> & {
 
 const etcdctl = join(import.meta.dirname, '../../../etcd-client/bin/etcdctl.js');
 
-/** The state directory and the extra environment variables for a command line. */
 export type ShellEnvironment = {
   readonly home: string;
   readonly environment?: Record<string, string>;

@@ -1,4 +1,3 @@
-// Tests the rendering of `corral status`.
 import { PassThrough } from 'node:stream';
 import type {
   ClusterStatus,

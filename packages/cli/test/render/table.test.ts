@@ -1,4 +1,3 @@
-// Tests `pluralize`.
 import { describe, expect, it } from 'vitest';
 import { pluralize } from '../../src/render/table.js';
 

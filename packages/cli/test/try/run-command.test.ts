@@ -1,4 +1,3 @@
-// Tests a single run of the test command.
 import { mkdtempSync, rmSync, watch } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

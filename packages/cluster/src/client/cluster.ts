@@ -88,7 +88,6 @@ export class Cluster extends FaultShorthands {
     () => getStoreAdapter(this.plan).api,
     () => canUseQuickFailover(this.plan),
   );
-  /** The workloads that may still be running. */
   #workloads: readonly Workload[] = [];
   readonly #faultProxy = new LazyFaultProxy((url) => killAsLeader(this, url));
   /**
@@ -108,7 +107,7 @@ export class Cluster extends FaultShorthands {
     this.requests = new RequestFaultClient(this.#daemon);
   }
 
-  /** Boots a new cluster, and resolves after a test write has succeeded. Throws ClusterError. */
+  /** Resolves after a test write to the new cluster has succeeded. Throws ClusterError. */
   static async up(options: UpOptions): Promise<Cluster> {
     const { home, spec, signal, pull, onProgress = () => undefined } = options;
     checkHome(home);
@@ -193,10 +192,7 @@ export class Cluster extends FaultShorthands {
     return checkPlan(provider, home, spec).finally(() => provider.release?.());
   }
 
-  /**
-   * Checks that the ports in `spec` are free, except for those that this cluster already holds.
-   * Throws ClusterError.
-   */
+  /** Throws ClusterError if a port in `spec` is in use, unless this cluster holds it. */
   async #checkPorts(spec: ClusterSpec): Promise<void> {
     if (spec.ports === undefined) return;
     checkSpec(spec);
@@ -212,13 +208,12 @@ export class Cluster extends FaultShorthands {
     checkSpec(spec);
     const running = await this.isRunning();
     if (listDifferences(spec, this.plan, running).length === 0) return;
-    // Called only for validation: an invalid cloud-config must be fixed first, so its error takes
-    // precedence.
+    // Throws on an invalid cloud-config. That error takes precedence, because it must be fixed first.
     withCloudConfigs(this.plan, spec);
     throw clusterExistsError(spec, this.plan, running);
   }
 
-  /** Returns an existing cluster. Throws ClusterError E_UNKNOWN_CLUSTER. */
+  /** Throws ClusterError E_UNKNOWN_CLUSTER if the cluster does not exist. */
   static attach(home: string, name: string): Cluster {
     const cluster = new Cluster(home, name);
     if (cluster.#state.exists) return cluster;
@@ -299,7 +294,8 @@ export class Cluster extends FaultShorthands {
   async down(): Promise<void> {
     checkRemovable(this.folder);
     const workloadsHalted = Promise.all(this.#workloads.map((workload) => workload.halt()));
-    // Shutting down may miss a daemon that is already exiting. `sweep` removes whatever it left behind.
+    // The shutdown may miss a daemon that is already exiting. `sweep` removes what that daemon
+    // leaves behind.
     await this.#daemon.shutDownAndRemove();
     await this.#provider.sweep(this.#state, { remove: true });
     this.#state.remove();
@@ -332,7 +328,7 @@ export class Cluster extends FaultShorthands {
     return watchDaemon(this.#daemon, options);
   }
 
-  /** Returns all events since the cluster started, or only those after the event with the ID `after`. */
+  /** Returns the retained events, or only those after the event with the ID `after`. */
   events(after = 0): Promise<EventHistory> {
     return this.#eventReader.read(after);
   }
@@ -395,7 +391,7 @@ export class Cluster extends FaultShorthands {
     return { ...spec, links: await Promise.all(links) };
   }
 
-  /** Returns the active faults, oldest first. */
+  /** Oldest first. */
   async faults(): Promise<readonly FaultRecord[]> {
     return (await this.#daemon.callIfRunning('faults', {})) ?? [];
   }
@@ -455,9 +451,9 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * Waits for the cluster to converge after a fault was injected or healed, for at most `withinMs`,
-   * and returns its status. It has converged if no leader can be elected, or if all running central
-   * nodes follow a leader other than `lost` and have caught up with its commit index.
+   * Waits at most `withinMs` for the cluster to converge after a fault was injected or healed. It
+   * has converged if no leader can be elected, or if all running central nodes follow a leader
+   * other than the node `lost` and have caught up with its commit index.
    */
   settle(options: { readonly lost?: string; readonly withinMs: number }): Promise<ClusterStatus> {
     return waitUntilSettled(() => this.status({ units: false }), options);
@@ -539,7 +535,7 @@ export class Cluster extends FaultShorthands {
     return this.#faultProxy.failNext(request, kind, count);
   }
 
-  /** Returns a v2 client that is configured with the endpoints of all running nodes, or of those with one role. */
+  /** Returns a v2 client for all running nodes, or for those with one role. */
   async client(options: ClientOptions = {}): Promise<EtcdClient> {
     return new EtcdClient(toConnectionOptions(await this.status(), options));
   }
@@ -598,7 +594,6 @@ export class Cluster extends FaultShorthands {
     return exportData({ state: this.#state, plan: this.plan, nodes, environment }, options);
   }
 
-  /** Returns the last lines of the daemon's log. */
   keeperLog(lines = 20): string {
     return this.#state.lastDaemonLogLines(lines).join('\n');
   }
@@ -609,15 +604,11 @@ export class Cluster extends FaultShorthands {
 }
 
 /**
- * The polling backoff while the cluster settles. An election takes 1 to 2 s, and polling in a tight
- * loop for that long would take CPU time away from the members.
+ * An election takes 1 to 2 s, and polling in a tight loop for that long would take CPU time away
+ * from the members.
  */
 const settleBackoff = { firstMs: 10, maxMs: 50 };
 
-/**
- * Polls until the cluster is settled and has applied everything that was committed by then, or
- * until `withinMs` has passed. Returns the last status.
- */
 async function waitUntilSettled(
   getStatus: () => Promise<ClusterStatus>,
   options: { readonly lost?: string; readonly withinMs: number },

@@ -61,7 +61,6 @@ export class DaemonClient {
     return true;
   }
 
-  /** Tells the daemon, if there is one, to remove everything that it runs, and waits for it to exit. */
   async shutDownAndRemove(): Promise<void> {
     if (!(await this.isListening())) return;
     try {
@@ -132,9 +131,9 @@ export async function waitForPendingShutdown(home: string, name: string): Promis
 }
 
 /**
- * Call this before creating a cluster. If a cluster of the same name was deleted from disk, its
- * daemon may still be running. This waits until that daemon notices and exits. Throws ClusterError
- * E_FAILED if a process keeps listening on the control socket.
+ * If a cluster of the same name was deleted from disk, its daemon may still be running. Waits until
+ * that daemon notices and exits. Throws ClusterError E_FAILED if a process keeps listening on the
+ * control socket.
  */
 export async function waitForPreviousDaemon(state: ClusterState): Promise<void> {
   const isGone = async (): Promise<true | undefined> =>
@@ -149,10 +148,7 @@ export async function waitForPreviousDaemon(state: ClusterState): Promise<void> 
   });
 }
 
-/**
- * Polls until `isDone` returns true. The timeout is long, because a graceful shutdown waits for the
- * stop timeouts of all units.
- */
+/** The timeout is long, because a graceful shutdown waits for the stop timeouts of all units. */
 export async function waitForTeardown(
   description: string,
   isDone: () => Promise<boolean>,

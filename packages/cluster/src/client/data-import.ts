@@ -14,7 +14,6 @@ import { getPeerUrl } from '../model/store-settings/etcd-plan.js';
 import { storeVariables } from '../model/store-settings/store-settings.js';
 import { describeData, initialDataName, withInitialData } from '../model/plan/initial-data.js';
 
-/** The remedies for each import error. The error's own message already says what was found, and where. */
 const remedies: Readonly<Record<EtcdDataErrorCode, readonly Remedy[]>> = {
   E_ETCD_MISSING: ["use a snapshot (etcdctl snapshot save FILE), or etcd's --data-dir directory"],
   E_ETCD_ACCESS: ['make a copy that your user can read, and use the copy'],
@@ -37,10 +36,7 @@ export class DataImport {
     this.#data = data;
   }
 
-  /**
-   * Reads the data at `from`, or returns undefined if the spec has none. Throws ClusterError
-   * E_CONFIG, with remedies, if the data cannot be imported.
-   */
+  /** Returns undefined if the spec has no `from`. Throws ClusterError E_CONFIG if the data cannot be imported. */
   static async read(
     { from, store }: Pick<ClusterSpec, 'from' | 'store'>,
     onProgress: (progress: Progress) => void = () => undefined,
@@ -108,7 +104,6 @@ export class DataImport {
     }
   }
 
-  /** Writes one data directory for each member of a real etcd cluster. */
   async #writeEtcdDataDirs(dir: string, { nodes, token }: ClusterPlan): Promise<void> {
     const central = nodes.filter(({ role }) => role === 'central');
     const members = central.map((node) => ({ name: node.name, peerUrls: [getPeerUrl(node)] }));

@@ -78,8 +78,8 @@ export class EventReader {
   }
 
   /**
-   * Adds all events since this object was created to the timeline. With `elections`, the daemon
-   * first looks for elections that it has not recorded yet.
+   * Adds the events since this object was created to the timeline. If `elections` is true, the
+   * daemon first looks for elections that it has not recorded yet.
    */
   async syncTimeline(elections: boolean): Promise<void> {
     // Ignore errors, because an older daemon does not support the `events` call.
@@ -93,10 +93,7 @@ export class EventReader {
   }
 }
 
-/**
- * Converts the daemon's events to timeline events. Timestamps are converted from wall time to the
- * monotonic clock, so that they line up with a workload's operations.
- */
+/** Converts timestamps from wall time to the monotonic clock, so that they line up with a workload's operations. */
 function toTimelineEvents(
   events: readonly ClusterEvent[],
   clock: Pick<Clock, 'now' | 'wallTime'>,

@@ -10,7 +10,6 @@ import type {
 
 export type RequestFaultKind = ProxyFaultKind<'etcd'>;
 
-/** A request fault that is waiting for a matching request. */
 export type PendingRequestFault = {
   /**
    * Resolves when the fault has been injected, with the request's name and the member's response.
@@ -27,7 +26,6 @@ export type PendingRequestFault = {
 export class LazyFaultProxy {
   readonly #killLeader: (url: string) => Promise<unknown>;
   #proxy: Promise<FaultProxy> | undefined;
-  /** The most recent call of `killLeader`, which `reset` waits for. */
   #leaderKill: Promise<unknown> = Promise.resolve();
 
   /** `killLeader` receives the URL of the member that the application is connected to. */
@@ -35,10 +33,7 @@ export class LazyFaultProxy {
     this.#killLeader = (url) => (this.#leaderKill = killLeader(url));
   }
 
-  /**
-   * Returns the proxy's URLs. The first call starts the proxy, in front of the members that
-   * `getMemberUrls` returns.
-   */
+  /** The first call starts the proxy, in front of the members that `getMemberUrls` returns. */
   async urls(getMemberUrls: () => Promise<readonly string[]>): Promise<readonly string[]> {
     this.#proxy ??= getMemberUrls().then(async (urls) => {
       const { FaultProxy } = await import('@corral/witness');
@@ -54,10 +49,7 @@ export class LazyFaultProxy {
     }
   }
 
-  /**
-   * Prepares the proxy for the next test. Cancels all pending faults, and waits for a leader kill
-   * that is in progress.
-   */
+  /** Cancels pending faults, and waits for a leader kill that is in progress. */
   async reset(): Promise<void> {
     (await this.#proxy)?.begin();
     // Ignore a failed kill here. It is already reported on the request that triggered it.
@@ -69,10 +61,7 @@ export class LazyFaultProxy {
     await (await this.#proxy)?.ready();
   }
 
-  /**
-   * Registers a request fault. Throws ClusterError E_CONFIG if the proxy has not been started by a
-   * call of `urls`.
-   */
+  /** Throws ClusterError E_CONFIG unless `urls` has started the proxy. */
   async failNext(request: string, kind: RequestFaultKind, count = 1): Promise<PendingRequestFault> {
     if (this.#proxy === undefined) {
       throw new ClusterError(
@@ -106,7 +95,6 @@ export class LazyFaultProxy {
   }
 }
 
-/** Throws ClusterError if no matching request arrived, or if the fault could not be injected. */
 function toHitResult(
   recorded: RecordedRequest | undefined,
   faultText: string,

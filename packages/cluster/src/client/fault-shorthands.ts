@@ -4,7 +4,7 @@ import type { FaultRecord, FaultSpec, DirectedLink } from '@corral/trials';
 import type { ClusterStatus } from '../model/status/status.js';
 
 export type FaultOptions = {
-  /** The fault heals automatically after this many milliseconds. */
+  /** The fault heals automatically after this time. */
   readonly forMs?: number;
 };
 
@@ -18,7 +18,7 @@ type SlowLinkOptions = {
 export abstract class FaultShorthands {
   abstract inject(spec: FaultSpec, options?: FaultOptions): Promise<FaultRecord | undefined>;
   abstract status(): Promise<ClusterStatus>;
-  /** Resolves a node's name, a unique prefix of its name, or its role to the node's name. */
+  /** Accepts a node's name, a unique prefix of its name, or its role. */
   protected abstract nameOf(target: string): Promise<string>;
   /** Like `nameOf`, but also accepts `client`. */
   abstract linkEnd(target: string): Promise<string>;

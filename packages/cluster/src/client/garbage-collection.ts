@@ -94,16 +94,11 @@ export async function collectGarbage(
   };
 }
 
-/**
- * Finds the processes that belong to a cluster in `dir` or use `dir` as their temporary directory.
- * Each is listed once.
- */
 function findProcessesUsing(dir: string): readonly { readonly pid: number }[] {
   const processes = [...findLeftovers(canonicalPath(dir)), ...findProcessesByTmpDir(dir)];
   return [...new Map(processes.map((entry) => [entry.pid, entry])).values()];
 }
 
-/** Removes a killed test's temporary directory, after stopping the clusters in it and the programs that use it. */
 async function removeAbandonedTempDir(dir: string): Promise<void> {
   const homes = [dir, ...readdirSync(dir).map((name) => join(dir, name))];
   for (const home of homes) {
@@ -116,11 +111,7 @@ async function removeAbandonedTempDir(dir: string): Promise<void> {
   await removeTempDir(dir);
 }
 
-/**
- * Whether the cluster completed its first boot, or was kept after a failed one. A Docker cluster is
- * marked as verified when it has booted. A process cluster counts as booted once its `nodes`
- * directory exists.
- */
+/** Whether the cluster completed its first boot, or was kept after a failed one. */
 function wasBooted(state: ClusterState): boolean {
   if (state.isKept) return true;
   return isDocker(state) ? state.isVerified : existsSync(join(state.dir, 'nodes'));
@@ -134,10 +125,7 @@ function isDocker(state: ClusterState): boolean {
   }
 }
 
-/**
- * Removes the Docker resources of a cluster that never booted, and returns their number. Returns
- * undefined if the Docker daemon does not respond.
- */
+/** Returns the number of Docker resources removed, or undefined if the Docker daemon does not respond. */
 async function sweepUnbooted(state: ClusterState, dryRun: boolean): Promise<number | undefined> {
   const { engine } = await findEngine(engineVariables(state.readPlan()) ?? {});
   return engine === undefined

@@ -31,10 +31,7 @@ export class RequestFaultClient {
     return this.#daemon.call('failNext', spec);
   }
 
-  /**
-   * Returns the status of the request fault `id`. If the fault is still pending, waits up to
-   * `waitMs` for its outcome.
-   */
+  /** Returns the status of the request fault `id`, after waiting up to `waitMs` for its outcome. */
   look(
     id: number,
     { waitMs = 0, signal }: { readonly waitMs?: number; readonly signal?: AbortSignal } = {},

@@ -43,8 +43,8 @@ export function deployCode(daemon: DaemonClient, options: DevOptions): Promise<C
 }
 
 /**
- * Awaits a rollout. After an abort, waits for the daemon to finish the current node, so that the
- * caller sees that node's final state.
+ * After an abort, waits for the daemon to finish the current node, so that the caller sees that
+ * node's final state.
  */
 async function awaitRollout<T>(
   daemon: DaemonClient,
@@ -85,8 +85,7 @@ export async function runUpgrade(
   await daemon.isRunningOrAdopt();
   const system = await findSystem(state, provider, options, true);
   const hasExplicitSource = options.to !== undefined || options.from !== undefined;
-  // Leave the deletion of the new system's directory to the daemon, because the upgrade may outlive
-  // this process.
+  // The daemon deletes the new system's directory, because the upgrade may outlive this process.
   const upgrade = daemon.call(
     'upgrade',
     { system, isNamed: hasExplicitSource },
@@ -140,7 +139,6 @@ async function findSystem(
   throw new ClusterError('E_USAGE', `${message}: omit --to, or use --from DIR`);
 }
 
-/** Builds all of Corral's programs that run on nodes, into a new directory inside the cluster's directory. */
 async function buildSystem(
   state: ClusterState,
   from: string,

@@ -20,7 +20,6 @@ export type ClientOptions = {
 };
 
 export type Etcd3ClientOptions = ClientOptions & {
-  /** The credentials of a v3 user. */
   readonly username?: string;
   readonly password?: string;
 };
@@ -42,7 +41,7 @@ export function toConnectionOptions(
   return { endpoints, ...(timeoutMs === undefined ? {} : { timeoutMs }) };
 }
 
-/** Returns one URL of each node with the given role, for applications on the host. The leader's URL comes first. */
+/** Returns one URL per node, for applications on the host. The leader's URL comes first. */
 export function listEndpoints({ nodes, leader }: StatusSummary, role: Role): readonly string[] {
   return nodes
     .filter((node) => node.role === role)
@@ -64,8 +63,8 @@ export function connectV3(
 const requestTimeoutMs = 2_000;
 
 /**
- * Whether `path` exists as a v2 or a v3 key. The leading slash of `path` is optional in the v3 key.
- * Returns false if no member responds.
+ * Whether `path` exists as a v2 or a v3 key. In v3, it is looked up both with and without its
+ * leading slash. Returns false if no member responds.
  */
 export async function hasKey(
   plan: Pick<ClusterPlan, 'etcd' | 'nodes'>,

@@ -7,7 +7,6 @@ import { listClusters, readPlans } from '../model/state/cluster-state.js';
 /** The `details` of an E_UNKNOWN_CLUSTER error. */
 export type UnknownClusterDetails = {
   readonly name: string;
-  /** The clusters that exist. */
   readonly known: readonly string[];
   /** The clusters in which `name` is the name or role of a node. */
   readonly nodeOf: readonly string[];

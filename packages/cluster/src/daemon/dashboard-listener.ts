@@ -19,7 +19,6 @@ import type { Environment } from '../model/runtime/provider.js';
 export type DashboardListenerOptions = {
   /** The cluster's state directory. */
   readonly dir: string;
-  /** The command that starts the dashboard server. */
   readonly command: readonly [string, ...string[]];
   readonly environment: Environment;
   readonly logger: Logger;
@@ -38,9 +37,9 @@ type DashboardServer = {
 };
 
 /**
- * Starts listening, and returns a function that closes the listener. Reuses the previous port if it
- * is free. Generates a new token each time, because clients may have leaked the old one to another
- * process that listened on the port in the meantime.
+ * Returns a function that closes the listener. Reuses the previous port if it is free, but
+ * generates a new token: clients may have sent the old one to another process that held the port in
+ * the meantime.
  */
 export async function listenForDashboard(options: DashboardListenerOptions): Promise<() => void> {
   const { dir, command, environment, logger } = options;
@@ -77,8 +76,7 @@ export async function listenForDashboard(options: DashboardListenerOptions): Pro
     const { process, inTransit } = current;
     current.sentCount += 1;
     inTransit.add(socket);
-    // Not connected means that the spawn failed, because the host is out of file descriptors. An
-    // `error` event follows.
+    // The spawn failed because the host is out of file descriptors. An `error` event follows.
     if (!process.connected) return;
     // Keep the socket open until it has been sent. If the server exits first, Node loses track of
     // the sockets that were queued for it.

@@ -57,10 +57,7 @@ let keepOnFailure = !isNew;
 let shutdownPromise: Promise<void> | undefined;
 /** The abort signal of the command whose boot is in progress. */
 let bootCallerSignal: AbortSignal | undefined;
-/**
- * Resolves `ready`, which incoming calls wait for. Called after the daemon has adopted any nodes
- * that a previous daemon left running.
- */
+/** Incoming calls wait for `ready`, until the daemon has adopted any nodes that a previous daemon left running. */
 let markReady: () => void = () => undefined;
 const ready = new Promise<void>((resolve) => {
   markReady = resolve;
@@ -152,9 +149,9 @@ function tryReadSecret(): string | undefined {
 }
 
 /**
- * The PIDs of processes that requested the status, which reveals the members' direct URLs.
- * `hasClients` counts them as possible clients. Two entries are enough to find one other than the
- * caller.
+ * The PIDs of processes that requested the status, and so learned the members' direct URLs.
+ * `hasClients` counts them as possible clients. It only needs one PID besides its caller's, so two
+ * are kept.
  */
 const statusCallers = new Set<number | undefined>();
 
@@ -232,8 +229,8 @@ function warningEmitter({ emit }: CallContext): Warn {
 }
 
 /**
- * Wraps `context` so that the first progress report also records a rollout event. A rejected
- * rollout reports no progress, and so leaves no event.
+ * The first progress report also records a rollout event. A rejected rollout reports no progress,
+ * and so leaves no event.
  */
 function withRolloutEvent(text: string, context: CallContext): CallContext {
   let isRecorded = false;
@@ -260,10 +257,7 @@ async function handleCall({ method, params }: Call, context: CallContext): Promi
   return dispatchCall(handlers, call, params, context);
 }
 
-/**
- * Starts listening on the dashboard's port. Errors are only logged, because the cluster works
- * without a dashboard.
- */
+/** Errors are only logged, because the cluster works without a dashboard. */
 async function openDashboard(): Promise<void> {
   const home = dirname(dirname(stateDir));
   const command = [process.execPath, findInstallation().page, home, state.name] as const;
@@ -273,7 +267,7 @@ async function openDashboard(): Promise<void> {
   });
 }
 
-/** Exits the daemon. Container nodes keep running without it, while process nodes are stopped. */
+/** Container nodes keep running without the daemon, while process nodes are stopped. */
 function exitDaemon(orderly: boolean): void {
   if (plan.runtime === 'docker') process.exit(0);
   void shutDown(false, orderly);

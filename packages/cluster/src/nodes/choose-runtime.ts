@@ -13,13 +13,10 @@ import type { AccessOptions, NodeAccess } from './access/access.js';
 import { DockerAccess } from './docker/access.js';
 import { ProcessAccess } from './process/access.js';
 
-/** A runtime and, in `why`, a short reason for choosing it. */
+/** `why` is a short reason for the choice. */
 export type ChosenRuntime = { readonly runtime: RuntimeKind; readonly why: string };
 
-/**
- * Chooses the default runtime: containers if all their requirements are met, otherwise processes.
- * Does not build or pull an image.
- */
+/** Prefers containers if all their requirements are met. Does not build or pull an image. */
 export async function chooseRuntime(environment: Environment): Promise<ChosenRuntime> {
   const { engine, error } = await findEngine(environment);
   if (engine === undefined) {
@@ -51,8 +48,8 @@ export async function chooseRuntime(environment: Environment): Promise<ChosenRun
 }
 
 /**
- * Creates the provider for the cluster's runtime. `environment` selects the Docker daemon of a new
- * cluster. An existing cluster uses the daemon that is recorded in its plan.
+ * `environment` selects the Docker daemon of a new cluster. An existing cluster uses the daemon
+ * that is recorded in its plan.
  */
 export function createProvider(
   cluster: Pick<ClusterSpec | ClusterPlan, 'runtime'> &
@@ -76,7 +73,6 @@ class FallbackProvider extends ProcessProvider {
   }
 }
 
-/** Creates the provider for the stored plan, or a `FallbackProvider` if the plan cannot be read. */
 export function createProviderFromState(state: ClusterState): ClusterProvider {
   try {
     return createProvider(state.readPlan());

@@ -1,5 +1,5 @@
-// Tests that checking a cluster fails if its nodes run code that is older than the sources in the
-// working tree, and that the check reports the hash of the code that it tested.
+// Tests that a cluster check rejects nodes whose code is older than the sources in the working
+// tree, and reports the hash of the code that it tested.
 import { mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -36,7 +36,7 @@ function createStatus(
 
 const installedCodeHash = (): string => hashStoreCode(installation) ?? 'none';
 
-/** Creates a fake working tree with the store (kv-raft), its dependency (raft) and an unrelated package (cli). */
+/** Creates a working tree with the store (`kv-raft`), its dependency (`raft`) and an unrelated package (`cli`). */
 beforeEach(() => {
   dir = createTempDir();
   const dependenciesByPackage = { 'kv-raft': { '@corral/raft': '1' }, raft: {}, cli: {} };

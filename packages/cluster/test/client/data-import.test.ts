@@ -1,4 +1,4 @@
-// Tests the precondition for resetting a cluster to its imported data: its members must be unchanged.
+// Tests that a cluster can be reset to its imported data only while it has its original members.
 import { expect, it } from 'vitest';
 import { requireOriginalMembers } from '../../src/client/data-import.js';
 import { withInitialData } from '../../src/model/plan/initial-data.js';

@@ -7,7 +7,6 @@ import { EventReader } from '../../src/client/event-reader.js';
 
 const spec = { kind: 'kill', node: 'n1' } as const;
 
-/** Returns a fake daemon connection that serves `events`. */
 function createFakeDaemon(
   events: readonly ClusterEvent[],
 ): ConstructorParameters<typeof EventReader>[0] {

@@ -5,7 +5,7 @@ import { hasKey } from '../../src/client/store-clients.js';
 import { testPlan } from '../support/plan.js';
 import { serve } from '../support/serve.js';
 
-/** Starts a fake etcd server that holds the single v3 key `name`, and returns its URL. */
+/** The server holds the single v3 key `name`. Returns its URL. */
 async function startFakeStore(name: string): Promise<string> {
   const key = Buffer.from(name).toString('base64');
   const { url } = await serve((request, response) => {

@@ -1,5 +1,5 @@
-// Tests the daemon process when a command dies early, or races with the daemon's exit or with
-// another command.
+// Tests the daemon process when a command dies early, when the daemon exits during a request, and
+// when two commands race.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync } from 'node:fs';

@@ -13,10 +13,7 @@ import type { DashboardAddress } from '../../src/model/state/dashboard-address.j
 import { listenForDashboard } from '../../src/daemon/dashboard-listener.js';
 import { createTempDir } from '../support/temp-dir.js';
 
-/**
- * A fake dashboard server. It responds to each connection with its PID and the token, then reports
- * that it is idle.
- */
+/** Responds to each connection with its PID and the token, then reports that it is idle. */
 const fakeServerSource = `
 let connectionCount = 0;
 process.on('disconnect', () => process.exit());

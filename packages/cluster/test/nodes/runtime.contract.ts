@@ -11,10 +11,7 @@ export type RuntimeUnderTest = AsyncDisposable & {
   readonly runtime: NodeRuntime;
   /** Two central nodes that have not been started. */
   readonly nodes: readonly [NodeHandle, NodeHandle];
-  /**
-   * The expected result of probing a node that is down. It is 'silent' for runtimes whose nodes
-   * then behave like a powered-off machine.
-   */
+  /** The expected result of probing a node that is down: 'silent' if it behaves like a powered-off machine. */
   readonly probeResultWhenDown: 'refused' | 'silent';
 };
 
@@ -43,7 +40,6 @@ export function describeRuntime(
       return fixture.nodes;
     }
 
-    /** Ensures that the first node is running and the second is not. */
     async function startFirstNodeOnly(): Promise<readonly [NodeHandle, NodeHandle]> {
       const [first, second] = fixture.nodes;
       if ((await second.inspect()).state === 'running') await second.kill();
@@ -62,7 +58,6 @@ export function describeRuntime(
 
       const states = snapshots.map(({ state }) => state);
       expect(states).toEqual(['stopped', 'running', 'killed', 'running', 'stopped', 'running']);
-      // A running node has an active store with a PID, and a node that is down has no PID.
       for (const { state, pid, units } of snapshots) {
         if (state !== 'running') expect(pid).toBeNull();
         else {
@@ -215,10 +210,7 @@ export function describeRuntime(
   });
 }
 
-/**
- * The expected results of `probeAfterEachRule`, in order: initially, cut, healed, reverse direction
- * cut, healed, refused, healed.
- */
+/** The expected results of `probeAfterEachRule`: one initial probe, then one after each rule. */
 const expectedProbeResults = [
   'passes',
   'silent',
@@ -229,7 +221,6 @@ const expectedProbeResults = [
   'passes',
 ];
 
-/** Probes `forward` initially, and again after each change to the rule of `forward` or `backward`. */
 async function probeAfterEachRule(
   runtime: NodeRuntime,
   forward: DirectedLink,

@@ -1,4 +1,3 @@
-// Runs the runtime contract tests against each implementation.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,7 +1,7 @@
 // Captures the ClusterError that an action is expected to throw.
 import { ClusterError } from '../../src/model/errors.js';
 
-/** Returns the ClusterError that `action` throws. Fails the test if it throws nothing, or another kind of error. */
+/** Fails the test if `action` throws nothing, or another kind of error. */
 export function catchClusterError(action: () => unknown): ClusterError {
   try {
     action();

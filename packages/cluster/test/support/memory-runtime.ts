@@ -29,14 +29,13 @@ export class MemoryNode implements NodeHandle {
   readonly peerUrls: readonly string[] = [];
   readonly doorUrls: readonly string[] = [];
   state: NodeState = 'stopped';
-  /** If set, `start` rejects with this error. */
   startError: Error | undefined;
   /** Units that are slow to stop. If there are any, `stop` blocks until the test calls `finishStop`. */
   slowUnits: readonly string[] = [];
   finishStop: (result: NodeStopResult) => void = () => undefined;
   isStopping = false;
   readonly devDir: string;
-  /** The code that the fake etcd last started with. Undefined means the installed code. */
+  /** The code that the fake etcd last started with. Undefined if it runs the installed code. */
   code: string | undefined;
   pid = 0;
   readonly writtenFiles: { readonly path: string; readonly text: string }[] = [];
@@ -123,8 +122,8 @@ export class MemoryNode implements NodeHandle {
   }
 
   /**
-   * Pretends to run the code in the dev directory. Only `console.error('…')` and `process.exit(1)`
-   * are interpreted.
+   * Pretends to run the code in the dev directory, interpreting only `console.error('…')` and
+   * `process.exit(1)`. Returns an error message if it fails to start.
    */
   #startStore(): string | undefined {
     const codePath = join(this.devDir, 'etcd2.mjs');
@@ -138,10 +137,9 @@ export class MemoryNode implements NodeHandle {
   }
 }
 
-/** A fake injector of request faults, whose outcomes the test provides. */
+/** The test provides each fault's outcome by calling `resolveLast`. */
 export class MemoryRequestFaults implements RequestFaultInjector {
   readonly specs: RequestFaultSpec[] = [];
-  /** Resolves the most recently registered fault with an outcome. */
   resolveLast: (outcome: RequestFaultOutcome) => void = () => undefined;
   killLeader: KillLeader | undefined;
 

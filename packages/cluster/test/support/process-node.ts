@@ -22,7 +22,6 @@ export type TestNode = {
   readonly unit: (name: string) => Promise<NodeUnitInfo | undefined>;
   /** Returns the output of a unit's programs, without the supervisor's own lines. */
   readonly log: (unit: string) => string;
-  /** Resolves with the unit's log once it contains `text`. */
   readonly waitForLog: (unit: string, text: string | RegExp) => Promise<string>;
 };
 
@@ -136,12 +135,11 @@ export function waitUntil(
   });
 }
 
-/** Returns the [Service] lines of a oneshot unit that runs these commands in order. */
 export function oneshot(...commands: readonly string[]): string {
   return ['Type=oneshot', ...commands.map((command) => `ExecStart=${command}`)].join('\n');
 }
 
-/** Returns the PIDs of the host's processes that have exactly this command line. */
+/** Returns the PIDs of the host processes with exactly this command line. */
 export function findProcesses(commandLine: string): readonly number[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
@@ -157,7 +155,7 @@ export function findProcesses(commandLine: string): readonly number[] {
     .map(Number);
 }
 
-/** Returns the PIDs of the host's processes that have something from under `dir` mounted. */
+/** Returns the PIDs of the host processes that have a mount from under `dir`. */
 export function findProcessesMounting(dir: string): readonly string[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
@@ -173,5 +171,5 @@ export function findProcessesMounting(dir: string): readonly string[] {
 }
 
 let sleepCount = 0;
-/** Returns a sleep command with a unique duration, by which its process can be identified. */
+/** Each call uses a unique duration, so that the process can be found by its command line. */
 export const longSleep = (): string => `sleep ${10_000 + (sleepCount += 1)}.${process.pid}`;

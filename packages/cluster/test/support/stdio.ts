@@ -7,7 +7,6 @@ export type CapturedStdio = Stdio & {
   readonly err: () => string;
   /** Simulates a signal that is sent to the calling process. */
   readonly signal: (signal: NodeJS.Signals) => void;
-  /** Resolves when stdout matches the pattern. */
   readonly waitForOutput: (pattern: RegExp) => Promise<void>;
 };
 

@@ -22,7 +22,7 @@ type View = {
 
 const overview: View = { hash: '', title: 'Overview', Content: Overview };
 
-/** The views in navigation order. The URL fragment selects the view with that `hash`. */
+/** In navigation order. The URL fragment selects the view with that `hash`. */
 const views: readonly View[] = [
   overview,
   { hash: 'keys', title: 'Keys', Content: KeysPanel },

@@ -12,7 +12,7 @@ import { events, connectionError, now, applyUpdates } from './common/state.js';
 import { tabTitle } from './verdict/verdict.js';
 
 let pendingUpdates: ClusterUpdate[] = [];
-/** Updates are collected for this long before they are rendered. The delay is too short to notice. */
+/** How long updates are collected before they are rendered. Too short for a user to notice. */
 const batchDelayMs = 40;
 /**
  * After a page reload, thousands of updates arrive at once. To save renders, the batch delay

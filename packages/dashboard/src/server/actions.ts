@@ -46,7 +46,7 @@ function parseFaultRequest(body: unknown): FaultRequest {
   };
 }
 
-/** Parses the body of a heal request. A request without a body heals all faults. */
+/** A request without a body heals all faults. */
 function parseHealTarget(body: unknown): HealTarget {
   if (body === undefined || body === null) return {};
   const { id, node } = requireObject(body, '{"id":1}, {"node":"n1"} or {}');

@@ -48,7 +48,6 @@ export type ErrorResponse = {
 export type Locks = readonly {
   readonly group: string;
   readonly max: number;
-  /** The machines that hold the lock. */
   readonly holders: readonly {
     /** The machine ID. */
     readonly id: string;

@@ -44,7 +44,6 @@ export function sendError(reply: FastifyReply, error: unknown): FastifyReply {
   return reply.code(status).send(body);
 }
 
-/** Rejects a request that is forbidden or names something that does not exist. */
 export function sendUsageError(
   reply: FastifyReply,
   status: 403 | 404,

@@ -10,7 +10,7 @@ export type StreamMessage = {
   readonly data: unknown;
   /** The event ID, which a client uses to resume after a reconnection. */
   readonly id?: number;
-  /** A key for updates in which only the latest matters. This message replaces an unsent one with the same key. */
+  /** If set, this message replaces an unsent message with the same key. */
   readonly coalesceKey?: string;
 };
 
@@ -23,10 +23,7 @@ export type StreamOptions = {
   readonly whenFull: 'wait' | 'end';
 };
 
-/**
- * The interval between SSE keep-alive comments, which keep the connection open and detect clients
- * that have gone away.
- */
+/** SSE comments keep the connection open, and detect clients that have gone away. */
 const keepAliveIntervalMs = 15_000;
 const retryMs = 1_000;
 const queuedMessagesMax = 20_000;
@@ -81,7 +78,6 @@ class SendQueue {
    */
   readonly #chunks = new Map<string | number, string>();
   #lastKey = 0;
-  /** The total length of all queued chunks. */
   #length = 0;
   hasEnded = false;
   #wake: () => void = () => undefined;

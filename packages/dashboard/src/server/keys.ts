@@ -5,7 +5,6 @@ import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { ClusterSource } from './cluster-source.js';
 
-/** The request headers that are forwarded to the member. It needs no others. */
 const forwardedHeaders = [
   'accept',
   'authorization',

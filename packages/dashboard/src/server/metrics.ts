@@ -27,7 +27,7 @@ function toUpSample({ name, role, state }: NodeStatus): readonly [string, number
   return [`node="${name}",role="${role}"`, state === 'running' ? 1 : 0];
 }
 
-/** Fetches a node's metrics. Returns an empty list if the node does not respond. */
+/** Returns an empty list if the node does not respond. */
 async function scrapeNode({
   name: node,
   state,

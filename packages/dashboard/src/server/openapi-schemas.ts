@@ -38,7 +38,6 @@ function objectSchema(properties: Readonly<Record<string, Schema>>): Schema {
 const kind = (...values: readonly string[]): Schema => ({ enum: values });
 const links = { ...list(ref('Link')), minItems: 1 };
 
-/** Returns the schema property for one of a link fault's numeric parameters, such as its delay. */
 function toParameterProperty(name: keyof typeof faultParameters): readonly [string, Schema] {
   const { isOptional, max } = faultParameters[name];
   const schema = max === undefined ? nonNegativeNumber : { ...nonNegativeNumber, maximum: max };

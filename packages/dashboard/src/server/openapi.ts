@@ -33,7 +33,6 @@ function operation(summary: string, response: Schema, extra: Operation = {}): Op
   return { summary, ...extra, responses };
 }
 
-/** Describes a route that sends server-sent events, each with JSON as its `data`. */
 function streamOperation(summary: string, message: string, extra: Operation): Operation {
   const description =
     `Server-sent events. The data of each message is a ${message} as JSON. ` +

@@ -4,7 +4,6 @@ import type { Socket } from 'node:net';
 import type { DashboardIdleMessage } from '@corral/cluster';
 import type { Clock, Timer } from '@corral/kit';
 
-/** The subset of `process` that is used here. */
 export type ParentChannel = {
   on(event: 'message', listener: (message: unknown, handle: unknown) => void): unknown;
   readonly send?: ((message: DashboardIdleMessage) => unknown) | undefined;

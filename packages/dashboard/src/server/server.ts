@@ -45,10 +45,7 @@ export type RunningDashboard = {
 // The dashboard embeds the validator in an iframe.
 const contentSecurityPolicy = buildContentSecurityPolicy(page, ["frame-src 'self'"]);
 
-/**
- * Starts the dashboard on its own listening socket. main.ts does not use this, because it gets its
- * connections from the daemon over IPC.
- */
+/** Listens on its own socket, unlike main.ts, which gets its connections from the daemon over IPC. */
 export async function startDashboard(
   options: DashboardOptions & { readonly host?: string; readonly port?: number },
 ): Promise<RunningDashboard> {
@@ -62,10 +59,7 @@ export async function startDashboard(
   };
 }
 
-/**
- * Creates the server without listening. It can serve requests once its `ready()` resolves.
- * `onRoute` is called for every registered route.
- */
+/** Does not listen. The server can handle requests once its `ready()` resolves. */
 export function createDashboardServer(
   options: DashboardOptions,
   onRoute: (route: RouteOptions) => void = () => undefined,

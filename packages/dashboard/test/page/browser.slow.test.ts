@@ -15,7 +15,7 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('dashboard in a browser', () =>
   let source: FakeSource;
   let server: RunningDashboard;
   let page: Page;
-  /** Collects requests to other origins, console errors and page errors. It must be empty after each test. */
+  /** Cross-origin requests, console errors and page errors. Must be empty after each test. */
   const problems: string[] = [];
 
   beforeAll(async () => {

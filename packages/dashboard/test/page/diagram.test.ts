@@ -1,4 +1,3 @@
-// Tests the diagram's node layout and its faulty links.
 import { linksBetween } from '@corral/trials';
 import type { Fault, FaultRecord } from '@corral/trials';
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,3 @@
-// Tests the formatting of durations.
 import { expect, it } from 'vitest';
 import { formatDuration, formatRemaining } from '../../src/page/format/time.js';
 

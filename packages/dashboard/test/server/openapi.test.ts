@@ -19,7 +19,7 @@ type Ajv = {
   errorsText(): string;
 };
 
-/** Load the copy of Ajv that Fastify depends on. */
+/** Loads the copy of Ajv that Fastify depends on. */
 const { Ajv2020 } = createRequire(
   createRequire(createRequire(import.meta.url).resolve('fastify')).resolve('@fastify/ajv-compiler'),
 )('ajv/dist/2020.js') as { readonly Ajv2020: new (options: unknown) => Ajv };

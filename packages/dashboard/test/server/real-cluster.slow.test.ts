@@ -43,7 +43,7 @@ async function post(path: string, payload: unknown): Promise<unknown> {
   return JSON.parse(response.body);
 }
 
-/** Reads the events after ID `after`, up to and including the first one of `kind`, and then disconnects. */
+/** Disconnects after the first event of the given `kind`, which is included in the result. */
 async function eventsUntil(
   kind: ClusterEvent['kind'],
   after: number,

@@ -31,10 +31,7 @@ const startedAt = Date.parse('2026-01-01T12:00:00Z');
 export class FakeSource implements ClusterSource {
   readonly name = 'fake';
   readonly plan: ClusterPlan;
-  /**
-   * All emitted events, like the daemon's history. A test may remove the oldest ones, but must
-   * leave at least one.
-   */
+  /** All emitted events. A test may remove the oldest ones, but must leave at least one. */
   readonly history: ClusterEvent[] = [];
   /** The log lines of all nodes. Readers also receive lines that are appended later. */
   readonly logLines: LogLine[] = [];
@@ -188,7 +185,7 @@ export class FakeSource implements ClusterSource {
     return { status: () => Promise.resolve(this.fleetStatus) };
   }
 
-  /** Returns a `NodeAccess` that supports only reading logs. */
+  /** Supports only reading logs. */
   access({ name }: Pick<NodeStatus, 'name'>): NodeAccess {
     const lines = this.logLines;
     const logs: Pick<NodeAccess, 'node' | 'loggedUnits' | 'log'> = {
@@ -213,7 +210,6 @@ export class FakeSource implements ClusterSource {
     return logs as NodeAccess;
   }
 
-  /** Records an event and sends it to all watchers. */
   emit(eventData: ClusterEventData): ClusterEvent {
     const event = { ...eventData, id: (this.history.at(-1)?.id ?? 0) + 1, at: this.now };
     this.history.push(event);
@@ -225,7 +221,6 @@ export class FakeSource implements ClusterSource {
     this.#broadcast({ kind: 'rates', rates: { at: this.now, ...rates } });
   }
 
-  /** Merges `status` into the current status and notifies the watchers. */
   updateStatus(status: Partial<ClusterStatus>): void {
     this.#status = { ...this.#status, ...status };
     this.#broadcast({ kind: 'status', ...this.#snapshot() });

@@ -1,5 +1,4 @@
-// Backs a fake cluster with a real single-member store, which also holds the registrations of its
-// discovery token.
+// Backs a fake cluster with a real single-member store, which also serves as its discovery registry.
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// Fills a fake cluster with a long history of 10,000 events that ends at the present.
+// Fills a fake cluster with a history of about 10,000 events, ending at the present.
 import type { FakeSource } from './fake-source.js';
 
 export const longHistoryLastTerm = 3_332;

@@ -32,7 +32,6 @@ export async function* readEvents(
   }
 }
 
-/** Returns the next event. Throws if the stream has ended. */
 export async function nextEvent(events: AsyncGenerator<StreamEvent>): Promise<StreamEvent> {
   const { value } = (await events.next()) as IteratorResult<StreamEvent, undefined>;
   if (value === undefined) throw new Error('the stream has ended');

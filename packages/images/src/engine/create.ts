@@ -1,6 +1,5 @@
-// Creates containers and networks without putting their options in the request URL, as dockerode
-// does by default. The keys and passwords of a cloud-config would appear in proxy logs, and a large
-// cloud-config would exceed the URL length limit.
+// Creates containers and networks. By default, dockerode also puts their options in the request
+// URL, where a cloud-config could leak secrets to proxy logs or exceed the length limit.
 import type Docker from 'dockerode';
 
 export function createContainer(
@@ -17,10 +16,7 @@ export function createNetwork(
   return docker.createNetwork(splitQueryAndBody({}, body));
 }
 
-/**
- * Returns dockerode options that keep query parameters separate from the request body. Its type
- * declarations lack this form.
- */
+/** Uses a form of dockerode's options that its type declarations lack. */
 function splitQueryAndBody<T extends object>(
   query: Readonly<Record<string, string>>,
   body: Partial<T>,

@@ -4,7 +4,7 @@ import { ClusterError, TooLargeError, readLimitedSync } from '@corral/kit';
 
 const fileBytesMax = 16 * 1024 * 1024;
 
-/** Throws ClusterError E_NO_DOCKER if the file exceeds the size limit. Other file system errors pass through. */
+/** Throws ClusterError E_NO_DOCKER if the file is too large. File system errors pass through. */
 export function readDockerCliFile(file: string): string {
   try {
     return readLimitedSync(file, fileBytesMax).toString('utf8');

@@ -1,6 +1,5 @@
-// Lists the endpoints at which to look for a Docker daemon, following the rules of the Docker CLI.
-// If the user selected a host or context, only that one is tried. Otherwise the default sockets are
-// tried.
+// Lists the endpoints at which to look for a Docker daemon. As in the Docker CLI, a selected host
+// or context replaces the default sockets.
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -26,10 +25,7 @@ export type EngineSettings = Readonly<Record<string, string>>;
 const supportedAddressPattern = /^(unix:\/\/\/|tcp:\/\/[^/]|http:\/\/[^/])/;
 const supportedSchemesMessage = 'only unix:// and tcp:// are supported';
 
-/**
- * Returns the endpoints to try, in order. Throws ClusterError E_NO_DOCKER if the selected host or
- * context is unusable.
- */
+/** Throws ClusterError E_NO_DOCKER if the selected host or context is unusable. */
 export function candidateEndpoints(
   environment: Environment,
   home: string = homeDirectory(),
@@ -55,10 +51,7 @@ export function candidateEndpoints(
   return sockets.map((socket) => ({ ...socket, settings }));
 }
 
-/**
- * Returns the connection settings in `environment`, or `undefined` if there are none. TLS settings
- * apply only to TCP addresses.
- */
+/** Returns `undefined` if there are no settings. TLS settings apply only to TCP addresses. */
 function readSettings(
   environment: Environment,
   address: string,
@@ -134,10 +127,7 @@ function readContextEndpoint(file: string, reject: (reason: string) => never): C
   }
 }
 
-/**
- * Returns the name of the context selected in config.json. Like Docker, it ignores a file that it
- * cannot read or parse.
- */
+/** Like Docker, ignores a config.json that cannot be read or parsed. */
 function readCurrentContext(configDir: string): string | undefined {
   try {
     const text = readDockerCliFile(join(configDir, 'config.json'));

@@ -20,7 +20,7 @@ import type { EngineEndpoint, EngineSettings } from './endpoints.js';
 
 export type Engine = {
   readonly docker: Docker;
-  /** The address that was connected to, such as unix:///var/run/docker.sock or tcp://HOST:PORT. */
+  /** For example, unix:///var/run/docker.sock or tcp://HOST:PORT. */
   readonly address: string;
   /** The TLS and API version settings needed to reconnect to `address`, or `undefined` if there are none. */
   readonly settings?: EngineSettings | undefined;
@@ -38,17 +38,15 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 type FailedAttempt = EngineEndpoint & { readonly error: Error };
 
-/** The remedy suggested to users who have no usable Docker daemon. */
 export const processRuntimeRemedy = 'corral up --runtime process  # does not need Docker';
 
-/** The oldest API version that Corral supports. It is the first with private cgroup namespaces (Docker 20.10). */
+/** The first version with private cgroup namespaces (Docker 20.10). */
 const apiVersionMin = '1.41';
 const connectTimeoutMs = 5_000;
 
 /**
- * Connects to a Docker daemon. Like the Docker CLI, it tries only DOCKER_HOST or the selected
- * context if there is one. Otherwise it tries the default socket and then the rootless socket.
- * Throws ClusterError E_NO_DOCKER, E_DOCKER_PERMISSION or E_DOCKER_OLD.
+ * Connects to the first of `candidateEndpoints` that responds. Throws ClusterError E_NO_DOCKER,
+ * E_DOCKER_PERMISSION or E_DOCKER_OLD.
  */
 export async function connectEngine(environment: Environment): Promise<Engine> {
   const endpoints = candidateEndpoints(environment);
@@ -64,10 +62,7 @@ export async function connectEngine(environment: Environment): Promise<Engine> {
   throw createConnectError(attempts, environment);
 }
 
-/**
- * Like `connectEngine`, but returns the ClusterError instead of throwing it. Used by
- * `--runtime auto`, `ls` and `gc`.
- */
+/** Like `connectEngine`, but returns the ClusterError instead of throwing it. */
 export async function findEngine(
   environment: Environment,
 ): Promise<
@@ -82,13 +77,12 @@ export async function findEngine(
   }
 }
 
-/** Returns the HTTP status of a Docker API error, such as 404 or 409, or `undefined` if there was no response. */
+/** Returns the HTTP status of a Docker API error, or `undefined` if there was no response. */
 export function engineStatusCode(error: unknown): number | undefined {
   const status = (error as { readonly statusCode?: unknown } | null)?.statusCode;
   return typeof status === 'number' ? status : undefined;
 }
 
-/** Returns the Docker daemon's error message without dockerode's prefix. */
 export function engineErrorMessage(error: unknown): string {
   const { json } = (error ?? {}) as { readonly json?: { readonly message?: string } };
   // The error of a streamed response has no `json`, so strip dockerode's "(HTTP code ...)" prefix
@@ -143,8 +137,8 @@ function checkMinVersion(address: string, { version, apiVersion }: EngineVersion
 }
 
 /**
- * Checks that the daemon and Corral support the version in DOCKER_API_VERSION. Without this check,
- * the daemon would reject every later request with a message that does not mention the variable.
+ * With an unsupported DOCKER_API_VERSION, the daemon would reject every later request with a
+ * message that does not mention the variable.
  */
 function checkRequestedApiVersion(
   requested: string,
@@ -175,7 +169,7 @@ function isLocalAddress(address: string): boolean {
   return /^(127\.\d+\.\d+\.\d+|localhost|\[::1\])$/.test(new URL(address).hostname);
 }
 
-/** Returns dockerode options with every field set, because dockerode fills in missing ones from DOCKER_HOST. */
+/** Sets unused options to '', because dockerode fills in missing ones from DOCKER_HOST. */
 function connectionOptions(address: string, settings: EngineSettings = {}): Docker.DockerOptions {
   const defaults = { protocol: 'http', ca: '', cert: '', key: '', pathPrefix: '' } as const;
   if (address.startsWith('unix://')) {
@@ -251,7 +245,6 @@ function describeOwner(path: string): string {
   return `owner ${uid}:${gid}, mode 0${(mode & 0o777).toString(8)}`;
 }
 
-/** Compares versions such as 1.41 numerically, so that 1.9 is older than 1.41. */
 function compareVersions(a: string, b: string): number {
   const [partsA, partsB] = [a, b].map((text) => text.split('.').map(Number));
   for (let i = 0; i < 2; i += 1) {

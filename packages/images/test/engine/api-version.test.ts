@@ -1,5 +1,4 @@
-// Tests that DOCKER_API_VERSION is checked against the versions that the daemon supports before it
-// is used.
+// Tests that DOCKER_API_VERSION is validated against the versions that the daemon supports.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -11,8 +10,8 @@ const docker29 = { Version: '29.0.0', ApiVersion: '1.52', MinAPIVersion: '1.44' 
 const podman = { Version: '4.3.1', ApiVersion: '1.41', Components: [{ Name: 'Podman Engine' }] };
 
 /**
- * Starts a fake engine on a Unix socket and returns its address. Unlike Podman, Docker identifies
- * itself in the Server header of each response.
+ * Returns the engine's address. Unlike Podman, Docker identifies itself in the `Server` header of
+ * each response.
  */
 async function startFakeEngine(
   version: typeof docker29 | typeof podman,

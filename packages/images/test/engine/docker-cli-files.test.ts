@@ -8,10 +8,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { connectEngine } from '../../src/engine/engine.js';
 import { candidateEndpoints } from '../../src/engine/endpoints.js';
 
-/**
- * Creates a directory with a sparse file that is one byte too large. Returns the directory and the
- * expected error message.
- */
+/** Creates a sparse file that is one byte over the limit. Returns its directory and the expected error message. */
 function createOversizedFile(name: string) {
   const dir = mkdtempSync(join(tmpdir(), 'corral-docker-files-'));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));

@@ -1,4 +1,4 @@
-// Tests where a Docker daemon is looked for, and the errors for one that cannot be used.
+// Tests how a Docker daemon is located, and the errors when it cannot be used.
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -20,7 +20,7 @@ function createTempDir(): string {
   return dir;
 }
 
-/** Returns a handler that serves `responses` by URL suffix, such as "/version", and records the requested URLs. */
+/** Serves `responses` by URL suffix, such as "/version", and records the requested URLs. */
 function createHandler(
   responses: Record<string, unknown>,
   requests: string[] = [],
@@ -33,7 +33,6 @@ function createHandler(
   };
 }
 
-/** Starts a fake Docker daemon on a Unix socket and returns its address. */
 async function startFakeEngine(
   responses: Record<string, unknown>,
   requests?: string[],
@@ -49,8 +48,8 @@ async function startFakeEngine(
 }
 
 /**
- * Starts a fake Docker daemon that requires TLS and a client certificate. Returns the environment
- * variables with its address and certificates.
+ * The daemon requires a client certificate. Returns the environment variables with its address and
+ * certificates.
  */
 async function startTlsEngine(responses: Record<string, unknown>): Promise<Record<string, string>> {
   const certDir = createTempDir();
@@ -80,7 +79,7 @@ async function startTlsEngine(responses: Record<string, unknown>): Promise<Recor
   return { DOCKER_HOST: `tcp://127.0.0.1:${port}`, DOCKER_CERT_PATH: certDir };
 }
 
-/** Creates a home directory with a Docker context named "far". */
+/** The context is named `far`. */
 function createHomeWithContext(host = 'unix:///far.sock'): string {
   const home = createTempDir();
   const id = createHash('sha256').update('far').digest('hex');
@@ -287,8 +286,8 @@ describe('connecting to a Docker daemon', () => {
 });
 
 /**
- * Runs `script` in Node and returns its output. If the tests run as root, it runs as the user
- * nobody, so that file permissions apply.
+ * If the tests run as root, runs `script` as the user `nobody`, so that file permissions apply.
+ * Returns its output.
  */
 function runAsNobody(script: string): string {
   const args = ['--input-type=module', '-e', script];

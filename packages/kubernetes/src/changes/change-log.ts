@@ -21,7 +21,7 @@ export class ChangeLog {
     this.#store = store;
   }
 
-  /** Starts a new recording of the API server whose etcd keys start with `prefix`. */
+  /** Starts recording the API server whose etcd keys start with `prefix`, and discards any previous recording. */
   async start(prefix: string): Promise<void> {
     this.close();
     const { revision } = await this.#store.list(markerKey);
@@ -43,7 +43,7 @@ export class ChangeLog {
     (await this.#catchUp())?.exclude(prefix);
   }
 
-  /** Marks the recording as incomplete, because the run has a server whose objects cannot be observed. */
+  /** Marks the recording as incomplete. Used when the run has a server whose objects cannot be observed. */
   invalidate(): void {
     this.#run?.recording.invalidate();
   }

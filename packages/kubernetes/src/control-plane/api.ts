@@ -26,10 +26,9 @@ export type ApiWatchEvent = {
 };
 type Method = 'GET' | 'POST' | 'PATCH' | 'DELETE';
 
-/** The user that this client acts as when it authenticates with the front proxy certificate instead of a token. */
+/** The user name that the client sends when it authenticates with the front proxy certificate. */
 export const testbedUser = 'corral-testbed';
 
-/** An error response from the API server, with its HTTP status. */
 export class KubernetesApiError extends Error {
   readonly status: number;
 
@@ -66,12 +65,11 @@ export class KubernetesApi {
     });
   }
 
-  /** Sends a request and parses the JSON response. Throws `KubernetesApiError` for a status of 400 or above. */
+  /** Parses the response as JSON. Throws `KubernetesApiError` for a status of 400 or above. */
   async ask<T = KubernetesObject>(method: Method, path: string, body?: unknown): Promise<T> {
     return JSON.parse(await this.askForText(method, path, body)) as T;
   }
 
-  /** Like `ask`, but returns the response body as text. */
   async askForText(method: Method, path: string, body?: unknown): Promise<string> {
     const response = await this.#send(method, path, { body });
     let text = '';
@@ -172,7 +170,7 @@ export class KubernetesApi {
   }
 }
 
-/** Returns the message of a Status object, or `text` itself if it is not JSON. */
+/** `text` is a Kubernetes Status object. If it is not JSON, it is returned unchanged. */
 function extractMessage(text: string): string {
   try {
     return String((JSON.parse(text) as { message?: unknown }).message);

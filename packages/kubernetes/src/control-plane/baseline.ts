@@ -12,10 +12,7 @@ import { isHeartbeatLease, mainServerPrefix } from '../changes/stored-objects.js
  */
 const [operationsMax, bytesMax] = [128, 512 * 1024];
 
-/**
- * The maximum number of restore rounds. One is not enough, because a controller recreates a deleted
- * object until its owner is deleted too.
- */
+/** One round is not enough, because a controller recreates a deleted object until its owner is deleted too. */
 const roundsMax = 25;
 const reportedKeysMax = 5;
 

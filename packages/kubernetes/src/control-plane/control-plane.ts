@@ -24,9 +24,7 @@ export type ControlPlaneOptions = {
   readonly etcdServers: readonly string[];
   /** The directory for certificates and logs. It is created if necessary. */
   readonly folder: string;
-  /** Additional flags for the API server. */
   readonly flags?: Flags;
-  /** Aborts the startup. */
   readonly signal?: AbortSignal;
 };
 
@@ -50,7 +48,10 @@ export class ControlPlane implements AsyncDisposable {
     this.api = new KubernetesApi({ url: `https://127.0.0.1:${port}`, token, ca });
   }
 
-  /** Resolves when the API server is ready and, with controllers, when pods can run. Throws `ClusterError`. */
+  /**
+   * Resolves when the API server is ready and, if controllers were requested, pods can run. Throws
+   * `ClusterError`.
+   */
   static async start(options: ControlPlaneOptions): Promise<ControlPlane> {
     const controlPlane = new ControlPlane(options, await findFreePort());
     try {
@@ -151,8 +152,7 @@ export class ControlPlane implements AsyncDisposable {
       ...commonFlags,
       'service-account-private-key-file': accountsKey,
       'root-ca-file': this.secrets.caFile,
-      // The controller manager creates this directory at startup. Override the default, which is a
-      // system path.
+      // The default is a system path, which the controller manager would try to create at startup.
       'flex-volume-plugin-dir': join(this.#options.folder, 'volume-plugins'),
     });
     this.#spawn(controllers.scheduler, commonFlags);

@@ -58,7 +58,6 @@ async function markRunning(
   await api.ask('PATCH', `${getPodPath(pod)}/status`, { status });
 }
 
-/** Completes the deletion of a terminating pod, as its kubelet would. */
 async function finishDeletion(api: KubernetesApi, pod: KubernetesObject): Promise<void> {
   await api.ask('DELETE', getPodPath(pod), { gracePeriodSeconds: 0 });
 }

@@ -6,17 +6,14 @@ import { issueCertificates, systemClock } from '@corral/kit';
 import type { Certificate } from '@corral/kit';
 import { frontProxyFlags } from '@corral/witness/kubernetes';
 
-/**
- * The users that get tokens. All are administrators, and separate names only show who sent a
- * request in the audit log.
- */
+/** All users are administrators. Their names serve only to show who sent a request in the audit log. */
 const users = ['admin', 'operator', 'test'] as const;
 type User = (typeof users)[number];
 
 export class Secrets {
   readonly #dir: string;
   readonly #tokens = new Map(users.map((user) => [user, randomUUID()]));
-  /** The CA certificate in PEM format. */
+  /** In PEM format. */
   readonly ca: string;
   readonly caFile: string;
   readonly server: Certificate;
@@ -25,7 +22,6 @@ export class Secrets {
   /** The flags that make an API server use these certificates and trust the fault proxy. */
   readonly servingFlags: Readonly<Record<string, string>>;
 
-  /** Creates `dir`, and writes the certificates to it. */
   constructor(dir: string) {
     this.#dir = dir;
     mkdirSync(dir, { recursive: true, mode: 0o700 });
@@ -64,10 +60,7 @@ export class Secrets {
     );
   }
 
-  /**
-   * Writes a kubeconfig for `user`, and returns its path. The file is JSON, which is valid YAML and
-   * can be parsed without a YAML library.
-   */
+  /** Returns the file's path. The file is JSON, which is valid YAML and can be parsed without a YAML library. */
   writeKubeconfig(user: User, url: string): string {
     const authority = Buffer.from(this.ca).toString('base64');
     const config = {

@@ -14,7 +14,7 @@ export function removeFlags(args: readonly string[], names: readonly string[]): 
 
 export type Flag = { readonly name: string; readonly value: string | undefined };
 
-/** Returns the flags in order, or undefined if an argument is neither a long flag nor a flag's value. */
+/** Returns undefined if an argument is not a long flag, `-v` or a flag's value. */
 export function parseFlags(args: readonly string[]): readonly Flag[] | undefined {
   const flags: { name: string; value: string | undefined }[] = [];
   for (const arg of args.filter((arg) => arg !== '')) {

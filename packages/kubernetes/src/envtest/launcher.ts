@@ -35,8 +35,8 @@ export type LauncherOptions = {
 };
 
 /**
- * An etcd that envtest has started. Its Kubernetes objects live in Corral's store, but for the
- * lifetime of this etcd, so they survive API server restarts.
+ * An etcd that envtest has started. Its Kubernetes objects are kept in Corral's store for as long
+ * as this etcd runs, so they survive API server restarts.
  */
 type EtcdInstance = {
   readonly urls: readonly string[];
@@ -63,7 +63,6 @@ export class EnvtestLauncher {
     this.#options = options;
   }
 
-  /** Called at the start of each run of a search. */
   startRun({ reusesServers }: { readonly reusesServers: boolean }): void {
     this.#run = { reusesServers, hasReusedServer: false };
   }

@@ -3,6 +3,7 @@
 export type ShimRequest = {
   readonly secret: string;
   readonly program: string;
+  /** The command-line arguments. */
   readonly words: readonly string[];
   readonly cwd: string;
   /** The shim's environment variables that configure Kubernetes. */

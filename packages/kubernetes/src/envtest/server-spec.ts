@@ -23,7 +23,7 @@ const replacedFlagPattern =
 const inputFileFlagPattern =
   /-file$|-manifest$|^kubelet-(certificate-authority|client-(certificate|key))$/;
 
-/** Returns the spec of a pooled server that can satisfy this request, or undefined if it needs a new server. */
+/** Returns undefined if the request cannot use a pooled server. */
 export function toServerSpec({ words: args, cwd, variables }: ShimRequest): ServerSpec | undefined {
   const allFlags = parseFlags(args);
   if (allFlags === undefined || allFlags.some(rulesOutReuse)) return undefined;

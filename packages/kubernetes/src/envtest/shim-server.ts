@@ -56,7 +56,7 @@ export class ShimServer {
     };
   }
 
-  /** Caches the `--help` output of both programs, which envtest reads before every start. */
+  /** envtest reads the `--help` output of both programs before every start. */
   async cacheHelp(): Promise<void> {
     const cache = async (file: string): Promise<void> => {
       const { stdout, stderr } = await promisify(execFile)(file, ['--help']);
@@ -66,7 +66,6 @@ export class ShimServer {
     await Promise.allSettled(shimNames.map((name) => cache(join(this.#options.dir, name))));
   }
 
-  /** Stops the shims that tests have left running. */
   stopAll(): void {
     for (const socket of this.#sockets) socket.destroy();
   }

@@ -14,10 +14,7 @@ type Crd = {
 
 const [recentMs, backdatedMs] = [5_000, 60_000];
 
-/**
- * Watches the CRDs under `prefix`, and backdates each newly established one that `shouldBackdate`
- * accepts. Runs until `signal` aborts.
- */
+/** Backdates each newly established CRD under `prefix` that `shouldBackdate` accepts, until `signal` aborts. */
 export async function backdateCrds(
   store: Etcd3Client,
   prefix: string,

@@ -22,7 +22,7 @@ const admissionPolicyPattern = /^(validating|mutating)admissionpolic/;
 const policyRefreshMs = 1_200;
 const removalTimeoutMs = 10_000;
 
-/** Waits until the watch caches and discovery reflect the restored objects. */
+/** Covers both the watch caches and API discovery. */
 export async function waitForCaches(
   api: KubernetesApi,
   restored: readonly RestoredObject[],

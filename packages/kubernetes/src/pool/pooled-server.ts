@@ -26,7 +26,7 @@ import { backdateCrds } from './backdate-crds.js';
 import { findInitialCrdWrites, findInstalledCrds } from './installed-crds.js';
 
 export type ServerSpec = {
-  /** Identifies the server's configuration. Test runs with the same key can share a server. */
+  /** Test runs with the same key can share a server. */
   readonly key: string;
   /** If a flag names an input file, `content` holds that file's data. */
   readonly flags: readonly {
@@ -55,7 +55,6 @@ const initialObjectPaths = [
 
 export class PooledServer {
   readonly key: string;
-  /** The prefix of the server's keys in the store. */
   readonly prefix: string;
   /** The server's port on 127.0.0.1. It is set during `boot`. */
   port = 0;

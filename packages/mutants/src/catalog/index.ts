@@ -20,7 +20,7 @@ const unsorted = [
   v3Mutants,
 ].flat();
 
-/** All planted bugs, sorted by rule: R1, R2 and so on, then the S rules, then the V rules. */
+/** Sorted by rule: R1, R2 and so on, then the S rules, then the V rules. */
 export const mutants: readonly Mutant[] = unsorted.sort(
   (a, b) => ruleSortKey(a.rule) - ruleSortKey(b.rule),
 );

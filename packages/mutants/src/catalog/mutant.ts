@@ -19,7 +19,6 @@ export type Edit = {
 export type CheckerName = 'cluster' | 'core' | 'tests';
 
 export type Mutant = Edit & {
-  /** The mutant's name on the command line. */
   readonly name: string;
   /**
    * The rule in RULES.md that the bug breaks: R1-R31 for Raft and the server, S1-S17 for storage,

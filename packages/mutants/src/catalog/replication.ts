@@ -2,8 +2,8 @@
 import type { Edit, Mutant } from './mutant.js';
 
 /**
- * An extra edit that makes the leader back up a few entries further than necessary after a follower
- * rejects an append. It is slow but correct, and makes some planted bugs easier to trigger.
+ * Makes the leader back up a few entries further than necessary after a follower rejects an append.
+ * That is slow but correct, and makes some planted bugs easier to trigger.
  */
 const probeInSmallSteps: Edit = {
   file: 'raft/src/leader.ts',

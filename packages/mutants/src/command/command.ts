@@ -45,7 +45,7 @@ export async function runCommand(command: Command, context: CommandContext): Pro
   return uncaught.length > 0 ? exitCodes.survived : exitCodes.caught;
 }
 
-/** Runs the mutants, `jobs` at a time, and returns their verdicts in catalog order. */
+/** Runs `jobs` mutants at a time. The verdicts are in catalog order. */
 async function runMutants(
   { selected, jobs }: Command,
   options: RunOptions,

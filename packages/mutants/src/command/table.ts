@@ -8,7 +8,7 @@ const [startMarker, endMarker] = [
   '<!-- /kills -->',
 ];
 
-/** Returns the README with `verdicts` merged into its table, whose rows follow the order of `mutants`. */
+/** The rows of the updated table follow the order of `mutants`. */
 export async function updateTable(
   readme: string,
   verdicts: readonly Verdict[],
@@ -34,7 +34,7 @@ export async function updateTable(
   return code;
 }
 
-/** Returns the README's table rows by mutant name. */
+/** Keyed by mutant name. */
 export function parseRows(readme: string): Map<string, string> {
   const rows = readme
     .slice(readme.indexOf(startMarker), readme.indexOf(endMarker))

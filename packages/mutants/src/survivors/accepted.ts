@@ -20,7 +20,7 @@ export type AcceptedSurvivor = {
   readonly reason: string;
 };
 
-/** Parses the file of accepted survivors. Throws if a line has invalid indentation. */
+/** Throws if a line has invalid indentation. */
 export function readAccepted(path: string): readonly AcceptedSurvivor[] {
   const accepted: { key: string; file: string; reason: string }[] = [];
   let [file, line] = ['', ''];

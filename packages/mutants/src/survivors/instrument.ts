@@ -77,10 +77,7 @@ const loopPattern = /^(While|DoWhile|For|ForOf)Statement$/;
 /** Log calls are not mutated, because no test should depend on them. */
 const logMethodPattern = /^(debug|info|warn|error|log)$/;
 
-/**
- * Returns the mutations of a source file and its instrumented code. IDs are assigned from
- * `firstId`, which must be positive, because ID 0 means no mutation.
- */
+/** Mutation IDs start at `firstId`, which must be positive, because ID 0 means no mutation. */
 export function instrument(text: string, firstId: number): InstrumentedSource {
   const { program, errors } = parseSync('source.ts', text);
   if (errors[0] !== undefined) throw new Error(errors[0].message);
@@ -206,10 +203,7 @@ class Instrumenter {
     leave();
   }
 
-  /**
-   * Whether `child` is only used for a message, in a log call or an `invariant()` call. Such code
-   * is not mutated.
-   */
+  /** Whether `child` is part of a log call, or the message of an `invariant()` call. Such code is not mutated. */
   #isMessage(node: AstNode, child: AstNode): boolean {
     if (node.type !== 'CallExpression') return false;
     if (isInvariant(node)) return asNodes(node['arguments']).indexOf(child) > 0;
@@ -257,7 +251,6 @@ class Instrumenter {
     if (context === 'value' && this.#mayBeNumberOrBoolean(node)) this.#mutateValue(node);
   }
 
-  /** Returns the source texts that can replace an expression. */
   #listReplacements(node: AstNode, context: NodeContext): readonly string[] {
     const replacements: string[] = [];
     const { type } = node;
@@ -377,7 +370,7 @@ class Instrumenter {
   }
 }
 
-/** Returns the `NodeContext` of each child of `node`. Children that are not listed have the context `other`. */
+/** Children that are not listed have the context `other`. */
 function getChildContexts(
   node: AstNode,
   context: NodeContext,

@@ -1,10 +1,9 @@
 // The runtime that instrumented code calls to find out which mutation is active. It also records
 // which mutations a test reaches, and stops a test that exceeds its step limit.
 
-/** Thrown from instrumented code when a test exceeds its step limit. */
 export class StepLimitError extends Error {}
 
-/** Decides which mutation is active. Instrumented code reaches the instance through the global `$mutation`. */
+/** Instrumented code reaches the instance through the global `$mutation`. */
 export class MutationSwitch {
   /**
    * The ID of the active mutation. With 0, no mutation is active and coverage is recorded. With -1,
@@ -13,8 +12,8 @@ export class MutationSwitch {
   #activeId = -1;
   hitStepLimit = false;
   /**
-   * The IDs of the mutations that would have had an effect since `start()`. Each maps to whether it
-   * negates a boolean.
+   * The IDs of the mutations that would have had an effect since `start()`. The value is true for a
+   * mutation that negates a boolean.
    */
   readonly reached = new Map<number, boolean>();
   /** The number of loop iterations and mutation checks since `start`. */
@@ -109,7 +108,7 @@ export class MutationSwitch {
     }
   }
 
-  /** Counts one step. Throws if the test has exceeded its step limit. */
+  /** Throws if the test has exceeded its step limit. */
   step(): void {
     this.steps += 1;
     if (this.steps <= this.#stepLimit) return;

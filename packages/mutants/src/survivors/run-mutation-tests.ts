@@ -124,7 +124,7 @@ function omitKilled(
   );
 }
 
-/** Merges the results of the two coverage runs of each test. A test is reliable only if it passed both times. */
+/** A test is reliable only if it passed in both of its coverage runs. */
 function mergeRepetitions(lines: readonly TestCoverage[]): readonly TestCoverage[] {
   const tests = new Map<string, TestCoverage>();
   for (const line of lines) {
@@ -140,7 +140,6 @@ function planTest(test: TestCoverage, excluded: readonly { has(id: number): bool
   return { ms, steps, isOver: hitStepLimit, changes: mutationIds };
 }
 
-/** Returns one placeholder mutation for each line that no test reaches. */
 function findUnreachedLines(
   mutations: readonly FileMutation[],
   visited: ReadonlySet<number>,

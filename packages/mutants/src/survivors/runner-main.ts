@@ -82,7 +82,6 @@ export default class MutationRunner extends TestRunner {
   }
 
   onTaskFinished(): void {
-    // Deactivate the mutation before the test's cleanup hooks run.
     mutationSwitch.stop();
     writeFileSync(plan.awake, '');
   }

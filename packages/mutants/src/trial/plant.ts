@@ -38,7 +38,7 @@ export function assertPlantable(mutant: Mutant): void {
   }
 }
 
-/** Returns a source file's text with its edits applied, or undefined if no edit applies to the file. */
+/** Returns undefined if no edit applies to the file. */
 export function applyEdits(id: string, text: string, edits: readonly Edit[]): string | undefined {
   const file = relative(packagesDir, id).split(sep).join('/');
   const fileEdits = edits.filter((edit) => edit.file === file);

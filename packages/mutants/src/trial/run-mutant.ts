@@ -37,7 +37,7 @@ export type RunOptions = {
   readonly signal: AbortSignal;
 };
 
-/** Runs a mutant and returns its verdict. Throws a `PlantError` if the bug no longer matches the source. */
+/** Throws a `PlantError` if the bug no longer matches the source. */
 export async function runMutant(mutant: Mutant, options: RunOptions): Promise<Verdict> {
   assertPlantable(mutant);
   const check = mutant.judge === 'tests' ? checkWithTests : checkWithSeeds;
@@ -55,7 +55,7 @@ type CheckerResult = Omit<Verdict, 'mutant' | 'outcome' | 'found'> & {
   readonly invariant: string | undefined;
 };
 
-/** The result for a checker that did not finish, for example because the bug made it hang or run out of memory. */
+/** A checker may not finish because the bug made it hang or run out of memory, for example. */
 function toUnfinishedResult(error: unknown): CheckerResult {
   const message = errorMessage(error);
   return {
@@ -75,7 +75,6 @@ async function checkWithSeeds(mutant: Mutant, options: RunOptions): Promise<Chec
   return { invariant: failure?.invariant, message: failure?.message ?? '', seed, seeds, cpuMs };
 }
 
-/** Runs seeds of a simulation with `edits` applied. */
 export async function runSeeds(
   seedRun: {
     readonly checker: 'cluster' | 'core';
@@ -106,10 +105,7 @@ async function checkWithTests(mutant: Mutant, options: RunOptions): Promise<Chec
   return { invariant, message: '', seed: undefined, seeds: undefined, cpuMs };
 }
 
-/**
- * Runs a test file with `edits` applied. `file` is relative to packages/, and `names` optionally
- * selects tests by title.
- */
+/** `file` is relative to packages/, and `names` optionally selects tests by title. */
 export async function runTests(
   { file, names = '' }: { readonly file: string; readonly names?: string },
   edits: readonly Edit[],
@@ -120,7 +116,7 @@ export async function runTests(
   return (await runChecker(args, options)) as TestResult;
 }
 
-/** Runs a checker process, and returns the JSON on the last line of its output. */
+/** Returns the JSON on the last line of the checker's output. */
 function runChecker(
   command: readonly string[],
   { budgetSeconds, signal }: RunOptions,

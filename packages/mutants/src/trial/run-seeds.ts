@@ -14,7 +14,7 @@ export type SeedRunner = (
 ) => Failure | undefined | Promise<Failure | undefined>;
 
 export type SeedResult = {
-  /** The first seed that failed, or undefined if none did. */
+  /** The first seed that failed. */
   readonly seed?: number;
   readonly failure?: Failure;
   /** The number of seeds that were run. */

@@ -29,7 +29,6 @@ export class DurabilityTracker implements DurableLog {
   #snapshotIndex = 0;
   #inFlight: SaveBatch[] = [];
 
-  /** Resets the tracker to the state that a starting member has recovered. */
   reset({ hardState, entries, snapshot }: RecoveredState): void {
     this.hardState = hardState;
     this.#terms = [];
@@ -64,7 +63,6 @@ export class DurabilityTracker implements DurableLog {
     return tails;
   }
 
-  /** Wraps `storage` so that its writes are tracked. */
   wrap(storage: Storage): Storage {
     return {
       save: async (batch) => {

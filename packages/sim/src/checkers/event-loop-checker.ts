@@ -6,8 +6,8 @@ import type { CheckResults } from '@corral/raft/testing';
 import type { SimProcess } from '../time/process.js';
 
 /**
- * The most key versions that a member may process in one event-loop iteration. Long operations
- * yield after 5,000, and the rest is a margin for short ones.
+ * The limit per event-loop iteration. Long operations yield after 5,000 steps, and the rest is a
+ * margin for short ones.
  */
 const stepsMax = 12_000;
 /** The limit on response bytes per iteration. Long responses are sent in chunks. */
@@ -24,14 +24,13 @@ export class EventLoopChecker implements Disposable {
   }
 
   /**
-   * Resets the step count. Call it before each iteration, and after a checker has read the stores,
-   * so that those reads do not count.
+   * Call this before each iteration, and after a checker has read the stores, so that those reads
+   * do not count as steps.
    */
   reset(): void {
     this.#steps = 0;
   }
 
-  /** Checks the work done in the event-loop iteration that a member has just finished. */
   checkIteration(host: string, process: SimProcess): void {
     const steps = this.#steps;
     const bytes = process.responseBytes;

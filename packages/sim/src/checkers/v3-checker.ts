@@ -105,10 +105,7 @@ export class V3Checker {
     this.#hashByRevision.set(store.revision, hash);
   }
 
-  /**
-   * Checks a response against the model. `observedRevision` is the highest revision that any client
-   * had seen when the request was sent.
-   */
+  /** `observedRevision` is the highest revision that any client had seen when the request was sent. */
   checkResponse(
     clientName: string,
     observedRevision: number,

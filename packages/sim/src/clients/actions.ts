@@ -19,7 +19,7 @@ const notAppliedCodes: ReadonlySet<string> = new Set([
   'E_DISK_FULL',
 ]);
 
-/** Builds the v2 request for an action. The simulation's keys and values need no URL escaping. */
+/** The simulation's keys and values need no URL escaping. */
 export function toHttpRequest(key: string, action: Action): HttpRequest {
   const path = `/v2/keys/${key}`;
   const condition = toConditionQuery(action);

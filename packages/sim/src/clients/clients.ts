@@ -26,7 +26,6 @@ export class Clients {
     this.#prng = sim.prng.fork('clients');
   }
 
-  /** The number of requests that are waiting for a response. */
   get pending(): number {
     return this.#pending;
   }
@@ -36,7 +35,6 @@ export class Clients {
     for (let i = 0; i < options.clients; i += 1) this.#runClient(prng.fork(`client ${i}`));
   }
 
-  /** Stops the clients from sending new requests. */
   stop(): void {
     this.#stopped = true;
   }
@@ -116,8 +114,8 @@ export class Clients {
       action,
       observedIndex: this.#checker.observedIndex,
     };
-    // Non-quorum reads from one member must not go back in time, except when its `readEpoch`
-    // changes. So the history checker sees each epoch as a separate node.
+    // Non-quorum reads from one member must not go back in time, unless its `readEpoch` changes.
+    // The history checker therefore treats each epoch as a separate node.
     const node = machine === undefined ? 'none' : `${machine.host} ${machine.readEpoch}`;
     this.#pending += 1;
     roundTrip<Outcome>(

@@ -72,7 +72,7 @@ export class LargeDirectoryClient {
     });
   }
 
-  /** Sends a request to a random member. Returns undefined if there was no response. */
+  /** Returns undefined if there was no response. */
   async #send(httpRequest: HttpRequest): Promise<TextResponse | undefined> {
     const machine = this.#sim.machines[this.#prng.below(this.#sim.machines.length)];
     this.#pending += 1;

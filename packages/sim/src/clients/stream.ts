@@ -6,7 +6,6 @@ import { request } from '../network/http.js';
 import type { HttpResponseHead, HttpRequest } from '../network/http.js';
 
 export type StreamHandler = {
-  /** Builds the request for the next connection. */
   readonly buildRequest: () => HttpRequest;
   readonly onText: (text: string) => void;
   /** Called when the server ends the response. */
@@ -16,7 +15,6 @@ export type StreamHandler = {
 const retryMs = 100;
 const connectionLifetimeMaxMs = 8_000;
 
-/** Keeps reconnecting until the simulation ends. */
 export function streamForever(sim: SimContext, prng: Prng, handler: StreamHandler): void {
   const { network, loop, machines } = sim;
   const { process, app } = machines[prng.below(machines.length)] ?? {};
@@ -51,7 +49,6 @@ export function streamForever(sim: SimContext, prng: Prng, handler: StreamHandle
           finish();
         }),
     });
-    // The client also disconnects at a random time.
     sim.schedule(connectionLifetimeMaxMs * prng.next(), () => {
       if (!isFinished) abort();
       finish();

@@ -49,7 +49,7 @@ export class Watcher {
     });
   }
 
-  /** The index of the next event that this watcher has yet to receive, or undefined if it is up to date. */
+  /** Undefined if this watcher has received all events. */
   get missingIndex(): number | undefined {
     return this.#checker.nextUserEvent(this.#nextIndex);
   }

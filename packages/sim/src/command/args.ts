@@ -65,7 +65,7 @@ Options for all commands:
 Exit codes: 0 no violation, 2 invalid arguments, 9 an invariant was violated, 10 a bug in the simulator.
 `;
 
-/** Parses the arguments. `defaultSeed` is the first seed if they do not specify one. */
+/** `defaultSeed` is the first seed if the arguments do not specify one. */
 export function parseCommand(args: readonly string[], defaultSeed: number): ParseResult {
   try {
     return parse(args, defaultSeed);

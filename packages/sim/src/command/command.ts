@@ -24,7 +24,7 @@ export const exitCode = { ok: 0, violation: 9, simulatorBug: 10 } as const;
 
 const failuresMax = 10;
 
-/** Runs the command and returns the exit code. */
+/** Returns the exit code. */
 export async function runCommand(command: Command, context: CommandContext): Promise<number> {
   if (command.kind === 'scale') return runScale(command, context);
   if (command.kind !== 'seeds') return runDiskCheck(command, context);
@@ -41,7 +41,6 @@ export async function runCommand(command: Command, context: CommandContext): Pro
   return isSimulatorBug ? exitCode.simulatorBug : exitCode.violation;
 }
 
-/** Prints the result along with the version of the code that it applies to. */
 function printResult(
   result: object,
   text: string,
@@ -126,7 +125,6 @@ async function shrinkFailure(
   out(`smallest: ${formatReproduceCommand(seed, { ...command, settings: smallest ?? {} })}\n`);
 }
 
-/** Returns the command line that replays a seed. */
 function formatReproduceCommand(seed: number, { profile: name, settings }: Command): string {
   const profileFlag = name === 'swarm' ? '' : ` --profile ${name}`;
   const settingsFlag =
@@ -148,7 +146,7 @@ function formatReport(total: Report, command: Command): string {
   return `${failures}${formatProgress(total)}\n${formatCounts(total)}`;
 }
 
-/** Formats how often each fault and event occurred. Fault kinds that never occurred are listed with 0. */
+/** Fault kinds that never occurred are listed with 0. */
 function formatCounts({ counts }: Report): string {
   const formatList = (names: readonly string[]): string =>
     names.map((name) => `${name.replace(/^fault /, '')} ${counts[name] ?? 0}`).join(', ');
@@ -157,10 +155,6 @@ function formatCounts({ counts }: Report): string {
   return `faults: ${formatList(faults)}\nevents: ${formatList(eventNames.sort())}\n`;
 }
 
-/**
- * Formats a failure with its seed, the violated invariant, the preceding events and the command
- * that reproduces it.
- */
 function formatFailure(failure: Failure, command: Command): string {
   return [
     `seed ${failure.seed} violated an invariant after ${(failure.at / 1000).toFixed(3)} simulated seconds`,

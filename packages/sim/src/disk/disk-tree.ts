@@ -9,7 +9,7 @@ const pageBytes = 4096;
 export const damageKinds = ['flip', 'zero', 'misdirect', 'swap', 'cut'] as const;
 export type DamageKind = (typeof damageKinds)[number];
 
-/** An undo record, which holds the bytes that a write replaced. */
+/** `before` holds the bytes that a write replaced. */
 type UndoRecord = { readonly position: number; readonly length: number; readonly before: Buffer };
 
 export class FileNode {
@@ -67,7 +67,6 @@ export class FileNode {
     this.#size = Math.max(this.#size, end);
   }
 
-  /** Marks the first `count` unsynced writes as durable. */
   markSynced(count: number): void {
     const written = this.#unsynced.splice(0, count);
     this.#lastWriteOffset = written.at(-1)?.position ?? this.#lastWriteOffset;
@@ -179,7 +178,7 @@ function listPages(position: number, length: number): number[] {
 
 export type DiskNode = FileNode | DirectoryNode;
 
-/** Undoes one unsynced directory change. It lists each affected name with the node that it referred to before. */
+/** Each name that an unsynced directory change affected, with the node that the name referred to before. */
 type DirectoryUndoRecord = readonly (readonly [string, DiskNode | undefined])[];
 
 export class DirectoryNode {

@@ -70,7 +70,6 @@ export class SimDisk {
     };
   }
 
-  /** Removes all disk faults. */
   heal(): void {
     this.slowMs = 0;
     this.freeBytes = undefined;
@@ -86,7 +85,7 @@ export class SimDisk {
     return `${file.damage(prng, kind)} in ${path}`;
   }
 
-  /** Copies the disk, including its unsynced state, so that the copy can be crashed and recovered separately. */
+  /** Includes the unsynced state, so that the copy can be crashed and recovered separately. */
   copy(prng: Prng): SimDisk {
     const copied = new SimDisk(prng, this.#config);
     copied.#root = this.#root.copy();
@@ -109,7 +108,6 @@ export class SimDisk {
     return current;
   }
 
-  /** Returns the paths of all files below `path`. */
   files(path: string): string[] {
     const node = this.node(path);
     if (node?.kind === 'file') return [path];

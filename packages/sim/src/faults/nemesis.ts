@@ -9,7 +9,6 @@ import type { Operator } from './operator.js';
 /** The parts of the simulation that faults act on, in addition to the machines and the network. */
 interface NemesisContext extends SimContext {
   readonly operator: Operator;
-  /** Shifts a machine's wall clock by `deltaMs`. */
   stepClock(machine: Machine, deltaMs: number): void;
 }
 
@@ -169,8 +168,8 @@ export class Nemesis {
     this.#sim.log(`${machine.host}: ${wiped ? 'disk wiped' : machine.disk.damage(prng)}`);
     if (wiped) machine.disk.wipe();
     machine.damaged = true;
-    // If its peers know a wiped member, it restarts under its old ID and they should reject it.
-    // Otherwise nobody could detect the data loss, so the operator replaces it.
+    // A wiped member that its peers know restarts under its old ID, and they should reject it. If
+    // they do not know it, they cannot detect the data loss, so the operator replaces it.
     machine.lostData ||= wiped && isKnownToPeers;
     machine.needsReplacement = wiped && !machine.lostData;
     return true;
@@ -216,7 +215,6 @@ export class Nemesis {
   }
 }
 
-/** Returns either the links from `target` to `others`, or the links from `others` to `target`. */
 function pickOneWayLinks(
   target: Machine,
   others: readonly Machine[],

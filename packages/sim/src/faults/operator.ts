@@ -21,7 +21,6 @@ export class Operator {
     this.#checker = checker;
   }
 
-  /** Starts the cluster's initial members. */
   boot(): void {
     const { machines, options } = this.#sim;
     const initialMachines = machines.slice(0, options.members);
@@ -105,7 +104,6 @@ export class Operator {
     );
   }
 
-  /** Starts a newly added member on `machine`. */
   #startMember(machine: Machine, { id }: Pick<Member, 'id'>, via: Machine): void {
     const members = via.backend?.members() ?? [];
     if (machine.memberSpec !== undefined || this.#startedIds.has(id)) return;

@@ -16,7 +16,6 @@ export type ResponseRecord = {
   readonly size: number;
 };
 
-/** The parts of the simulation that an etcd client on another machine needs. */
 export interface ClientContext extends SimContext {
   /** Called for each response that a member sends to such a client. */
   recordResponse(response: ResponseRecord): void;
@@ -94,7 +93,6 @@ export class SimClientTransport implements Transport {
   }
 }
 
-/** One request. It finishes with a response, a timeout, or an abort by the caller. */
 class PendingRequest {
   /** Whether a member may have received the request. */
   isSent = false;

@@ -1,5 +1,5 @@
-// Faults for the fleet profile. They hit the machines that run units, or make etcd unavailable for
-// longer than the machines' TTL.
+// Faults for the `fleet` profile. They hit the machines that run units, or make etcd unavailable
+// for longer than the machines' TTL.
 import type { Prng } from '@corral/kit';
 import type { Nemesis } from '../faults/nemesis.js';
 import type { SimContext, Machine } from '../machine/machine.js';
@@ -16,7 +16,6 @@ export type FleetFaultOptions = {
   /** The fault kinds to inject. If undefined, the seed picks some. */
   readonly kinds: readonly FleetFaultKind[] | undefined;
   readonly ttlMs: number;
-  /** Called just before each fault is injected. */
   readonly onFault: (kind: FleetFaultKind, machine: FleetMachine) => void;
 };
 

@@ -51,7 +51,6 @@ export class FleetMachine {
     this.#clock = randomClock(prng, sim.options.clockSpread);
   }
 
-  /** The units that are currently running on this machine. */
   get running(): ReadonlySet<string> {
     return this.#running;
   }
@@ -60,7 +59,6 @@ export class FleetMachine {
     return this.#units !== undefined;
   }
 
-  /** Powers the machine on and starts fleetd. */
   boot(): void {
     if (this.#units === undefined) {
       const units = new FakeUnits();

@@ -60,7 +60,6 @@ export class FleetWorkload {
     });
   }
 
-  /** Boots every machine that is down, and restarts every stopped fleetd. */
   heal(): void {
     for (const machine of this.#machines) machine.boot();
   }

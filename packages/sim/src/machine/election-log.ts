@@ -28,7 +28,7 @@ export class ElectionLog {
     this.#log = log;
   }
 
-  /** Records a vote request. Call it before the member processes the request. */
+  /** Call this before the member processes the request. */
   onVoteRequest(core: RaftNode, request: VoteRequest): void {
     const { vote, lastIndex } = core.status();
     const { term, role, leader, inLease, lastTerm } = core;
@@ -49,7 +49,6 @@ export class ElectionLog {
     );
   }
 
-  /** Logs the vote requests and vote responses that the member sends. */
   onSend(message: Message): void {
     if (message.kind === 'voteRequest') this.#logCampaign(message);
     if (message.kind !== 'voteReply') return;

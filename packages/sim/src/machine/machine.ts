@@ -59,11 +59,9 @@ export interface SimContext {
   machine(host: string): Machine;
   schedule(delayMs: number, run: () => void): void;
   sleep(ms: number): Promise<void>;
-  /** Starts a simulated process that uses the given machine clock. */
   spawn(clockState: ClockState): SimProcess;
   /** Returns a number that is unique within the simulation. */
   nextId(): number;
-  /** Adds a line to the event log. */
   log(text: string): void;
 }
 
@@ -138,7 +136,6 @@ export class Machine {
   app: App | undefined;
   /** The v3 state machine, if the member has v3 enabled. */
   v3: V3Machine | undefined;
-  /** Whether the member is serving clients. */
   serving = false;
   view: MemberView | undefined;
   core: RaftNode | undefined;
@@ -158,7 +155,6 @@ export class Machine {
   readEpoch = 0;
   /** Whether the last fault powered the machine off. Connections to it then time out instead of being refused. */
   isOff = false;
-  /** Whether a graceful shutdown is in progress. */
   stopping = false;
   /** When a message was last received from each other member. */
   readonly lastHeardAt = new Map<NodeId, number>();
@@ -209,8 +205,8 @@ export class Machine {
   }
 
   /**
-   * The result of connecting to this machine: the member's transport, `nobody` (connection refused)
-   * or `silent` (timeout).
+   * The result of connecting to this machine: the member's transport, `refused`, or `silent` (the
+   * attempt times out).
    */
   get listener(): SimTransport | 'nobody' | 'silent' {
     const { process } = this;
@@ -233,8 +229,8 @@ export class Machine {
   }
 
   /**
-   * Stops the member gracefully, as with SIGTERM. The member transfers leadership and finishes
-   * in-flight requests. Calls `onStopped` once it has exited.
+   * Stops the member gracefully, as with SIGTERM, and calls `onStopped` once it has exited. Does
+   * nothing if the member is not serving or is already stopping.
    */
   stop(onStopped: () => void): void {
     const { process } = this;
@@ -347,7 +343,6 @@ export class Machine {
     this.serving = true;
   }
 
-  /** Opens the member's data directory, creating it first if the disk is empty. */
   async #openDisk(process: SimProcess, spec: MemberSpec): ReturnType<typeof openMember> {
     const { segmentBytes, reserveBytes } = this.#sim.options;
     const dir: DataDirOptions = {
@@ -379,8 +374,8 @@ export class Machine {
     const recoveredLog = { ...recovered, snapshot: recovered.snapshot?.meta };
     if (this.#expectedTails !== undefined)
       checkRecoveredTail(verdicts, id, recoveredLog, this.#expectedTails);
-    // After a disk wipe, do not reset the checker's record of this member (`wouldStart`). A leader
-    // may still rely on the entries that it acknowledged before.
+    // After a disk wipe, use `wouldStart`, which keeps the checker's record of this member. A
+    // leader may still rely on the entries that the member acknowledged before.
     this.view = checkers.raft[this.lostData ? 'wouldStart' : 'started'](
       id,
       this.#durability,
@@ -412,7 +407,6 @@ export class Machine {
     return v3;
   }
 
-  /** Creates the member's peer transport, which passes every outgoing message to the checker. */
   #createTransport(member: {
     readonly process: SimProcess;
     readonly self: NodeId;

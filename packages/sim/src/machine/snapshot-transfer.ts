@@ -7,7 +7,6 @@ import type { Endpoint, Network, Socket } from '../network/network.js';
 const frameType = { chunk: 30, end: 31, stored: 32 } as const;
 const emptyPayload = Buffer.alloc(0);
 
-/** A process and its snapshot storage. */
 type SnapshotPeer = Pick<Endpoint, 'host' | 'process'> & { readonly snapshots: SnapshotFiles };
 
 /**
@@ -61,7 +60,6 @@ export function sendSnapshot(
         if (type === frameType.chunk) void file.enqueue((writer) => writer.write(payload));
         else finishFile();
       },
-      // Discard the file if the connection closed before the snapshot was complete.
       onClose: () => {
         if (!isComplete) file.abandon();
       },

@@ -30,8 +30,8 @@ export type TransportOptions = {
   readonly events: TransportEvents;
   readonly snapshots: SnapshotFiles;
   /**
-   * Returns the result of connecting to `host`: a member's transport, `nobody` (connection refused)
-   * or `silent` (timeout).
+   * Returns the result of connecting to `host`: a member's transport, `refused`, or `silent` (the
+   * attempt times out).
    */
   readonly listener: (host: string) => SimTransport | 'nobody' | 'silent';
   /** The timeout for a connection attempt. */
@@ -46,8 +46,8 @@ type Peer = {
   readonly id: NodeId;
   host: string | undefined;
   /**
-   * Whether this peer is known to have run before. The handshake tells the peer so, which lets it
-   * detect that it has lost its data.
+   * Whether this peer is known to have run before. The handshake passes this on to the peer, which
+   * can then detect that it has lost its data.
    */
   hasStarted: boolean;
   socket: Socket | undefined;

@@ -18,7 +18,6 @@ export type HttpResponseHead = {
   readonly headers: ReadonlyMap<string, string>;
 };
 
-/** Callbacks for each chunk of the response body, and for its end. */
 export type ResponseHandler = {
   readonly onChunk?: (text: string) => void;
   readonly onEnd: (head: HttpResponseHead, body: string) => void;
@@ -100,7 +99,6 @@ class FakeResponse extends EventEmitter {
     this.#handler.onEnd({ status: this.statusCode, headers: this.#headers }, this.#body);
   }
 
-  /** Closes the connection. */
   destroy(): void {
     if (this.destroyed) return;
     this.destroyed = true;
@@ -109,7 +107,7 @@ class FakeResponse extends EventEmitter {
   }
 }
 
-/** Dispatches a request to the app's handlers. Returns a function that aborts it from the client's side. */
+/** Returns a function that aborts the request from the client's side. */
 export function request(
   app: App,
   process: SimProcess,

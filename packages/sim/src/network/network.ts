@@ -28,7 +28,6 @@ const extraDelayMaxMs = 300;
  */
 const firstSnapshotFrameType = 30;
 
-/** A process at one end of a connection. */
 export type Endpoint = {
   readonly host: string;
   readonly process: SimProcess;
@@ -37,7 +36,6 @@ export type Endpoint = {
   readonly onClose: (closedByPeer: boolean) => void;
 };
 
-/** One side of a connection, through which its process sends and receives frames. */
 export class Socket {
   readonly endpoint: Endpoint;
   /** The socket at the other end. */
@@ -49,7 +47,6 @@ export class Socket {
   lastHeardAt = 0;
   /** Frames for this socket that a cut link is holding back. */
   readonly stalled: (readonly [number, Buffer])[] = [];
-  /** Whether the socket is being monitored for a timeout. */
   isMonitored = false;
 
   constructor(network: Network, endpoint: Endpoint) {
@@ -164,7 +161,7 @@ export class Network {
     }
   }
 
-  /** Handles the death of a process. If its machine is still up, the OS closes its connections. */
+  /** If the machine is still up, the OS closes the connections of the dead process. */
   onProcessExit(process: SimProcess, isMachineUp: boolean): void {
     for (const socket of this.#sockets) {
       if (socket.endpoint.process !== process) continue;
@@ -207,7 +204,6 @@ export class Network {
     this.#loop.scheduleAt(to.arrivesAt, arrive, to.endpoint.process);
   }
 
-  /** Notifies a socket that the other side has closed the connection. */
   notifyClosed(socket: Socket): void {
     if (socket.closed) return;
     if (!this.#canReach(socket)) {
@@ -311,7 +307,6 @@ export class Network {
   }
 }
 
-/** Returns the key of the link that carries frames to a socket. */
 function inboundLink({ endpoint, peer }: Socket): string {
   return `${peer.endpoint.host}>${endpoint.host}`;
 }

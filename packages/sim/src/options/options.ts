@@ -33,7 +33,7 @@ export type FaultKind = keyof typeof meanIntervalMs;
 export const faultKinds = Object.keys(meanIntervalMs) as readonly FaultKind[];
 
 /**
- * Faults of the fleet profile. They hit the machines that run units, or make etcd unavailable for
+ * Faults of the `fleet` profile. They hit the machines that run units, or make etcd unavailable for
  * longer than the machines' TTL.
  */
 export const fleetFaultKinds = [
@@ -163,8 +163,8 @@ export function drawOptions(prng: Prng): SimOptions {
     everyMs,
     skip: [],
   };
-  // These two settings were added later. Choosing them last keeps the other settings of existing
-  // seeds unchanged.
+  // `copiesOnWrite` and `failover` were added later. Choosing them last keeps the other settings of
+  // existing seeds unchanged.
   const disk = { ...options.disk, copiesOnWrite: chance(0.3) };
   return { ...options, disk, failover: chance(0.5) ? 'etcd' : 'quick' };
 }

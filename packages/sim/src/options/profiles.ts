@@ -39,7 +39,7 @@ const profiles = {
 export type ProfileName = keyof typeof profiles;
 export const profileNames = Object.keys(profiles) as readonly ProfileName[];
 
-/** Returns a function that applies a profile to a seed's settings, and then the overrides in `settings`. */
+/** The overrides in `settings` are applied after the profile. */
 export function profile(name: ProfileName, settings: Partial<SimOptions> = {}): OptionsTransform {
   return (base, prng) => {
     const options = { ...profiles[name](base, prng), ...settings };
@@ -58,7 +58,7 @@ function withDefaultAppendSize(options: SimOptions): SimOptions {
   return { ...options, raft: { ...options.raft, maxAppendBytes } };
 }
 
-/** Enables only the given faults, and removes the spare machines. */
+/** Also removes the spare machines. */
 function onlyFaults(...kinds: readonly FaultKind[]): (base: SimOptions) => SimOptions {
   const enabled = faultKinds.filter((kind) => kinds.includes(kind));
   const everyMs = Object.fromEntries(enabled.map((kind) => [kind, meanIntervalMs[kind]]));

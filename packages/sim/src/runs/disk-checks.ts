@@ -55,8 +55,8 @@ function createSimulation(seed: number): Simulation {
 }
 
 /**
- * Runs `operations` client requests, and tests a crash of member n2 at each of its disk operations.
- * Each crash is repeated `variants` times, losing different parts of the unsynced data.
+ * Runs `operations` client requests, and tests a crash of the member `n2` at each of its disk
+ * operations. Each crash is repeated `variants` times, losing different parts of the unsynced data.
  */
 export async function checkCrashPoints(options: {
   readonly seed: number;

@@ -67,7 +67,7 @@ export async function measureScale({ workers, members, seed }: ScaleOptions): Pr
   };
 }
 
-/** Computes the load between the seconds `from` and `to`. */
+/** `from` and `to` are in seconds. */
 function measureLoad(allResponses: readonly TimedResponse[], from: number, to: number): Load {
   const responses = allResponses.filter(({ second }) => second >= from && second < to);
   const mean = (sum: number): number => Math.round(sum / (to - from));
@@ -85,7 +85,6 @@ function measureLoad(allResponses: readonly TimedResponse[], from: number, to: n
   };
 }
 
-/** The settings of a healthy cluster without faults. */
 const faultFreeSettings = {
   spares: 0,
   faultyMs: endS * 1_000,
@@ -106,12 +105,10 @@ const faultFreeSettings = {
   leaseMs: 0,
 } as const satisfies Partial<SimOptions>;
 
-/** Returns fleet's default settings, without faults. */
 function defaultFleetOptions(machines: number): FleetOptions {
   return { machines, ttlMs: 30_000, engineIntervalMs: 2_000, isFencing: false, faults: [] };
 }
 
-/** Formats the report as a table that ends with a newline. */
 export function describeScale({
   workers,
   members,

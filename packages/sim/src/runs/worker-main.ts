@@ -6,5 +6,4 @@ import type { SeedBatch } from './pool.js';
 process.on('message', (batch: SeedBatch) => {
   void runBatch(batch).then((report) => process.send?.(report));
 });
-// Exit when the parent is gone.
 process.on('disconnect', () => process.exit(0));

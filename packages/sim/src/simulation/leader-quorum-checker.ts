@@ -13,7 +13,7 @@ export class LeaderQuorumChecker {
     this.#sim = sim;
   }
 
-  /** Checks all current leaders. Called periodically. */
+  /** Must be called periodically. */
   check(): void {
     const { machines, loop, options, verdicts } = this.#sim;
     const timeoutMs = electionTimeoutMs(options);

@@ -45,7 +45,6 @@ interface Workload {
   start(): void;
   /** Heals the workload's own faults. */
   heal?(): void;
-  /** Stops the workload's clients from sending new requests. */
   stop?(): void;
   /** Describes what has not yet recovered after the faults, or returns undefined if everything has. */
   findRecoveryProblem(): string | undefined;
@@ -124,7 +123,7 @@ export class Simulation implements MachineSupervisor {
     this.loop.afterEvent = (event) => this.#afterEvent(event);
   }
 
-  /** Runs both phases. Rejects with a `Violation` if an invariant is violated. */
+  /** Runs the fault phase and the recovery phase. Rejects with a `Violation` if an invariant is violated. */
   async run(): Promise<void> {
     using eventLoopChecker = new EventLoopChecker(this.verdicts);
     this.#eventLoopChecker = eventLoopChecker;
@@ -254,7 +253,6 @@ export class Simulation implements MachineSupervisor {
     this.schedule(restartMs, () => machine.start());
   }
 
-  /** Periodically repairs the membership and checks for isolated leaders. */
   #runMaintenance(): void {
     this.operator.repair();
     this.#leaderQuorumChecker.check();
@@ -330,7 +328,6 @@ export class Simulation implements MachineSupervisor {
     throw new Violation(invariant, `${verdict.key}: ${verdict.reason}\n${history}`);
   }
 
-  /** Describes what has not yet recovered, or returns undefined if everything has. */
   #findRecoveryProblem(isAcknowledged: () => boolean): string | undefined {
     let reason = this.#findStoreProblem(isAcknowledged);
     for (const workload of this.#workloads) reason ??= workload.findRecoveryProblem();
@@ -370,7 +367,6 @@ export class Simulation implements MachineSupervisor {
   }
 }
 
-/** Whether a server's fatal error reports a disk failure. */
 function isDiskFailure(error: unknown): boolean {
   return ['E_STORAGE_FAILED', 'EIO'].includes(systemErrorCode(error) ?? '');
 }

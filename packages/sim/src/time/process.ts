@@ -3,7 +3,6 @@ import { everyUsingTimer, sleepUsingTimer } from '@corral/kit';
 import type { Clock, Prng, Timer } from '@corral/kit';
 import type { EventKind, EventLoop, EventOwner, SimEvent } from './event-loop.js';
 
-/** The state of a machine's clock. */
 export type ClockState = {
   /** Local milliseconds per virtual millisecond. */
   rate: number;
@@ -11,7 +10,6 @@ export type ClockState = {
   offsetMs: number;
 };
 
-/** Returns a clock whose rate is chosen at random between `1 - spread` and `1 + spread`. */
 export function randomClock(prng: Prng, spread: number): ClockState {
   return { rate: 1 + spread * (2 * prng.next() - 1), offsetMs: 0 };
 }
@@ -59,7 +57,6 @@ export class SimProcess implements EventOwner, Clock {
     return false;
   }
 
-  /** Schedules an event for this process after `delayMs` of virtual time. */
   after(delayMs: number, run: () => void, kind: EventKind = 'input'): SimEvent {
     return this.#loop.scheduleAt(this.#loop.now + delayMs, run, this, kind);
   }
@@ -77,7 +74,7 @@ export class SimProcess implements EventOwner, Clock {
     for (const listener of this.#deathListeners) listener();
   }
 
-  /** Registers a listener for the death of the process, and returns a function that removes it. */
+  /** Returns a function that removes the listener. */
   onDeath(listener: () => void): () => void {
     this.#deathListeners.add(listener);
     return () => void this.#deathListeners.delete(listener);

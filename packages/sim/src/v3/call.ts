@@ -48,7 +48,7 @@ export function callV3<Request extends object, Response extends object>(
   });
 }
 
-/** Extracts the message from a response. Streaming calls wrap each message in a `result` field. */
+/** Streaming calls wrap each message in a `result` field. */
 function unwrapResult(text: string): string {
   const { result } = JSON.parse(text) as { result?: object };
   return result === undefined ? text : JSON.stringify(result);

@@ -21,7 +21,6 @@ export class V3Clients {
     this.#checker = checker;
   }
 
-  /** The number of calls that are waiting for a response. */
   get pending(): number {
     return this.#pending;
   }

@@ -13,7 +13,6 @@ const transactionPrefixes = ['a', 'b', 'c'];
 const pauseMs = 6_000;
 const leaseSeconds = 3;
 
-/** The lease field of a put request. */
 type LeaseField = { readonly lease?: bigint };
 
 export class LargeV3Client {
@@ -56,7 +55,6 @@ export class LargeV3Client {
   /** Removes all keys at once, by deleting the range, revoking their lease or letting it expire. */
   async #removeKeys({ lease }: LeaseField): Promise<void> {
     if (lease === undefined) await this.#delete();
-    // Revoke half of the leases, and let the others expire.
     else if (this.#prng.below(2) === 0) await this.#send(rpcs.leaseRevoke, { id: lease });
   }
 
@@ -95,7 +93,7 @@ export class LargeV3Client {
     });
   }
 
-  /** Sends a call to a random member. Returns undefined if it is rejected or gets no response. */
+  /** Returns undefined if the call is rejected or gets no response. */
   async #send<Request extends object, Response extends object>(
     rpc: Rpc<Request, Response>,
     message: Sparse<Request>,

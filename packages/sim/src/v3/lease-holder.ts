@@ -18,7 +18,6 @@ export class LeaseHolder {
   readonly #sim: SimContext;
   readonly #prng: Prng;
   readonly #name: string;
-  /** This client's leases, by key. */
   readonly #leases = new Map<string, HeldLease>();
   #keyCount = 0;
   #stopped = false;

@@ -23,7 +23,7 @@ export class V3Watcher {
     this.#prng = sim.prng.fork(this.#name);
   }
 
-  /** The revision of the next change that this watcher has yet to receive, or undefined if it is up to date. */
+  /** Undefined if this watcher has received all changes. */
   get missingRevision(): number | undefined {
     for (let revision = this.#nextRevision; revision <= this.#checker.revision; revision += 1) {
       if (this.#expectedChanges(revision).length > 0) return revision;

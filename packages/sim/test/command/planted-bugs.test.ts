@@ -1,5 +1,5 @@
-// Tests that the checkers detect bugs. Each test plants a bug and expects the name of the violated
-// invariant. The first also shrinks the failure and reruns the printed command.
+// Tests that the checkers detect bugs. Each test plants a bug and expects the output to name the
+// violated invariant. The first test also shrinks the failing run and reruns the printed command.
 import { systemClock } from '@corral/kit';
 import { MvccStore } from '@corral/mvcc';
 import { RaftNode } from '@corral/raft';
@@ -59,7 +59,6 @@ it('detects a store that lists thousands of keys without yielding', async () => 
   );
 });
 
-/** Splits a command line like a shell, and runs it. */
 async function run(commandLine: string): Promise<{ out: string; code: number }> {
   const args = (commandLine.match(/'[^']*'|\S+/g) ?? []).map((arg) => arg.replaceAll("'", ''));
   let out = '';
@@ -78,7 +77,6 @@ function parseOrThrow(args: readonly string[]): Command {
   return parsed.command;
 }
 
-/** Sums the fault counts in the printed summary. */
 function countFaults(out: string): number {
   const [line = ''] = /^faults: .*$/m.exec(out) ?? [];
   return (line.match(/\d+/g) ?? []).reduce((sum, count) => sum + Number(count), 0);

@@ -1,4 +1,4 @@
-// Tests what a power failure leaves of a file after a failed sync.
+// Tests the contents of a file after a failed sync and a subsequent power failure.
 import { seededPrng } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { FileNode } from '../../src/disk/disk-tree.js';

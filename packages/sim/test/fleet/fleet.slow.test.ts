@@ -1,4 +1,5 @@
-// Simulates four machines with the real fleetd on a three-member store, with faults on both.
+// Simulates four machines that run the real fleetd against a three-member store. Faults affect both
+// the machines and the store.
 import { expect, it } from 'vitest';
 import { runSeed } from '../../src/index.js';
 import { profile } from '../../src/options/profiles.js';

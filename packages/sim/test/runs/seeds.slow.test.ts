@@ -9,7 +9,7 @@ import type { ProfileName } from '../../src/options/profiles.js';
 const seedsByProfile: Partial<Record<ProfileName, readonly number[]>> = {
   // A random mix of faults needs more seeds to cover their combinations.
   swarm: [2, 3, 4],
-  // This seed has large requests, and takes as long as several others.
+  // This seed has large requests, and takes as long to run as several other seeds together.
   v3: [50008],
 };
 

@@ -7,7 +7,6 @@ import type { Workload } from '../workload/workload.js';
 
 export interface CheckedCluster {
   readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'converged'>;
-  /** Heals all faults. */
   heal(): Promise<unknown>;
   workload(options: WorkloadOptions): Workload;
 }

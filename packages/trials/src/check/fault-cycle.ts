@@ -5,7 +5,7 @@ import type { FaultSpec } from '../faults.js';
 import { toFaultSpecs } from './fault-schedule.js';
 import type { PlannedFault } from './fault-schedule.js';
 
-/** The timeout for the cluster to recover from a fault. It is long because container nodes have to boot again. */
+/** Long, because container nodes have to boot again. */
 export const recoveryTimeoutMs = 60_000;
 
 export type FaultOutcome = {

@@ -5,9 +5,9 @@ import { isNodeKind, linkFaultKinds, linksBetween, nodeFaultKinds } from '../fau
 import type { FaultSpec, LinkFaultKind, DirectedLink, NodeFaultKind } from '../faults.js';
 
 /**
- * The fault kinds that a check can inject: those of `corral fault`, with `cut` split in two.
- * `partition` isolates the target nodes from all others, and `one-way` does so in one direction
- * only. If all central nodes are targets, each is isolated from the rest.
+ * The kinds of `corral fault`, with `cut` split in two. `partition` isolates the target nodes from
+ * all others, and `one-way` does so in one direction only. If all central nodes are targets, they
+ * are isolated from each other.
  */
 export type CheckFaultKind =
   | NodeFaultKind
@@ -15,7 +15,7 @@ export type CheckFaultKind =
   | 'one-way'
   | Exclude<LinkFaultKind, 'cut'>;
 
-/** The kinds that affect a link, and therefore need a second central node. */
+/** These kinds need a second central node. */
 export const checkLinkFaultKinds: readonly CheckFaultKind[] = linkFaultKinds.flatMap((kind) =>
   kind === 'cut' ? (['partition', 'one-way'] as const) : [kind],
 );
@@ -43,14 +43,14 @@ export type PlannedFault = {
 };
 
 /**
- * The minimum duration of a fault. Election timeouts are 1 to 2 s, so durations between this and
- * `holdMsMax` may or may not trigger an election.
+ * Election timeouts are 1 to 2 s, so a fault that lasts between this and `holdMsMax` may or may not
+ * trigger an election.
  */
 export const holdMsMin = 300;
 const holdMsMax = 4_000;
 const [restMsMin, restMsMax] = [300, 1_500];
 
-/** The duration of each initial fault: long enough for an unresponsive leader to be replaced. */
+/** Long enough for an unresponsive leader to be replaced. */
 const initialHoldMs = 2_200;
 /**
  * The estimated total time for one initial fault, including the pause before it and the recovery.
@@ -59,8 +59,8 @@ const initialHoldMs = 2_200;
 const initialFaultMs = 3_000;
 
 /**
- * Returns the faults that every check starts with: one of each kind in `kinds`, in order, aimed at
- * the leader. If `timeMs` is too short for all of them, returns as many as fit, but at least one.
+ * Plans one fault of each kind, in order, aimed at the leader. If `timeMs` is too short for all of
+ * them, returns as many as fit, but at least one.
  */
 export function planInitialFaults(
   kinds: readonly CheckFaultKind[],
@@ -72,15 +72,11 @@ export function planInitialFaults(
   });
 }
 
-/** Returns how long a check must be for `planInitialFaults` to include all of `kinds`. */
 export function durationForAllKindsMs(kinds: readonly CheckFaultKind[]): number {
   return kinds.length * initialFaultMs;
 }
 
-/**
- * Generates an endless sequence of random faults. Each targets at most `options.victimsMax` of the
- * cluster's `options.central` central nodes.
- */
+/** `central` is the number of central nodes, and each fault targets at most `victimsMax` of them. */
 export function* generateRandomFaults(
   prng: Prng,
   options: {
@@ -105,7 +101,7 @@ export function* generateRandomFaults(
   }
 }
 
-/** Resolves a planned fault to concrete nodes. `centralNames` lists the leader first. */
+/** `centralNames` lists the leader first. */
 export function toFaultSpecs(
   { kind, victims: targets, degree }: PlannedFault,
   centralNames: readonly string[],

@@ -2,8 +2,8 @@
 import type { History, LockAttempt } from '@corral/checker';
 
 /**
- * Merges the histories of concurrent workloads, renumbering clients to keep them distinct. Cluster
- * events come from the first history, since all of them observed the same cluster.
+ * Renumbers the clients to keep them distinct. Cluster events come from the first history, since
+ * all workloads observed the same cluster.
  */
 export function joinHistories([first, ...rest]: readonly [History, ...History[]]): History {
   return rest.reduce((merged, history) => {
@@ -22,10 +22,7 @@ export function joinHistories([first, ...rest]: readonly [History, ...History[]]
   }, first);
 }
 
-/**
- * Shifts all timestamps so that the first request or event is at 0, which is easier to read than
- * clock readings.
- */
+/** Shifts all timestamps so that the first request or event is at 0. */
 export function shiftToZero(history: History): History {
   const { operations, marks, holds } = history;
   let origin = Infinity;

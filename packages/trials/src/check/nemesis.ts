@@ -6,7 +6,6 @@ import { runFaultCycle } from './fault-cycle.js';
 import { generateRandomFaults, planInitialFaults, holdMsMin } from './fault-schedule.js';
 import type { PlannedFault } from './fault-schedule.js';
 
-/** The faults of a check, and how to inject them. */
 export type NemesisPlan = {
   /** The initial faults. Each is held for its full duration, however slow the host is. */
   readonly first: readonly PlannedFault[];
@@ -15,9 +14,8 @@ export type NemesisPlan = {
   /** Returns the name under which a fault is counted and displayed. */
   readonly nameOf: (fault: PlannedFault) => string;
   /**
-   * Runs one fault cycle: injects the fault, heals it, and waits for recovery. Returns a
-   * description of what happened. `context.end` is the check's deadline. `context.hold(ms)` is a
-   * sleep that ends early if the check is aborted.
+   * Injects the fault, heals it, waits for recovery, and describes what happened. `context.end` is
+   * the check's deadline. `context.hold` sleeps, but ends early if the check is aborted.
    */
   readonly strike: (
     fault: PlannedFault,
@@ -39,10 +37,7 @@ export class Nemesis {
     this.#options = options;
   }
 
-  /**
-   * Injects faults until `deadline`, or until the signal aborts. Rejects if the cluster does not
-   * recover from a fault.
-   */
+  /** Rejects if the cluster does not recover from a fault. */
   async run(deadline: number): Promise<void> {
     const { first: initialFaults, later: laterFaults } = this.#plan;
     for (const fault of initialFaults) {
@@ -80,7 +75,6 @@ export class Nemesis {
   }
 }
 
-/** Returns a plan of Corral's built-in faults, each on at most `targetsMax` central nodes. */
 export function createNemesisPlan(
   cluster: BreakableCluster,
   { faults: kinds, seed, timeMs }: Pick<CheckOptions, 'faults' | 'seed' | 'timeMs'>,
@@ -110,7 +104,6 @@ export function createNemesisPlan(
   };
 }
 
-/** Returns a text such as "healthy 1.2 s after healing". */
 export function formatRecovery(afterMs: number): string {
   return `healthy ${(afterMs / 1_000).toFixed(1)} s after healing`;
 }

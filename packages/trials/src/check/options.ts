@@ -29,11 +29,11 @@ export type CheckOptions = {
   readonly signal?: AbortSignal;
 };
 
-/** The maximum number of operations in a check. They all stay in memory until the history is checked. */
+/** All operations stay in memory until the history is checked. */
 const operationsMax = 5_000_000;
 const timeMsMin = 1_000;
 
-/** Validates a check's duration, rate, client count and fault kinds. Throws `ClusterError` E_CONFIG. */
+/** Throws `ClusterError` E_CONFIG. */
 export function validateCheckOptions({
   timeMs,
   rate,

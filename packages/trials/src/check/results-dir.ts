@@ -20,18 +20,12 @@ import type { CheckResult } from './verdict.js';
 const reportFileName = 'timeline.html';
 const historyFileName = 'history.ndjson';
 
-/**
- * Size limits for a history file, which is checked entirely in memory. The line limit fits two of
- * etcd's largest values.
- */
+/** A history is checked entirely in memory. The line limit fits two of etcd's largest values. */
 const historyLimits = { bytesMax: 2 * 1024 ** 3, lineBytesMax: 16 * 1024 ** 2 };
 
 const linesPerWrite = 5_000;
 
-/**
- * Throws `ClusterError` E_CONFIG if the directory is not empty or cannot be created. Call this
- * before the check starts.
- */
+/** Throws `ClusterError` E_CONFIG if the directory is not empty or cannot be created. */
 export function assertEmptyDir(dir: string): void {
   let names: readonly string[];
   try {
@@ -60,13 +54,12 @@ export function assertEmptyDir(dir: string): void {
   );
 }
 
-/** Returns the topmost directory in the path that does not exist, or undefined if all of them exist. */
 function findTopmostMissingDir(dir: string): string | undefined {
   if (existsSync(dir)) return undefined;
   return findTopmostMissingDir(dirname(dir)) ?? dir;
 }
 
-/** Writes all result files, and returns the path of the HTML report. */
+/** Returns the path of the HTML report. */
 export function writeResults(
   dir: string,
   run: {
@@ -91,7 +84,7 @@ export function writeResults(
   return writeReport(dir, result, history);
 }
 
-/** Writes the HTML report, and returns its path. */
+/** Returns the report's path. */
 export function writeReport(dir: string, result: CheckResult, history: History): string {
   const path = join(dir, reportFileName);
   const { linearizable, watch, locks } = result;

@@ -1,6 +1,5 @@
-// Runs a check on a live cluster. Clients send requests while faults are injected one at a time,
-// with time to recover in between. Even after an error or abort, it heals the cluster and returns
-// the complete history.
+// Runs a check on a live cluster. Clients send requests while faults are injected one at a time.
+// After a failure or abort, it still tries to heal the cluster, and returns the history.
 import type { History } from '@corral/checker';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import type { CheckedCluster } from './checked-cluster.js';
@@ -14,11 +13,11 @@ import type { WorkloadName } from './workloads.js';
 import type { CheckOptions } from './options.js';
 import type { Workload } from '../workload/workload.js';
 
-/** The timeout for the final reads after recovery has timed out. They may still succeed if a quorum is up. */
+/** Applies after recovery has timed out. The reads may still succeed if a quorum is up. */
 const finalReadsTimeoutMs = 10_000;
 
 export type CheckRun = {
-  /** The history, with times relative to its first request or event. */
+  /** Its times are relative to the first request or event. */
   readonly history: History;
   /** The store directory that holds the first workload's keys. */
   readonly directory: string;
@@ -32,10 +31,7 @@ export type CheckRun = {
   readonly trouble: ClusterError | undefined;
 };
 
-/**
- * Checks a healthy cluster. Errors that occur after the clients have started are returned in the
- * result, not thrown.
- */
+/** The cluster must be healthy. Errors after the clients have started are returned in the result, not thrown. */
 export async function runCheck(
   cluster: CheckedCluster,
   options: Omit<CheckOptions, 'faults'>,
@@ -54,14 +50,13 @@ export async function runCheck(
   // Keep the clients running briefly, because damage from the last fault only shows when the
   // cluster is used.
   if (failure === undefined) {
-    // Report the recovery step only if nothing has failed. Otherwise the failed fault step must
-    // stay last in the progress output.
+    // After a failure, the failed step must stay last in the progress output.
     onProgress({ kind: 'step', name: 'recovery', state: 'started' });
     await group
       .forEach((workload) => workload.progress(clients, recoveryTimeoutMs))
       .catch(recordFailure);
   }
-  // If recovery has already timed out, do not wait the full recovery timeout a second time.
+  // Do not wait for the full recovery timeout twice.
   const hasTimedOut = hasErrorCode(failure, 'E_TIMEOUT');
   await group
     .forEach((workload) => workload.stop(hasTimedOut ? finalReadsTimeoutMs : recoveryTimeoutMs))

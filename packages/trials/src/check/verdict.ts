@@ -94,7 +94,6 @@ export function explainFailure({
   return unread === 0 ? undefined : describeUnread(unread);
 }
 
-/** Returns a text such as "3 acknowledged writes could not be verified: ...". */
 export function describeUnread(unread: number): string {
   return (
     `${unread} acknowledged write${unread === 1 ? '' : 's'} could not be verified: ` +
@@ -102,7 +101,6 @@ export function describeUnread(unread: number): string {
   );
 }
 
-/** Returns a text such as "2 acknowledged writes were lost; the first: /a/k3 = v12, index 40". */
 export function describeLost(lost: readonly Operation[]): string {
   const [first] = lost;
   const node = first?.outcome.kind === 'ok' ? first.outcome.node : undefined;
@@ -111,7 +109,6 @@ export function describeLost(lost: readonly Operation[]): string {
   return `${lost.length} acknowledged writes were lost; the first: ${details}`;
 }
 
-/** Compares the final read of each key with the acknowledged writes that preceded it. */
 function checkDurability(history: History): Pick<CheckResult, 'lost' | 'unread'> {
   const finalReads = findFinalReads(history);
   const finalVersions = new Map<string, KeyVersion>();
@@ -129,7 +126,7 @@ function checkDurability(history: History): Pick<CheckResult, 'lost' | 'unread'>
   return { lost: findLostWrites({ ...history, operations: verifiable }, finalVersions), unread };
 }
 
-/** Returns the last linearizable read of each key that got a response. */
+/** For each key, returns the last linearizable read that got a response. */
 function findFinalReads({ operations }: History): ReadonlyMap<string, Operation> {
   const finalReads = new Map<string, Operation>();
   for (const operation of operations) {

@@ -29,7 +29,6 @@ function readSeed(text = ''): number {
 type MatcherContext = { readonly testPath?: string; readonly currentTestName?: string };
 type MatcherResult = { readonly pass: boolean; readonly message: () => string };
 
-/** Creates a matcher that fails, and saves the results, if `findProblem` returns a problem. */
 function createMatcher(
   property: string,
   findProblem: (result: CheckResult, history: History) => string | undefined,

@@ -17,7 +17,7 @@ export const workloads = {
    * once, and none is lost.
    */
   queue: { keys: 'queue' },
-  /** Like `register`, with the v3 API and watchers. Tests that each watcher sees every change once, in order. */
+  /** Like `register`, plus watchers (v3 API). Tests that each watcher sees every change once, in order. */
   watch: { ...register, watchers: 3 },
   /**
    * Writes guarded by lease-based locks, with the v3 API. Tests that no write from a former lock
@@ -30,10 +30,9 @@ export type WorkloadName = keyof typeof workloads;
 
 export const workloadNames = Object.keys(workloads) as readonly WorkloadName[];
 
-/** The workloads that require the v3 API. */
 export const v3Workloads: readonly WorkloadName[] = ['watch', 'lock'];
 
-/** Returns the workloads to run by default. The two for v3 run concurrently, so they take no longer than one. */
+/** The v3 workloads run concurrently, so they take no longer than one. */
 export function defaultWorkloads(api: ApiName): readonly WorkloadName[] {
   return api === 'v3' ? v3Workloads : ['register'];
 }

@@ -15,7 +15,7 @@ import { ExternalCluster } from './external-cluster.js';
 import type { ExternalClusterOptions } from './external-cluster.js';
 import { CommandNemesis } from './command-nemesis.js';
 
-/** The default rate in requests per second. It is low because others may be using the cluster. */
+/** In requests per second. The default is low because others may be using the cluster. */
 export const externalClusterRate = 50;
 
 export type ExternalCheckOptions = Omit<
@@ -28,7 +28,7 @@ export type ExternalCheckOptions = Omit<
   readonly nemesis?: CommandOptions | undefined;
 };
 
-/** Information about a check that is available before its first write. */
+/** What is known about a check before its first write. */
 export type ExternalCheckInfo = ClusterInfo & {
   /** The prefix of all keys that the check writes. */
   readonly folder: string;

@@ -9,15 +9,13 @@ import type { ExternalMember } from './resolve-cluster.js';
 import { openProbe } from './probe.js';
 import type { Probe, MemberStatus } from './probe.js';
 
-/** The pause between polls, which limits the load on the members. */
 const pollIntervalMs = 200;
 
 type MemberState = {
   readonly member: ExternalMember;
   readonly probe: Probe;
-  /** The latest status, or undefined while the member does not respond. */
+  /** Undefined while the member does not respond. */
   status: MemberStatus | undefined;
-  /** The number of completed polls. */
   pollCount: number;
   outage: { -readonly [Key in keyof TimelineEvent]: TimelineEvent[Key] } | undefined;
 };
@@ -41,7 +39,6 @@ export class ClusterMonitor {
     this.#pollLoops = Promise.all(this.#members.map((state) => this.#poll(state)));
   }
 
-  /** All events, sorted by start time. */
   get events(): readonly TimelineEvent[] {
     return this.#events.toSorted((a, b) => a.at - b.at);
   }
@@ -99,8 +96,7 @@ export class ClusterMonitor {
   #recordEvents(state: MemberState, status: MemberStatus | undefined, startedAt: number): void {
     if (status === undefined) {
       if (state.outage !== undefined) return;
-      // If an injected fault is active, record the outage as a note, since it is an effect of that
-      // fault.
+      // An outage during an active fault is an effect of that fault, so it is only a note.
       const isDuringFault = this.#events.some(
         ({ kind, until }) => kind === 'fault' && until === undefined,
       );

@@ -14,13 +14,13 @@ import type { ExternalMember } from './resolve-cluster.js';
 import { runCommand } from './command.js';
 import type { Action, CommandOptions, CommandResult } from './command.js';
 
-/** The minimum timeout for the nemesis command's `start` action, even if the check is about to end. */
+/** Applies even if the check is about to end. */
 const startTimeoutMsMin = 1_000;
 
 export type NemesisEnvironment = {
   readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'healthy'>;
   readonly fetchStatus: () => Promise<ClusterView>;
-  /** The members, in the order of the user's endpoints. */
+  /** In the order of the user's endpoints. */
   readonly members: readonly ExternalMember[];
   readonly addEvent: (event: TimelineEvent) => void;
 };
@@ -124,7 +124,6 @@ export class CommandNemesis {
     return { output: event.text, timedOut };
   }
 
-  /** On a timeout, rejects with an error that names the members that did not come back. */
   async #waitUntilHealthy(): Promise<ClusterView> {
     try {
       return await this.#cluster.waitFor.healthy({ within: recoveryTimeoutMs });
@@ -143,7 +142,6 @@ export class CommandNemesis {
     }
   }
 
-  /** A hint for error messages that points to the command's log. Empty until the command has run. */
   get #logHint(): string {
     if (this.#faultCount === 0) return '';
     const { command, log, folder: cwd = '.' } = this.#command;

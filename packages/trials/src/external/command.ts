@@ -25,7 +25,6 @@ export type CommandOptions = {
 export type CommandResult = {
   /** Undefined if Corral terminated the command. */
   readonly exitCode: number | undefined;
-  /** The command's output, as a single line. */
   readonly output: string;
 };
 
@@ -34,9 +33,8 @@ const graceMs = 3_000;
 const outputLengthMax = 200;
 
 /**
- * Runs the command, and resolves when it exits. If `signal` aborts, its whole process group is
- * terminated. After a normal exit, its background processes keep running, and may keep writing to
- * the log.
+ * If `signal` aborts, the command's whole process group is terminated. After a normal exit, its
+ * background processes keep running, and may keep writing to the log.
  */
 export async function runCommand(
   { command, log, folder: cwd, environment }: CommandOptions,

@@ -18,7 +18,7 @@ import type { ClusterInfo } from './resolve-cluster.js';
 import { ClusterMonitor } from './cluster-monitor.js';
 import { inspectEndpoints } from './inspect-endpoints.js';
 
-/** How long to wait for a leader, in case an election is in progress when the check starts. */
+/** An election may be in progress when the check starts. */
 const leaderTimeoutMs = 8_000;
 const requestTimeoutMs = 5_000;
 const removalTimeoutMs = 15_000;
@@ -37,7 +37,7 @@ export class ExternalCluster implements CheckedCluster, AsyncDisposable {
   /** The prefix of all keys that the check writes. */
   readonly keyPrefix: string;
   readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'converged' | 'healthy'>;
-  /** Heals the faults that the nemesis command injected for this check. */
+  /** Does nothing until `checkEndpoints` connects it to the user's nemesis command. */
   heal: () => Promise<void> = () => Promise.resolve();
   readonly #access: StoreAccess;
   readonly #api: StoreApi;
@@ -92,7 +92,7 @@ export class ExternalCluster implements CheckedCluster, AsyncDisposable {
     this.#monitor.add(event);
   }
 
-  /** Deletes all of the check's keys. Throws `ClusterError` if no member confirms the deletion. */
+  /** Throws `ClusterError` E_TIMEOUT if no member confirms the deletion. */
   async deleteKeys(): Promise<void> {
     const client = this.#connect();
     let cause: unknown;
@@ -124,7 +124,6 @@ export class ExternalCluster implements CheckedCluster, AsyncDisposable {
     return this.#api.connect({ ...this.#access, endpoints: urls, timeoutMs: requestTimeoutMs });
   }
 
-  /** Verifies that all members follow one leader. */
   async #checkLeader(): Promise<void> {
     await this.#monitor.fetchStatus();
     const { loadBalancedMember: loadBalanced } = this.#monitor;
@@ -145,8 +144,8 @@ export class ExternalCluster implements CheckedCluster, AsyncDisposable {
   }
 
   /**
-   * Verifies that writes are possible, by updating a key that does not exist. This needs the same
-   * permission and quorum as a real write, but changes nothing.
+   * Updates a key that does not exist. This needs the same permission and quorum as a real write,
+   * but changes nothing.
    */
   async #checkWritePermission(): Promise<void> {
     const client = this.#connect();
@@ -172,10 +171,7 @@ export class ExternalCluster implements CheckedCluster, AsyncDisposable {
     );
   }
 
-  /**
-   * Waits until all members hold the same data under `keyPrefix`. Other keys are ignored, because
-   * other clients may keep changing them.
-   */
+  /** Compares only the keys under `keyPrefix`, because other clients may keep changing the rest. */
   async #waitForConvergence(
     waiter: ClusterWaiter<ClusterView>,
     options: WaitOptions = {},

@@ -9,7 +9,7 @@ import type { Member } from './probe.js';
 
 const requestTimeoutMs = 3_000;
 
-/** The cluster ID, member ID and member list that an endpoint reports. IDs are hexadecimal. */
+/** IDs are hexadecimal. */
 export type MemberIdentity = {
   readonly clusterId: string;
   readonly memberId: string;
@@ -40,7 +40,7 @@ export async function inspectEndpoints(
   });
 }
 
-/** Returns information about the endpoint, or an error message if no etcd responds there. */
+/** Returns an error message if no etcd responds at `url`. */
 async function inspectEndpoint(url: string, access: StoreAccess): Promise<EndpointInfo | string> {
   const transport = new HttpTransport({ ...access, dialTimeoutMs: requestTimeoutMs });
   try {
@@ -111,10 +111,7 @@ const errorHints: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/**
- * Explains why an endpoint is unusable, with advice if the error message suggests a fix. Returns
- * one sentence without a final period.
- */
+/** Returns one sentence without a final period, with advice if `message` suggests a fix. */
 export function explainEndpointError(url: string, message: string): string {
   const { port, protocol } = new URL(url);
   const advice = errorHints.find(([pattern]) => pattern.test(message))?.[1];

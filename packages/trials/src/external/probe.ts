@@ -6,7 +6,7 @@ import type { ApiName } from '../store/store-apis.js';
 
 const requestTimeoutMs = 2_000;
 
-/** The status that one member reports. IDs are hexadecimal. */
+/** IDs are hexadecimal. */
 export type MemberStatus = {
   readonly memberId: string;
   /** Undefined while the member knows of no leader. */
@@ -22,7 +22,7 @@ export type Member = {
   readonly clientUrls: readonly string[];
 };
 
-/** Queries one member. The fetch methods reject if it does not respond. */
+/** The fetch methods reject if the member does not respond. */
 export interface Probe {
   fetchStatus(): Promise<MemberStatus>;
   fetchCluster(): Promise<{ readonly id: string; readonly members: readonly Member[] }>;

@@ -95,12 +95,10 @@ function chooseApi(endpoints: readonly EndpointInfo[], requestedApi: ApiName | u
   return api;
 }
 
-/** Whether the error message means that the server has no such path. */
 function isNotFoundError(message: string): boolean {
   return /\b404\b|does not serve the v3 API/.test(message);
 }
 
-/** Returns the client URLs that the members advertise. */
 function getAdvertisedUrls(endpoints: readonly EndpointInfo[]): readonly string[] {
   const identities = endpoints.flatMap(({ apis }) => [apis.v3, apis.v2]);
   const { members = [] } = identities.find((identity) => typeof identity !== 'string') ?? {};

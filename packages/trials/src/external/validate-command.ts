@@ -1,5 +1,4 @@
-// Verifies that the user's nemesis command can be run before any fault is injected, and explains
-// why if it cannot.
+// Verifies, before any fault is injected, that the user's nemesis command can be run.
 import { spawnSync } from 'node:child_process';
 import { accessSync, closeSync, constants, openSync, readSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -82,7 +81,7 @@ function isFile(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isFile() === true;
 }
 
-/** Returns the first bytes of a file, or '' if it is executable but not readable. */
+/** Returns '' if the file cannot be read. */
 function readFileStart(file: string): string {
   const bytes = Buffer.alloc(256);
   try {

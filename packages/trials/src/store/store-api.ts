@@ -8,7 +8,7 @@ export type OperationResult = {
   readonly outcome: Outcome;
   /** The endpoint that responded or, if none did, the one that the request was sent to. */
   readonly endpoint: string | undefined;
-  /** A human-readable reason why the request failed. */
+  /** Why the request failed. */
   readonly failure?: string;
 };
 
@@ -20,21 +20,19 @@ export type StoreAccess = Pick<
 
 export type StoreClientOptions = StoreAccess & {
   readonly endpoints: readonly string[];
-  /** The timeout for each request. */
   readonly timeoutMs?: number;
   /**
    * With the v3 API, makes each `set` write a second key in the same transaction, so that one
    * revision has two changes.
    */
   readonly writesPairs?: boolean;
-  /** Called whenever a new connection has been established. */
   readonly onConnect?: () => void;
 };
 
 /** A snapshot of all keys in one directory. */
 export type Listing = { readonly keys: ReadonlyMap<string, KeyVersion>; readonly index: number };
 
-/** A client for one cluster. It tries each endpoint once, until one accepts the request. */
+/** Each request tries the endpoints in turn, at most once each, until one accepts it. */
 export interface StoreClient {
   /** The underlying v3 client, for leases, transactions and watches. Absent with the v2 API. */
   readonly etcd3?: Etcd3Client;
@@ -48,7 +46,7 @@ export interface StoreClient {
     dir: string,
     value: string,
   ): Promise<OperationResult & { readonly key: string | undefined }>;
-  /** Returns the oldest key in the directory. Returns undefined if there is none, or if no member responds. */
+  /** Returns the oldest key in the directory, or undefined if there is none or no member responds. */
   first(dir: string): Promise<{ readonly key: string; readonly modifiedIndex: number } | undefined>;
   /** A linearizable listing. Rejects if no member responds. */
   list(dir: string, timeoutMs: number): Promise<Listing>;
@@ -57,7 +55,7 @@ export interface StoreClient {
    * member responds.
    */
   content(dir: string): Promise<ContentDigest>;
-  /** Deletes the directory recursively. Rejects if no member confirms the deletion. */
+  /** Deletes recursively. Rejects if no member confirms the deletion. */
   remove(dir: string): Promise<void>;
   addEndpoints(urls: readonly string[]): void;
   close(): void;

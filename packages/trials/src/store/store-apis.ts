@@ -1,5 +1,4 @@
-// The etcd API versions that a workload can use, by name. Each can connect a client, and hash a
-// member's data.
+// The etcd API versions that a workload can use.
 import { EtcdClient } from '@corral/etcd-client';
 import { Etcd3Client } from '@corral/etcd-client/v3';
 import type { ContentDigest, StoreApi } from './store-api.js';
@@ -28,7 +27,6 @@ function singleAttemptOptions(url: string) {
   return { endpoints: [url], timeoutMs: contentTimeoutMs, rounds: 1 };
 }
 
-/** Returns undefined if the read fails. Always closes the client. */
 async function tryReadContent<Client extends { close(): void }>(
   client: Client,
   read: (client: Client) => Promise<ContentDigest>,
@@ -47,7 +45,7 @@ async function readV2Content({ keys }: EtcdClient): Promise<ContentDigest> {
   return { hash: hashTree(node, String(etcdIndex)), index: etcdIndex };
 }
 
-/** Hashes a member's v3 data with etcd's HashKV call, which covers all keys up to the revision in the response. */
+/** etcd's HashKV call covers all keys up to the revision in the response. */
 async function readV3Content(client: Etcd3Client): Promise<ContentDigest> {
   const { hash, compactRevision, header } = await client.call('hashKv', {});
   const index = header?.revision ?? 0;

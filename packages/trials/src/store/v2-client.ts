@@ -92,10 +92,6 @@ export class V2Client implements StoreClient {
   }
 }
 
-/**
- * Calls `sendRequest`, and converts its response or error into the outcome of `action`. Never
- * rejects. The client may try several endpoints during the call.
- */
 async function toResult(
   action: Action,
   sendRequest: () => Promise<KeyResponse>,

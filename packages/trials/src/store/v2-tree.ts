@@ -3,10 +3,7 @@ import { createHash } from 'node:crypto';
 import type { Hash } from 'node:crypto';
 import type { EtcdNode } from '@corral/etcd-client';
 
-/**
- * Hashes a node and its descendants. TTLs are omitted, because they count down by themselves. Pass
- * undefined for a missing node.
- */
+/** TTLs are omitted, because they count down by themselves. Pass undefined for a missing node. */
 export function hashTree(node: EtcdNode | undefined, salt = ''): string {
   const hash = createHash('sha256').update(salt);
   if (node !== undefined) addNode(hash, node);

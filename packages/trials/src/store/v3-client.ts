@@ -33,10 +33,7 @@ export class V3Client implements StoreClient {
     }
   }
 
-  /**
-   * Enqueues under a random key name. The name does not matter, because the queue is ordered by
-   * create revision.
-   */
+  /** The key name is random, because the queue is ordered by create revision. */
   async enqueue(dir: string, value: string): Promise<OperationResult & { readonly key: string }> {
     const key = `${dir}/${randomUUID()}`;
     return { key, ...(await this.perform(key, { kind: 'create', value })) };
@@ -76,10 +73,7 @@ export class V3Client implements StoreClient {
     await this.etcd3.delete({ prefix: `${dir}/` });
   }
 
-  /**
-   * Writes `key` and a second key in one transaction. The second key is nested under the first, so
-   * that `list` omits it.
-   */
+  /** The second key is nested under the first, so that `list` omits it. */
   async #setPair(key: string, value: string): Promise<OperationResult> {
     const response = await this.etcd3.txn({
       then: [

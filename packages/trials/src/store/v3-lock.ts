@@ -40,10 +40,7 @@ export async function findLockHolder(
   return { createRevision: kvs[0]?.createRevision, revision };
 }
 
-/**
- * Deletes the lock key if it still exists. `wasDeleted` says whether it did. Either way, the key is
- * gone at the returned `revision`.
- */
+/** Whether or not this call deleted the key, it is gone at the returned `revision`. */
 export async function deleteLockKey(
   etcd3: Etcd3Client,
   { key, createRevision }: LockKey,
@@ -53,7 +50,6 @@ export async function deleteLockKey(
   return { wasDeleted: succeeded, revision };
 }
 
-/** Returns whether the lock key exists at the returned `revision`. */
 export async function checkLockKey(
   etcd3: Etcd3Client,
   { key, createRevision }: LockKey,

@@ -8,7 +8,7 @@ import type { KeyLocation } from './task-generator.js';
 
 const listTimeoutMs = 10_000;
 
-/** Reads all keys in `locations`, which must be grouped by directory. Rejects if no member responds. */
+/** `locations` must be grouped by directory. Rejects if no member responds. */
 export async function readFinalValues(
   client: StoreClient,
   clientNumber: number,

@@ -6,7 +6,6 @@ import type { Prng } from '@corral/kit';
 import type { OperationResult, StoreClient } from '../store/store-api.js';
 import type { TaskGenerator, KeyLocation } from './task-generator.js';
 
-/** One request of a client, with its result. */
 export type CompletedOperation = OperationResult & {
   readonly key: string;
   readonly action: Action;
@@ -15,7 +14,7 @@ export type CompletedOperation = OperationResult & {
 
 /** The work of one client. */
 export interface Worker {
-  /** Performs the next operation. `clientNumber` is the client's current number in the history. Never rejects. */
+  /** `clientNumber` is the client's current number in the history. Never rejects. */
   performNext(client: StoreClient, clientNumber: number): Promise<CompletedOperation>;
   /** Cleans up after the last operation. Never rejects. */
   finish?(client: StoreClient): Promise<void>;
@@ -30,7 +29,7 @@ export interface Job {
   finalize(operations: readonly Operation[]): readonly Operation[];
   /** Returns all keys that were touched, grouped by directory. */
   listKeys(operations: readonly Operation[]): Iterable<KeyLocation>;
-  /** The clients' lock attempts, as far as the clients know. */
+  /** The lock attempts, as the clients observed them. */
   readonly lockAttempts?: readonly LockAttempt[];
   /** Called after the last response. Waits for leftover state, such as leases, to expire. Never rejects. */
   drain?(client: StoreClient, withinMs: number): Promise<void>;

@@ -7,10 +7,7 @@ export class LockAttemptTracker {
   readonly lockKey: LockKey;
   readonly session: Session;
   readonly #client: number;
-  /**
-   * Whether the client released the lock itself. If so, the deletion of its key is no evidence that
-   * the lease expired.
-   */
+  /** If the client released the lock itself, the deletion of its key is no evidence that the lease expired. */
   isReleased = false;
   #heldFrom: number | undefined;
   #lastWrite: number | undefined;
@@ -18,8 +15,8 @@ export class LockAttemptTracker {
   #goneAt: number | undefined;
   #seenAt: number;
   /**
-   * A copy of the session's renewal times from when the key disappeared. The session itself may be
-   * renewed further for other lock attempts.
+   * The session's renewal times at the moment the key disappeared. The session may go on for other
+   * lock attempts.
    */
   #finalRenewal: Pick<LockAttempt, 'renewedAt' | 'leftAt'> | undefined;
 
@@ -51,7 +48,7 @@ export class LockAttemptTracker {
     this.#lastWrite = revision;
   }
 
-  /** Records that the lock key no longer existed at `revision`. `reportedAt` is when the client found out. */
+  /** The lock key no longer existed at `revision`. `reportedAt` is when the client found out. */
   markGone(revision: number, reportedAt: number): void {
     if (this.isGone) return;
     const { lostAt = reportedAt, renewedAt, leftAt } = this.session;

@@ -23,12 +23,9 @@ const lockCount = 2;
 /** The shortest TTL that etcd grants with its default election timeout. */
 const ttlSeconds = 2;
 const writesMax = 5;
-/**
- * The maximum number of guarded writes that a client attempts after losing or releasing its lock.
- * The store must reject them.
- */
+/** Writes that a client attempts after losing or releasing its lock. The store must reject them. */
 const lateWritesMax = 2;
-/** Each client abandons its lease after a random delay of up to this long, to test lease expiry. */
+/** To test lease expiry, each client stops renewing its lease after a random delay of up to this long. */
 const renewalPeriodMsMax = 16_000;
 
 export class LockJob implements Job {
@@ -181,7 +178,6 @@ class LockClient implements Worker {
     return this.#attempt;
   }
 
-  /** Returns whether the client holds the lock now. */
   async #checkAcquired(etcd3: Etcd3Client, attempt: LockAttemptTracker): Promise<boolean> {
     const sentAt = systemClock.now();
     const ownRevision = attempt.lockKey.createRevision;

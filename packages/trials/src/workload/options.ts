@@ -5,7 +5,7 @@ import type { ApiName } from '../store/store-apis.js';
 import type { KeyCount, OperationMix } from './task-generator.js';
 
 export type WorkloadOptions = {
-  /** The number of clients. Default: 4. */
+  /** Default: 4. */
   readonly clients?: number;
   /**
    * The number of keys that all clients share (default: 6), or one of these modes:
@@ -20,7 +20,6 @@ export type WorkloadOptions = {
   readonly mix?: OperationMix;
   /** Operations per second, across all clients. Default: as fast as the store responds. */
   readonly rate?: number | undefined;
-  /** The seed for the random sequence of requests that each client sends. */
   readonly seed?: number | undefined;
   /**
    * The nodes to connect to, by name. They are assigned to clients round-robin, and each client
@@ -38,7 +37,6 @@ export type WorkloadOptions = {
 
 export type WorkloadKeys = KeyCount | 'queue' | 'lock';
 
-/** A node's name and the client URL of its member. */
 export type StoreAddress = { readonly name: string; readonly url: string };
 
 export type WorkloadEnvironment = {
@@ -48,7 +46,6 @@ export type WorkloadEnvironment = {
   readonly api?: ApiName;
   /** Whether the cluster supports quick failover but does not have it enabled. Default: false. */
   readonly couldBeQuicker?: boolean;
-  /** Certificates and credentials, if the cluster requires them. */
   readonly access?: StoreAccess;
   /** Returns the cluster's events so far, which are included in the history. */
   readonly marks?: () => readonly TimelineEvent[];

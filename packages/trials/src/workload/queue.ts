@@ -9,10 +9,7 @@ import type { KeyLocation } from './task-generator.js';
 import type { Job, CompletedOperation, Worker } from './job.js';
 import { performOperation } from './job.js';
 
-/**
- * The prefix of the placeholder key that is recorded when an enqueue's real key is unknown. No real
- * key starts with it.
- */
+/** Marks the placeholder key that is recorded when an enqueue's real key is unknown. No real key starts with it. */
 const unknownKeyPrefix = '?';
 
 export class QueueJob implements Job {

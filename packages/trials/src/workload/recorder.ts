@@ -3,7 +3,6 @@
 // versions between operations.
 import type { Operation, KeyVersion } from '@corral/checker';
 
-/** The number of recent error messages that are kept for display. */
 const failuresMax = 20;
 
 export type OperationCounts = {
@@ -27,7 +26,7 @@ export class Recorder {
   #notTaken = 0;
   #unknown = 0;
 
-  /** `tracksLatest` enables `latest`. Disable it for keys that are written only once. */
+  /** `tracksLatest` enables `latest()`. Disable it for keys that are written only once. */
   constructor(options: { readonly tracksLatest: boolean }) {
     this.#tracksLatest = options.tracksLatest;
   }
@@ -45,12 +44,10 @@ export class Recorder {
     };
   }
 
-  /** The most recent error messages, newest last. */
   get failures(): readonly string[] {
     return this.#failures;
   }
 
-  /** Returns a client number that has not been used before. */
   newClient(): number {
     this.#lastClient += 1;
     return this.#lastClient;

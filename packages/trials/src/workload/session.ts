@@ -4,7 +4,7 @@ import { systemClock } from '@corral/kit';
 
 export class Session {
   readonly id: bigint;
-  /** How long the lease lives without a renewal, in milliseconds. */
+  /** In milliseconds. */
   readonly ttl: number;
   /** When the last successful renewal was sent. */
   renewedAt: number;

@@ -1,6 +1,5 @@
-// Generates each client's requests from a seed. The same seed gives the same requests, regardless
-// of timing. The exception is a compare-and-swap or compare-and-delete, whose expected value
-// depends on earlier responses.
+// Generates each client's requests from a seed. With shared keys, the seed fixes the sequence of
+// keys and operation kinds. Written and expected values depend on timing.
 import type { Action, KeyVersion } from '@corral/checker';
 import type { Prng } from '@corral/kit';
 import { ClusterError } from '@corral/kit';
@@ -30,12 +29,11 @@ export type KeyCount = number | 'fresh';
 
 export type Task = { readonly key: string; readonly action: Action };
 
-/** Limits the size of a directory, because each one is listed in a single request when the workload ends. */
+/** Each directory is listed in a single request when the workload ends. */
 const keysPerDirMax = 1_000;
 
 export type KeyLocation = { readonly dir: string; readonly key: string };
 
-/** The numbered keys of one workload. */
 export class KeySpace {
   readonly count: KeyCount;
   readonly #directory: string;
@@ -61,7 +59,6 @@ export class KeySpace {
     return `${this.#getDir(i)}/k${i}`;
   }
 
-  /** Yields every key that operations may have touched, grouped by directory. */
   *all(): Generator<KeyLocation> {
     for (let i = 0; i < this.#usedCount; i += 1) yield { dir: this.#getDir(i), key: this.key(i) };
   }
@@ -72,7 +69,6 @@ export class KeySpace {
   }
 }
 
-/** Generates the requests of one client. */
 export class TaskGenerator {
   readonly #keys: KeySpace;
   readonly #prng: Prng;

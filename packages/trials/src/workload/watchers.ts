@@ -7,7 +7,6 @@ import { poll, systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import type { StoreApi } from '../store/store-api.js';
 
-/** The longest time that a watcher stays with one member. */
 const switchIntervalMsMax = 3_000;
 const retryDelayMs = 50;
 /** The gRPC status code for a compacted revision. */
@@ -25,7 +24,6 @@ export class WatcherGroup {
   readonly #fromRevision: number;
   readonly #watchers: ResumingWatcher[];
 
-  /** Starts `count` watchers at `fromRevision`. */
   constructor(count: number, fromRevision: number, options: WatcherGroupOptions) {
     this.#options = options;
     this.#fromRevision = fromRevision;
@@ -105,7 +103,7 @@ class ResumingWatcher {
     };
   }
 
-  /** Starts watching, or resumes where the watcher stopped. Does nothing if it is already running. */
+  /** Resumes where the watcher stopped, if it has run before. */
   start(): void {
     if (this.#watchLoop !== undefined) return;
     this.#stopped = new AbortController();

@@ -27,13 +27,12 @@ import { Recorder } from './recorder.js';
 import type { OperationCounts } from './recorder.js';
 import { WatcherGroup } from './watchers.js';
 
-/** The timeout for reading the revision at which the watchers start. */
+/** For reading the revision at which the watchers start. */
 const readTimeoutMs = 10_000;
 
-/** The backoff after a failed request. */
 const retryBackoff = { firstMs: 5, maxMs: 50 };
 
-/** How far behind its rate schedule a client may fall and still catch up. Longer delays are not made up for. */
+/** A client that falls behind its rate catches up on at most this much lost time. */
 const catchUpMs = 50;
 
 export class Workload {
@@ -81,7 +80,6 @@ export class Workload {
     return this.#halted.signal.aborted;
   }
 
-  /** The history so far. It grows while the clients are running. */
   get history(): WorkloadHistory {
     const events = this.#environment.marks?.() ?? [];
     const { lockAttempts } = this.#job;
@@ -209,7 +207,6 @@ export class Workload {
     return this.halt();
   }
 
-  /** Starts the watchers just after the current revision. */
   async #startWatchers(): Promise<void> {
     const { watchers: count = 0 } = this.#options;
     if (count === 0) return;
@@ -289,7 +286,7 @@ export class Workload {
     this.#recorder.add(operation, failure);
   }
 
-  /** Waits until `dueAt`. Returns false if the workload has been halted. */
+  /** Returns false if the workload has been halted. */
   async #sleepUntil(dueAt: number): Promise<boolean> {
     const { signal } = this.#halted;
     const waitMs = dueAt - systemClock.now();
@@ -298,7 +295,6 @@ export class Workload {
   }
 }
 
-/** Wraps an API so that all of its clients use the given certificates and credentials. */
 function withAccess(api: StoreApi, access: StoreAccess = {}): StoreApi {
   return {
     connect: (options) => api.connect({ ...access, ...options }),

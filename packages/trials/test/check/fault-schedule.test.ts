@@ -1,4 +1,3 @@
-// Tests that seeded faults are reproducible, target nodes by role, and respect the limit on targets.
 import { seededPrng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import {

@@ -1,4 +1,3 @@
-// Tests reading a history file line by line, within limits.
 import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

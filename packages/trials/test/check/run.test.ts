@@ -1,5 +1,4 @@
-// Tests how a check ends after a fault has failed. If recovery has already timed out, it must not
-// wait for the cluster again.
+// After a fault's recovery has timed out, a check must not wait for the cluster again.
 import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import { expect, it } from 'vitest';

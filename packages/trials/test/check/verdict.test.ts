@@ -1,5 +1,3 @@
-// Tests the evaluation of a history and the results directory, with a correct store and one that
-// loses writes.
 import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,3 @@
-// Tests that the vitest matchers fail with the reason, the report's path and the command to
-// reproduce the failure.
 import { readFileSync, rmSync } from 'node:fs';
 import { describe, onTestFinished } from 'vitest';
 import { expect, test } from '../../src/check/vitest.js';

@@ -1,5 +1,3 @@
-// Tests the user's nemesis command: the variables that it receives, and that its last call is
-// always `stop`.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,3 @@
-// Tests which endpoints make up one cluster, and which API is chosen for it.
 import { ClusterError } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { resolveCluster } from '../../src/external/resolve-cluster.js';

@@ -75,7 +75,6 @@ export class FakeStore {
       ? this.#write(request.method ?? '', key, value, url.searchParams)
       : this.#read(key);
     if (isWrite && mode === 'drop-response') return void request.socket.destroy();
-    // Undo the write, but still acknowledge it.
     if (isWrite && mode === 'lose-writes') {
       if (previousValue === undefined) this.keys.delete(key);
       else this.keys.set(key, previousValue);

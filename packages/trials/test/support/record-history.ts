@@ -1,5 +1,4 @@
-// Records the history of a short workload on a fake store. The store either behaves correctly or
-// loses some acknowledged writes.
+// Records the history of a short workload on a fake store.
 import type { History } from '@corral/checker';
 import { Workload } from '../../src/workload/workload.js';
 import { FakeStore } from './fake-store.js';

@@ -21,7 +21,7 @@ import type { KillLeader } from './injection/store-admin.js';
 export type FaultProxyOptions = {
   readonly members: readonly string[];
   readonly clock: Clock;
-  /** Kills the leader for the `leader-killed` fault, which cannot be injected without this callback. */
+  /** Required for the `leader-killed` fault. */
   readonly killLeader?: KillLeader;
   /** If set, applications connect to the proxy over TLS. Connections to the members are always unencrypted. */
   readonly tls?: ProxyTlsOptions | undefined;
@@ -48,10 +48,7 @@ export class FaultProxy {
     this.#run = new EtcdRun(clock, this.#storeAdmin);
   }
 
-  /**
-   * Opens a proxy on a free loopback port for each client URL in `members`. Resolves once all ports
-   * are listening.
-   */
+  /** Listens on one free loopback port for each client URL in `members`. */
   static async open(options: FaultProxyOptions): Promise<FaultProxy> {
     const proxy = new FaultProxy(options);
     try {
@@ -151,8 +148,8 @@ export class FaultProxy {
       : undefined;
     this.#run.restartOutage.onStart(() => {
       this.#outage?.stop();
-      // An `unavailable` fault closes the ports immediately. It reuses the `late-start` outage, and
-      // calls `admitConnection` to start it.
+      // An `unavailable` fault reuses the `late-start` outage, but starts it now instead of at the
+      // next connection.
       this.#outage = new LateStartOutage(this.#clock, (isClosed) => this.#setPortsClosed(isClosed));
       this.#outage.admitConnection();
     });
@@ -161,8 +158,8 @@ export class FaultProxy {
   }
 
   /**
-   * Ends any ongoing outage after the application has exited. Resolves once the members' ports are
-   * listening again.
+   * Call this after the application has exited. Ends any ongoing outage, and resolves once the
+   * members' ports are listening again.
    */
   async end(): Promise<void> {
     if (this.#outage?.isActive !== true) return;

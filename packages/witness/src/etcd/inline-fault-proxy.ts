@@ -52,7 +52,7 @@ export class InlineFaultProxy {
   }
 }
 
-/** Distinguishes HTTP from TLS. Every HTTP version starts with an uppercase letter, and TLS starts with byte 22. */
+/** HTTP starts with an uppercase letter, and TLS with byte 22. */
 function looksLikeHttp([firstByte = 0]: Buffer): boolean {
   return firstByte >= 65 && firstByte <= 90;
 }

@@ -21,10 +21,7 @@ export class LateStartOutage {
     this.#setPortsClosed = setPortsClosed;
   }
 
-  /**
-   * Called for each new connection; the first call starts the outage. Returns false if the
-   * connection must be reset.
-   */
+  /** The first call starts the outage. Returns false if the connection must be reset. */
   admitConnection(): boolean {
     if (this.startedAtMs === undefined) {
       this.startedAtMs = this.#clock.now() - this.#runStartedAt;

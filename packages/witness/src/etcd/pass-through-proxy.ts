@@ -10,10 +10,9 @@ export class PassThroughProxy {
   #proxy: MemberProxy | undefined;
   /** The data that clients have sent since `hold`. Undefined while requests are not being held. */
   #held: [connection: ProxiedConnection, bytes: Buffer][] | undefined;
-  /** The number of connections accepted so far. */
   connections = 0;
 
-  /** Starts listening. Throws `WitnessError` if `member` is not an http URL. */
+  /** Throws `WitnessError` if `member` is not an http URL. */
   static async open(options: {
     readonly member: string;
     readonly clock: Clock;

@@ -18,7 +18,6 @@ export async function nextPort(): Promise<number> {
   return first + (allocatedCount++ % blockPortsMax);
 }
 
-/** Returns the next port of the reserved block that is not in use. */
 export async function findFreePort(): Promise<number> {
   for (let attempt = 1; ; attempt += 1) {
     const port = await nextPort();

@@ -42,7 +42,7 @@ export function findFixedPorts(pid: number): readonly number[] {
     .filter((port) => port < ephemeralMin || port > ephemeralMax);
 }
 
-/** Lists the TCP sockets in /proc/net. Addresses are hexadecimal. */
+/** Addresses are hexadecimal. */
 function* listSockets(): Generator<{
   localAddress: string;
   remoteAddress: string;

@@ -24,8 +24,9 @@ const runnerModulePattern =
   /\/node_modules\/(vitest|tinypool|jest[\w-]*|mocha|ava|tap)\/|^node \(vitest/;
 
 /**
- * Returns the PIDs to kill, parents first. `processes` lists the client and then its ancestors. The
- * result covers that list up to the first process whose command line contains `killText`.
+ * `processes` lists the client and then its ancestors. Returns their PIDs up to the first process
+ * whose command line contains `killText`, parents first. Returns undefined if none matches, or if a
+ * test runner would be killed.
  */
 export function findKillablePids(
   processes: readonly ProcessInfo[],
@@ -39,10 +40,7 @@ export function findKillablePids(
   return targets.map(({ pid }) => pid).toReversed();
 }
 
-/**
- * Returns the processes that the test command started. The command itself, a child of this process,
- * is excluded.
- */
+/** Excludes the test command itself, which is a child of this process. */
 function filterStartedByCommand(processes: readonly ProcessInfo[]): readonly ProcessInfo[] {
   const selfIndex = processes.findIndex(({ pid }) => pid === process.pid);
   if (selfIndex !== -1) {
@@ -67,10 +65,7 @@ export function isAdopted(child: number): boolean {
   return leader !== undefined && leader !== child && getParentPid(leader) === process.pid;
 }
 
-/**
- * Whether the process is a test runner. A runner must not be killed even if it is the client,
- * because its tests would then report no result.
- */
+/** A test runner must not be killed even if it is the client, because its tests would then report no result. */
 export function isTestRunner({ args }: ProcessInfo, parent: ProcessInfo | undefined): boolean {
   const [file = ''] = args;
   // A compiled test often runs its own binary again as the application. That child is not a runner.

@@ -2,7 +2,6 @@
 // with `failNext`.
 import type { RequestFault, RequestFaultKind, RecordedRequest } from '../requests/types.js';
 
-/** A fault that is waiting for its target request. */
 export interface PendingFault {
   /**
    * Resolves with the target request, including its response if it gets one. If the fault was
@@ -35,7 +34,7 @@ export class PendingFaults {
     return this.#triggers.size === 0;
   }
 
-  /** Adds a fault for the `count`th upcoming request that matches `name`. A `*` in `name` matches any text. */
+  /** A `*` in `name` matches any text. */
   add(name: string, kind: RequestFaultKind, count: number): PendingFault {
     const pattern = globToRegExp(name);
     let remaining = count;
@@ -49,7 +48,7 @@ export class PendingFaults {
     return { came: triggered, cancel };
   }
 
-  /** Returns the fault to inject into this request. If several match, the oldest wins. */
+  /** If several faults match the request, the oldest wins. */
   take(request: RecordedRequest): Omit<FaultTrigger, 'matches'> | undefined {
     // Call `matches` on every trigger, because each one counts the request. A trigger that matches
     // but is not chosen fires on its next match.

@@ -30,7 +30,7 @@ export class ProcessKiller {
     return false;
   }
 
-  /** Called after the store has applied the request. Returns true if this killed the sender. */
+  /** Returns true if this killed the sender. */
   onApplied(entry: RequestEntry): boolean {
     const pids = this.#pendingKills.get(entry);
     return pids !== undefined && kill('killed-after', entry, pids);

@@ -49,13 +49,12 @@ export class RequestDelayer {
     return isOvertaken;
   }
 
-  /** Releases an abandoned request, so that the application's own retry is not mistaken for a competing request. */
+  /** Releases the request, so that the application's own retry is not mistaken for a competing request. */
   onAbandoned(request: object): void {
     this.#delayed.get(request)?.release(false);
     this.#delayed.delete(request);
   }
 
-  /** Called after the store has served a read of these keys. */
   onRead(keys: readonly KeyRange[], connection: object): void {
     for (const {
       keys: delayedKeys,
@@ -66,7 +65,6 @@ export class RequestDelayer {
     }
   }
 
-  /** Called after the store has changed these keys. */
   onWritten(keys: readonly KeyRange[]): void {
     for (const delayed of this.#delayed.values()) {
       if (haveCommonKeys(delayed.keys, keys)) delayed.release(true);

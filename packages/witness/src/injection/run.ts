@@ -27,7 +27,7 @@ const defaultOvertakenWithinMs = 2_000;
 export type FaultAction = {
   readonly kind: RequestFaultKind;
   readonly ready?: Promise<unknown>;
-  /** An error to send to the client on the server's behalf. The request never reaches the server. */
+  /** An error to send to the client instead of forwarding the request. */
   readonly error?: { readonly code: number; readonly message: string };
 };
 
@@ -87,7 +87,7 @@ export abstract class Run {
     return this.clock.now() - this.#startedAt;
   }
 
-  /** Reports an exception in the proxy's own code that made a client's request fail. */
+  /** For an exception in the proxy's own code that made a client's request fail. */
   reportInternalError(cause: unknown): void {
     const message = `the fault-injection proxy failed and dropped a connection: ${errorMessage(cause)}; this is a bug in Corral, please report it`;
     const error = new WitnessError('E_WITNESS_INTERNAL', message, { cause });
@@ -123,7 +123,7 @@ export abstract class Run {
 
   /**
    * Calls `onEnd` once the fault's outcome is known. For a read or write that is delayed or whose
-   * response is dropped, the outcome includes the member's response.
+   * response is dropped, waits for the member's response or for the client to disconnect.
    */
   #reportOutcome(
     entry: RequestEntry,
@@ -229,12 +229,11 @@ export abstract class Run {
     this.#delayer.onAbandoned(entry);
   }
 
-  /** Called after the server has served a read. */
   onRead({ keys }: RequestEntry, { connection }: RequestSource): void {
     this.#delayer.onRead(keys, connection);
   }
 
-  /** Called after the server has changed these keys. */
+  /** Returns a `killed-after` action if the write got its sender killed. */
   onWritten(entry: RequestEntry | undefined, keys: readonly KeyRange[]): FaultAction | undefined {
     if (entry !== undefined) entry.wrote = keys;
     this.#delayer.onWritten(keys);
@@ -250,9 +249,8 @@ export abstract class Run {
   protected abstract getOngoingFault(request: InterceptedRequest): RequestFaultKind | undefined;
 
   /**
-   * If this kind of fault cannot apply to the request, returns a description of what is missing,
-   * and the request is forwarded normally. This happens when a user pairs a fault with an
-   * unsuitable request.
+   * Describes what the request lacks for this kind of fault, as when a user pairs a fault with an
+   * unsuitable request. Such a request is forwarded normally.
    */
   protected abstract findMissingPrecondition(
     kind: RequestFaultKind,

@@ -21,10 +21,7 @@ export class KubernetesFaultProxy {
     this.#run = new KubernetesRun(clock, { isNoted: false });
   }
 
-  /**
-   * Opens a port in front of an API server, and resolves once it is listening. All ports belong to
-   * the same run.
-   */
+  /** Opens a port in front of an API server. All ports share the same run. */
   async standBefore(options: ProxyPortOptions): Promise<OpenProxyPort> {
     const port = new ProxyPort(
       options,

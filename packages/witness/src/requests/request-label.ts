@@ -12,7 +12,7 @@ export class RequestLabel {
     return this;
   }
 
-  /** Appends a key. `bytes` is a binary string with one character per byte, as in decoded v3 messages. */
+  /** `bytes` is a binary string with one character per byte, as in decoded v3 messages. */
   appendKey(bytes: string): this {
     this.parts.push(formatKey(bytes), '');
     return this;

@@ -11,7 +11,6 @@ const commonKinds = [
   'killed-after',
 ] as const;
 
-/** The fault kinds that each protocol supports. */
 export const requestFaultKinds = {
   etcd: [
     ...commonKinds,
@@ -62,7 +61,7 @@ export type RequestFault = {
  */
 export const injectedMark = 'injected by corral';
 
-/** Appends the mark. The server's message stays intact at the start, for clients that match on it. */
+/** The server's message stays intact at the start, for clients that match on it. */
 export function markAsInjected(message: string): string {
   return `${message} (${injectedMark})`;
 }
@@ -113,7 +112,7 @@ export type RecordedRequest = {
   readonly wrote?: readonly KeyRange[];
 };
 
-/** Returns a class name that is the same for requests whose names differ only in digits. */
+/** Requests whose names differ only in digits have the same class. */
 export function getRequestClass({ sort, name }: Pick<RecordedRequest, 'sort' | 'name'>): string {
   return `${sort} ${name.replace(/\d+/g, '*')}`;
 }

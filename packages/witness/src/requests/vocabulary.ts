@@ -12,7 +12,6 @@ export type KeyVocabulary = {
   readonly words: readonly string[];
 };
 
-/** Names requests by applying a vocabulary to their keys. */
 export class RequestNamer {
   readonly #paths: ReadonlySet<string> | undefined;
   readonly #words: ReadonlySet<string>;
@@ -27,7 +26,6 @@ export class RequestNamer {
     return this.mask(parts).join('');
   }
 
-  /** Replaces the parts of keys that are not in the vocabulary with `*`. */
   mask(parts: LabelParts): LabelParts {
     const paths = this.#paths;
     if (paths === undefined) return parts;
@@ -42,7 +40,7 @@ export class RequestNamer {
   }
 }
 
-/** Builds a vocabulary of what all baseline runs have in common. Each run is an array of recorded requests. */
+/** Collects what the keys of all baseline runs have in common. */
 export function learnVocabulary(
   runs: readonly (readonly { readonly parts: LabelParts }[])[],
 ): KeyVocabulary {
@@ -102,7 +100,7 @@ function collectCommonPaths(
   }
 }
 
-/** Masks a key segment that varies between runs, keeping the words that occur in every run. */
+/** Keeps the words that occur in every run. */
 function maskSegment(segment: string, words: ReadonlySet<string>): string {
   return segment
     .replace(wordPattern, (word) => (word === '{lease}' || words.has(word) ? word : '*'))

@@ -1,5 +1,3 @@
-// Tests that a fault that cannot be injected is reported as a `problem`, and does not count as
-// injected.
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';

@@ -1,4 +1,3 @@
-// Tests that the proxy buffers etcd messages only up to its limit, and does not inspect larger ones.
 import { gzipSync } from 'node:zlib';
 import { rpcs } from '@corral/etcd3';
 import { frameMessage } from '@corral/grpc/messages';
@@ -28,7 +27,7 @@ function createRun(path: string): { run: EtcdRun; head: RequestHead } {
   return { run: new EtcdRun(new ManualClock(), storeAdmin, {}), head: head as RequestHead };
 }
 
-/** Test cases as [message size in MiB, number of messages inspected]: one below the limit and one above. */
+/** [message size in MiB, number of messages inspected], below and above the limit. */
 const sizes = [
   [1, 1],
   [65, 0],

@@ -1,4 +1,3 @@
-// Tests the rewriting of client URLs in a cluster with several members.
 import { expect, it } from 'vitest';
 import { MemberUrlRewriter } from '../../src/etcd/calls/member-url-rewriter.js';
 

@@ -1,5 +1,4 @@
-// Tests the two outage faults. The expected behavior of `no-leader` was measured on three members
-// of etcd 3.5.30.
+// The expected behavior of the `no-leader` fault was measured on three members of etcd 3.5.30.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Metadata } from '@grpc/grpc-js';

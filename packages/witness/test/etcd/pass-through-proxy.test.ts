@@ -1,4 +1,3 @@
-// Tests `PassThroughProxy`, which can buffer requests and forward them later.
 import { systemClock } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
 import { PassThroughProxy } from '../../src/index.js';

@@ -1,4 +1,3 @@
-// Tests what the proxy records of an application's requests when no fault is injected.
 import { systemClock } from '@corral/kit';
 import { rawFetch } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

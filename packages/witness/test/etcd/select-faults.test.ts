@@ -1,4 +1,3 @@
-// Tests how etcd requests are named, and which faults are selected for them.
 import { expect, it } from 'vitest';
 import {
   selectFaults,

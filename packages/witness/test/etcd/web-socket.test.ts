@@ -1,4 +1,3 @@
-// Tests an HTTP/1.1 connection that is upgraded to a WebSocket.
 import { EventEmitter } from 'node:events';
 import { systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';

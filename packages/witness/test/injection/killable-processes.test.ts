@@ -1,4 +1,3 @@
-// Tests how test runners and program names are recognized from command lines.
 import { expect, it } from 'vitest';
 import { isTestRunner, getProgramName } from '../../src/injection/killable-processes.js';
 

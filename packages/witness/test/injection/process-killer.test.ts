@@ -1,4 +1,3 @@
-// Tests that a process that has already exited is not reported as killed.
 import { spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import type { ClientRegistry, Connection } from '../../src/injection/client-registry.js';

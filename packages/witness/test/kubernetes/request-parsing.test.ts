@@ -1,4 +1,3 @@
-// Tests the names of API server requests, and the parsing of watch events.
 import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { readWatchEvents } from '../../src/kubernetes/requests/watch-events.js';

@@ -20,7 +20,7 @@ function stackWaitingIn(method: string): readonly string[] {
 const typedClientStack = (name: string): readonly string[] =>
   stackWaitingIn(`sigs.k8s.io/controller-runtime/pkg/client.(*typedClient).${name}`);
 
-/** Creates a detector whose inspections return `stacks` one after another, and then keep returning the last one. */
+/** Creates a detector whose inspections return `stacks` in order, repeating the last one. */
 function createDetector(...stacks: readonly (readonly string[])[]) {
   const inspections = { count: 0 };
   const detector = new SenderDetector(systemClock, () => {

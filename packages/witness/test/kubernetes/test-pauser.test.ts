@@ -1,4 +1,3 @@
-// Tests when a request from the test is held, and for how long.
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import type { RequestFault } from '../../src/index.js';

@@ -1,4 +1,3 @@
-// Tests WebSocket watches and repeated headers, sent through the proxy to a mock API server.
 import { once } from 'node:events';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { connect } from 'node:http2';

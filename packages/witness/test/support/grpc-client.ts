@@ -16,7 +16,6 @@ type RpcTypes = { readonly request: MessageType<object>; readonly response: Mess
 
 export type BidiCall<Name extends RpcName> = {
   send(request: RequestOf<Name>): void;
-  /** The responses received so far. */
   readonly responses: readonly ResponseOf<Name>[];
   readonly ended: Promise<StatusObject>;
   readonly stream: ClientDuplexStream<object, object>;

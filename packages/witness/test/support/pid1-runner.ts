@@ -1,5 +1,5 @@
-// Runs its arguments as the test command of a search with `--kill program.sh`, and prints which
-// fault the first request got.
+// Runs its arguments as a test command under a `killed-before` fault with `--kill program.sh`, and
+// prints which fault the first request got.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { systemClock } from '@corral/kit';

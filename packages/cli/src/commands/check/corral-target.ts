@@ -38,7 +38,6 @@ type FaultCheckParams = CheckParams & {
 
 const externalOnlyOptions = ['nemesis', 'prefix', 'cacert', 'cert', 'key', 'user'] as const;
 
-/** Returns the check target for a Corral cluster, and boots the cluster if necessary. */
 export async function createCorralTarget(
   commonParams: CheckParams,
   flags: CheckFlags,
@@ -96,7 +95,7 @@ function formatOption(flags: CheckFlags, option: 'store' | 'failover'): string {
   return value === undefined ? '' : ` --${option} ${value}`;
 }
 
-/** Opens the selected cluster. Boots a new one with `--fresh`, or if no cluster is named and none exists. */
+/** Boots a new cluster with `--fresh`, or if none is named and none exists. */
 async function openOrBootCluster(
   options: FaultCheckParams,
   flags: CheckFlags,
@@ -147,7 +146,6 @@ async function openOrBootCluster(
   };
 }
 
-/** Describes the planned workload and faults in one line. */
 function describeCheck(options: {
   readonly faults: readonly CheckFaultKind[];
   readonly timeMs: number;

@@ -14,7 +14,7 @@ import { readConnectionOptions } from './connection-options.js';
 import { joinWithAnd, formatSharedOptions } from './target.js';
 import type { CheckParams, CheckFlags, CheckTarget } from './target.js';
 
-/** Options that apply only to Corral's clusters, each with the reason why it conflicts with `--endpoints`. */
+/** Options that conflict with `--endpoints`, each with the reason. */
 const conflictingOptions: readonly (readonly [keyof CheckFlags, string])[] = [
   [
     'faults',
@@ -116,10 +116,7 @@ function cleanupCommand({ api, folder: keyPrefix }: ExternalCheckInfo): CleanupC
     : `ETCDCTL_API=2 etcdctl rm --recursive ${keyPrefix}`;
 }
 
-/**
- * Returns the command that repeats the check. It omits the user and password, which must not appear
- * in a report.
- */
+/** Omits the user and password, which must not appear in a report. */
 function formatReproduceCommand(
   workload: ExternalCheckInfo['workload'],
   params: CheckParams,

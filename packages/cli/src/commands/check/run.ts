@@ -134,7 +134,7 @@ function toCheckMetadata(outcome: CheckOutcome, seed: number): CheckMetadata {
   };
 }
 
-/** Parses `--workload` and `--api`. A workload that needs the v3 API implies `--api v3`. */
+/** A workload that needs the v3 API implies `--api v3`. */
 function readWorkloads({
   workload: list,
   api: name,
@@ -150,7 +150,6 @@ function readWorkloads({
   return { workload, api: v3Workload === undefined ? api : 'v3' };
 }
 
-/** Returns the first of `name`, `name-2`, `name-3` and so on that does not exist in the working directory. */
 function findUnusedName(name: string, { folder: dir }: Context): string {
   let candidate = name;
   for (let i = 2; existsSync(resolve(dir, candidate)); i += 1) candidate = `${name}-${i}`;

@@ -32,7 +32,6 @@ export type CheckFlags = CommonOptions & {
   readonly password?: string;
 };
 
-/** The parameters that both kinds of target share. */
 export type CheckParams = {
   /** If undefined, the default workloads for the API are used. */
   readonly workload: readonly WorkloadName[] | undefined;
@@ -45,7 +44,6 @@ export type CheckParams = {
 
 export type CheckOutcome = CheckRun & {
   readonly workload: readonly WorkloadName[];
-  /** A command line that repeats this check. */
   readonly reproduceCommand: string;
   /** The requested faults that were never injected. */
   readonly skippedFaults: readonly string[];
@@ -61,7 +59,6 @@ export interface CheckTarget {
   close?(): Promise<void>;
 }
 
-/** Formats the options that every reproduce command includes, for both Corral and external clusters. */
 export function formatSharedOptions(
   { seed, clients, rate }: Pick<CheckParams, 'seed' | 'clients' | 'rate'>,
   time: string,

@@ -58,7 +58,7 @@ export async function runCheck(
   return report.valid ? 0 : exitCodes.E_CLOUD_CONFIG;
 }
 
-/** Parses `--rules`. Throws a UsageError that lists the known coreos-cloudinit releases. */
+/** Throws a UsageError that lists the known coreos-cloudinit releases. */
 function parseRelease(text = '1.9.3'): Release {
   if (isRelease(text)) return text;
   throw new UsageError(`--rules ${text}: must be ${releases.join(' or ')}`);
@@ -67,7 +67,7 @@ function parseRelease(text = '1.9.3'): Release {
 type FileCheckOptions = {
   readonly strict: boolean;
   readonly rules: Release;
-  /** True if no other file is being checked. A read error is then thrown instead of reported as a finding. */
+  /** If true, a read error is thrown instead of being reported as a finding. */
   readonly isOnlyFile: boolean;
 };
 
@@ -121,7 +121,6 @@ function toErrorResult(
   return { kind: 'error', isValid: false, findings: [finding] };
 }
 
-/** Renders each finding with its source line, grouping similar findings, followed by a summary of all files. */
 function renderCheck(files: readonly CheckedUserFile[], context: Context): string {
   const c = createColors(context, 'stdout');
   const severityColors = { error: c.red, warning: c.yellow, info: c.cyan };

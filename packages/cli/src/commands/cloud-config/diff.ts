@@ -66,7 +66,6 @@ const kindLabels: Readonly<Record<PlanChange['kind'], string>> = {
   order: 'order of',
 };
 
-/** Renders each change as `+` (added), `-` (removed) or `~` (changed), followed by the changed lines of a file. */
 function renderChanges({ before, after, changes }: DiffResult, context: Context): string {
   const c = createColors(context, 'stdout');
   const markerColors = { '+': c.green, '-': c.red, '~': c.yellow, '@': c.cyan, ' ': c.dim };
@@ -96,7 +95,7 @@ function formatChangeTitle({ kind, subject, change, facts: properties }: PlanCha
   return `${changeMarkers[change]} ${name}${details === '' ? '' : `: ${details}`}`;
 }
 
-/** True for properties that are not worth showing, such as a file's default mode and owner. */
+/** Properties not worth showing, such as a file's default mode and owner. */
 function isDefaultProperty({ name, before, after }: PropertyChange): boolean {
   return name === 'folder' || ['0644', 'root'].includes(after ?? before ?? '');
 }

@@ -111,10 +111,7 @@ function printErrors({ file, text }: UserFile, context: Context): void {
   }
 }
 
-/**
- * Returns the runtime from `CORRAL_RUNTIME`. Treats "auto" as "process", because probing for a
- * Docker daemon is not worth the time here.
- */
+/** Treats `CORRAL_RUNTIME=auto` as `process`, because probing for a Docker daemon is too slow here. */
 function defaultRuntime({ environment }: Context): string {
   const configured = environment['CORRAL_RUNTIME'] ?? '';
   return ['', 'auto'].includes(configured) ? 'process' : configured;
@@ -128,14 +125,11 @@ function readChoice<T extends string>(option: string, value: string, choices: re
 
 type PlannedStep = FilePlan['steps'][number];
 
-/** The maximum line width. Longer lines are hard to read, even on a wide terminal. */
+/** Longer lines are hard to read, even on a wide terminal. */
 const widthMax = 110;
 const margin = ' '.repeat(6);
 
-/**
- * Renders one row per step, with the line of the file that causes it. Anything that does not work
- * on a process node is noted below its step.
- */
+/** Anything that does not work on a process node is noted below its step. */
 function renderPlan(plan: FilePlan, nodeAddress: NodeAddress, context: Context): string {
   const c = createColors(context, 'stdout');
   const width = Math.min(widthMax, context.terminal.width);
@@ -191,7 +185,7 @@ function formatStepDetails({ settings = [], content, base64 }: PlannedStep): rea
   return settings.map(({ name, value }) => `${name.padEnd(nameWidth)}  ${value}`);
 }
 
-/** Returns the notes about each unit, keyed by the index of the last step that concerns the unit. */
+/** A unit's notes belong to the last step that concerns the unit. */
 function notesByStepIndex({ steps, units }: FilePlan): ReadonlyMap<number, readonly string[]> {
   const lastStepIndexes = lastStepIndexByUnit(steps);
   return new Map(

@@ -40,7 +40,7 @@ export type NodeAddress = {
   readonly addresses: Addresses;
 };
 
-/** An address that RFC 5737 reserves for documentation, so no real machine has it. */
+/** Reserved for documentation by RFC 5737. */
 const exampleAddress = '192.0.2.1';
 
 export function displayName(name: string): string {
@@ -77,7 +77,7 @@ async function readBytes(name: string, { ends: stdio, folder: cwd }: Context): P
   }
 }
 
-/** Parses `--address`. Throws UsageError if it is not an IPv4 address. */
+/** Throws UsageError if `--address` is not an IPv4 address. */
 export function readNodeAddress({ address }: AddressFlags): NodeAddress {
   if (address !== undefined && !isIPv4(address)) {
     throw new UsageError(`--address ${address}: must be an IPv4 address such as 10.0.0.1`);
@@ -90,7 +90,7 @@ export function readNodeAddress({ address }: AddressFlags): NodeAddress {
   };
 }
 
-/** Throws ClusterError E_CLOUD_CONFIG if the file is not a cloud-config, and so cannot be applied at all. */
+/** Throws ClusterError E_CLOUD_CONFIG if the file is not a cloud-config. */
 export function parseCloudConfig({ file, text }: UserFile, addresses: Addresses): CloudConfig {
   const data = parseUserData(substituteAddresses(text, addresses));
   if (data.kind === 'cloud-config') return data.config;

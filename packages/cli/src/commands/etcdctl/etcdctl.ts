@@ -98,10 +98,7 @@ function stoppedError(cluster: string): ClusterError {
   });
 }
 
-/**
- * Prints a one-line explanation if the cluster has no quorum. The client program reports all other
- * failures itself.
- */
+/** Prints nothing if the cluster has a quorum, because the client program reports other failures itself. */
 export async function explainQuorumLoss(cluster: Cluster, context: Context): Promise<void> {
   const view = await loadStatusView(cluster).catch(() => undefined);
   if (view?.status.state !== 'no-quorum') return;
@@ -206,7 +203,7 @@ async function printEnv(
   context.streams.stdout(lines.join(''));
 }
 
-/** Returns the node of a single-node cluster that runs Docker, so that the user does not have to name it. */
+/** Saves the user from naming the node of a single-node cluster that runs Docker. */
 async function findSoleDockerNode(cluster: Cluster): Promise<NodeStatus | undefined> {
   if (!isSingleDockerNode(cluster)) return undefined;
   const { nodes } = await cluster.status({ units: false });
@@ -242,7 +239,7 @@ async function findDockerHost(
   }
 }
 
-/** Returns shell commands that unset `variables`. They also restore `DOCKER_HOST` if it points into a node. */
+/** Also restores `DOCKER_HOST` if it points to a node's Docker daemon. */
 function formatUnset(variables: readonly string[], environment: Context['environment']): string {
   const pointsIntoNode = pointsToNodeEngine(environment);
   const names = pointsIntoNode ? [...variables, ...dockerVariables] : variables;

@@ -12,7 +12,7 @@ const requestTimeoutMs = 2_000;
 
 type ReadCommand = { readonly verb: string; readonly key: string; readonly isPrefix: boolean };
 
-/** Suggests the equivalent command for the other API, if the key exists there. `code` is etcdctl's exit code. */
+/** `code` is etcdctl's exit code. */
 export async function suggestOtherApi(
   cluster: Cluster,
   args: readonly string[],
@@ -47,7 +47,7 @@ function parseReadCommand(args: readonly string[]): ReadCommand | undefined {
   return { verb, key, isPrefix: verb === 'ls' || args.includes('--prefix') };
 }
 
-/** Returns the equivalent v3 command if the key exists in v3, with or without its leading slash. */
+/** Looks up the key both with and without its leading slash. */
 async function findV3Command(
   cluster: Cluster,
   { verb, key, isPrefix }: ReadCommand,
@@ -68,7 +68,7 @@ async function findV3Command(
   return undefined;
 }
 
-/** Returns the equivalent v2 command if the key is missing in v3. Throws if it is missing in v2 as well. */
+/** Returns undefined if the key exists in v3. Throws if it exists in neither API. */
 async function findV2Command(
   cluster: Cluster,
   { key, isPrefix }: ReadCommand,

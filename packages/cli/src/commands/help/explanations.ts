@@ -7,7 +7,6 @@ export type ErrorId = ClusterErrorCode | 'E_BUG';
 export type Explanation = {
   readonly exitCode: number;
   readonly meaning: string;
-  /** Each entry is printed as one list item. */
   readonly causes: readonly string[];
   readonly remedies: readonly Remedy[];
 };

@@ -17,10 +17,7 @@ import type { CommonOptions } from '../../options/output-format.js';
 const errorIds = Object.keys(explanations) as ErrorId[];
 const helpWidthMax = 100;
 
-/**
- * Prints help for a command or an error ID. For an unknown topic, throws a UsageError that suggests
- * similar ones.
- */
+/** For an unknown topic, throws a UsageError that suggests similar ones. */
 export function runHelp(topic: readonly string[], program: Command, context: Context): void {
   const [first = '', ...rest] = topic;
   const id = errorIds.find((errorId) => errorId === first.toUpperCase());

@@ -28,7 +28,7 @@ export class LogEvents {
     this.#cluster = cluster;
   }
 
-  /** Returns the events recorded so far. A stopped cluster has none. Throws ClusterError. */
+  /** A stopped cluster has no events. Throws ClusterError. */
   async readPast(): Promise<readonly EventLine[]> {
     const { events } = await this.#cluster.events(this.#lastId);
     this.#lastId = highestEventId(events, this.#lastId);
@@ -85,7 +85,7 @@ function toEventLine(event: ClusterEvent): EventLine {
   };
 }
 
-/** Describes an event. Faults include their ID, which `corral fault heal` accepts. */
+/** Faults include their ID, which `corral fault heal` accepts. */
 function describeEvent(event: ClusterEvent): string {
   if (event.kind === 'healed')
     return `fault #${event.fault} healed: ${describeHealing(event.spec)}`;

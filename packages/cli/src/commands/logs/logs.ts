@@ -25,23 +25,19 @@ export type LogFlags = CommonOptions & {
   readonly unit: string;
   readonly grep?: string;
   readonly since?: string;
-  /**
-   * How many recent lines to print, or `all`. Defaults to all, or to `followTailLines` with
-   * `--follow` on a terminal.
-   */
+  /** A line count or `all`. Defaults to `all`, except with `--follow` on a terminal without `--since`. */
   readonly tail?: string;
-  /** Whether to show cluster events between the log lines. On by default only with `--follow` on a terminal. */
+  /** Interleave cluster events with the log lines. On by default only with `--follow` on a terminal. */
   readonly events?: boolean;
 };
 
 type LineContent = Pick<LogLine, 'text' | 'time'>;
 
 const followIntervalMs = 100;
-/** The number of earlier lines to show when following on a terminal. */
 const followTailLines = 20;
 const nodeColors = ['cyan', 'yellow', 'green', 'magenta', 'blue', 'red'] as const;
 
-/** Prints the logs. With `--follow`, continues until Ctrl-C (exit code 130) or until the cluster is removed. */
+/** With `--follow`, continues until Ctrl-C (exit code 130) or until the cluster is removed. */
 export async function runLogs(
   args: readonly string[],
   rawFlags: LogFlags,
@@ -110,10 +106,7 @@ export async function runLogs(
   }
 }
 
-/**
- * Reads the cluster's past events. Older daemons do not record events, so errors are ignored unless
- * the user passed `--events`.
- */
+/** Older daemons do not record events, so errors are ignored unless the user passed `--events`. */
 async function readPastEvents(
   events: LogEvents | undefined,
   flags: LogFlags,
@@ -126,7 +119,6 @@ async function readPastEvents(
   }
 }
 
-/** Returns the number of lines to show. Throws UsageError if `--tail` is invalid. */
 function readTail({ tail, follow, since }: LogFlags, { terminal }: Context): number {
   if (tail === 'all') return Infinity;
   if (tail !== undefined) return readInteger('--tail', tail);
@@ -134,8 +126,8 @@ function readTail({ tail, follow, since }: LogFlags, { terminal }: Context): num
 }
 
 /**
- * Decides how many lines to fetch. Without `--tail`, fetches one extra line to detect that earlier
- * lines were omitted. With `--tail 0`, still fetches one line to detect an empty log.
+ * Without `--tail`, fetches one extra line to detect that earlier lines were omitted. With
+ * `--tail 0`, still fetches one line to detect an empty log.
  */
 function toTailOptions(
   tail: number,
@@ -154,14 +146,14 @@ function rejectNumericName(name: string | undefined, { home }: Context): void {
   );
 }
 
-/** Returns the filter for `--grep` and `--since`. Throws UsageError. */
+/** Throws UsageError. */
 function createLineFilter(flags: LogFlags): (line: LineContent) => boolean {
   const pattern = readPattern(flags.grep);
   const isRecent = createSinceFilter(flags);
   return (line) => pattern?.test(line.text) !== false && isRecent(line);
 }
 
-/** Returns the filter for `--since`, which accepts lines without a timestamp. Throws UsageError. */
+/** Lines without a timestamp pass the filter. Throws UsageError. */
 function createSinceFilter(flags: LogFlags): (line: LineContent) => boolean {
   const since = readSince(flags) ?? '';
   return ({ time }) => time === '' || time >= since;
@@ -183,7 +175,6 @@ function readPattern(text: string | undefined): RegExp | undefined {
   }
 }
 
-/** Explains why an existing log yielded no lines. */
 function describeEmptyLog({ grep, since }: LogFlags): string {
   const filters = [
     ...(grep === undefined ? [] : [`--grep ${grep}`]),
@@ -192,10 +183,7 @@ function describeEmptyLog({ grep, since }: LogFlags): string {
   return filters.length === 0 ? 'is empty' : `has no lines that match ${filters.join(' ')}`;
 }
 
-/**
- * Returns a function that prints one line. Log lines are reformatted only on a terminal, because
- * piped output may be parsed.
- */
+/** Log lines are reformatted only on a terminal, because piped output may be parsed. */
 function createPrinter(context: Context, withName: boolean): (line: LogLine | EventLine) => void {
   const c = createColors(context, 'stdout');
   const seenNodes: string[] = [];
@@ -265,10 +253,7 @@ async function resolveNodeNames(
   return [...new Set(await Promise.all(names.map(resolve)))];
 }
 
-/**
- * If an unknown node name is really a unit name, returns the error with `--unit` as its remedy.
- * Otherwise returns undefined.
- */
+/** Returns undefined unless the unknown node name is really the name of a unit. */
 async function suggestUnitOption(
   cluster: Cluster,
   arg: string,

@@ -45,7 +45,6 @@ export async function printBacklog(
   return { isEmpty: isEmpty && partialLines.length === 0, isTruncated: buffered.length > tail };
 }
 
-/** Prints the lines that were logged since the previous call. */
 export async function printNewLines(
   source: LogSource,
   events: readonly EventLine[],

@@ -5,7 +5,7 @@ import { printErr } from '../../context/context.js';
 import type { Context } from '../../context/context.js';
 import type { ClusterUsage, RunHarness } from '../../temporary-cluster/run-harness.js';
 
-/** Warn after this long without a request. Hanging tests would never reach the warning at the end. */
+/** Tests that hang would never reach the final warning. */
 const earlyWarningMs = 5_000;
 
 const otherAddressAdvice = `  Unless the tests failed to start or a fault blocked their first connection, they do not use ETCD_ENDPOINTS.
@@ -19,8 +19,8 @@ const separateEtcdAdvice = `  The tests started their own etcd, but --fault only
 `;
 
 /**
- * Warns if the command sent no request to the cluster. This is only a warning, because a failed
- * command may not have got as far as its tests.
+ * A bypass means that the command sent no request to the cluster. It is only a warning here,
+ * because a failed command may not have got as far as its tests.
  */
 export function warnOfBypass(harness: RunHarness, context: Context): void {
   const error = harness.bypassError?.();
@@ -59,10 +59,7 @@ export class NoRequestsWarning {
     return result;
   }
 
-  /**
-   * Checks whether any request has reached the cluster. Call it after each run, because a reset may
-   * erase the evidence.
-   */
+  /** Call this after each run, because a reset may erase the evidence that requests reached the cluster. */
   async check(): Promise<ClusterUsage> {
     // Do not warn if the cluster cannot be queried.
     const usage = this.#hasSeenRequests
@@ -75,7 +72,7 @@ export class NoRequestsWarning {
     return usage;
   }
 
-  /** Call this after the last run. Warns if no request ever reached the cluster. */
+  /** Call this after the last run. */
   async finish(): Promise<void> {
     if (this.#hasRun) await this.#warn('no request reached the cluster');
   }

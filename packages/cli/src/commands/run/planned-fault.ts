@@ -65,7 +65,6 @@ export function scheduleFaults(
     .toSorted((a, b) => a.atMs - b.atMs);
 }
 
-/** Formats the `--fault` option that reproduces this fault. */
 export function formatFaultOption({ args, atMs }: PlannedFault): string {
   const duration = atMs === undefined || atMs % 1000 > 0 ? `${atMs}ms` : `${atMs / 1000}s`;
   const time = atMs === undefined ? [] : [`@${duration}`];

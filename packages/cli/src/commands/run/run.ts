@@ -46,12 +46,9 @@ type RunSession = {
   readonly warning: NoRequestsWarning | undefined;
 };
 
-/** The exit code of a command that the user interrupted with Ctrl-C. It needs no failure report. */
+/** A command that was interrupted with Ctrl-C needs no failure report. */
 const interruptedExitCode = 130;
-/**
- * How many output lines to keep for the timeline. It is generous because an event may occur long
- * before the command exits.
- */
+/** Generous, because the timeline may need output from long before the command exited. */
 const outputLinesMax = 2_000;
 /**
  * With random fault times, this many additional runs may finish before their fault is injected.
@@ -119,7 +116,7 @@ async function runRepeatedly(
     }
   }
   let passed = 0;
-  // Counts the runs that finished before any fault was injected. They do not count as passed.
+  // Runs that finish before any fault is injected do not count as passed.
   let faultFreeRuns = 0;
   while (passed < repeat && !context.signal.aborted) {
     if (passed + faultFreeRuns > 0 || hasRandomTimes) await harness.reset();
@@ -160,16 +157,13 @@ async function runRepeatedly(
   return 0;
 }
 
-/**
- * Throws ClusterError if the tests bypassed the cluster, because passing against another server
- * says nothing about faults.
- */
+/** Throws ClusterError. Tests that pass against another server say nothing about faults. */
 function requireNoBypass(harness: RunHarness): void {
   const error = harness.bypassError?.();
   if (error !== undefined) throw error;
 }
 
-/** Reports whether a planned fault took effect before the command exited. */
+/** True if a planned fault took effect before the command exited. */
 export function wasFaultInjected({
   startWallTime,
   durationMs,
@@ -184,7 +178,6 @@ export function wasFaultInjected({
   );
 }
 
-/** Returns the error for a command that passed before its faults were injected, and so proved nothing. */
 function faultTooLateError(
   { command, flags }: RunSession,
   faults: readonly PlannedFault[],
@@ -283,7 +276,6 @@ async function injectOnSchedule(
   return { missedFaults: [], faultExitCode };
 }
 
-/** Runs `corral fault` and returns its exit code. Prints its error if it fails. */
 async function runFaultCommand(
   { cluster, context, runCli }: Pick<RunSession, 'cluster' | 'context' | 'runCli'>,
   args: readonly string[],

@@ -11,18 +11,12 @@ export type RunRecord = {
   readonly output: readonly Said[];
 };
 
-/**
- * How many output lines to show before and after each event. Few are needed, because the full
- * output is printed above the timeline.
- */
+/** Output lines to show before and after each event. The full output is already printed above the timeline. */
 const contextLines = 2;
 /** Lines further than this from an event are left out. Many test runners print all their output at the end. */
 const contextMs = 1_000;
 
-/**
- * Renders the events with the nearby output lines, which are marked with `|`. Returns an empty
- * string if there are no events.
- */
+/** Returns an empty string if there are no events. */
 export function renderTimeline({ startWallTime, events, output }: RunRecord): string {
   const lines = output.toSorted((a, b) => a.at - b.at);
   // Injecting a fault takes time, so show the output around both the start and the end of each event.

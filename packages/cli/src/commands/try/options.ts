@@ -53,7 +53,7 @@ export type TryOptions = {
   readonly htmlPath: string | undefined;
 };
 
-/** Parses and validates the flags. Throws UsageError. */
+/** Throws UsageError. */
 export function readTryOptions(flags: TryFlags, context: Context): TryOptions {
   checkBootFlags(flags);
   // Use half the CPUs, because each job runs both a cluster and the test command.
@@ -87,8 +87,8 @@ export function readTryOptions(flags: TryFlags, context: Context): TryOptions {
 }
 
 /**
- * Parses `--time` and `--run-timeout`. With `--only`, both default to unlimited, because users
- * often step through a single fault in a debugger.
+ * With `--only`, both timeouts default to unlimited, because users often step through a single
+ * fault in a debugger.
  */
 function readTimeouts(flags: TryFlags): {
   readonly timeMs: number;
@@ -106,8 +106,8 @@ function readTimeouts(flags: TryFlags): {
 }
 
 /**
- * Resolves a report's path and creates its directory. Throws UsageError if it is not writable,
- * because finding that out at the end would waste the whole search.
+ * Creates the report's directory. Throws UsageError if it is not writable, because finding that out
+ * at the end would waste the whole search.
  */
 function prepareReportPath(
   option: string,

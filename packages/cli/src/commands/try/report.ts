@@ -19,8 +19,8 @@ import { acceptedFileName } from './options.js';
 import type { TryFlags, TryOptions } from './options.js';
 
 /**
- * Environment variables to include in reproduce commands. They control how tests are built or find
- * their server. Other variables are left out because they may contain secrets.
+ * Variables to include in reproduce commands, because they control how tests are built or find
+ * their server. Others may contain secrets.
  */
 const reproduceVariables = [
   'GO111MODULE',
@@ -31,7 +31,7 @@ const reproduceVariables = [
   'USE_EXISTING_CLUSTER',
 ];
 
-/** Writes the reports and returns the verdict. With `--accept`, the findings first become accepted ones. */
+/** With `--accept`, the findings are accepted before the verdict is computed. */
 export async function reportFindings(
   rawFindings: Findings,
   { format, accepted, junitPath, htmlPath }: TryOptions,

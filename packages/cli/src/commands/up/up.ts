@@ -94,8 +94,8 @@ export async function runUp(
   if (replaced !== undefined) await confirmAndRemove(replaced, spec, flags, context);
   const startedAt = performance.now();
   const { cluster, was: previousState } = await boot(spec, keptPlan !== undefined, flags, context);
-  // Nodes report their units as they boot, so that status is free. In a cluster that was already
-  // running, it requires an exec in each container.
+  // Nodes report their units as they boot, so right after a boot the unit status costs nothing. In
+  // a cluster that was already running, it requires an exec in each container.
   const hasCheapUnitStatus = previousState !== 'running' || runtime === 'process';
   const needsUnits =
     format !== 'table' || flags.verbose === true || flags.strict === true || hasCheapUnitStatus;
@@ -185,8 +185,8 @@ async function boot(
 }
 
 /**
- * Chooses the runtime. In order of precedence: the requested one, the one that the preset requires,
- * that of the existing cluster, and the best one available.
+ * In order of precedence: the requested runtime, the one that the preset requires, that of the
+ * existing cluster, and the best one available.
  */
 async function selectRuntime(
   { preset = 'plain' }: ClusterSpec,
@@ -203,7 +203,7 @@ async function selectRuntime(
     : { runtime: existing.runtime, why: '' };
 }
 
-/** Prints what `up` would do. Throws the same validation errors as a real `up`. */
+/** Throws the same validation errors as a real `corral up`. */
 async function printDryRun(
   spec: ClusterSpec,
   existing: Cluster | undefined,
@@ -235,10 +235,7 @@ async function printDryRun(
   );
 }
 
-/**
- * Removes the cluster, after asking for confirmation if the session is interactive. Throws
- * ClusterError E_FAILED if the user declines.
- */
+/** Asks only in an interactive session. Throws ClusterError E_FAILED if the user declines. */
 async function confirmAndRemove(
   cluster: Cluster,
   spec: ClusterSpec,
@@ -279,7 +276,6 @@ function describeHealth(status: ClusterStatus): string {
     : `State: ${status.state}${failureSuffix}.`;
 }
 
-/** Lists the failed units and warnings of the running nodes, each with its node and reason. */
 function listCloudConfigFailures({ nodes }: ClusterStatus): readonly string[] {
   return nodes
     .filter(({ state }) => state === 'running')
@@ -293,7 +289,6 @@ function listCloudConfigFailures({ nodes }: ClusterStatus): readonly string[] {
     );
 }
 
-/** Throws ClusterError E_CLOUD_CONFIG if any part of a cloud-config failed. */
 function requireNoCloudConfigFailures(status: ClusterStatus): void {
   const failed = listCloudConfigFailures(status);
   if (failed.length === 0) return;
@@ -304,7 +299,6 @@ function requireNoCloudConfigFailures(status: ClusterStatus): void {
   });
 }
 
-/** Formats the number of cloud-config failures for the headline. Their reasons are printed below it. */
 function formatFailureCount(status: ClusterStatus): string {
   const failed = listCloudConfigFailures(status);
   return failed.length === 0

@@ -18,10 +18,7 @@ export type Addresses = {
   readonly templates: readonly EnvTemplate[];
 };
 
-/**
- * Chooses the addresses for one cluster. Without `--port`, each cluster gets its own free port if a
- * template needs one. Throws UsageError.
- */
+/** Without `--port`, each cluster gets its own free port if a template needs one. Throws UsageError. */
 export async function chooseAddresses({ port, env }: BootFlags): Promise<Addresses> {
   const templates = readEnvTemplates(env);
   if (port === undefined && lacksPort(templates)) {

@@ -23,9 +23,8 @@ export class LeaderKiller {
   }
 
   /**
-   * Makes the member at `url`, which the application is connected to, the leader and then kills it.
-   * The last member serves the direct proxy and must survive, so if `url` is that member, the first
-   * one is killed instead.
+   * Makes the member at `url` the leader, and then kills it. The last member serves the direct
+   * proxy and must survive, so if `url` is that member, the first one is killed instead.
    */
   readonly kill = async (url: string): Promise<void> => {
     const [first = url] = this.#members;

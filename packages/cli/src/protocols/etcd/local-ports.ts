@@ -5,8 +5,8 @@ import type { Listener } from '@corral/kit';
 import type { FaultProxy } from '@corral/witness';
 
 /**
- * Rethrows a port error with a simpler remedy. The default one explains how to move a stopped
- * cluster to another port, which does not apply to `run` and `try`.
+ * Replaces the default remedy, which explains how to move a stopped cluster to another port and
+ * does not apply to `corral run` and `corral try`.
  */
 export function rethrowPortError(error: unknown): never {
   if (!(error instanceof ClusterError)) throw error;
@@ -36,13 +36,13 @@ export class LocalPorts {
     return ports;
   }
 
-  /** Forwards all ports through the fault proxy, including ports that are added later. */
+  /** Also applies to ports that are added later. */
   forwardTo(faultProxy: FaultProxy, members?: readonly string[]): void {
     this.#serve = (listener) => faultProxy.serve(listener, members);
     this.#listeners.forEach(this.#serve);
   }
 
-  /** Binds one more port. Returns false if another program is using it. */
+  /** Returns false if the port cannot be bound. */
   tryToAdd(port: number): Promise<boolean> {
     const added = this.#queue
       .then(() => this.#add(port))
@@ -55,8 +55,8 @@ export class LocalPorts {
   }
 
   /**
-   * Returns true if the port is free or already held by this object. Probes by binding it briefly,
-   * and never connects to it.
+   * A port that this object holds counts as free. Others are probed by binding them briefly, never
+   * by connecting.
    */
   isFree(port: number): Promise<boolean> {
     const probed = this.#queue
@@ -71,7 +71,7 @@ export class LocalPorts {
     return probed;
   }
 
-  /** Releases the port and returns true. If a client has connected to it, keeps it and returns false. */
+  /** Keeps the port and returns false if a client has connected to it. */
   releaseIfUnused(port: number): boolean {
     if (this.#listeners.get(port)?.isUsed === true) return false;
     this.suspend(port);
@@ -80,8 +80,8 @@ export class LocalPorts {
   }
 
   /**
-   * Releases the port until `reopen` is called. Closes the listener for good, or it would bind the
-   * port again when an injected outage ends.
+   * Releases the port until `reopen` is called. The listener is closed permanently, because it
+   * would otherwise rebind the port when an injected outage ends.
    */
   suspend(port: number): void {
     this.#listeners.get(port)?.close();

@@ -132,8 +132,8 @@ export class EtcdTestEnvironment implements TestEnvironment {
   requestsSoFar(): number {
     if (this.#isPreparing) return 0;
     const { faultProxy, directProxy, shim } = this.#resources;
-    // A test suite that started its own etcd counts as having reached a store, even before it sends
-    // a request.
+    // Counts connections, because the search only checks for zero. An etcd that the tests started
+    // behind the proxy counts even before its first connection.
     return Math.max(faultProxy.connections, shim.proxiedCount) + directProxy.connections;
   }
 
@@ -181,7 +181,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
   }
 }
 
-/** Boots a cluster with its proxies and shim. If any step fails, closes everything that was created. */
+/** If a step fails, closes the proxies and removes the cluster. */
 async function createResources(
   { boot, flags, context }: EtcdTestEnvironmentOptions,
   addresses: Addresses,
@@ -230,10 +230,7 @@ async function createResources(
   }
 }
 
-/**
- * Returns the sorted member IDs as the first member reports them, or undefined if the store has
- * only the v2 API.
- */
+/** Returns undefined on an error response, as from a store that has only the v2 API. */
 async function fetchMemberIds([url = '']: readonly string[]): Promise<string | undefined> {
   const response = await fetch(`${url}/v3/cluster/member/list`, { method: 'POST', body: '{}' });
   if (!response.ok) return undefined;

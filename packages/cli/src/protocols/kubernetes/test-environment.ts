@@ -51,8 +51,8 @@ export class KubernetesTestEnvironment implements TestEnvironment {
     const { failure: fault, vocabulary, spares, pause, inspector } = runOptions;
     const { witness: faultProxy, variables } = this.#testbed;
     const clients = { kill: this.#options.kill, isNamed: true };
-    // Set `CORRAL_DIRECT_ENDPOINTS` to something other than `ETCD_ENDPOINTS`. Tests take that as
-    // the sign to skip their own fault injection.
+    // When `CORRAL_DIRECT_ENDPOINTS` differs from `ETCD_ENDPOINTS`, tests know to skip their own
+    // fault injection.
     const [member] = await directMemberUrls(this.#cluster);
     const result = await runUnderTest(this.#options, runOptions, {
       cluster: this.#cluster,

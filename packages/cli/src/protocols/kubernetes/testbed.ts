@@ -10,10 +10,7 @@ import { withUserPath } from '../../context/user-path.js';
 import { directMemberUrls } from '../../temporary-cluster/boot.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 
-/**
- * Locates the control plane binaries. Throws ClusterError E_PROGRAM_MISSING. Call it before booting
- * the cluster, so that the user does not wait for that error.
- */
+/** Throws ClusterError E_PROGRAM_MISSING. Call this before booting the cluster, so that the error appears early. */
 export function findControlPlaneBinaries(
   { controllers }: BootFlags,
   { environment }: Context,
@@ -22,8 +19,8 @@ export function findControlPlaneBinaries(
 }
 
 /**
- * Starts the control plane. The API server connects through the cluster's client endpoints, so
- * faults on the `client` link affect it. Throws ClusterError.
+ * The API server connects through the cluster's client endpoints, so faults on the `client` link
+ * affect it. Throws ClusterError.
  */
 export async function startTestbed(
   cluster: Cluster,

@@ -77,7 +77,6 @@ export async function identifyCodeUnderTest(
   return hashes.length === 0 ? undefined : `${storeComponent.program} ${hashes.join(', ')}`;
 }
 
-/** Returns the tag of the image that new container nodes would use. */
 async function currentNodeImageHash(): Promise<string> {
   const { nodeImageReference } = await import('@corral/images');
   return nodeImageReference().split(':').at(-1) ?? '';

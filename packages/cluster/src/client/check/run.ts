@@ -40,15 +40,12 @@ export async function runCheck(
 }
 
 /**
- * The duration of the test fault that `checkFaultSupported` injects. It matters only if this
- * process dies before healing the fault.
+ * The duration of the fault in `checkFaultSupported`. It matters only if this process dies before
+ * healing that fault.
  */
 const probeFaultMs = 10_000;
 
-/**
- * Rejects a check that cannot work, with a specific reason, before the check's faults are injected.
- * Returns how many central nodes may be faulty at the same time. Throws ClusterError.
- */
+/** Throws ClusterError if the check cannot work. Returns how many central nodes may be faulty at the same time. */
 async function preflight(cluster: Cluster, options: CheckOptions): Promise<number> {
   validateCheckOptions(options);
   const status = await waitForResponsiveMembers(cluster);
@@ -64,7 +61,7 @@ async function preflight(cluster: Cluster, options: CheckOptions): Promise<numbe
   return options.loseQuorum === true ? central : Math.max(1, status.tolerates);
 }
 
-/** Waits until no member is slow to respond, and returns the status. On a timeout, returns the current status. */
+/** On a timeout, returns the current status. */
 async function waitForResponsiveMembers(cluster: Cluster): Promise<ClusterStatus> {
   const statusIfAllRespond = (status: ClusterStatus): ClusterStatus | undefined =>
     status.nodes.some((node) => node.slowToAnswer === true) ? undefined : status;
@@ -79,10 +76,7 @@ export function checkBeforeBoot(options: Omit<CheckOptions, 'workload'>, central
   checkSize(options, { central, tolerates: Math.floor((central - 1) / 2), name: undefined });
 }
 
-/**
- * Checks that the cluster is large enough for the faults. `name` is undefined if the cluster does
- * not exist yet.
- */
+/** `name` is undefined if the cluster does not exist yet. */
 function checkSize(
   { faults, loseQuorum }: Pick<CheckOptions, 'faults' | 'loseQuorum'>,
   size: { readonly central: number; readonly tolerates: number; readonly name: string | undefined },
@@ -151,8 +145,8 @@ async function checkHealth(cluster: Cluster, status: ClusterStatus): Promise<voi
 }
 
 /**
- * Checks that the runtime supports `slow` or `drop` faults. The only way to find out is to try, so
- * this injects a harmless fault on one link and heals it.
+ * The only way to find out whether the runtime supports `slow` or `drop` faults is to try, so this
+ * injects a harmless one and heals it.
  */
 async function checkFaultSupported(
   cluster: Cluster,

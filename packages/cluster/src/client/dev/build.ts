@@ -30,7 +30,7 @@ export type BuildProblem = {
 
 const treeMarkerFile = 'packages/kv-raft/src/main.ts';
 const entryName = 'corral:entry';
-/** The same target as in tsconfig.base.json, which is the newest that the oldest supported Node version can run. */
+/** Matches tsconfig.base.json: the newest target that all supported Node versions can run. */
 const target = 'es2023';
 const manifestBytesMax = 1024 * 1024;
 
@@ -117,8 +117,8 @@ function sourcesPlugin({ entry, library }: Component, tree: string): Plugin {
 }
 
 /**
- * Generates the entry module. With a `library`, the bundle runs `main` only when it is executed,
- * and just provides the library's exports when it is imported.
+ * With a `library`, the bundle runs `main` only when it is executed. When it is imported, it just
+ * provides the library's exports.
  */
 function generateEntry(main: string, library: string | undefined, tree: string): string {
   const quoted = JSON.stringify(main);
@@ -196,7 +196,7 @@ export function formatBuildProblem({ file, line, column, message }: BuildProblem
   return file === '' ? message : `${file}:${line}:${column}: ${message}`;
 }
 
-/** Returns the first line of a log message, without colors and without its `[CODE]` prefix. */
+/** Strips colors and the `[CODE]` prefix. */
 function plainMessage({ message }: Rolldown.RolldownLog): string {
   const [first = ''] = stripVTControlCharacters(message).split('\n');
   return first.replace(/^\[\w+\] /, '');

@@ -20,7 +20,7 @@ export type TypeReport =
 
 const linePattern = /^(.+?)\((\d+),(\d+)\): error (TS\d+: .*)$/;
 
-/** Type-checks one component repeatedly. Checks after the first are incremental, and therefore faster. */
+/** Checks after the first are incremental, and therefore faster. */
 export class TypeChecker {
   readonly #component: Component;
   readonly #tree: string;
@@ -36,7 +36,7 @@ export class TypeChecker {
     this.#tempDir = makeTempDir();
   }
 
-  /** Starts a check, and cancels any check that is still running. */
+  /** Cancels any check that is still running. */
   async check(): Promise<TypeReport> {
     this.cancel();
     try {

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { packageNames } from '@corral/kit';
 import type { Clock, Timer } from '@corral/kit';
 
-/** Lists the `src` directories of all packages in a working tree. */
 export function listSourceDirs(tree: string): readonly string[] {
   return packageNames(tree)
     .map((name) => join(tree, 'packages', name, 'src'))
@@ -57,10 +56,7 @@ export function watchSources(
   };
 }
 
-/**
- * Whether `file` is a TypeScript or JSON source. Editors' temporary files start with `.` or `#` and
- * do not count.
- */
+/** Skips editors' temporary files, which start with `.` or `#`. */
 function isSource(file: string): boolean {
   return /^[^.#].*\.(ts|json)$/.test(file);
 }

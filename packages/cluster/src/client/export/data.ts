@@ -30,7 +30,6 @@ export type ExportedData = {
    */
   readonly token: string;
   readonly data: InitialData;
-  /** The data that could not be exported. */
   readonly omissions: readonly Omission[];
 };
 
@@ -80,10 +79,7 @@ export async function exportData(
 
 const dependencies = { clock: systemClock, logger: silentLogger };
 
-/**
- * Backs up the cluster's data into `to`. Returns a list of what could not be backed up, which is
- * empty unless the members are real etcd servers.
- */
+/** Returns what could not be backed up. The list is empty unless the members are real etcd servers. */
 async function backUp(
   source: DataSource,
   workDir: string,
@@ -99,10 +95,7 @@ async function backUp(
   return [];
 }
 
-/**
- * Reports the v2 keys that the export drops. Keys that the boot created are not user data, and are
- * not reported.
- */
+/** Keys that the boot created are not user data, and are not reported. */
 function describeOmittedV2Keys(keys: readonly string[]): readonly Omission[] {
   const userKeys = keys.filter((key) => !bootKeys.includes(key));
   if (userKeys.length === 0) return [];

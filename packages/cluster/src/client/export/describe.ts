@@ -60,7 +60,6 @@ export function describeForExport(
   };
 }
 
-/** Adds the active faults to the export's omissions, since faults cannot be exported. */
 export function withFaults(
   cluster: ExportedCluster,
   faults: readonly FaultRecord[],
@@ -115,7 +114,6 @@ function findDataDirs(variables: Variables): Pick<ExportedNode, 'dataFolders'> {
   return { dataFolders: walDir === undefined ? [dataDir] : [dataDir, walDir] };
 }
 
-/** Reports the extra ports of each node. An exported container has only one client port and one peer port. */
 function describeOmittedPorts(nodes: readonly NodePlan[]): readonly Omission[] {
   const omittedPorts = groupByNodes(nodes, (node) => {
     const { client, peer } = nodeUrls(node);
@@ -132,10 +130,7 @@ function describeOmittedPorts(nodes: readonly NodePlan[]): readonly Omission[] {
 
 const parsePort = (url: string): number => Number(new URL(url).port);
 
-/**
- * Returns whether any URL uses TLS, and the ports to export. If some URLs use TLS, the plaintext
- * ones are assumed to be for local use, and their ports are skipped.
- */
+/** If some URLs use TLS, the plaintext ones are assumed to be for local use, and their ports are skipped. */
 function summarizeUrls(urls: readonly string[]): {
   readonly isSecure: boolean;
   readonly ports: readonly number[];

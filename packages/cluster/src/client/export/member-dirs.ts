@@ -26,10 +26,7 @@ export type DataSource = {
 
 export type MemberDirs = { readonly dataDir: string; readonly walDir: string | undefined };
 
-/**
- * Returns the data directories of all members that can be read. Throws unless that is a majority,
- * because fewer members might miss an acknowledged write.
- */
+/** Throws unless the directories of a majority can be read, because a minority might lack an acknowledged write. */
 export async function collectMemberDirs(
   { state, plan, nodes, environment, signal }: DataSource,
   workDir: string,
@@ -77,8 +74,8 @@ function resolveMemberDirs(root: string, { dataDir, walDir }: MemberDirs): Membe
 }
 
 /**
- * Copies a member's data out of its container. A running member's files change while they are read,
- * so `etcd2 backup` first makes a consistent copy on the node.
+ * A running member's files change while they are read, so `etcd2 backup` first makes a consistent
+ * copy on the node.
  */
 async function copyOut(
   access: NodeAccess,

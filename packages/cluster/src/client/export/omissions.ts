@@ -60,10 +60,7 @@ const configParts: readonly ConfigPart[] = [
   },
 ];
 
-/**
- * Lists what the cloud-configs set up besides etcd, such as fleet, units and files. An export of
- * etcd alone omits these parts.
- */
+/** An export of etcd alone omits whatever else the cloud-configs set up, such as fleet, units and files. */
 export function listNonEtcdConfig(nodes: readonly NodePlan[]): readonly Omission[] {
   return configParts.flatMap(({ listNames, ...reason }) => {
     const groups = groupByNodes(nodes, (node) => {
@@ -116,10 +113,7 @@ export function selectPortableSettings(
   return { ...(isReadOnly ? { ETCD_PROXY: 'readonly' } : {}), ...Object.fromEntries(portable) };
 }
 
-/**
- * Returns the settings to export from the node's `environment`. These come from options such as
- * `--set`, and are not in the cloud-config.
- */
+/** The settings in a node's `environment` come from options such as `--set`, and are not in the cloud-config. */
 export function selectRequestedSettings(
   { environment }: NodePlan,
   kind: StoreKind,
@@ -130,12 +124,11 @@ export function selectRequestedSettings(
 }
 
 type OmittedSettings = {
-  /** Node-specific settings. They are only kept if the cloud-config itself is exported. */
+  /** These are only kept if the cloud-config itself is exported. */
   readonly nodeSpecific: readonly Omission[];
   readonly others: readonly Omission[];
 };
 
-/** Lists the settings that the exported members do not get, each with the nodes that have it. */
 export function listOmittedSettings(nodes: readonly NodePlan[], kind: StoreKind): OmittedSettings {
   const omittedByName = groupByNodes(nodes, (node) =>
     [...(storeVariables(node)?.keys() ?? [])].filter(

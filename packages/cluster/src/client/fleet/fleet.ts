@@ -44,10 +44,7 @@ export type FleetCluster = {
 const storeTimeoutMs = 5_000;
 const noResponseMessage = 'the store is not responding';
 
-/**
- * A client for a cluster's fleet units. Unit names default to the `.service` suffix. All methods
- * throw ClusterError.
- */
+/** Unit names default to the `.service` suffix. All methods throw ClusterError. */
 export class Fleet {
   readonly #cluster: FleetCluster;
 
@@ -108,7 +105,6 @@ export class Fleet {
     return this.#setTargetState(withUnitType(name), 'loaded');
   }
 
-  /** Stops a unit and removes it from fleet. */
   destroy(unitName: string): Promise<void> {
     const name = withUnitType(unitName);
     return this.#withRegistry(async (registry) => {
@@ -209,7 +205,6 @@ export class Fleet {
   }
 }
 
-/** Returns fleet's etcd key prefix as configured in the cloud-configs, or the default. */
 export function fleetKeyPrefix({ nodes }: Pick<ClusterPlan, 'nodes'>): string {
   const settings = nodes.flatMap((node) => {
     const data = getUserData(node);

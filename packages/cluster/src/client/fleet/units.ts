@@ -33,17 +33,13 @@ export type FleetStatus = {
   readonly units: readonly FleetUnit[];
 };
 
-/** Maps a cluster node to its machine ID in fleet. */
 export type FleetNode = {
   readonly name: string;
   readonly machineId: string;
   readonly state: 'running' | 'killed' | 'paused' | 'stopped';
 };
 
-/**
- * Builds the status from a registry snapshot. Nodes that are not running are ignored, because the
- * registry still has their stale unit states for a while.
- */
+/** Ignores nodes that are not running, because the registry keeps their stale unit states for a while. */
 export function toFleetStatus(snapshot: Snapshot, nodes: readonly FleetNode[]): FleetStatus {
   const running = nodes.filter(({ state }) => state === 'running');
   return {

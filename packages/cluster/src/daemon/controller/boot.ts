@@ -39,9 +39,9 @@ export async function bootCluster(context: BootContext): Promise<number> {
     starting.catch(() => undefined);
     return starting;
   };
-  // Workers that are configured as proxies can start together with the central nodes. Other workers
-  // must wait. One that registers with the discovery service could take a central node's slot. And
-  // a real etcd's gateway ignores a member for a minute after failing to reach it.
+  // Workers that are configured as proxies can start together with the central nodes. The others
+  // must wait: a worker that registers with the discovery service could take a central node's slot,
+  // and a real etcd's gateway ignores a member for a minute after failing to reach it.
   const earlyWorkers = plan.etcd === undefined ? workers.filter(isProxy) : [];
   const startAll = (): void => {
     for (const node of [...central, ...earlyWorkers]) void start(node);
@@ -117,9 +117,9 @@ async function waitForLeader(context: BootContext): Promise<string> {
 }
 
 /**
- * Verifies that the cluster is up. Writes a test key through the last node (a worker's proxy, if
- * there is one), and reads it back from every central node. If authentication is enabled, each
- * central node only has to respond. Returns a summary line for the user.
+ * Writes a test key through the last node that runs etcd (a worker's proxy, if there is one), and
+ * reads it back from every central node. If authentication is enabled, each central node only has
+ * to respond. Returns a summary line for the user.
  */
 export async function verifyCluster(context: Omit<BootContext, 'steps' | 'emit'>): Promise<string> {
   const { store, clock, prng, signal } = context;
@@ -184,7 +184,7 @@ export function joinNames(nodes: readonly NodePlan[]): string {
 
 type PollOptions = Omit<Parameters<typeof poll>[1], 'what'>;
 
-/** Retries a test write through a node until it succeeds, or is rejected because authentication is required. */
+/** Retries until the write succeeds, or is rejected because authentication is required. */
 export async function writeTestKeyThrough(
   store: StoreAdapter,
   { plan, clientUrls: [url = ''] }: NodeHandle,

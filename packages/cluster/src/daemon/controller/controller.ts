@@ -53,7 +53,6 @@ import { listCode } from '../../model/installation/code-files.js';
 export type ControllerOptions = {
   readonly plan: ClusterPlan;
   readonly runtime: NodeRuntime;
-  /** Persists the plan after a change. */
   readonly writePlan: (plan: ClusterPlan) => void;
   /** Records an event when a fault is injected or healed, and when a node is added or removed. */
   readonly recordEvent?: RecordEvent | undefined;
@@ -75,7 +74,7 @@ export class Controller {
   readonly requestFaults: RequestFaultTracker;
   readonly upgrades: UpgradeManager;
   #plan: ClusterPlan;
-  /** The warnings from each node's last start, by node name. */
+  /** From each node's last start, by node name. */
   readonly #warnings = new Map<string, readonly string[]>();
   /** How often each node has been started or stopped deliberately, by node name. */
   readonly #actionCounts = new Map<string, number>();
@@ -111,7 +110,7 @@ export class Controller {
     });
   }
 
-  /** Boots the cluster, and reports each step to `emit`. Rejects with ClusterError. */
+  /** Rejects with ClusterError. */
   async boot(emit: (event: unknown) => void, signal: AbortSignal): Promise<void> {
     const steps: StepTiming[] = [];
     this.#timings = { total: 0, steps };
@@ -201,17 +200,13 @@ export class Controller {
     });
   }
 
-  /**
-   * Stops all processes. Files on disk are kept unless `remove` is set. With `orderly`, the nodes
-   * first shut down gracefully.
-   */
+  /** Files on disk are kept unless `remove` is set. With `orderly`, the nodes first shut down gracefully. */
   async shutdown(
     options: { readonly orderly: boolean; readonly remove: boolean },
     warn: Warn = () => undefined,
   ): Promise<void> {
     this.faults.close();
     const handles = [...this.#handles.values()];
-    // Only a graceful shutdown stops the nodes in order. A forced one kills them all at once.
     if (options.orderly) await this.#stopAll(warn);
     const { runtime } = this.#options;
     const runtimeKillsNodes = options.remove && runtime.canRemoveRunningNodes === true;
@@ -230,7 +225,7 @@ export class Controller {
     }
   }
 
-  /** Kills all nodes immediately, which also cuts short a graceful shutdown in progress. */
+  /** Also cuts short a graceful shutdown in progress. */
   async killAll(): Promise<void> {
     await Promise.all([...this.#handles.values()].map((handle) => handle.kill()));
   }
@@ -310,7 +305,7 @@ export class Controller {
     if (action !== 'stop') await this.#start(name);
   }
 
-  /** Injects a fault. Returns undefined for a one-shot fault, which needs no healing. Throws ClusterError. */
+  /** Returns undefined for a one-shot fault, which needs no healing. Throws ClusterError. */
   inject(spec: FaultSpec, forMs: number): Promise<FaultRecord | undefined> {
     if ('node' in spec) this.#countAction(spec.node);
     return this.faults.inject(spec, forMs);
@@ -322,10 +317,7 @@ export class Controller {
     return killAsLeader({ status, kill }, url);
   }
 
-  /**
-   * Heals one fault, the faults of one node, or all faults. Healing all faults also cancels pending
-   * request faults.
-   */
+  /** Healing all faults also cancels pending request faults. */
   async heal(target: HealTarget): Promise<void> {
     if (target.id !== undefined) await this.faults.heal(target.id);
     else if (target.node !== undefined) await this.faults.healNode(target.node);
@@ -368,7 +360,7 @@ export class Controller {
     });
   }
 
-  /** Stops and removes a node. A central node is first removed from the etcd membership. Throws ClusterError. */
+  /** A central node is removed from the etcd membership before it is stopped. Throws ClusterError. */
   removeNode(name: string, warn: Warn = () => undefined, user?: string): Promise<void> {
     return this.#serialize(async () => {
       const startedAt = this.#options.clock.wallTime();
@@ -399,7 +391,6 @@ export class Controller {
     );
   }
 
-  /** Upgrades all nodes to a new system. See `upgradeNodes`. */
   upgrade(request: UpgradeRequest, context: RolloutCaller): Promise<UpgradeReport> {
     return this.#serialize(() =>
       this.upgrades.run(request, this.#plan, this.#rolloutEnvironment(context)),
@@ -420,7 +411,6 @@ export class Controller {
     await this.#lastChange;
   }
 
-  /** Builds the view of the cluster that a rollout works with. */
   #rolloutEnvironment({ emit, signal }: RolloutCaller): RolloutEnvironment {
     const lastInfo = new Map<NodeHandle, NodeInfo>();
     const serves = async ({ clientUrls: [url] }: NodeHandle): Promise<boolean> =>
@@ -444,10 +434,7 @@ export class Controller {
     };
   }
 
-  /**
-   * Returns the cluster state for deciding on a membership change. First waits for an ongoing
-   * election or a slow leader, since both are temporary.
-   */
+  /** First waits for an ongoing election or a slow leader, since both are temporary. */
   async #membershipView(user: string | undefined): Promise<MembershipView> {
     const { clock } = this.#options;
     const deadline = clock.now() + electionWaitMs;
@@ -463,7 +450,7 @@ export class Controller {
     return stopWithProgress(handle, () => handle.stop(), { clock: this.#options.clock, warn });
   }
 
-  /** Reboots a node. The boot timeout does not include the time that the node takes to stop. */
+  /** The boot timeout does not include the time that the node takes to stop. */
   async #reboot(handle: NodeHandle, warn: Warn): Promise<void> {
     const { clock } = this.#options;
     let booted = Promise.resolve();
@@ -563,7 +550,6 @@ export class Controller {
     return result;
   }
 
-  /** Combines what the runtime knows about a node with what its etcd member reports. */
   #nodeStatus(handle: NodeHandle, info: NodeInfo, view: MemberView = emptyView): NodeStatus {
     const { plan, clientUrls, peerUrls, doorUrls, devDir } = handle;
     const warnings = [...(this.#warnings.get(plan.name) ?? []), ...(info.warnings ?? [])];

@@ -23,14 +23,12 @@ export type FaultManagerOptions = {
   readonly listMemberLinks: () => readonly DirectedLink[];
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Records an event when a fault is injected or healed. */
   readonly recordEvent?: RecordEvent | undefined;
 };
 
 export class FaultManager {
   readonly #options: FaultManagerOptions;
   readonly #active = new Map<number, ActiveFault>();
-  /** The faults whose injection is in progress. */
   readonly #injecting = new Set<Fault>();
   #lastId = 0;
 
@@ -46,10 +44,7 @@ export class FaultManager {
     return [...this.#injecting].some((spec) => 'node' in spec && spec.node === node);
   }
 
-  /**
-   * Returns a label for each active fault that affects a node: kill, pause, stop, no-leader,
-   * cut:n1>n2, slow:n1>n2, refuse:n1>n2.
-   */
+  /** Returns labels such as `kill`, `no-leader` or `cut:n1>n2` for the active faults that affect a node. */
   listLabels(node: string): readonly string[] {
     const labels = this.list().flatMap(({ spec }): string[] => {
       if ('node' in spec) return spec.node === node ? [spec.kind] : [];
@@ -140,7 +135,7 @@ export class FaultManager {
     }
   }
 
-  /** Drops the faults on a node without undoing them, after the node was started, stopped or removed explicitly. */
+  /** Drops a node's faults without undoing them, because an explicit action or a new fault has superseded them. */
   forgetNode(node: string, replacedAt?: number): void {
     for (const [id, { record }] of [...this.#active]) {
       if ('node' in record.spec && record.spec.node === node) this.#deactivate(id, replacedAt);
@@ -168,10 +163,7 @@ export class FaultManager {
     return record;
   }
 
-  /**
-   * Schedules automatic healing `forMs` after `activeSince`, which is a monotonic time. Does
-   * nothing if the fault has already been healed.
-   */
+  /** `activeSince` is a monotonic time. Does nothing if the fault has already been healed. */
   #healAfter(record: FaultRecord, forMs: number, activeSince: number): FaultRecord {
     const { clock, logger } = this.#options;
     const { id } = record;
@@ -215,7 +207,6 @@ export class FaultManager {
     );
   }
 
-  /** Probes the links that the fault should block, and throws if traffic still passes. */
   async #verify(id: number, spec: Fault): Promise<void> {
     const links = spec.kind === 'no-leader' ? this.#affectedLinks(spec) : blockedLinks(spec);
     if (links.length === 0) return;
@@ -230,7 +221,7 @@ export class FaultManager {
     throw new ClusterError('E_FAILED', message);
   }
 
-  /** Combines all active faults on a link. Delays add up, the lowest rate wins, and packet losses compound. */
+  /** Delays add up, the lowest rate wins, and packet losses compound. */
   #combinedRule(link: DirectedLink): LinkRule {
     const isSameLink = ({ from, to }: DirectedLink): boolean =>
       from === link.from && to === link.to;
@@ -281,7 +272,6 @@ function addFaultToRule(rule: LinkRule, spec: Fault): LinkRule {
     case 'refuse':
       return { ...rule, refuse: true };
     case 'drop':
-      // A packet that survives one fault may still be dropped by the other.
       return { ...rule, lossRatio: 1 - (1 - rule.lossRatio) * (1 - spec.lossRatio) };
     case 'slow': {
       const rates = [rule.bytesPerSecond, spec.bytesPerSecond].filter((rate) => rate !== undefined);

@@ -80,16 +80,13 @@ export async function registerMember(
   }
 }
 
-/**
- * Returns the URL to listen on: `peerUrl` with its host, which may be a DNS name, replaced by the
- * node's IP address.
- */
+/** The host of `peerUrl` may be a DNS name, but etcd must listen on an IP address. */
 function toListenUrl({ address }: NodePlan, peerUrl: string): string {
   const { protocol, port } = new URL(peerUrl);
   return `${protocol}//${address}:${port}`;
 }
 
-/** Removes a node's member from the cluster. Does nothing if the node is not a member. */
+/** Does nothing if the node is not a member. */
 export async function unregisterMember(
   node: NodePlan,
   view: MembershipView,
@@ -115,10 +112,7 @@ async function removeMember(
   throw rejectionError(`the cluster refused to remove ${node.name}`, reason, view, node.name);
 }
 
-/**
- * Builds the error for a request that etcd rejected with `reason`. It suggests passing a password,
- * or bringing back the missing members, except for the one being removed.
- */
+/** Suggests passing a password, or bringing back the missing members other than `nodeToRemove`. */
 function rejectionError(
   summary: string,
   reason: string,
@@ -142,7 +136,6 @@ async function findMemberId(
   return members.find((member) => isMemberOfNode(node, member, store))?.id;
 }
 
-/** Fetches the member list. On failure, throws an error whose message starts with `errorPrefix`. */
 async function listMembers(
   urls: Urls,
   view: MembershipView,
@@ -219,7 +212,7 @@ async function tryEachMember<T>(
   return lastResponse;
 }
 
-/** Returns the client URLs of the running members other than `except`, with responsive members before slow ones. */
+/** Responsive members come before slow ones. */
 function listMemberUrls(view: MembershipView, except: string): Urls {
   const { status } = view;
   const candidates = status.nodes.filter(
@@ -233,10 +226,6 @@ function listMemberUrls(view: MembershipView, except: string): Urls {
   throw noQuorumError('cannot change the membership', view);
 }
 
-/**
- * Builds an E_NO_QUORUM error that lists the missing members, the reason for each, and the commands
- * that bring them back.
- */
 export function noQuorumError(summary: string, view: QuorumView): ClusterError {
   const { reachable, missing } = explainMissing(view);
   const { words: reachableText, isEnough: hasMajority } = countReachable(view);

@@ -18,7 +18,7 @@ type TrackedFault = {
   readonly done: AbortController;
 };
 
-/** The number of faults to remember. A test suite may register faults indefinitely. */
+/** The limit is needed because a test suite may register faults indefinitely. */
 const trackedMax = 1_000;
 
 export type RequestFaultTrackerOptions = {
@@ -56,10 +56,7 @@ export class RequestFaultTracker {
     return this.#toStatus(fault);
   }
 
-  /**
-   * Returns a fault's status, or undefined for an unknown ID. If the fault is still pending, waits
-   * up to `waitMs` for its outcome.
-   */
+  /** Returns undefined for an unknown ID. If the fault is still pending, waits up to `waitMs` for its outcome. */
   async getStatus(
     id: number,
     waitMs: number,

@@ -41,7 +41,7 @@ export async function resetCluster(context: ResetContext): Promise<void> {
   await verifyCluster(context);
 }
 
-/** Returns a client URL of each member, with the leader first. */
+/** The leader comes first. */
 function listMemberUrls({ nodes }: ClusterStatus): readonly string[] {
   const leader = leaderOf(nodes);
   const central = nodes.filter((node) => node.role === 'central' && node !== leader);

@@ -15,8 +15,8 @@ import type { Component } from './components.js';
 /** How long etcd must stay healthy after a restart, to catch code that crashes on its first heartbeats. */
 const storeSteadyMs = 100;
 /**
- * How long a program other than etcd must keep running after a restart. It gets more time than
- * etcd, because staying alive is its only health check.
+ * How long a program other than etcd must keep running after a restart. This is longer, because
+ * staying alive is its only health check.
  */
 const otherSteadyMs = 1_000;
 
@@ -36,7 +36,7 @@ export class CodeChange implements NodeChange {
   readonly unit: string | undefined;
   readonly steadyMs: number;
   readonly #options: CodeChangeOptions;
-  /** Each node's code before this change, by node name. */
+  /** By node name. */
   readonly #previousCode = new Map<string, string | undefined>();
 
   constructor(options: CodeChangeOptions) {
@@ -84,7 +84,6 @@ export class CodeChange implements NodeChange {
     else writeCode(devDir, program, text);
   }
 
-  /** Makes the node run the code that is now in its dev directory. */
   async #restart(node: NodeHandle): Promise<void> {
     const { renewal: reloadStrategy } = this.#options.component;
     if (reloadStrategy.by === 'unit')

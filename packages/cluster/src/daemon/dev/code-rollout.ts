@@ -23,7 +23,7 @@ export type CodeRolloutRequest = CodeChangeOptions & {
   readonly names: readonly string[] | undefined;
 };
 
-/** Throws ClusterError E_FAILED or E_NO_QUORUM before any node is changed, and E_DEV_WORSE afterwards. */
+/** Throws ClusterError E_FAILED or E_NO_QUORUM if it fails before changing a node, and E_DEV_WORSE afterwards. */
 export async function rollOutCode(
   request: CodeRolloutRequest,
   rolloutEnv: RolloutEnvironment,

@@ -38,7 +38,6 @@ export const components: readonly Component[] = builtinPrograms.flatMap(
   },
 );
 
-/** Returns the component with this name or alias, or undefined. */
 export function lookUpComponent(nameOrAlias: string): Component | undefined {
   return components.find(
     ({ name, aliases }) => name === nameOrAlias || aliases.includes(nameOrAlias),

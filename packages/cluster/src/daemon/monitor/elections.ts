@@ -79,7 +79,10 @@ function parseEtcdLine(line: string, resolveName: ResolveName): ParsedLine | und
   return { ...common, did: action === 'cast MsgVote for' ? 'voted' : 'follows', about };
 }
 
-/** Returns the elections that were won after the election `since`, each with the steps that led to it. */
+/**
+ * Returns the elections that were won after the election described by `since`, each with the steps
+ * that led to it.
+ */
 export function findElections(
   records: readonly LogRecord[],
   since: { readonly at: number; readonly leader: string | null; readonly term: number },
@@ -102,8 +105,8 @@ export function findElections(
 
 /**
  * Returns the election wins, sorted by term. The logs of stopped nodes are not read, so their wins
- * are inferred from their followers' logs. The latest win is never inferred, because the winner's
- * own log line may simply be late.
+ * are inferred from their followers' logs. That is done only for terms before the last logged win,
+ * because a newer winner's own log line may simply be late.
  */
 function findWins(records: readonly LogRecord[]): readonly TermStep[] {
   const loggedWins = records.filter((line): line is TermStep => line.did === 'won');
@@ -121,10 +124,7 @@ function isCandidacyOrVote(line: LogRecord): line is TermStep {
   return line.did === 'stood' || line.did === 'voted';
 }
 
-/**
- * Finds the log record in which `node` lost its leader before the election `win`. Returns undefined
- * if the node followed a leader again in between.
- */
+/** Returns undefined if `node` followed a leader again between the loss and the election `win`. */
 function findLeaderLoss(
   node: string,
   records: readonly LogRecord[],
@@ -144,9 +144,8 @@ function withoutTerm({ at, node, did, about }: TermStep): ElectionStep {
 }
 
 /**
- * Returns the time at which writes stopped before an election. If a fault disabled the previous
- * leader, that is the time of the fault. Otherwise it is when that leader lost its majority.
- * Returns undefined if neither is known.
+ * Returns the time at which writes stopped before an election: when a fault disabled the previous
+ * leader, or else when that leader lost its majority. Returns undefined if neither is known.
  */
 export function findOutageStart(
   { before: previousLeader, steps, at }: Pick<Election, 'before' | 'steps' | 'at'>,
@@ -176,7 +175,6 @@ export function findOutageStart(
   return fault === undefined ? noticedAt : eventEndTime(fault);
 }
 
-/** Whether the fault prevents `leader` from reaching a majority. */
 function blocksQuorum(
   { spec }: Extract<ClusterEvent, { readonly kind: 'fault' }>,
   leader: string,

@@ -39,10 +39,7 @@ export class EventLog {
     return event;
   }
 
-  /**
-   * Returns the events after `id`, and whether the log still has all of them. An `id` of 0 requests
-   * all retained events.
-   */
+  /** An `id` of 0 requests all retained events. */
   after(id: number): EventHistory {
     const oldestId = this.#events[0]?.id ?? this.#nextId;
     // An ID that this log has not issued yet must come from an earlier log, before the system clock
@@ -66,8 +63,8 @@ export class EventLog {
 }
 
 /**
- * Converts events to updates, sorted by time. That can put IDs out of order. In that case an update
- * also has a `resume` ID, from which a disconnected reader can continue without missing an event.
+ * Sorting by time can put IDs out of order. An update then also has a `resume` ID, from which a
+ * disconnected reader can continue without missing an event.
  */
 export function toEventUpdates(events: readonly ClusterEvent[]): readonly ClusterUpdate[] {
   let lowestLaterId = Infinity;

@@ -25,7 +25,6 @@ export type MonitorSource = {
   isChanging(): boolean;
   /** Whether a fault is being injected into the node. Its event is recorded once the injection has finished. */
   isInjecting(node: string): boolean;
-  /** Returns the last lines of a running node's etcd log. */
   logLines(node: string, count: number): Promise<readonly string[]>;
   /** Returns the body of a member's /metrics, or undefined if the member does not respond. */
   metrics(clientUrl: string): Promise<string | undefined>;
@@ -35,10 +34,7 @@ const pollIntervalMs = { idle: 1_000, fast: 50 };
 const ratesIntervalMs = 2_000;
 /** Unit states are refreshed on every tenth poll. The other polls may use cached states. */
 const pollsPerUnitRefresh = 10;
-/**
- * How many log lines to search for elections: enough to cover several. A limit is needed because a
- * member may have been logging for weeks.
- */
+/** Enough to cover several elections. A limit is needed because a member may have been logging for weeks. */
 const logLinesMax = 2_000;
 /** How long to wait for an election to appear in the logs after the status shows a new leader. */
 const logDelayMaxMs = 1_000;
@@ -62,9 +58,8 @@ export class ClusterMonitor {
   #lastPoll: Promise<void> = Promise.resolve();
   #isRunning = false;
   #wake: () => void = () => undefined;
-  /** The monotonic time until which the cluster is polled at the fast interval. */
+  /** Monotonic time. */
   #fastPollingUntil = 0;
-  /** The last election that was recorded. */
   #lastElection: { readonly at: number; readonly leader: string | null; readonly term: number };
   /** When the status first showed a leader whose election has not been found in the logs yet (monotonic time). */
   #awaitingElectionLogSince: number | undefined;
@@ -85,8 +80,8 @@ export class ClusterMonitor {
   }
 
   /**
-   * Records an event and polls faster for a while, because the cluster is likely to change. `at` is
-   * the time at which the event started.
+   * `at` is the time at which the event started. Polling speeds up for a while, because the cluster
+   * is likely to change.
    */
   record(data: ClusterEventData, at?: number): void {
     const now = this.#clock.wallTime();
@@ -96,10 +91,7 @@ export class ClusterMonitor {
     this.#wake();
   }
 
-  /**
-   * Returns the events after the ID `after`. With `elections`, first polls the cluster, so that the
-   * latest elections are included.
-   */
+  /** If `elections` is true, first polls the cluster, so that the latest elections are included. */
   async history(after: number, elections: boolean): Promise<EventHistory> {
     if (elections) await this.#poll();
     while (elections && this.#awaitingElectionLogSince !== undefined) {
@@ -169,8 +161,8 @@ export class ClusterMonitor {
   }
 
   /**
-   * Polls once, after any poll in progress. If polls overlapped, the older one could finish last
-   * and report a stale status.
+   * Waits for any poll in progress. If polls overlapped, the older one could finish last and report
+   * a stale status.
    */
   #poll(): Promise<void> {
     const result = this.#lastPoll.then(() => this.#pollNow());

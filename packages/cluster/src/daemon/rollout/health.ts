@@ -2,14 +2,13 @@
 import { leaderOf } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 
-/** Health can only be checked while there is a leader to compare the other members with. */
+/** A health check needs a leader to compare the other members with. */
 export function canCheckHealth(status: ClusterStatus): boolean {
   return status.state !== 'no-quorum' && status.state !== 'stopped';
 }
 
 const stateRanks = { healthy: 3, degraded: 2, 'no-quorum': 1, stopped: 0 };
 
-/** Whether the cluster has a leader, is in no worse a state than before, and tolerates as many failures. */
 export function isAsHealthy(before: ClusterStatus, now: ClusterStatus): boolean {
   return (
     stateRanks[now.state] >= stateRanks[before.state] &&
@@ -18,7 +17,7 @@ export function isAsHealthy(before: ClusterStatus, now: ClusterStatus): boolean 
   );
 }
 
-/** Returns the highest commit index of any member. A member that has applied it counts as caught up. */
+/** A member that has applied this index counts as caught up. */
 export function highestCommitIndex(status: ClusterStatus): number {
   return Math.max(0, ...status.nodes.map((node) => node.raft?.commit ?? 0));
 }
@@ -49,10 +48,7 @@ export function describeLag(
     : `has applied the log only up to index ${raft.applied} of ${targetIndex}`;
 }
 
-/**
- * Whether a member other than `name` is slow to respond. That points to load on the host, not to a
- * problem with the change.
- */
+/** If members other than `name` are slow to respond, the cause is probably load on the host, and not the change. */
 export function isHostBusy({ nodes }: ClusterStatus, name: string): boolean {
   return nodes.some((node) => node.name !== name && node.slowToAnswer === true);
 }

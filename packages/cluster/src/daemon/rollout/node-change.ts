@@ -24,7 +24,6 @@ export interface NodeChange {
   /** Returns the reason why the change does not apply to a running node, or undefined if it applies. */
   skipReason(node: NodeStatus): string | undefined;
   getVersion(node: NodeHandle): Version;
-  /** Whether the node already has the new version. */
   isAppliedTo(node: NodeHandle): boolean;
   /** Waits until the node may be changed. Returns false if the wait was aborted. */
   prepare?(node: NodeHandle): Promise<boolean>;

@@ -24,7 +24,7 @@ export type RolloutNodeResult = {
 };
 
 export type RolloutResult = {
-  /** The results for each node, in rollout order. */
+  /** In rollout order. */
   readonly nodes: readonly RolloutNodeResult[];
   readonly skipped: readonly { readonly node: string; readonly why: string }[];
   readonly ms: number;
@@ -37,7 +37,10 @@ export type RolloutScope = {
   readonly inAnyState?: boolean;
 };
 
-/** Throws ClusterError E_FAILED or E_NO_QUORUM before any node is changed, and `change.errorCode` afterwards. */
+/**
+ * Throws ClusterError E_FAILED or E_NO_QUORUM if it fails before changing a node, and
+ * `change.errorCode` afterwards.
+ */
 export async function runRollout(
   change: NodeChange,
   { names, inAnyState = false }: RolloutScope,
@@ -64,10 +67,7 @@ export async function runRollout(
   return { nodes: rollout.results, skipped, ms: Math.round(clock.now() - startedAt) };
 }
 
-/**
- * Reads the status that later health checks are compared with. First waits for slow members to
- * respond, or the baseline would look less healthy than the cluster is.
- */
+/** First waits for slow members to respond, or the baseline would look less healthy than the cluster is. */
 async function readBaselineStatus({
   status,
   quickStatus,
@@ -102,7 +102,6 @@ class Rollout {
   readonly #change: NodeChange;
   readonly #env: RolloutEnvironment;
   readonly #baseline: ClusterStatus;
-  /** The previous version of each node that was changed. */
   readonly #previousVersions = new Map<string, Version>();
 
   constructor(change: NodeChange, rolloutEnv: RolloutEnvironment, baseline: ClusterStatus) {
@@ -116,7 +115,7 @@ class Rollout {
     this.results.push({ node: name, was: version, now: version, ms: 0 });
   }
 
-  /** Changes one node. Returns false if the rollout was aborted before the node was changed. */
+  /** Returns false if the rollout was aborted before the node was changed. */
   async changeNode({ name, state, units }: NodeStatus): Promise<boolean> {
     const change = this.#change;
     const { clock, emit, getHandle } = this.#env;
@@ -142,7 +141,6 @@ class Rollout {
     return true;
   }
 
-  /** Waits until a restarted node is healthy, and returns a short description of its state. */
   async #waitAndDescribe(node: NodeHandle, units: NodeStatus['units']): Promise<string> {
     // Without a quorum, there is no healthy state to wait for.
     if (!canCheckHealth(this.#baseline)) return 'restarted';
@@ -201,8 +199,8 @@ class Rollout {
   }
 
   /**
-   * Rolls back the named nodes, and returns a summary. Undoes all of them before waiting for any,
-   * because one broken node can keep the others from becoming healthy.
+   * Undoes the change on all nodes before waiting for any, because one broken node can keep the
+   * others from becoming healthy. Returns a summary.
    */
   async #restore(names: readonly string[]): Promise<string> {
     const change = this.#change;

@@ -6,7 +6,7 @@ import { canCheckHealth } from './health.js';
 import type { NodeChange } from './node-change.js';
 
 export type NodeSelection = {
-  /** The nodes to change, in rollout order. */
+  /** In rollout order. */
   readonly nodes: readonly NodeStatus[];
   /** The nodes that are skipped because they are not running, or because the change does not apply to them. */
   readonly skipped: readonly { readonly node: string; readonly why: string }[];
@@ -51,7 +51,6 @@ export function selectNodes(
   return { nodes: sortForRollout(nodes, status.leader), skipped };
 }
 
-/** Selects the named nodes, or else all nodes, whatever their state. */
 export function selectNodesInAnyState(
   status: ClusterStatus,
   names: readonly string[] | undefined,

@@ -16,7 +16,7 @@ import {
 import { healthTimeoutMs, pollIntervalMs } from './environment.js';
 import type { RolloutEnvironment } from './environment.js';
 
-/** The health timeout after an abort. It is short, because the user is waiting for the command to exit. */
+/** Short, because after an abort the user is waiting for the command to exit. */
 const abortTimeoutMs = 2_000;
 
 export type HealthExpectation = {
@@ -102,10 +102,7 @@ function checkSameProcess(
   throw new Error(`${unitLabel} exited again (${reason ?? 'it was restarted'})`);
 }
 
-/**
- * Describes a unit that was active before and has now failed or is still starting. Units that fleet
- * has moved to other nodes are no longer listed, so they do not count.
- */
+/** Units that fleet has moved to other nodes are no longer listed, so they do not count as broken. */
 function describeBrokenUnit(
   before: readonly UnitStatus[],
   { units }: NodeInfo,

@@ -118,7 +118,6 @@ export type DaemonCalls = {
 
 export type CallName = keyof DaemonCalls;
 
-/** The daemon's implementation of each call. */
 export type CallHandlers = {
   readonly [C in CallName]: (
     params: DaemonCalls[C]['words'],
@@ -199,10 +198,7 @@ export function parseCallName(name: string): CallName {
   throw unknownCallError(name);
 }
 
-/**
- * Validates the parameters and runs the call's handler. Throws ClusterError E_CONFIG if the
- * parameters are invalid.
- */
+/** Throws ClusterError E_CONFIG if the parameters are invalid. */
 export async function dispatchCall<C extends CallName>(
   handlers: CallHandlers,
   call: C,

@@ -19,7 +19,7 @@ import type { Call, CallHandler, CallServer, ClusterErrorCode } from '@corral/ki
 import type { ClusterState } from '../../model/state/cluster-state.js';
 import { findTrustedDaemonSocket } from './trusted-socket.js';
 
-/** The time that the daemon has to authenticate itself. A healthy daemon responds at once, even on a busy host. */
+/** A healthy daemon authenticates itself well within this time, even on a busy host. */
 const authTimeoutMs = 10_000;
 /** The space that the secret takes in a serialized call, including its field name. */
 const secretLengthMax = 64;
@@ -53,8 +53,8 @@ export async function serveControlSocket(
 type CallOptions = Pick<NonNullable<Parameters<typeof sendCall>[2]>, 'onEvent' | 'signal'>;
 
 /**
- * Sends a call to the daemon. Throws ClusterError E_KEEPER_GONE if no daemon is running. If another
- * program is listening on the socket, throws E_FAILED without revealing the call or the secret.
+ * Throws ClusterError E_KEEPER_GONE if no daemon is running. If another program is listening on the
+ * socket, throws E_FAILED without revealing the call or the secret.
  */
 export async function sendControlCall(
   state: ClusterState,
@@ -109,7 +109,7 @@ export async function sendControlCall(
   }
 }
 
-/** Whether a process is listening on the cluster's control socket. */
+/** Also true if the listener is some other program. */
 export async function isDaemonListening(state: ClusterState): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ path: state.socketPath() });
@@ -121,7 +121,6 @@ export async function isDaemonListening(state: ClusterState): Promise<boolean> {
   });
 }
 
-/** Builds the error for a call that the running daemon is too old to support. */
 export function unknownCallError(name: string): ClusterError {
   return new ClusterError(
     'E_FAILED',
@@ -130,7 +129,6 @@ export function unknownCallError(name: string): ClusterError {
   );
 }
 
-/** The error for a process on the control socket that is not this cluster's daemon. */
 export function foreignListenerError(state: ClusterState): ClusterError {
   const address = state.socketPath().replace('\0', '@');
   return new ClusterError(

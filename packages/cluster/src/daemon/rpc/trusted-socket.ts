@@ -22,8 +22,8 @@ export function findTrustedDaemonSocket(state: ClusterState): string | undefined
 }
 
 /**
- * Finds the inode of the listening socket `name` in /proc/net/unix. Accepted connections appear
- * under the same name, and differ only in their flags. See proc_net_unix(5).
+ * Accepted connections appear in /proc/net/unix under the same name as the listening socket, and
+ * differ in their flags. See proc_net_unix(5).
  */
 function findListeningInode(name: string): string | undefined {
   const table = tryOrUndefined(() => readFileSync('/proc/net/unix', 'latin1').split('\n')) ?? [];

@@ -64,7 +64,7 @@ export class RebootCoordinator {
     return false;
   }
 
-  /** Acquires the reboot lock of the node's group, waiting if necessary. Returns false if aborted. */
+  /** Waits for the reboot lock of the node's group. Returns false if aborted. */
   async lock(node: NodePlan, reason: string, { emit, signal }: WaitContext): Promise<boolean> {
     const { clock } = this.#options;
     const lock = this.#getLock(getLockGroup(node));
@@ -88,7 +88,7 @@ export class RebootCoordinator {
     return false;
   }
 
-  /** Releases the node's reboot lock. Does nothing if it has already been released. */
+  /** Does nothing if the lock has already been released. */
   async unlock({ machineId }: NodePlan, group: string): Promise<void> {
     await this.#getLock(group).unlock(machineId);
   }
@@ -98,7 +98,7 @@ export class RebootCoordinator {
     return this.hasLock ? this.#getLock(getLockGroup(node)).status() : undefined;
   }
 
-  /** Describes who holds the lock, such as `n2 has held it since 2015-10-21T07:28:00.000Z (a new kernel)`. */
+  /** Returns a text such as `n2 has held it since 2015-10-21T07:28:00.000Z (a new kernel)`. */
   describeHolders({ holders, max }: LockStatus): string {
     if (holders.length === 0) return `it has ${max} slots`;
     return holders
@@ -142,7 +142,7 @@ function describeMissingMembers({ nodes }: ClusterStatus, name: string): string 
     .join(', ');
 }
 
-/** Returns the node's locksmith group. The machines of a group share one reboot lock. */
+/** The machines of a locksmith group share one reboot lock. */
 export function getLockGroup(node: NodePlan): string {
   return locksmithSetting(node, 'GROUP') ?? '';
 }

@@ -28,7 +28,7 @@ export type NewSystem = System & {
 
 export type SystemChangeOptions = {
   readonly system: NewSystem;
-  /** The current system of each node, by node name. */
+  /** By node name. */
   readonly currentSystems: ReadonlyMap<string, System>;
   readonly coordinator: RebootCoordinator;
   readonly rolloutEnv: RolloutEnvironment;
@@ -154,14 +154,13 @@ export function hasSystem(node: NodeHandle, current: System, target: System): bo
   return code !== null || image !== undefined || node.runsInstalledCode?.() === true;
 }
 
-/** Reboots the node into its previous system. */
 export async function rollBackSystem(node: NodeHandle, rolloutEnv: StopContext): Promise<void> {
   await stopNode(node, rolloutEnv);
   await restorePreviousSystem(node);
   await startNode(node, rolloutEnv.clock);
 }
 
-/** Reinstalls the previous system on a node that is down. */
+/** The node must be down. */
 export async function restorePreviousSystem(node: NodeHandle): Promise<void> {
   const record = readSystemRecord(node);
   if (record?.before == null) return;

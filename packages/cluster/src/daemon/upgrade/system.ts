@@ -20,7 +20,7 @@ export function systemVersion({ image, code }: System): Version {
   return code ?? image ?? null;
 }
 
-/** Returns one hash of all programs in `dir`, or null if there are none. */
+/** Returns null if `dir` has no programs. */
 export function hashPrograms(dir: string): Version {
   const programs = Object.entries(listCode(dir));
   if (programs.length === 0) return null;
@@ -28,7 +28,7 @@ export function hashPrograms(dir: string): Version {
   return createHash('sha256').update(lines.join('')).digest('hex').slice(0, 12);
 }
 
-/** Replaces the programs in `dir` with those in `from`. If `from` is undefined, removes them all. */
+/** If `from` is undefined, removes all programs in `dir`. */
 export function replaceCode(dir: string, from: string | undefined): void {
   const newPrograms = from === undefined ? [] : Object.keys(listCode(from));
   for (const program of Object.keys(listCode(dir))) {
@@ -40,10 +40,7 @@ export function replaceCode(dir: string, from: string | undefined): void {
   }
 }
 
-/**
- * The contents of a node's system.json: its active system, its previous system, and the state of an
- * upgrade in progress. A new daemon reads it to recover from an interrupted upgrade.
- */
+/** The contents of a node's system.json. A new daemon reads it to recover from an interrupted upgrade. */
 export type SystemRecord = {
   readonly schema: 1;
   readonly active: System & {

@@ -33,7 +33,7 @@ export class UpgradeManager {
     return this.#withLocks(plan, rolloutEnv, (context) => planUpgrade(system, context));
   }
 
-  /** Runs an upgrade, and deletes the new system's directory afterwards. */
+  /** Deletes the new system's directory afterwards. */
   async run(
     request: UpgradeRequest,
     plan: ClusterPlan,
@@ -81,7 +81,6 @@ export class UpgradeManager {
     });
   }
 
-  /** Runs `work` with access to the reboot locks, which are stored in etcd. */
   async #withLocks<T>(
     plan: ClusterPlan,
     rolloutEnv: RolloutEnvironment,

@@ -43,7 +43,10 @@ export type UpgradeContext = {
   readonly getLock: RebootCoordinatorOptions['getLock'];
 };
 
-/** Throws ClusterError E_FAILED or E_NO_QUORUM before any node is changed, and E_UPGRADE_WORSE afterwards. */
+/**
+ * Throws ClusterError E_FAILED or E_NO_QUORUM if it fails before changing a node, and
+ * E_UPGRADE_WORSE afterwards.
+ */
 export async function upgradeNodes(
   { system, isNamed: isExplicitlyRequested }: UpgradeRequest,
   { plan, rolloutEnv, getLock }: UpgradeContext,
@@ -80,7 +83,6 @@ export async function readCurrentSystems(
   return new Map(await Promise.all(systems));
 }
 
-/** Throws if this version has already failed the health check on a node. Retrying it takes an explicit request. */
 function rejectFailedVersion(system: System, nodes: readonly NodeHandle[]): void {
   const version = systemVersion(system);
   const failedNode = nodes.find(
@@ -97,10 +99,7 @@ function rejectFailedVersion(system: System, nodes: readonly NodeHandle[]): void
   );
 }
 
-/**
- * Cleans up after an upgrade whose daemon died: rolls the node back to its previous system, and
- * releases its reboot lock.
- */
+/** Cleans up after an upgrade whose daemon died. */
 async function recoverInterruptedUpgrade(
   node: NodeHandle,
   coordinator: RebootCoordinator,
@@ -124,7 +123,6 @@ async function recoverInterruptedUpgrade(
   await releaseLock(node, coordinator);
 }
 
-/** Releases the reboot lock if the node still holds it from an upgrade. */
 export async function releaseLock(node: NodeHandle, coordinator: RebootCoordinator): Promise<void> {
   const record = readSystemRecord(node);
   if (record === undefined || record.lock === null) return;

@@ -35,7 +35,7 @@ export type UpgradePlan = {
   readonly lock: string | null;
 };
 
-/** Returns what an upgrade would do, without changing anything. Throws ClusterError E_NO_QUORUM. */
+/** Changes nothing. Throws ClusterError E_NO_QUORUM. */
 export async function planUpgrade(
   system: NewSystem,
   context: UpgradeContext,
@@ -72,7 +72,7 @@ export async function planUpgrade(
   };
 }
 
-/** Describes the holders of the lock that the first node needs, or returns null if the lock is available. */
+/** Returns null if the lock that the first node needs is available. */
 async function describeLockHolders(
   { plan, rolloutEnv, getLock }: UpgradeContext,
   firstNodeName: string | undefined,
@@ -83,7 +83,6 @@ async function describeLockHolders(
   return lock === undefined || lock.available > 0 ? null : coordinator.describeHolders(lock);
 }
 
-/** Updates the plan of a running upgrade from its progress events. */
 export class UpgradeProgress {
   #plan: UpgradePlan;
 

@@ -1,26 +1,20 @@
 // Helpers for the times and IDs of events. Does no I/O.
 import type { ClusterEvent } from './events.js';
 
-/**
- * Returns the time at which an event was complete. An application may notice the event at any time
- * between `event.at` and this time.
- */
+/** An application may notice the event at any time between `event.at` and this time. */
 export function eventEndTime(event: ClusterEvent): number {
   return event.at + (event.tookMs ?? 0);
 }
 
 /**
- * Sorts events by time. That may differ from ID order, because some events are recorded late: a
- * fault once it is active, and an election once a poll finds it.
+ * The order may differ from ID order, because some events are recorded late: a fault once it is
+ * active, and an election once a poll finds it.
  */
 export function sortByTime(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
   return events.toSorted((a, b) => a.at - b.at || a.id - b.id);
 }
 
-/**
- * Returns the highest ID, after which a reader should resume. It does not always belong to the most
- * recent event.
- */
+/** A reader should resume after this ID. It does not always belong to the most recent event. */
 export function highestEventId(events: readonly ClusterEvent[], initial = 0): number {
   return events.reduce((highest, { id }) => Math.max(highest, id), initial);
 }

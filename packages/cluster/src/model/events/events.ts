@@ -44,7 +44,7 @@ export type ClusterEventData =
   /** New code or a new system was rolled out to the nodes. */
   | { readonly kind: 'rollout'; readonly text: string };
 
-/** Adds an event to the event log. `at` is its start time in milliseconds since the epoch, and defaults to now. */
+/** `at` is the event's start time in milliseconds since the epoch, and defaults to now. */
 export type RecordEvent = (data: ClusterEventData, at?: number) => void;
 
 export type ClusterEvent = ClusterEventData & {
@@ -56,7 +56,7 @@ export type ClusterEvent = ClusterEventData & {
   readonly tookMs?: number;
 };
 
-/** A list of events. `isWhole` is false if some of the requested events are no longer retained. */
+/** `isWhole` is false if some of the requested events are no longer retained. */
 export type EventHistory = { readonly events: readonly ClusterEvent[]; readonly isWhole: boolean };
 
 /** The clients' write rate and latency over the last few seconds. */
@@ -64,8 +64,8 @@ export type WriteRates = {
   readonly at: number;
   readonly writesPerSecond: number;
   /**
-   * The latency from proposal to commit, as the leader measured it. Null if there were no writes or
-   * no measurements.
+   * The time from a proposal until it is applied, as the members measured it. Null if there were no
+   * writes or no measurements.
    */
   readonly writeMs: { readonly p50: number; readonly p99: number } | null;
 };

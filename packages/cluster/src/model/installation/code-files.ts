@@ -21,16 +21,13 @@ import { systemErrorCode } from '@corral/kit';
 const headerBytes = 96;
 const headerPattern = /^#!.*\n\/\/ corral dev ([0-9a-f]{12})\n/;
 
-/**
- * Adds a header with the code's hash, and returns the resulting file text. The hash is 12 hex
- * digits, and does not cover the header.
- */
+/** Adds a header with the code's hash, which is 12 hex digits and does not cover the header. */
 export function stampCode(code: string): { readonly text: string; readonly hash: string } {
   const hash = createHash('sha256').update(code).digest('hex').slice(0, 12);
   return { text: `#!/usr/bin/env node\n// corral dev ${hash}\n${code}`, hash };
 }
 
-/** Returns the hash from a program's header, or undefined if the text was not stamped. */
+/** Returns undefined if the text was not stamped. */
 export function parseCodeHash(text: string): string | undefined {
   return headerPattern.exec(text)?.[1];
 }

@@ -51,8 +51,8 @@ export function installationFingerprint({
 }
 
 /**
- * Locates this installation, which is either the npm package or a Git clone. Tests override `from`,
- * the directory of this file.
+ * The installation is either the npm package or a Git clone. `from` is the directory of this file,
+ * which tests override.
  */
 export function findInstallation(from: string = import.meta.dirname): Installation {
   return findPackage(from) ?? findClone(from);
@@ -71,17 +71,14 @@ export function requirePrograms(from: string = import.meta.dirname): void {
   });
 }
 
-/**
- * Returns the environment for commands that run on the host. Its PATH starts with `firstDir`,
- * followed by Corral's programs.
- */
+/** The PATH starts with `firstDir`, followed by Corral's programs. */
 export function hostEnvironment(base: Environment, firstDir?: string): Environment {
   const { commands } = findInstallation();
   const path = [firstDir, commands, base['PATH']].filter((dir) => dir !== undefined).join(':');
   return { ...base, PATH: path };
 }
 
-/** Finds the layout of the npm package, which has one file for each program. `npm run package` creates it. */
+/** The npm package, which `npm run package` creates, has one file for each program. */
 function findPackage(from: string): Installation | undefined {
   const files = [...commandNames, ...nodeOnlyNames].map(
     (name) => [name, join(from, 'programs', `${name}.mjs`)] as const,
@@ -101,10 +98,7 @@ function findPackage(from: string): Installation | undefined {
   };
 }
 
-/**
- * Finds the layout of a Git clone. The programs are in its packages, and npm links them in the
- * root's node_modules.
- */
+/** In a Git clone, the programs are in its packages, and npm links them in the root's node_modules. */
 function findClone(from: string): Installation {
   const packages = join(from, '..', '..', '..', '..');
   const bins = join('node_modules', '.bin');
@@ -131,7 +125,7 @@ function findClone(from: string): Installation {
   };
 }
 
-/** Lists the .tsbuildinfo files of all packages, because programs load modules from many of them. */
+/** Covers all packages, because programs load modules from many of them. */
 function listBuildInfoFiles(root: string): readonly string[] {
   return packageNames(root).map((name) => join(root, 'packages', name, 'dist', '.tsbuildinfo'));
 }
@@ -143,7 +137,6 @@ function isBuilt(path: string | undefined): boolean {
   return target === undefined || existsSync(resolve(dirname(path), target));
 }
 
-/** Returns the nearest directory, at or above `from`, that contains `file`. */
 function findAncestorDirWith(from: string, file: string): string | undefined {
   for (let dir = from; ; dir = dirname(dir)) {
     if (existsSync(join(dir, file))) return dir;
@@ -151,7 +144,7 @@ function findAncestorDirWith(from: string, file: string): string | undefined {
   }
 }
 
-/** Removes the user's FLEETCTL_ variables, which would point fleetctl at the user's own fleet cluster. */
+/** The user's FLEETCTL_ variables would point fleetctl at the user's own fleet cluster. */
 export function withoutFleetctlVariables(environment: Environment): Environment {
   return Object.fromEntries(
     Object.entries(environment).filter(([name]) => !name.startsWith('FLEETCTL_')),

@@ -8,10 +8,7 @@ import type { Installation } from './installation.js';
 
 const storeProgram = builtinPrograms[0];
 
-/**
- * Returns a hash of the installed code, as 12 hex digits. Returns undefined if Corral's etcd is not
- * installed, or if a build is in progress.
- */
+/** Returns 12 hex digits, or undefined if Corral's etcd is not installed or a build is in progress. */
 export function hashStoreCode(installation: Installation): string | undefined {
   const hash = createHash('sha256');
   try {
@@ -24,7 +21,7 @@ export function hashStoreCode(installation: Installation): string | undefined {
   return hash.digest('hex').slice(0, 12);
 }
 
-/** Returns the working tree that contains the installation, or undefined if there are no sources. */
+/** Returns undefined if the installation has no sources. */
 export function findWorkingTreeDir({ folder: installDir }: Installation): string | undefined {
   const main = join(packageSourceDir(storeProgram.package), `${storeProgram.main}.ts`);
   return installDir !== undefined && existsSync(join(installDir, main)) ? installDir : undefined;

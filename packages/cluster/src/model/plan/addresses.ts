@@ -9,7 +9,7 @@ export function nodeAddress(runtime: RuntimeKind, cluster: number, node: number)
     : `127.${cluster}.0.${node}`;
 }
 
-/** Returns a container node's MAC address, derived from its IP address as Docker did before version 28. */
+/** Derived from the IP address, as Docker did before version 28. */
 export function macAddress(address: string): string {
   const bytes = address.split('.').map((part) => Number(part).toString(16).padStart(2, '0'));
   return ['02', '42', ...bytes].join(':');

@@ -28,7 +28,6 @@ export function clientProxyAddress(
  */
 export const portBehindPublicPort = 4001;
 
-/** Returns the URL that a member advertises to clients that connect through a public port. */
 export function publicPortUrl({ host, port }: PublicPort): string {
   return `http://${host}:${port}`;
 }

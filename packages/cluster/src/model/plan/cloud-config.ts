@@ -28,7 +28,7 @@ export function readCloudConfig(file: string, path: string = resolve(file)): Clo
   }
 }
 
-/** Returns the text of the node's cloud-config, with the node's addresses substituted. */
+/** Substitutes the node's addresses. */
 export function renderCloudConfig(node: NodePlan): string {
   const { address } = node;
   return substituteAddresses(node.cloudConfig.text, { privateIpv4: address, publicIpv4: address });
@@ -37,7 +37,6 @@ export function renderCloudConfig(node: NodePlan): string {
 /** Parsed cloud-configs, by file and node address. Plans are queried often, and parsing YAML is slow. */
 const userDataCache = new WeakMap<CloudConfigFile, Map<string, UserData>>();
 
-/** Returns the node's parsed cloud-config, with the node's addresses substituted. */
 export function getUserData(node: NodePlan): UserData {
   const byAddress = userDataCache.get(node.cloudConfig) ?? new Map<string, UserData>();
   userDataCache.set(node.cloudConfig, byAddress);
@@ -86,20 +85,16 @@ export function validateCloudConfig(
   }));
 }
 
-/** An unknown key is an error unless the spec sets `ignoreUnknown`. */
 function isUnknownKey({ rule }: Finding): boolean {
   return rule === 'unknown-key';
 }
 
-/**
- * Returns the finding's message, followed by its hint. Multi-line hints contain text to paste, and
- * are only shown in longer reports.
- */
+/** Omits multi-line hints, which contain text to paste and are only shown in longer reports. */
 function formatFinding({ message, hint }: Finding): string {
   return hint === undefined || hint.includes('\n') ? message : `${message}; ${hint}`;
 }
 
-/** Prefixes a message with the file name, turning "line N: text" into "FILE:N text". */
+/** Turns "line N: text" into "FILE:N text". */
 export function prefixWithFile(file: string, text: string): string {
   const line = /^line (\d+): /.exec(text);
   return line === null ? `${file}: ${text}` : `${file}:${line[1]} ${text.slice(line[0].length)}`;

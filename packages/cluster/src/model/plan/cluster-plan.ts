@@ -120,10 +120,7 @@ export type ClusterPlan = {
   readonly engineSettings?: Readonly<Record<string, string>>;
 };
 
-/**
- * Returns the Docker environment variables for the cluster's Docker daemon, or undefined if the
- * plan does not record one.
- */
+/** Returns undefined if the plan records no Docker daemon. */
 export function engineVariables({
   engine,
   engineSettings,
@@ -131,7 +128,6 @@ export function engineVariables({
   return engine === undefined ? undefined : { ...engineSettings, DOCKER_HOST: engine };
 }
 
-/** A summary of imported data, with the path that it was imported from. */
 export type InitialData = ImportSummary & { readonly path: string };
 
 export type PlanWarning = { readonly text: string };

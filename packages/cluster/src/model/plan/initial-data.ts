@@ -3,14 +3,14 @@ import { pluralize } from '@corral/kit';
 import type { ImportSummary } from '@corral/kv-raft/data';
 import type { ClusterPlan, InitialData, NodePlan } from './cluster-plan.js';
 
-/** The name of the directory that holds the copy of the imported data, inside the cluster's directory. */
+/** The directory with the copy of the imported data, inside the cluster's directory. */
 export const initialDataName = 'initial-data';
 export const initialDataContainerPath = `/usr/lib/corral/${initialDataName}`;
 
 /**
- * Adds imported data to a plan. The initial members load it from `copyPath` at their first start,
- * and later members replicate it from them. A real etcd needs no setting, because the data is
- * copied into its data directory.
+ * The initial members load the data from `copyPath` at their first start, and later members
+ * replicate it from them. A real etcd needs no setting, because the data is copied into its data
+ * directory.
  */
 export function withInitialData(
   plan: ClusterPlan,

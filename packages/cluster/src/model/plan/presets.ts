@@ -27,7 +27,7 @@ export const presetLayouts: Readonly<Record<Preset, PresetLayout>> = {
   production: defaultLayout,
 };
 
-/** Returns the requested node counts, replacing any that the preset does not allow to change. */
+/** Replaces any node count that the preset fixes. */
 export function constrainNodeCounts(preset: Preset, { central, workers }: NodeCounts): NodeCounts {
   const layout = presetLayouts[preset];
   return {
@@ -39,7 +39,7 @@ export function constrainNodeCounts(preset: Preset, { central, workers }: NodeCo
 const startUnits = (...units: readonly string[]): string =>
   units.map((unit) => `    - name: ${unit}.service\n      command: start\n`).join('');
 
-/** The URL settings of an etcd member. Its advertised addresses are reachable from every node. */
+/** The advertised addresses are reachable from every node. */
 const memberUrls = `    advertise-client-urls: http://$private_ipv4:2379
     initial-advertise-peer-urls: http://$private_ipv4:2380
     listen-client-urls: http://0.0.0.0:2379
@@ -51,7 +51,6 @@ const singleMember = `    name: n1
     initial-cluster: n1=http://$private_ipv4:2380
 ${memberUrls}`;
 
-/** Configures fleet with optional machine metadata, and starts etcd2 and fleet. */
 const fleetSection = (metadata = ''): string => `  fleet:
 ${metadata === '' ? '' : `    metadata: ${metadata}\n`}    public-ip: $private_ipv4
     agent_ttl: 10s
@@ -157,7 +156,6 @@ export type Preset = keyof typeof defaultCloudConfigs;
 
 export const presets = Object.keys(defaultCloudConfigs) as readonly Preset[];
 
-/** Returns the name of the built-in cloud-config that a role gets if the user provides none. */
 export function builtInName(role: 'central' | 'worker', preset: Preset = 'plain'): string {
   return preset === 'plain' ? `built-in ${role}.yaml` : `built-in ${preset} ${role}.yaml`;
 }

@@ -9,7 +9,6 @@ import { inferPreset, planToSpec, formatUpCommand } from './up-command.js';
 
 const centralMax = 99;
 const workersMax = 140;
-/** Matches valid cluster names. */
 export const namePattern = /^[a-z0-9][a-z0-9_-]{0,38}$/;
 
 /** Throws ClusterError E_CONFIG if the spec is invalid. */
@@ -87,7 +86,6 @@ function explainFixedCount(
   return `the preset "${preset}" has ${defaults[role] === 0 ? 'none' : 'one'}, because ${fixed[role]}`;
 }
 
-/** Returns a preset that allows these node counts. */
 function suggestLargerPreset(preset: Preset, { central, workers }: ClusterSpec): Preset {
   if (workers === 0) return 'dev';
   return central === 1 && preset === 'laptop' ? 'easy' : 'production';

@@ -21,10 +21,7 @@ import type {
 
 type Difference = { readonly text: string; readonly remedy?: Remedy };
 
-/**
- * Describes how `plan` differs from `spec`. For a stopped cluster, differences that the next start
- * would apply, such as a new cloud-config, are not listed.
- */
+/** For a stopped cluster, omits differences that the next start would apply, such as a new cloud-config. */
 export function listDifferences(
   spec: ClusterSpec,
   plan: ClusterPlan,
@@ -45,7 +42,7 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
   if (requestsDifferentData(spec, plan)) {
     diffs.push({ text: `data: ${plan.data?.path ?? 'its own'} -> ${spec.from}` });
   }
-  // Only a running cluster differs here. A stopped one gets the v3 API at its next start.
+  // A stopped cluster gets the v3 API at its next start.
   if (running && spec.enableV3 === true && !servesV3(plan)) {
     diffs.push({ text: 'v3 API: off -> on', remedy: enableV3Command(spec.name) });
   }
@@ -77,7 +74,7 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
   for (const role of ['central', 'worker'] as const) {
     diffs.push(...compareNodeCount(spec, plan, role));
     // A stopped cluster picks up a requested cloud-config at its next start, so that is not a
-    // difference. It never reverts to the built-in one on its own.
+    // difference. But a start never switches back to the built-in file unless that is requested.
     const requested = requestedCloudConfig(spec, role, plan);
     if (running || requested === undefined) {
       diffs.push(...compareCloudConfig(spec, plan, role, requested));
@@ -214,7 +211,6 @@ function hasChanged({ file, path, text }: CloudConfigFile): boolean {
   }
 }
 
-/** Builds an E_CLUSTER_EXISTS error that describes the existing cluster, and how it differs from `spec`. */
 export function clusterExistsError(
   spec: ClusterSpec,
   plan: ClusterPlan,
@@ -239,8 +235,8 @@ export function clusterExistsError(
       remedies: [
         // Keep at most two, so that recreating the cluster is among the three remedies that are shown.
         ...remedies.slice(0, 2),
-        // Suggest a reset or a start only as a fallback, and never if `--from` differs, because
-        // neither imports data.
+        // Suggest `corral reset` or `corral start` only as a fallback, and never if `--from`
+        // differs, because neither imports data.
         ...(remedies.length > 0 || requestsDifferentData(spec, plan)
           ? []
           : running

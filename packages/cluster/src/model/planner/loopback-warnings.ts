@@ -5,14 +5,13 @@ import type { NodePlan } from '../plan/cluster-plan.js';
 
 const loopbackPattern = /\b(127\.0\.0\.1|localhost):(2379|4001)\b/;
 /**
- * Matches etcd's own URL settings. They need no warning, because Corral replaces the loopback
- * address in them with the node's address.
+ * etcd's own URL settings need no warning, because Corral replaces the loopback address in them
+ * with the node's address.
  */
 const mappedSettingPattern = /[-_]urls\b|initial[-_]cluster/i;
 /** Limits the warnings, because finding each one's line number scans the entire file. */
 const warningsMax = 100;
 
-/** Returns a warning for each line of the node's units that connects to etcd on the loopback address. */
 export function loopbackWarnings({ cloudConfig: { file, text } }: NodePlan): readonly string[] {
   const data = parseUserData(text);
   if (data.kind !== 'cloud-config') return [];

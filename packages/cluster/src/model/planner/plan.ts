@@ -31,7 +31,6 @@ import type {
   RealEtcd,
 } from '../plan/cluster-plan.js';
 
-/** The parts of a plan that all its nodes share. */
 type SharedSettings = Pick<ClusterPlan, 'runtime' | 'number' | 'discoveryPort' | 'token'>;
 
 /** A valid hostname (RFC 1123). It also becomes the name of the node and of its directory. */
@@ -39,7 +38,7 @@ const hostnamePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 /** Names that commands interpret as something other than a node name. */
 const reservedNamePattern = /^(leader|follower|worker|any|discovery|\d+)$/;
 
-/** Creates the plan of a new cluster, without side effects. Throws ClusterError E_CONFIG or E_CLOUD_CONFIG. */
+/** Has no side effects. Throws ClusterError E_CONFIG or E_CLOUD_CONFIG. */
 export function makePlan(
   spec: ClusterSpec,
   allocation: {
@@ -97,7 +96,7 @@ export function makePlan(
   return { plan, warnings: unique(warnings) };
 }
 
-/** Plans a node that is added to an existing cluster. It gets the next free name for its role. */
+/** The node gets the next free name for its role. */
 export function planAddedNode(plan: ClusterPlan, role: Role): NodePlan {
   checkCanAddNode(plan, role);
   const used = new Set(plan.nodes.map((node) => node.name));
@@ -124,10 +123,7 @@ export function planAddedNode(plan: ClusterPlan, role: Role): NodePlan {
   return withStoreOverrides(node, getBootstrap(plan), centralNodes([...plan.nodes, node])).node;
 }
 
-/**
- * Returns how the members find each other. Plans from older versions do not record that, so it is
- * then derived from the central nodes.
- */
+/** Plans from older versions do not record the bootstrap, so it is then derived from the central nodes. */
 export function getBootstrap(plan: ClusterPlan): Bootstrap {
   return plan.meeting ?? planBootstrap(centralNodes(plan.nodes), buildDiscoveryUrl(plan)).bootstrap;
 }
@@ -167,10 +163,7 @@ export function centralNodes(nodes: readonly NodePlan[]): readonly NodePlan[] {
   return nodes.filter(({ role }) => role === 'central');
 }
 
-/**
- * Returns the cluster numbers 2 to 250 in the order in which to try them. The starting point is a
- * hash of `name`.
- */
+/** The cluster numbers 2 to 250, starting at one that is derived from a hash of `name`. */
 export function candidateClusterNumbers(name: string): readonly number[] {
   const first = createHash('sha256').update(name).digest().readUInt32BE(0) % 249;
   return Array.from({ length: 249 }, (_, i) => 2 + ((first + i) % 249));
@@ -218,7 +211,7 @@ function publicProxyEnvironment(
   };
 }
 
-/** Applies `enableV3` and `failover` to a node. Only Corral's etcd supports these options. */
+/** Only Corral's etcd supports these options. */
 export function withCorralOptions(
   node: NodePlan,
   { enableV3, failover }: Pick<ClusterSpec, 'enableV3' | 'failover'>,
@@ -227,10 +220,7 @@ export function withCorralOptions(
   return failover === undefined ? configured : withFailover(configured, failover);
 }
 
-/**
- * Returns the cloud-config that the spec requests for a role of an existing cluster, or undefined
- * if it requests none.
- */
+/** Returns undefined if the spec requests no cloud-config for the role. */
 export function requestedCloudConfig(
   { cloudConfigs, preset }: Pick<ClusterSpec, 'cloudConfigs' | 'preset'>,
   role: Role,

@@ -51,7 +51,7 @@ export async function checkPlan(
   return warnings;
 }
 
-/** Whether removing the existing cluster may fix the error, by freeing its ports or its disk space. */
+/** Removing the existing cluster frees its ports and its disk space. */
 function isFixedByRemoval(error: unknown): boolean {
   if (!(error instanceof ClusterError)) return false;
   const isPortTaken = error.code === 'E_PORT_TAKEN' && error.details.port !== undefined;

@@ -45,7 +45,7 @@ export function reloadNodeConfig(plan: ClusterPlan, node: NodePlan): ReloadedNod
   }
 }
 
-/** Gives an existing node a different cloud-config. Throws ClusterError E_CLOUD_CONFIG. */
+/** Throws ClusterError E_CLOUD_CONFIG. */
 export function withCloudConfig(
   plan: ClusterPlan,
   node: NodePlan,
@@ -94,8 +94,8 @@ function findPreservedSettings(
 }
 
 /**
- * Throws if the node's container publishes none of its client ports. Published ports cannot be
- * changed after the container is created.
+ * Throws if the node's container publishes none of its client ports. Published ports are fixed when
+ * the container is created.
  */
 function checkPortsPublished(node: NodePlan, plan: ClusterPlan): void {
   const { published } = node;

@@ -10,14 +10,13 @@ import type { CloudConfigFile, ClusterPlan, ClusterSpec, Role } from '../plan/cl
 
 const roles = ['central', 'worker'] as const;
 
-/** Returns the preset that a built-in file belongs to, or undefined for a user's file. */
+/** Returns undefined for a user's own file. */
 function findPresetOfFile(role: Role, file: CloudConfigFile | undefined): Preset | undefined {
   return file === undefined
     ? 'plain'
     : presets.find((preset) => file.file === builtInName(role, preset));
 }
 
-/** Returns the spec's preset, or infers it from the names of its built-in files. */
 export function inferPreset({ preset, cloudConfigs }: ClusterSpec): Preset {
   const filePresets = roles.map((role) => findPresetOfFile(role, cloudConfigs[role]));
   return (
@@ -27,7 +26,6 @@ export function inferPreset({ preset, cloudConfigs }: ClusterSpec): Preset {
   );
 }
 
-/** Formats a `corral up` command with all options of `spec`, plus `extraArgs`. */
 export function formatUpCommand(spec: ClusterSpec, extraArgs = ''): `corral up ${string}` {
   const { name, runtime, store, failover, central, workers, ignoreUnknown } = spec;
   const files = roles.flatMap((role) => {
@@ -92,9 +90,8 @@ export function planToSpec(plan: ClusterPlan): ClusterSpec {
 }
 
 /**
- * Returns the file argument for `--cloud-config`. A file from the stored plan is given by its
- * absolute path, because the working directory may have changed. Piped input has no path, so it
- * gets the placeholder FILE.
+ * A file from the stored plan is given by its absolute path, because the working directory may have
+ * changed. Piped input has no path, so it gets the placeholder FILE.
  */
 function cloudConfigArgument({ file, path }: CloudConfigFile, isFromStoredPlan: boolean): string {
   if (path === undefined) return 'FILE';

@@ -3,15 +3,12 @@ import { ClusterError } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 
 /**
- * The timeout for a boot. It is generous, because a healthy node may take a minute on a busy host.
- * Only a hung member runs into it, since crashes are detected at once.
+ * Generous, because a healthy node may take a minute on a busy host. Crashes are detected without
+ * waiting for this timeout.
  */
 export const bootTimeoutMs = 120_000;
 
-/**
- * Returns the result of `work`. Rejects with ClusterError E_TIMEOUT after `bootTimeoutMs`, or with
- * the abort reason of `signal`.
- */
+/** Rejects with ClusterError E_TIMEOUT after `bootTimeoutMs`, or with the abort reason of `signal`. */
 export async function withBootTimeout<T>(
   clock: Clock,
   work: Promise<T>,

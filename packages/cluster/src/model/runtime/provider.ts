@@ -28,10 +28,7 @@ export interface ClusterProvider {
    * the boot has been abandoned. Absent if the container engine holds the reservation.
    */
   release?(): void;
-  /**
-   * Builds whatever the nodes need and is still missing, such as their image, and reports progress
-   * to `onStep`. Throws ClusterError.
-   */
+  /** Builds whatever the nodes need and is still missing, such as their image. Throws ClusterError. */
   prepare(
     home: string,
     spec: ClusterSpec,
@@ -52,7 +49,7 @@ export interface ClusterProvider {
    * line for the user. Throws ClusterError.
    */
   preflight(plan: ClusterPlan, home: string): Promise<string>;
-  /** Whether any of the cluster's nodes is running. Used when there is no daemon to query. */
+  /** Used when there is no daemon to query. */
   hasRunningNodes(state: ClusterState): Promise<boolean>;
   /** Stops whatever an exited daemon left running. With `remove`, also deletes it. */
   sweep(state: ClusterState, options: { readonly remove: boolean }): Promise<void>;

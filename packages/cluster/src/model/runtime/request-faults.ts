@@ -39,10 +39,7 @@ export type RequestFaultOutcome = {
   readonly problem: string | null;
 };
 
-/**
- * A request fault and its outcome. `hit` and `problem` are both null while the fault is waiting for
- * a matching request.
- */
+/** `hit` and `problem` are both null while the fault is waiting for a matching request. */
 export type RequestFaultStatus = RequestFaultSpec &
   RequestFaultOutcome & {
     readonly id: number;
@@ -69,9 +66,6 @@ export interface RequestFaultInjector {
   failNext(spec: RequestFaultSpec): Promise<RequestFaultOutcome>;
   /** Cancels the pending faults. Their `failNext` calls then resolve with `problem` set. */
   cancelPending(): Promise<void>;
-  /**
-   * Returns the number of open connections that were opened before `watch`, and that faults
-   * therefore cannot affect.
-   */
+  /** Counts the open connections that faults cannot affect, because they were opened before `watch`. */
   countUnwatched(): Promise<number>;
 }

@@ -77,7 +77,6 @@ export interface ClientListeners {
 
 /** Controls one node. Each method resolves when its action is complete, not when it has merely been requested. */
 export interface NodeHandle {
-  /** The name of the node's cluster. */
   readonly cluster: string;
   readonly plan: NodePlan;
   /** The client URLs, as reached from the host. Empty if the node does not run etcd. */
@@ -102,7 +101,7 @@ export interface NodeHandle {
   start(): Promise<void>;
   /** Stops the node gracefully, giving each unit its stop timeout. A paused node is resumed first. */
   stop(): Promise<NodeStopResult>;
-  /** Returns the units that are still stopping, or an empty list if the node does not report them. */
+  /** The list is empty if the node does not report its stopping units. */
   listStoppingUnits(): Promise<readonly string[]>;
   /**
    * Stops the node gracefully and boots it with a new boot ID, using the cloud-config from its last
@@ -143,7 +142,7 @@ export interface NodeHandle {
 }
 
 export type LinkRule = {
-  /** Whether the link is cut. Data and connection closes are then held back, and delivered after the link heals. */
+  /** On a cut link, data and connection closes are held back, and delivered after the link heals. */
   readonly cut: boolean;
   /** New connections are refused. */
   readonly refuse: boolean;
@@ -195,7 +194,7 @@ export interface NodeRuntime {
    * published ports.
    */
   allocate(node: NodePlan): Promise<NodePlan>;
-  /** Returns the handle for a planned node, without starting it. */
+  /** Does not start the node. */
   create(node: NodePlan): NodeHandle;
   /** Stops a node and deletes all its resources. */
   remove(node: NodeHandle): Promise<void>;

@@ -8,13 +8,8 @@ export const shutdownTimeoutMs = 30 * 60_000;
 
 const pollIntervalMs = 3_000;
 
-/** Receives warnings for the user who is waiting for a node to stop. */
 export type Warn = (text: string) => void;
 
-/**
- * Calls `stop` and waits for it. Meanwhile, warns about units that are slow to stop, and afterwards
- * about any that were killed.
- */
 export async function stopWithProgress(
   node: NodeHandle,
   stop: () => Promise<NodeStopResult>,

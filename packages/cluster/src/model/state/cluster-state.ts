@@ -49,7 +49,6 @@ export class ClusterState {
     return join(this.dir, 'keeper.log');
   }
 
-  /** Returns the last lines of the daemon's log, which usually explain why it exited. */
   lastDaemonLogLines(count: number): readonly string[] {
     return lastLines(this.daemonLog, count);
   }
@@ -66,10 +65,7 @@ export class ClusterState {
     return join(this.nodeDir(node), 'log');
   }
 
-  /**
-   * Whether the directory exists and still belongs to the cluster with this plan. Nodes may have
-   * been added or removed since.
-   */
+  /** Whether the directory exists and still belongs to the same cluster, even if nodes were added or removed. */
   matchesPlan({ createdAt, token }: Pick<ClusterPlan, 'createdAt' | 'token'>): boolean {
     try {
       const current = this.readPlan();
@@ -162,9 +158,8 @@ export class ClusterState {
   }
 
   /**
-   * Writes the secret of the control socket. Only the daemon that holds the lock may call this. The
-   * file is overwritten in place, so that it keeps its owner if root starts the daemon, and so that
-   * the write succeeds on a full disk.
+   * Only the daemon that holds the lock may call this. The file is overwritten in place, so that it
+   * keeps its owner if root starts the daemon, and so that the write succeeds on a full disk.
    */
   writeSecret(secret: string): void {
     const { O_CREAT, O_WRONLY } = constants;
@@ -211,7 +206,6 @@ function writeDurably(path: string, text: string): void {
   }
 }
 
-/** Returns the names of all clusters under `home`. */
 export function listClusters(home: string): string[] {
   const clustersDir = join(home, 'clusters');
   if (!existsSync(clustersDir)) return [];
@@ -221,8 +215,8 @@ export function listClusters(home: string): string[] {
 }
 
 /**
- * Returns the plans of all clusters under `home`, skipping unreadable ones. A new cluster may
- * therefore pick a skipped cluster's addresses, and only notice when it uses them.
+ * Skips unreadable plans. A new cluster may therefore pick a skipped cluster's addresses, and only
+ * notice when it uses them.
  */
 export function readPlans(home: string): readonly ClusterPlan[] {
   return listClusters(home).flatMap((name) => {
@@ -235,7 +229,7 @@ export function readPlans(home: string): readonly ClusterPlan[] {
   });
 }
 
-/** Lists the staging directories of `createPlan`, each with the PID of the process that created it. */
+/** The staging directories come from `createPlan`. */
 export function listStagingDirs(
   home: string,
 ): readonly { readonly path: string; readonly creatorPid: number }[] {

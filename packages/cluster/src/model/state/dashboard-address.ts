@@ -34,7 +34,6 @@ export function newDashboardToken(): string {
   return randomBytes(16).toString('base64url');
 }
 
-/** Returns the dashboard's URL. It includes the token, which the server requires. */
 export function dashboardUrl({ port, token }: DashboardAddress): string {
   return `http://127.0.0.1:${port}/${token}/`;
 }

@@ -18,9 +18,8 @@ export type Mount =
     };
 
 /**
- * Formats `mounts` as an fstab. `mountInfo` is the content of /proc/self/mountinfo. A read-only
- * bind mount must repeat its source's nosuid, nodev and noexec options, because an unprivileged
- * user cannot clear them.
+ * `mountInfo` is the content of /proc/self/mountinfo. A read-only bind mount must repeat its
+ * source's nosuid, nodev and noexec options, because an unprivileged user cannot clear them.
  */
 export function formatFstab(mounts: readonly Mount[], mountInfo: string): string {
   const entries = parseMountTable(mountInfo);
@@ -36,18 +35,17 @@ export function formatFstab(mounts: readonly Mount[], mountInfo: string): string
     .join('');
 }
 
-/** Reads /proc/self/mountinfo, or returns an empty string if the system has no such file. */
 export function readMountTable(): string {
   const file = '/proc/self/mountinfo';
   return existsSync(file) ? readFileSync(file, 'utf8') : '';
 }
 
-/** Returns the paths of all mount points, which may be directories or files. */
+/** A mount point may be a directory or a file. */
 export function mountPoints(mountInfo = readMountTable()): ReadonlySet<string> {
   return new Set(parseMountTable(mountInfo).map(({ path }) => path));
 }
 
-/** Returns a mount point at or below `path`, or undefined if there is none. */
+/** Returns a mount point at or below `path`. */
 export function findMount(path: string, mountInfo: string): string | undefined {
   const isWithin = (entry: MountEntry): boolean => `${entry.path}/`.startsWith(`${path}/`);
   return parseMountTable(mountInfo).find(isWithin)?.path;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { ClusterError, systemErrorCode } from '@corral/kit';
 import { findMount, readMountTable } from './mounts.js';
 
-/** Removes `path` if it exists, whatever it contains. Throws as `checkRemovable` does. */
+/** Throws as `checkRemovable` does. */
 export function removeTree(path: string, mountInfo = readMountTable()): void {
   checkRemovable(path, mountInfo);
   const remove = (): void => rmSync(path, { recursive: true, force: true, maxRetries: 5 });
@@ -18,8 +18,8 @@ export function removeTree(path: string, mountInfo = readMountTable()): void {
 }
 
 /**
- * Throws ClusterError if anything is mounted at or below `path`. For a command that runs on a node,
- * the user's own files are mounted under the node's directory, and removing it would delete them.
+ * Throws ClusterError if anything is mounted at or below `path`. When a command runs on a node, the
+ * user's own files are mounted under the node's directory, and removing it would delete them.
  */
 export function checkRemovable(path: string, mountInfo = readMountTable()): void {
   const mount = existsSync(path) ? findMount(realpathSync(path), mountInfo) : undefined;

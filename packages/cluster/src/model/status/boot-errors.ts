@@ -9,7 +9,7 @@ import { storeUnit } from '../store-settings/store-unit.js';
 
 const logLineCount = 3;
 
-/** The error for an etcd that exited while its node was booting. `reason` should be a few words. */
+/** `reason` should be a few words. */
 export async function startFailedError(node: NodeHandle, reason: string): Promise<ClusterError> {
   const { name } = node.plan;
   return new ClusterError('E_FAILED', `etcd2 on ${name} failed to start (${reason})`, {
@@ -23,10 +23,7 @@ export function notPausableError({ plan }: NodeHandle, state: NodeState): Cluste
   return new ClusterError('E_FAILED', message);
 }
 
-/**
- * The error for a unit of a running node that could not be restarted. `problem` follows the unit's
- * name in the message.
- */
+/** `problem` follows the unit's name in the message. */
 export async function unitFailedError(
   node: NodeHandle,
   unit: string,
@@ -87,9 +84,9 @@ async function findBlockingNode(
 }
 
 /**
- * Fixes the remedies of an error whose cluster or node was rolled back, and so can no longer be
- * inspected. Prefixes the first remedy with `retryCommand`, which should boot again and keep the
- * cluster on failure. Without `retryCommand`, removes all remedies.
+ * After a rollback, the cluster or node is gone and cannot be inspected. So this prefixes the first
+ * remedy with `retryCommand`, which should boot again and keep the cluster on failure. Without
+ * `retryCommand`, it removes the remedies.
  */
 export function adjustRemediesAfterRollback(error: unknown, retryCommand?: Remedy): unknown {
   if (!(error instanceof ClusterError)) return error;

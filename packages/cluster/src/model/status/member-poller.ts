@@ -49,8 +49,8 @@ export class MemberPoller {
   }
 
   /**
-   * Queries the members at `urls`. Both maps are keyed by node name. A member that times out is
-   * marked as slow, not as down. It is still reported as the leader if other members follow it.
+   * Both maps are keyed by node name. A member that times out is marked as slow, not as down. It is
+   * still reported as the leader if other members follow it.
    */
   async query(urls: ReadonlyMap<string, string>): Promise<ReadonlyMap<string, MemberView>> {
     const results = await Promise.all(
@@ -110,8 +110,8 @@ export class MemberPoller {
   }
 
   /**
-   * Queries an external member. Ignores a response with a different member ID, because an
-   * advertised address such as localhost may lead to another server from this host.
+   * Ignores a response with a different member ID, because an advertised address such as localhost
+   * may lead to another server from this host.
    */
   async #queryExternal({ id, clientUrls }: Member): Promise<OtherMember['raft']> {
     const url = clientUrls.find((candidate) => candidate.startsWith('http://')) ?? clientUrls[0];
@@ -137,9 +137,8 @@ export function collectAlarms(views: ReadonlyMap<string, MemberView>): readonly 
 }
 
 /**
- * Builds the view of a member that did not respond in time. It counts as the leader if others
- * follow it, since that takes frequent heartbeats. Its last known applied index is kept as a lower
- * bound.
+ * A member that did not respond in time counts as the leader if others follow it, since that takes
+ * frequent heartbeats. Its last known applied index is kept as a lower bound.
  */
 function inferSlowMemberView(
   last: RaftStatus | undefined,
@@ -161,7 +160,6 @@ function inferSlowMemberView(
   };
 }
 
-/** Whether one of the member's peer URLs refers to this node. */
 export function isMemberOfNode(
   node: NodePlan,
   { peerUrls }: Pick<Member, 'peerUrls'>,
@@ -172,7 +170,7 @@ export function isMemberOfNode(
   );
 }
 
-/** Returns the responsive node with the highest applied index, which has the most recent member list. */
+/** The node with the highest applied index has the most recent member list. */
 function findMostUpToDate(nodes: readonly QueriedNode[]): QueriedNode | undefined {
   const responsive = nodes.filter(
     ({ raft, slowToAnswer, waitsForQuorum }) => raft !== null && !slowToAnswer && !waitsForQuorum,

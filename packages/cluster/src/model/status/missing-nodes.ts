@@ -19,7 +19,6 @@ export type MissingNode = {
 
 export type QuorumView = {
   readonly status: Pick<ClusterStatus, 'name' | 'nodes' | 'leader' | 'otherMembers'>;
-  /** The active faults. */
   readonly faults: readonly FaultRecord[];
   /** Milliseconds since the epoch. */
   readonly wallTime: number;
@@ -51,7 +50,6 @@ export function explainMissing(view: QuorumView): {
   return { reachable, missing, slow };
 }
 
-/** Counts the reachable voters. */
 export function countReachable(view: QuorumView): {
   /** A summary such as "2 of 3 central nodes reachable (n1 n3)". */
   readonly words: string;
@@ -77,7 +75,6 @@ export function countReachable(view: QuorumView): {
   };
 }
 
-/** Returns the number of voters, and the noun to use for them in messages. */
 export function countVoters(status: Pick<ClusterStatus, 'nodes' | 'otherMembers'>): {
   readonly total: number;
   readonly noun: 'central nodes' | 'voting members';
@@ -135,9 +132,8 @@ export function addNodesCommand(role: Role, count: number, cluster: string): Rem
 }
 
 /**
- * Returns the commands that replace a node. A central node is removed first, to make room in the
- * membership. A worker is removed last, because the new worker copies its cloud-config from an
- * existing one.
+ * A central node is removed first, to make room in the membership. A worker is removed last,
+ * because the new worker copies its cloud-config from an existing one.
  */
 export function replaceNodeCommand({ name, role }: NodePlan, cluster: string): Remedy {
   const flag = nameFlag(cluster);
@@ -175,7 +171,7 @@ function findMainPartition(
   return central.filter(({ name }) => names.includes(name));
 }
 
-/** Returns the faults that block a link between `node` and any of `others`, in either direction. */
+/** A link counts as blocked if either direction is. */
 function findBlockingFaults(
   faults: readonly FaultRecord[],
   node: string,

@@ -71,7 +71,6 @@ export type OtherMember = {
 export type Alarm = {
   /** etcd's name for the alarm: NOSPACE or CORRUPT. */
   readonly alarm: string;
-  /** The ID of the member that raised the alarm. */
   readonly memberId: string;
   /** The node of the member that raised the alarm. Null if the member is on no node, or does not respond. */
   readonly node: string | null;
@@ -116,13 +115,13 @@ export type ClusterStatus = {
   readonly notes?: readonly string[];
 };
 
-/** The fields of a node that determine whether it counts toward a quorum. */
+/** The fields that determine whether a node counts toward a quorum. */
 type QuorumFields = Pick<NodeStatus, 'role' | 'state' | 'waitsForQuorum'> & {
   readonly raft: Pick<NonNullable<NodeStatus['raft']>, 'role' | 'term' | 'learner'> | null;
 };
 type HealthFields = QuorumFields & Pick<NodeStatus, 'name' | 'faults' | 'slowToAnswer'>;
 
-/** Returns the leader. If two nodes claim to be the leader, the one with the lower term is stale. */
+/** If two nodes claim to be the leader, the one with the lower term is stale. */
 export function leaderOf<N extends Pick<QuorumFields, 'state' | 'raft'>>(
   nodes: readonly N[],
 ): N | undefined {
@@ -130,7 +129,7 @@ export function leaderOf<N extends Pick<QuorumFields, 'state' | 'raft'>>(
   return leaders.sort((a, b) => (b.raft?.term ?? 0) - (a.raft?.term ?? 0))[0];
 }
 
-/** Returns the voting central nodes, which excludes those known to be learners. */
+/** Excludes central nodes that are known to be learners. */
 export function votersOf<N extends Pick<QuorumFields, 'role' | 'raft'>>(
   nodes: readonly N[],
 ): readonly N[] {
@@ -173,7 +172,7 @@ export function commitIndexOf(
   return Math.max(0, ...servingMembers(nodes).map(({ raft }) => raft?.commit ?? 0));
 }
 
-/** Whether the leader and its followers have applied all entries up to `index`. Nodes with a fault are exempt. */
+/** Checks the leader and its followers. Nodes with a fault are exempt. */
 export function haveApplied(
   nodes: readonly Pick<NodeStatus, 'role' | 'state' | 'raft' | 'faults'>[],
   index: number,
@@ -183,10 +182,7 @@ export function haveApplied(
   );
 }
 
-/**
- * Computes the cluster's state and how many failures it tolerates. A member that is merely slow to
- * respond counts as neither healthy nor down.
- */
+/** A member that is merely slow to respond counts as neither healthy nor down. */
 export function assessHealth(
   clusterNodes: readonly HealthFields[],
   otherMembers: readonly OtherMember[] = [],
@@ -311,7 +307,6 @@ export function isElecting(status: {
   return lacksLeader && running.length > central.length / 2;
 }
 
-/** Derives the status of a cluster without a daemon from its plan. */
 export function stoppedStatus(plan: ClusterPlan): ClusterStatus {
   const nodes = plan.nodes.map((node): NodeStatus => ({
     name: node.name,

@@ -33,7 +33,7 @@ export function resolveTarget(status: ClusterStatus, target: string): NodeStatus
   );
 }
 
-/** Returns the etcd addresses of the given nodes, or else of all central nodes. Throws ClusterError. */
+/** `targets` defaults to all central nodes. Throws ClusterError. */
 export function listStoreAddresses(
   status: ClusterStatus,
   targets: readonly string[] | undefined,
@@ -57,9 +57,9 @@ export function listStoreAddresses(
 }
 
 /**
- * Returns the URLs that applications on the host should use. These are the client proxy's URLs, so
- * that link faults on `client` affect them. Falls back to the node's own URL if an older daemon
- * reports no proxy, and for https, because certificates name the node and not its proxy.
+ * Returns the client proxy's URLs, so that link faults on `client` affect applications on the host.
+ * Falls back to the node's own URL if an older daemon reports no proxy, and for https, because
+ * certificates name the node and not its proxy.
  */
 export function urlsForClients({
   doorUrls: proxyUrls,

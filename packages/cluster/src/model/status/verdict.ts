@@ -8,7 +8,6 @@ import type { ClusterStatus } from './status.js';
 
 export type VerdictView = {
   readonly status: ClusterStatus;
-  /** The active faults. */
   readonly faults: readonly FaultRecord[];
   /** Milliseconds since the epoch. */
   readonly wallTime: number;
@@ -59,10 +58,7 @@ function describeMembers(view: VerdictView): Verdict {
   }
 }
 
-/**
- * Describes how many failures a healthy cluster tolerates. If it tolerates none, names the nodes
- * that writes depend on.
- */
+/** If the cluster tolerates no failure, the text names the nodes that writes depend on. */
 export function describeTolerance(status: ClusterStatus): string {
   const { tolerates } = status;
   const names = votersOf(withExternalVoters(status)).map(({ name }) => name);
@@ -71,7 +67,7 @@ export function describeTolerance(status: ClusterStatus): string {
   return `can lose ${tolerates} of ${total} ${noun}${neededText}`;
 }
 
-/** Describes a degraded cluster. Members that are merely slow to respond are reported as slow, not as missing. */
+/** Members that are merely slow to respond are reported as slow, not as missing. */
 function describeDegraded({ status, faults }: VerdictView): Verdict {
   const members = withExternalVoters(status);
   const { total, noun } = countVoters(status);
@@ -99,7 +95,6 @@ function describeDegraded({ status, faults }: VerdictView): Verdict {
       };
 }
 
-/** Returns the names of the nodes whose members did not respond in time. */
 export function listSlowNodes({ nodes }: ClusterStatus): readonly string[] {
   return nodes.filter((node) => node.slowToAnswer === true).map(({ name }) => name);
 }

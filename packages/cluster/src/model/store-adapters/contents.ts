@@ -47,7 +47,8 @@ export async function readStoreContents(url: string): Promise<StoreContents> {
 /**
  * Removes all keys, leases, users, roles and alarms. In the v2 API, keeps the users, the hidden
  * keys and /coreos.com. `urls` lists all members; most requests go to the first. If authentication
- * is enabled, it is first disabled with `user` (root:PASSWORD). Throws ClusterError E_FAILED.
+ * is enabled, it is first disabled with `user` (root:PASSWORD). Throws ClusterError E_FAILED or
+ * E_TIMEOUT.
  */
 export async function clearStore(urls: readonly string[], user?: string): Promise<void> {
   try {
@@ -118,7 +119,7 @@ async function advanceRevision(url: string): Promise<void> {
   await writeV3(url, 'kv/deleterange', { key: markerKey });
 }
 
-/** Removes leases, users, roles and alarms. No keys are left, so this creates no revision. */
+/** No keys are left at this point, so revoking the leases creates no revision. */
 async function clearV3Metadata(urls: readonly string[], deleteResponse: V3Response): Promise<void> {
   const [url = ''] = urls;
   const [leases, users, roles, alarms] = await Promise.all(
@@ -202,7 +203,7 @@ async function sendWrite(url: string, options: RequestOptions): Promise<string> 
   throw rejectionError(response.body);
 }
 
-/** Matches the error for compacting a revision twice, which is harmless. */
+/** Compacting a revision twice is harmless. */
 const compactedPattern = /required revision has been compacted/;
 
 function noResponseError(url: string): ClusterError {

@@ -39,7 +39,7 @@ const agents = {
   https: new SecureAgent({ ...keepAliveOptions, ...skipVerification }),
 };
 
-/** Sends one request. Returns undefined if there is no response in time. */
+/** Returns undefined if there is no response in time. */
 export async function httpProbe(
   url: string,
   options: RequestOptions = {},
@@ -48,7 +48,6 @@ export async function httpProbe(
   return typeof response === 'string' ? undefined : response;
 }
 
-/** Like `httpProbe`, but returns the reason if there is no response. */
 export async function httpProbeWithReason(
   url: string,
   options: RequestOptions,
@@ -113,12 +112,11 @@ function send(
   });
 }
 
-/** Whether an etcd server of any version responds at the URL. */
 export async function isResponding(clientUrl: string): Promise<boolean> {
   return (await httpProbe(`${clientUrl}/version`)) !== undefined;
 }
 
-/** Returns the Authorization header for NAME:PASSWORD. */
+/** `user` is NAME:PASSWORD. */
 export function basicAuthHeader(user: string | undefined): string | undefined {
   return user === undefined ? undefined : `Basic ${Buffer.from(user).toString('base64')}`;
 }

@@ -5,13 +5,12 @@ import type { ApiName } from '@corral/trials';
 import type { NodePlan } from '../plan/cluster-plan.js';
 import type { NoResponse } from './http-probe.js';
 
-/** The Raft status that a member reports about itself. */
 export type RaftStatus = {
   readonly role: 'leader' | 'follower' | 'candidate';
   readonly term: number;
   readonly commit: number;
   readonly applied: number;
-  /** The member's ID, in hex. */
+  /** In hex. */
   readonly memberId: string;
   /** The ID of the leader that this member knows, or undefined if it has none. */
   readonly leaderId: string | undefined;
@@ -27,7 +26,7 @@ export type RaftStatus = {
 export type RaisedAlarm = { readonly alarm: string; readonly memberId: string };
 
 export type Member = {
-  /** The member's ID, in hex. */
+  /** In hex. */
   readonly id: string;
   /** Empty until the member has started for the first time. */
   readonly name: string;
@@ -36,7 +35,7 @@ export type Member = {
   readonly clientUrls: readonly string[];
 };
 
-/** A member's response to a request. `isFinal` means that every other member would reject the request too. */
+/** `isFinal` means that every other member would reject the request too. */
 export type MemberResponse<T> =
   | { readonly kind: 'done'; readonly value: T }
   | { readonly kind: 'refused'; readonly reason: string; readonly isFinal: boolean };
@@ -44,10 +43,7 @@ export type MemberResponse<T> =
 /** `guarded` means that the store works, but writes require credentials that Corral does not have. */
 export type TestWriteResult = 'written' | 'guarded';
 
-/**
- * Sends requests to single members. Each `url` is a member's client URL. Methods return undefined
- * if the member does not respond in time.
- */
+/** Each `url` is a member's client URL. An undefined response means that the member did not respond in time. */
 export interface StoreAdapter {
   /** The API that workloads use, and that is used to compare the members' data. */
   readonly api: ApiName;
@@ -62,11 +58,10 @@ export interface StoreAdapter {
   isServing(url: string): Promise<boolean>;
   /** Writes the test key that verifies a boot. Returns undefined if the write failed. */
   writeTestKey(url: string, value: string): Promise<TestWriteResult | undefined>;
-  /** Whether the test key has this value. */
   hasTestKey(url: string, value: string): Promise<boolean>;
   /**
-   * Lists the cluster's members. If authentication is enabled, this and the methods that change the
-   * membership need `user`, a root user's NAME:PASSWORD.
+   * If authentication is enabled, this and the methods that change the membership need `user`, a
+   * root user's NAME:PASSWORD.
    */
   listMembers(
     url: string,
@@ -75,7 +70,7 @@ export interface StoreAdapter {
   ): Promise<MemberResponse<readonly Member[]> | undefined>;
   /** Returns the IDs of the non-voting members, or an empty list if there is no response. */
   listLearners(url: string, timeoutMs?: number): Promise<readonly string[]>;
-  /** Adds a member. On success, the value is its ID if the response includes one. */
+  /** On success, the value is the new member's ID if the response includes one. */
   addMember(
     url: string,
     peerUrl: string,

@@ -9,10 +9,10 @@ import { servesV3 } from './v3-setting.js';
 export const defaultsVariable = 'ETCD_DEFAULTS';
 
 /**
- * Returns the ETCD_DEFAULTS value for a member of a new cluster, unless `--set` overrides it. That
- * is normally 3.6, the version that the member reports. Returns undefined if the cloud-config sets
- * the variable itself. Also returns undefined, which means 2.3, without the v3 API or if the user's
- * cloud-config has a `coreos.etcd2` section, as on CoreOS.
+ * Returns ETCD_DEFAULTS for a member of a new cluster: normally 3.6, the version that the member
+ * reports. Returns undefined if the cloud-config sets the variable itself. Undefined also selects
+ * 2.3 for a member without the v3 API, and for a user's cloud-config with a `coreos.etcd2` section,
+ * as on CoreOS.
  */
 export function chooseDefaultsVersion(node: NodePlan): '3.6' | undefined {
   const { enabledBy, variables } = storeSettings(node);
@@ -23,7 +23,6 @@ export function chooseDefaultsVersion(node: NodePlan): '3.6' | undefined {
   return isDecided || !servesV3({ nodes: [node] }) ? undefined : '3.6';
 }
 
-/** Sets the defaults version of a node in a new cluster. */
 export function withInitialDefaults(node: NodePlan): NodePlan {
   return withDefaults(node, node.environment[defaultsVariable] ?? chooseDefaultsVersion(node));
 }
@@ -37,7 +36,7 @@ export function withInheritedDefaults(
   return withDefaults(node, member?.environment[defaultsVariable]);
 }
 
-/** Sets ETCD_DEFAULTS on a central node. Workers run proxies, whose defaults are the same in both versions. */
+/** Skips workers: they run proxies, whose defaults are the same in both versions. */
 function withDefaults(node: NodePlan, value: string | undefined): NodePlan {
   if (value === undefined || node.role === 'worker') return node;
   return { ...node, environment: { ...node.environment, [defaultsVariable]: value } };

@@ -9,7 +9,7 @@ export const failoverModes: readonly Failover[] = ['etcd', 'quick'];
 
 const failoverVariable = 'ETCD_FAILOVER';
 
-/** Returns the mode that was explicitly requested, or undefined if there is none. Added nodes get the same mode. */
+/** Undefined if no mode was explicitly requested. Added nodes get the same mode. */
 export function requestedFailover({ nodes }: Pick<ClusterPlan, 'nodes'>): Failover | undefined {
   const values = nodes.map(({ environment }) => environment[failoverVariable]);
   return failoverModes.find((mode) => values.includes(mode));
@@ -25,7 +25,7 @@ export function effectiveFailover({ etcd, nodes }: Pick<ClusterPlan, 'etcd' | 'n
     : 'etcd';
 }
 
-/** Whether switching to `quick` is an option. A real etcd does not have that mode. */
+/** A real etcd does not have the `quick` mode. Also false if that mode is already in effect. */
 export function canUseQuickFailover(plan: Pick<ClusterPlan, 'etcd' | 'nodes'>): boolean {
   return plan.etcd === undefined && effectiveFailover(plan) === 'etcd';
 }
@@ -35,7 +35,6 @@ export function failoverCommand(cluster: string, failover: Failover): Remedy {
   return `corral stop ${cluster} && corral up ${cluster} --failover ${failover}`;
 }
 
-/** Sets the mode in the node's environment, which overrides its cloud-config. */
 export function withFailover(node: NodePlan, failover: Failover): NodePlan {
   return { ...node, environment: { ...node.environment, [failoverVariable]: failover } };
 }

@@ -17,13 +17,12 @@ export function fleetSettings(node: NodePlan): string {
   return `${servers}public_ip=${node.address}\ndefault_metadata=role=${node.role}\n`;
 }
 
-/** Returns the `locksmith` section of the node's cloud-config, as locksmithd variables. */
 export function locksmithSettings(node: NodePlan): CloudConfig['locksmith'] {
   const data = getUserData(node);
   return data.kind === 'cloud-config' ? data.config.locksmith : [];
 }
 
-/** Returns locksmith's environment variables for the node. The options in locksmithd's own unit override them. */
+/** The options in locksmithd's own unit override these variables. */
 export function locksmithVariables(node: NodePlan): Readonly<Record<string, string>> {
   const [endpoint] = nodeUrls(node).client;
   // Pass locksmithd's settings to locksmithctl too. Leave out the password, because every program

@@ -55,16 +55,13 @@ function turnsV2Off([name, value]: Setting): boolean {
   return name === 'enable-v2' && parseGoBoolean(value) === false;
 }
 
-/** Adds settings that override the cloud-config. Workers are skipped, because they are not members. */
+/** The settings override the cloud-config. Workers are skipped, because they are not members. */
 export function withSettings(node: NodePlan, set: Settings): NodePlan {
   if (node.role === 'worker') return node;
   return { ...node, environment: { ...node.environment, ...toVariables(set) } };
 }
 
-/**
- * Returns the settings as `[flag name, value]` pairs, converting variable names such as
- * ETCD_MAX_TXN_OPS to flag names.
- */
+/** Converts variable names such as ETCD_MAX_TXN_OPS to flag names. */
 export function toFlagEntries(set: Settings): readonly Setting[] {
   return Object.entries(set).map(([name, value]) => [resolveSettingName(name), String(value)]);
 }
@@ -82,7 +79,6 @@ export function findChangedSettings(
   });
 }
 
-/** Formats the settings as options for `corral up`. */
 export function formatSetOptions(set: Settings): readonly string[] {
   return toFlagEntries(set).map(([name, value]) => `--set ${name}=${value}`);
 }
@@ -108,7 +104,6 @@ export function checkSettings(spec: ClusterSpec, formatCommand: FormatCommand): 
         'omit it when you create a cluster',
       ]);
     }
-    // `--set` cannot disable the v3 API. Only a cloud-config can.
     if (name === 'enable-v3' && value !== 'true' && store === 'corral') {
       const reason = 'must be true: the v3 API can only be disabled in a cloud-config';
       throw settingError([name, value], reason, ['set it in a cloud-config']);
@@ -193,7 +188,6 @@ export function validateSettings(
   return [...warnings, ...members.flatMap((node) => validateMemberSettings(node, set, store))];
 }
 
-/** Explains why a `--set` setting has no effect on the members, or returns undefined if it has one. */
 function explainNoEffect(
   [name, value]: Setting,
   nodes: readonly NodePlan[],
@@ -218,8 +212,8 @@ const tlsSettingPattern =
 const needsV3Reason = 'the members read it only when they serve the v3 API';
 
 /**
- * How many variables get a line number in warnings. Each lookup scans the entire file, hence the
- * limit, which exceeds the number of etcd settings.
+ * How many variables get a line number in warnings. The limit exceeds the number of etcd settings,
+ * and is needed because each lookup scans the entire file.
  */
 const lineLookupsMax = 250;
 

@@ -31,10 +31,7 @@ const urlVariables = [
   'ETCD_LISTEN_PEER_URLS',
 ] as const;
 
-/**
- * Decides once, from the central nodes' cloud-configs, how the members find each other.
- * `localDiscoveryUrl` is a URL of the cluster's own discovery service.
- */
+/** `localDiscoveryUrl` is a URL of the cluster's own discovery service. */
 export function planBootstrap(
   central: readonly NodePlan[],
   localDiscoveryUrl: string,
@@ -152,15 +149,12 @@ function joinAsWorker({ node, bootstrap, central, settings, warnings }: JoinCont
   warnings.push({ text: `${reason}: the node connects to this cluster's central nodes instead` });
 }
 
-/** Whether the node uses a built-in cloud-config, judging by the ETCD_NAME that the planner sets for such nodes. */
+/** The planner sets ETCD_NAME for nodes with a built-in cloud-config. */
 function usesBuiltInConfig({ environment }: NodePlan): boolean {
   return environment['ETCD_NAME'] !== undefined;
 }
 
-/**
- * Fills in missing listen and advertise URLs. etcd would default to the loopback address, which
- * other nodes cannot reach.
- */
+/** etcd would default to the loopback address, which other nodes cannot reach. */
 function fillUrls({ node, bootstrap, settings }: JoinContext): void {
   const fill = (name: string, value: string): void => {
     if (!isSet(settings, name)) settings.set(name, value);
@@ -198,7 +192,6 @@ function fixAdvertisedUrls({ node, settings, warnings }: JoinContext): void {
   }
 }
 
-/** Explains why a node cannot find the other members with its cloud-config, citing the file, line and value. */
 function explainUnusableBootstrap(
   node: NodePlan,
   config: { readonly url: string; readonly list: string; readonly nodes: readonly NodePlan[] },
@@ -257,7 +250,6 @@ function getMemberName(node: NodePlan): string {
   return node.environment['ETCD_NAME'] ?? storeSettings(node).variables.get('ETCD_NAME') ?? '';
 }
 
-/** Whether a discovery URL is set, and is not an unfilled placeholder. */
 function hasUsableDiscovery({ variables, discoveryProblem }: StoreSettings): boolean {
   return isSet(variables, discoveryVariable) && discoveryProblem === undefined;
 }

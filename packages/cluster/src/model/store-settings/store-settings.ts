@@ -112,7 +112,7 @@ function parseLeniently(text: string): ReturnType<typeof parseUnitFile> {
   return [...ignoringErrors(() => parseUnitFile(text, ''))];
 }
 
-/** Returns an empty list if `read` fails to parse, just as systemd skips invalid lines. */
+/** systemd also skips invalid lines. */
 function ignoringErrors<T>(read: () => readonly T[]): readonly T[] {
   try {
     return read();

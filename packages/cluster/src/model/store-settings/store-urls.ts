@@ -21,8 +21,8 @@ const addressVariablesHint =
   "$private_ipv4 and $public_ipv4 are the variables for the node's addresses";
 
 /**
- * Validates the URL settings up front, because etcd2's own error would name an environment variable
- * instead of the cloud-config option. Throws ClusterError E_CLOUD_CONFIG with the line number.
+ * etcd2's own error would name an environment variable instead of the cloud-config option. Throws
+ * ClusterError E_CLOUD_CONFIG with the line number.
  */
 export function checkStoreUrls(node: NodePlan, settings: Variables): void {
   for (const [variable, isListenUrl] of Object.entries(urlVariables)) {
@@ -102,7 +102,6 @@ export function listPorts(urls: NodeUrls): readonly number[] {
 
 const hostPattern = /\/\/(\[[^\]]*\]|[^:/,\s]*)/;
 
-/** Parses the `name=url` pairs of an `initial-cluster` value. */
 export function parseInitialCluster(
   list: string,
 ): readonly { readonly name: string; readonly url: string }[] {
@@ -121,10 +120,7 @@ export function resolveNodeNames(text: string, nodes: readonly NodePlan[]): stri
   });
 }
 
-/**
- * Whether the URL refers to `node`. A loopback host refers to `configOwner`, the node whose
- * settings contain the URL.
- */
+/** A loopback host refers to `configOwner`, the node whose settings contain the URL. */
 export function pointsToNode(node: NodePlan, url: string, configOwner: NodePlan): boolean {
   return parseHost(mapLocalHosts(url, configOwner.address)) === node.address;
 }

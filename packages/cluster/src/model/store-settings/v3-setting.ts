@@ -31,7 +31,6 @@ export function withV3(node: NodePlan): NodePlan {
   return { ...node, environment: { ...node.environment, ...v3Environment } };
 }
 
-/** A new node gets the v3 API by default, unless its cloud-config sets the variable itself. */
 export function getsV3ByDefault(node: NodePlan): boolean {
   return !storeSettings(node).variables.has(enableV3Variable);
 }

@@ -46,8 +46,8 @@ export interface LogSource {
   readonly seen: boolean;
   /**
    * Returns the next batch of complete lines, oldest first. Batches are limited in size, so that
-   * they fit in memory. An empty batch means that the reader has caught up, and is returned even if
-   * the log grows constantly. The call after it returns the lines written in the meantime.
+   * they fit in memory. An empty batch means that the reader has caught up. Even a constantly
+   * growing log yields one, and the next call then returns the lines written in the meantime.
    */
   next(): Promise<readonly LogLine[]>;
   /** Returns all complete lines written since the last call, without a size limit. */
@@ -66,10 +66,7 @@ export type FileKind = 'file' | 'folder' | 'link' | 'other';
 export interface FileAccess {
   /** The prefix of paths in messages: "n1:" for a node, or empty for the host. */
   readonly prefix: string;
-  /**
-   * Returns the type of the file, or undefined if it does not exist. With `follow`, a symlink is
-   * resolved first.
-   */
+  /** Returns undefined if the file does not exist. With `follow`, a symlink is resolved first. */
   kindOf(path: string, options: { readonly follow: boolean }): Promise<FileKind | undefined>;
   /**
    * Returns a tar archive of `name` in `dir`, or of the contents of `dir` if `name` is `.`.
@@ -81,7 +78,6 @@ export interface FileAccess {
   unpack(dir: string, archive: Readable): Promise<void>;
 }
 
-/** The parameters that the host's ssh client needs to connect to a node. */
 export type SshTarget = {
   readonly host: string;
   readonly port: number;
@@ -93,7 +89,7 @@ export type SshTarget = {
   readonly alias: string;
 };
 
-/** Identifies the node to access. `environment` holds the caller's environment variables. */
+/** `environment` holds the caller's environment variables. */
 export type AccessOptions = {
   readonly state: ClusterState;
   readonly plan: ClusterPlan;
@@ -118,7 +114,7 @@ export interface NodeAccess {
   log(query: LogQuery): LogSource;
   /** Returns the last `count` lines of a unit's log, oldest first, or no lines if the unit has no log. */
   lastLines(unit: string, count: number): Promise<readonly string[]>;
-  /** Returns the ssh connection parameters. Throws ClusterError E_NODE_LACKS if the node offers no ssh. */
+  /** Throws ClusterError E_NODE_LACKS if the node offers no ssh. */
   ssh(): Promise<SshTarget>;
   /**
    * Returns the DOCKER_HOST value for the Docker daemon inside the node. Throws ClusterError

@@ -83,7 +83,6 @@ async function resolveSource(
     : { dir: posix.dirname(path), name: posix.basename(path), isDirectory: kind === 'folder' };
 }
 
-/** Normalizes a path and removes a trailing `/` or `/.`. */
 function trimDirectorySuffix(path: string): string {
   const normalized = posix.normalize(path.replace(/\/\.$/, '/')).replace(/\/+$/, '');
   return normalized === '' ? '/' : normalized;

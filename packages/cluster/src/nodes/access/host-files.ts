@@ -19,10 +19,7 @@ import { inspectArchive } from './tar-transform.js';
  */
 const fileChangedExitCode = 1;
 
-/**
- * Returns access to the files under `root`. Symlinks are resolved as they would be on the node, so
- * no path escapes `root`.
- */
+/** Symlinks are resolved as they would be on the node, so no path escapes `root`. */
 export function createFileAccess(root: string, prefix: string): FileAccess {
   const resolvePath = (path: string, followLast: boolean): string =>
     resolveInRoot(root, path, { followLast });
@@ -41,7 +38,6 @@ export function createFileAccess(root: string, prefix: string): FileAccess {
   };
 }
 
-/** The GNU tar command that writes an archive to stdout. */
 export const tarPackCommand = (dir: string, name: string): readonly string[] => [
   'tar',
   '-C',
@@ -51,7 +47,7 @@ export const tarPackCommand = (dir: string, name: string): readonly string[] => 
   '--',
   name,
 ];
-/** The GNU tar command that extracts an archive from stdin. It preserves the metadata of existing directories. */
+/** Preserves the metadata of existing directories. */
 export const tarUnpackCommand = (dir: string): readonly string[] => [
   'tar',
   '-C',
@@ -62,7 +58,7 @@ export const tarUnpackCommand = (dir: string): readonly string[] => [
   '-',
 ];
 
-/** Converts tar's exit code and stderr to an error. Returns undefined if tar succeeded. */
+/** Returns undefined if tar succeeded. */
 export function toTarError(
   exitCode: number,
   stderr: string,
@@ -98,7 +94,6 @@ function runTarPack(dir: string, name: string, displayPath: string): Readable {
     if (tarError === undefined) out.end();
     else out.destroy(tarError);
   });
-  // Kill tar if the consumer stops reading.
   out.once('close', () => child.kill());
   return out;
 }

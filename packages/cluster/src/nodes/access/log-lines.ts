@@ -24,7 +24,6 @@ export function parseLogTime(text: string): string | undefined {
   return Number.isNaN(time.getTime()) ? undefined : time.toISOString();
 }
 
-/** Reads all the lines that are currently in a log. */
 export async function readAllLines(log: {
   next(): Promise<readonly LogLine[]>;
 }): Promise<readonly LogLine[]> {

@@ -96,7 +96,7 @@ export function closeOutputsWhenDrained(child: ChildProcess): void {
   scheduleCheck();
 }
 
-/** Converts a spawn error to a ClusterError. `location` is "on n1" or "on this machine". */
+/** `location` is "on n1" or "on this machine". */
 export function toSpawnError(file: string, location: string, error: Error): ClusterError {
   const code = systemErrorCode(error);
   return code === 'ENOENT'
@@ -120,7 +120,6 @@ export function programNotRunnableError(
   });
 }
 
-/** The error for running a command on a node that is down or paused. */
 export function notRunningError({ name, state }: NodeStatus, cluster: string): ClusterError {
   const startCommand = `corral node start ${name}${nameFlag(cluster)}` as const;
   return new ClusterError('E_FAILED', `${name} is ${state}: cannot run commands on it`, {
@@ -135,10 +134,7 @@ export function captureOutput(): { readonly stdio: Stdio; readonly text: () => s
   return { stdio: { stdin: undefined, stdout: sink, stderr: sink }, text: () => output.trim() };
 }
 
-/**
- * Returns the stream's file descriptor if it has one (a file, pipe or terminal of this process), so
- * that a child can inherit it.
- */
+/** A child can inherit a stream that has a file descriptor: a file, pipe or terminal of this process. */
 function toStdioOption(stream: Readable | Writable): number | 'pipe' {
   const { fd } = stream as { readonly fd?: unknown };
   return typeof fd === 'number' && fd >= 0 ? fd : 'pipe';

@@ -6,7 +6,7 @@ import { ClusterError, errorMessage } from '@corral/kit';
 import { extract, pack } from '@corral/images/tar';
 import type { Header } from '@corral/images/tar';
 
-/** Returns the archive with `change` applied to each header. Errors of the input stream are propagated. */
+/** Errors of the input stream are propagated. */
 export function mapArchive(archive: Readable, change: (header: Header) => Header): Readable {
   const reader = extract();
   const writer = pack();

@@ -14,7 +14,7 @@ import type { Clock } from '@corral/kit';
 
 type Address = { readonly host: string; readonly port: number };
 
-/** The listen backlog. Linux queues one more connection than this. */
+/** Linux queues one more connection than this. */
 const backlog = 1;
 
 /**
@@ -52,10 +52,7 @@ export async function listenBlackhole(
   }
 }
 
-/**
- * Resolves when the socket connects. Also resolves on a timeout, which means that other connections
- * have already filled the accept queue.
- */
+/** Also resolves on a timeout, which means that other connections have already filled the accept queue. */
 function waitForConnect(socket: Socket, clock: Clock): Promise<void> {
   return new Promise((resolve, reject) => {
     const timer = setPauseAwareTimer(clock, connectTimeoutMs, resolve);
@@ -70,7 +67,7 @@ type ListenerProcess = {
   readonly release: () => Promise<void>;
 };
 
-/** Passes the listening socket to a child process, which never accepts a connection. */
+/** The child holds the listening socket, but never accepts a connection. */
 function moveToChildProcess(server: Server): ListenerProcess {
   try {
     const child = spawn('cat', { stdio: ['pipe', 'ignore', 'ignore', getFileDescriptor(server)] });

@@ -54,7 +54,6 @@ export class ClientProxies implements ClientListeners, RequestFaultInjector {
     this.#logger = logger;
   }
 
-  /** Updates the proxies after nodes were added or removed. */
   async setPlan(plan: ClusterPlan): Promise<void> {
     const names = plan.nodes.map(({ name }) => name);
     const removedNodes = [...this.#states.keys()].filter((node) => !names.includes(node));
@@ -66,7 +65,7 @@ export class ClientProxies implements ClientListeners, RequestFaultInjector {
     ]);
   }
 
-  /** Tells a node's proxy whether its etcd member is serving. While it is not, the proxy refuses connections. */
+  /** The proxy refuses connections while the node's etcd member is not serving. */
   setServing(node: string, isUp: boolean): Promise<void> {
     return this.#updateState(node, { isUp });
   }
@@ -98,10 +97,7 @@ export class ClientProxies implements ClientListeners, RequestFaultInjector {
     return !isNodeName && (from === clientEndpoint || to === clientEndpoint);
   }
 
-  /**
-   * Sets the rule for one direction of a client link. Throws ClusterError E_FAULT_UNAVAILABLE if
-   * the node has no client proxy.
-   */
+  /** Applies to one direction only. Throws ClusterError E_FAULT_UNAVAILABLE if the node has no client proxy. */
   async setRule(link: DirectedLink, rule: LinkRule): Promise<void> {
     const node = nodeOnLink(link);
     if (this.#findProxyPlan(node) === undefined)

@@ -63,7 +63,6 @@ async function handleCommand(command: ProxyCommand): Promise<unknown> {
   }
 }
 
-/** Returns the node's proxy, and replaces it first if its plan has changed. */
 async function ensureProxy(node: string, plan: ClientProxyPlan): Promise<ClientProxy> {
   const previous = proxies.get(node);
   if (previous !== undefined && isDeepStrictEqual(previous.plan, plan)) return previous;
@@ -79,7 +78,6 @@ function route(): Promise<readonly string[]> {
   return new Promise((resolve) => pendingRoutes.push(resolve));
 }
 
-/** Asks the daemon to kill the member at `memberUrl`. */
 function killLeader(memberUrl: string): Promise<void> {
   lastKillId += 1;
   const killId = lastKillId;

@@ -68,7 +68,6 @@ export class ClientProxy {
     return this.#unwatchedConnections.size;
   }
 
-  /** Whether a client has sent data through this proxy. */
   get isUsed(): boolean {
     return this.#wasUsed || [...this.#clientSockets].some(({ bytesRead }) => bytesRead > 0);
   }
@@ -77,7 +76,7 @@ export class ClientProxy {
     return this.plan.targets.map(({ to: address }) => toUrl(address));
   }
 
-  /** Applies `state`. Resolves once it is in effect for new connections. */
+  /** Resolves once `state` is in effect for new connections. */
   async setState(state: ClientProxyState): Promise<void> {
     this.#state = state;
     for (const connection of this.#connections) connection.setRules(state.there, state.back);
@@ -90,7 +89,7 @@ export class ClientProxy {
     for (const connection of this.#connections) connection.reset();
   }
 
-  /** Probes the proxy with a bare TCP connect, because the protocol on the connection may be encrypted. */
+  /** Uses a bare TCP connect, because the protocol on the connection may be encrypted. */
   probe(): Promise<LinkProbe> {
     const { host, targets } = this.plan;
     return new Promise((resolve) => {
@@ -141,21 +140,20 @@ export class ClientProxy {
   }
 }
 
-/** Formats a member's address as the URL that the daemon uses to identify the member. */
+/** The daemon identifies a member by this URL. */
 function toUrl({ host, port }: Address): string {
   return `http://${host}:${port}`;
 }
 
 /**
- * Chooses how to treat new connections. If either direction is cut, they hang, because both
- * accepting and refusing a connection need a round trip.
+ * If either direction is cut, new connections hang, because both accepting and refusing a
+ * connection need a round trip.
  */
 function toListenerMode({ isUp, there: toNode, back: toClient }: ClientProxyState): ListenerMode {
   if (toNode.cut || toClient.cut) return 'blackhole';
   return isUp && !toNode.refuse && !toClient.refuse ? 'open' : 'closed';
 }
 
-/** The listener on one port of a client proxy. */
 class PortListener {
   readonly #address: Address;
   readonly #clock: Clock;
@@ -171,7 +169,7 @@ class PortListener {
     this.#onConnection = onConnection;
   }
 
-  /** Switches to `mode`. Transitions run one at a time, and a mode that has been superseded is skipped. */
+  /** Transitions run one at a time, and a mode that has been superseded is skipped. */
   setMode(mode: ListenerMode): Promise<void> {
     this.#desiredMode = mode;
     const transition = this.#transition.then(() => this.#applyMode());

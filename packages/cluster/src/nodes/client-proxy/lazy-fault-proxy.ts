@@ -1,5 +1,5 @@
-// The fault proxy that all client proxies of a cluster share. It is loaded when the first request
-// fault is injected.
+// The fault proxy that all client proxies of a cluster share. It is loaded when the daemon starts
+// watching requests.
 import type { Socket } from 'node:net';
 import { systemClock } from '@corral/kit';
 import type { InlineFaultProxy, InMemorySocket } from '@corral/witness';
@@ -38,7 +38,7 @@ export class LazyFaultProxy {
     return this.#faultProxy?.before(member, url);
   }
 
-  /** Injects a request fault. Resolves when a matching request has arrived or the fault is canceled. */
+  /** Resolves when a matching request has arrived or the fault is canceled. */
   failNext(fault: RequestFaultSpec): Promise<RequestFaultOutcome> {
     if (this.#faultProxy !== undefined) return this.#pendingFaults.inject(this.#faultProxy, fault);
     return Promise.reject(

@@ -7,10 +7,9 @@ export type FaultInjector = Pick<InlineFaultProxy, 'failNext'>;
 const canceledMessage = 'the fault was healed before a matching request arrived';
 
 export class PendingFaults {
-  /** One cancel function for each pending fault. */
   readonly #cancelCallbacks = new Set<() => void>();
 
-  /** Injects a request fault. Resolves when a matching request has arrived or the fault is canceled. */
+  /** Resolves when a matching request has arrived or the fault is canceled. */
   inject(
     injector: FaultInjector,
     { name, kind, count }: RequestFaultSpec,

@@ -12,9 +12,8 @@ import type { ClientProxyPlan } from './client-proxy.js';
 type ClusterInfo = Pick<ClusterPlan, 'runtime' | 'number'>;
 
 /**
- * Plans a node's client proxy. Returns undefined if the host cannot reach an etcd member on the
- * node. Also returns undefined on systems other than Linux, where the proxies' extra loopback
- * addresses would need setup.
+ * Returns undefined if the host cannot reach an etcd member on the node, and on systems other than
+ * Linux, where the proxies' extra loopback addresses would need setup.
  */
 export function planClientProxy(
   cluster: ClusterInfo,
@@ -35,7 +34,6 @@ export function planClientProxy(
   return targets.length === 0 ? undefined : { host: clientProxyAddress(cluster, node), targets };
 }
 
-/** Returns the client URLs that reach a node through its client proxy. */
 export function clientProxyUrls(cluster: ClusterInfo, node: NodePlan): readonly string[] {
   if (node.openDoor !== undefined) return [publicPortUrl(node.openDoor)];
   const proxyPlan = planClientProxy(cluster, node);

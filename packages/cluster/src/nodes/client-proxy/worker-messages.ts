@@ -23,7 +23,7 @@ export type ProxyCommand =
   /** The response to the `KillRequest` whose ID is `wish`. */
   | { readonly kind: 'killed'; readonly wish: number; readonly error?: string | undefined };
 
-/** A request to the worker. `order` is the command to run, and `id` is echoed in the response. */
+/** `order` is the command to run, and `id` is echoed in the response. */
 export type WorkerRequest = { readonly id: number; readonly order: ProxyCommand };
 
 export type WorkerResponse = {
@@ -34,8 +34,8 @@ export type WorkerResponse = {
 };
 
 /**
- * Asks the daemon to kill the leader, which is the member at the URL `toKill`. `wish` is the ID of
- * this request.
+ * Asks the daemon to make the member at the URL `toKill` the leader, and then kill it. `wish` is
+ * the ID of this request.
  */
 export type KillRequest = { readonly wish: number; readonly toKill: string };
 

@@ -13,10 +13,7 @@ import { reservedPorts, publishPorts } from './published-ports.js';
 
 const freeBytesMin = 512 * 1024 * 1024;
 
-/**
- * Plans a new container cluster. `plans` are the other clusters in `home`, whose ports stay
- * reserved even while they are stopped.
- */
+/** `plans` are the other clusters in `home`, whose ports stay reserved even while they are stopped. */
 export async function chooseDockerPlan(
   engine: Engine,
   home: string,
@@ -43,7 +40,6 @@ export async function chooseDockerPlan(
   return { plan: { ...plan, nodes, ...engineFields(engine) }, warnings };
 }
 
-/** Returns the fields of a cluster plan that identify its Docker daemon. */
 export function engineFields({
   address,
   settings,
@@ -74,7 +70,6 @@ export async function dockerPreflight(engine: Engine, plan: ClusterPlan): Promis
   return `${engine.isPodman ? 'Podman' : 'Docker'} ${engine.version} · cgroup v${cgroupVersion}${spaceText}`;
 }
 
-/** Returns the free space of the file system at `path`, or undefined if it cannot be read. */
 function readFreeBytes(path: string): number | undefined {
   try {
     const { bavail, bsize } = statfsSync(path);

@@ -48,10 +48,7 @@ export class DockerDiscovery {
     this.devDir = this.#mountedDirs.dev;
   }
 
-  /**
-   * Returns the certificate of the cluster's CA, which the nodes trust. Does not wait until the
-   * container has been created.
-   */
+  /** The nodes trust this CA. Does not wait until the container has been created. */
   async getCaCert(): Promise<string> {
     return (await this.#ensureCreation()).caCert;
   }
@@ -98,12 +95,11 @@ export class DockerDiscovery {
     }
   }
 
-  /** Waits until a container creation in progress has succeeded or failed. */
   async waitForCreation(): Promise<void> {
     await this.#creation?.then(({ created }) => created).catch(() => undefined);
   }
 
-  /** Starts the container, and resolves once the service passes its health check. */
+  /** Resolves once the service passes its health check. */
   async start(): Promise<void> {
     const { engine, plan, ensureNetwork, clock } = this.#options;
     await Promise.all([ensureNetwork(), this.#ensureCreation().then(({ created }) => created)]);
@@ -118,8 +114,8 @@ export class DockerDiscovery {
     const checkHealth = async (): Promise<true | undefined> => {
       if ((await httpProbe(healthUrl))?.status === 200) return true;
       const state = (await this.inspect())?.State;
-      // Fail if the container has exited. Waiting would not help, because Docker restarts a
-      // crashing container forever.
+      // Do not wait for a container that has exited, because Docker restarts a crashing container
+      // forever.
       if (state?.Running !== true || state.Restarting) throw await this.#startupError();
       return undefined;
     };
@@ -206,10 +202,6 @@ export class DockerDiscovery {
   }
 }
 
-/**
- * Wraps a Docker error for the discovery container. It is reported like a node error, although the
- * service is not a node.
- */
 function discoveryError(action: string, error: unknown): ClusterError {
   return toNodeError('the discovery service', action, error);
 }

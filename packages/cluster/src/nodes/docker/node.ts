@@ -85,10 +85,7 @@ export class DockerNode implements NodeHandle {
     return this.#starts.join((throwIfCanceled) => this.#startNow(throwIfCanceled));
   }
 
-  /**
-   * Restarts the node if it stayed down after the Docker daemon restarted. Docker does not
-   * guarantee to restart containers that have the on-failure policy.
-   */
+  /** Docker does not guarantee to restart containers with the `on-failure` policy after its daemon restarts. */
   async restartIfLeftDown(): Promise<void> {
     const info = await this.#inspectContainer();
     if (info !== undefined && isLeftDown(info) && !this.#isStopRequested) await this.start();
@@ -162,10 +159,7 @@ export class DockerNode implements NodeHandle {
     throw await unitFailedError(this, unit, `failed to start (${result.stderr.trim()})`);
   }
 
-  /**
-   * Cancels a start in progress, and waits until the container is no longer being created. Does not
-   * wait for a container that is starting.
-   */
+  /** Waits for a container that is being created, but not for one that is starting. */
   async abortStart(): Promise<void> {
     this.#markStopRequested();
     await this.#creation.catch(() => undefined);
@@ -332,16 +326,12 @@ export class DockerNode implements NodeHandle {
     this.#starts.cancel();
   }
 
-  /** Cancels a start in progress, and waits for its pending container operation to finish. */
   async #cancelStart(): Promise<void> {
     this.#markStopRequested();
     await this.#containerOperation.catch(() => undefined);
   }
 
-  /**
-   * Sets the container's restart policy. 'no' keeps a deliberately stopped node down, even if the
-   * Docker daemon restarts.
-   */
+  /** The policy `no` keeps a deliberately stopped node down, even if the Docker daemon restarts. */
   async #setRestartPolicy(policy: 'no' | 'on-failure'): Promise<void> {
     await this.#runIfPresent('given a restart policy', () =>
       this.#container.update({ RestartPolicy: { Name: policy } }),
@@ -349,8 +339,8 @@ export class DockerNode implements NodeHandle {
   }
 
   /**
-   * Inspects the node's container. Returns undefined if there is none, or if the container with
-   * that name does not belong to this cluster.
+   * Returns undefined if there is no container, or if the container with that name does not belong
+   * to this cluster.
    */
   async #inspectContainer(
     skipRecovery = this.#options.isNew(),
@@ -382,7 +372,7 @@ export class DockerNode implements NodeHandle {
     try {
       await operation();
     } catch (error) {
-      // Ignore these statuses: the container is gone or has already stopped.
+      // The container is gone or has already stopped.
       if (![304, 404, 409].includes(engineStatusCode(error) ?? 0))
         throw this.#wrapError(action, error);
     }
@@ -427,10 +417,7 @@ export class DockerNode implements NodeHandle {
   }
 }
 
-/**
- * The error for a node whose container no longer exists. Corral does not recreate the container,
- * because a Raft member that has lost its log could vote twice.
- */
+/** Corral does not recreate a missing container, because a Raft member that has lost its log could vote twice. */
 function containerGoneError(node: NodePlan, plan: ClusterPlan): ClusterError {
   const { name } = node;
   return new ClusterError(

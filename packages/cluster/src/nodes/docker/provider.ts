@@ -102,10 +102,7 @@ export class DockerProvider implements ClusterProvider {
     return hasRunningNode(await this.#connect(), toClusterKey(state));
   }
 
-  /**
-   * Removes the cluster's Docker resources if `remove` is set. Otherwise the stopped containers
-   * stay, because they hold the data.
-   */
+  /** Without `remove`, the stopped containers stay, because they hold the data. */
   async sweep(state: ClusterState, { remove }: { readonly remove: boolean }): Promise<void> {
     if (!remove) return;
     const { destroyCluster } = await import('./engine/cluster-resources.js');

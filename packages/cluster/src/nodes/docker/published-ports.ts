@@ -6,21 +6,19 @@ import { getUserData } from '../../model/plan/cloud-config.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import { allocatePort } from '../host/plan-inputs.js';
 
-/** Returns etcd's client ports, the ports of the cloud-config's socket units, and the sshd port. */
 export function portsToPublish(node: NodePlan): readonly number[] {
   const storePorts = nodeUrls(node).client.map((url) => Number(new URL(url).port));
   return [...new Set([...storePorts, ...socketPorts(node, () => true), sshPort(node)])];
 }
 
-/** Returns the node's ssh port. It is 22 unless the cloud-config sets another one for sshd or `sshd.socket`. */
 export function sshPort(node: NodePlan): number {
   const socketPort = socketPorts(node, (name) => name === 'sshd.socket').at(-1);
   return sshdConfigPort(node) ?? socketPort ?? 22;
 }
 
 /**
- * Returns the port from `sshd_config`. Returns undefined unless the cloud-config starts
- * `sshd.service`, because socket activation ignores that setting.
+ * Returns undefined unless the cloud-config starts `sshd.service`, because socket activation
+ * ignores the port in `sshd_config`.
  */
 function sshdConfigPort(node: NodePlan): number | undefined {
   const userData = getUserData(node);
@@ -40,10 +38,7 @@ function sshdConfigPort(node: NodePlan): number | undefined {
   return Number(port);
 }
 
-/**
- * Returns the ports of the selected socket units, from lines such as `ListenStream=2375` or
- * `ListenStream=0.0.0.0:2375`. (systemd.socket(5))
- */
+/** Parses lines such as `ListenStream=2375` or `ListenStream=0.0.0.0:2375`. See systemd.socket(5). */
 function socketPorts(node: NodePlan, matchesName: (name: string) => boolean): readonly number[] {
   const userData = getUserData(node);
   const units = userData.kind === 'cloud-config' ? userData.config.units : [];
@@ -54,15 +49,11 @@ function socketPorts(node: NodePlan, matchesName: (name: string) => boolean): re
     .map((match) => Number(match[1]));
 }
 
-/** Returns the host ports on 127.0.0.1 that a cluster plan has reserved. */
 export function reservedPorts({ discoveryPort, nodes }: ClusterPlan): ReadonlySet<number> {
   return new Set([discoveryPort, ...nodes.flatMap((node) => Object.values(node.published ?? {}))]);
 }
 
-/**
- * Assigns a free host port on 127.0.0.1 to each port that the nodes publish, and returns the
- * updated nodes. Skips the ports in `reserved`.
- */
+/** Assigns a free host port on 127.0.0.1 to each port that the nodes publish, skipping those in `reserved`. */
 export async function publishPorts(
   nodes: readonly NodePlan[],
   reserved: ReadonlySet<number>,

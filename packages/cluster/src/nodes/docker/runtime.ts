@@ -1,5 +1,5 @@
-// The runtime that runs nodes as Docker containers. The link rules are the only state that it holds
-// and the Docker daemon does not know.
+// The runtime that runs nodes as Docker containers. Of its state, only the link rules cannot be
+// read back from the Docker daemon.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { findNodeImage } from '@corral/images';
@@ -54,7 +54,7 @@ export class DockerRuntime implements NodeRuntime {
   readonly #clientProxies: ClientProxies;
   readonly #nodes = new Map<string, DockerNode>();
   readonly #creatableNodes: Set<string>;
-  /** The image that each added node is pinned to, by node name. */
+  /** By node name, for added nodes. */
   readonly #pinnedImages = new Map<string, string | undefined>();
   #events: { close(): void } | undefined;
   #plan: ClusterPlan;
@@ -137,8 +137,8 @@ export class DockerRuntime implements NodeRuntime {
     await node.stop();
     await this.#nodes.get(name)?.remove();
     this.#nodes.delete(name);
-    // Delete the node's directory. Otherwise a later node with the same name would run the
-    // development code that was installed on this one.
+    // Otherwise a later node with the same name would run the development code that was installed
+    // on this one.
     rmSync(join(this.#options.clusterDir, 'nodes', name), { recursive: true, force: true });
   }
 
@@ -209,8 +209,8 @@ export class DockerRuntime implements NodeRuntime {
   }
 
   /**
-   * Watches the Docker events. Reapplies a node's link rules after it reboots or the Docker daemon
-   * restarts, because both clear them. Also starts the nodes that a Docker restart left down.
+   * Reapplies a node's link rules after it reboots or the Docker daemon restarts, because both
+   * clear them. Also starts the nodes that a Docker restart left down.
    */
   #watchEvents(): { close(): void } {
     const { engine, key, clock, logger } = this.#options;

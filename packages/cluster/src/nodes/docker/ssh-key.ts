@@ -28,7 +28,7 @@ export function ensureSshKey(clusterDir: string): {
   return { publicKey, isNew: true };
 }
 
-/** Generates an Ed25519 key pair whose private key has no passphrase. */
+/** The private key has no passphrase. */
 export function generateSshKey(comment: string): {
   readonly privateText: string;
   readonly publicKey: string;

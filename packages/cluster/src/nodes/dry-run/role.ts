@@ -25,10 +25,7 @@ export type RoleDryRun = {
   readonly refusal?: ClusterError;
 };
 
-/**
- * The number of central nodes that `up` boots by default. A file that sets a host name is checked
- * with one node instead.
- */
+/** Matches the default of `corral up`. A file that sets a hostname is checked with one central node instead. */
 const defaultCentralCount = 3;
 const placeholderInputs = { number: 2, discoveryPort: 1, token: 'forecast-1', createdAt: '' };
 

@@ -9,7 +9,7 @@ import {
 } from '@corral/kit';
 import { findPortOwner } from './preflight.js';
 
-/** Listens on a localhost port. Throws ClusterError E_PORT_TAKEN if that fails. */
+/** Throws ClusterError E_PORT_TAKEN. */
 export async function bindLocalPort(port: number): Promise<Listener> {
   try {
     // Check that nothing listens on this port at the wildcard address. Linux would reject the
@@ -25,12 +25,12 @@ export async function bindLocalPort(port: number): Promise<Listener> {
   }
 }
 
-/** Checks that the localhost ports are free. Throws ClusterError E_PORT_TAKEN if one is not. */
+/** Throws ClusterError E_PORT_TAKEN unless all the ports are free. */
 export async function requireLocalPorts(ports: readonly number[] = []): Promise<void> {
   for (const port of ports) (await bindLocalPort(port)).close();
 }
 
-/** Converts a bind error to a ClusterError that names the process on the port, if it can be found. */
+/** The error names the process on the port, if it can be found. */
 export function localPortError(port: number, cause: unknown): ClusterError {
   if (systemErrorCode(cause) !== 'EADDRINUSE') {
     return new ClusterError('E_PORT_TAKEN', `cannot use port ${port}: ${errorMessage(cause)}`, {

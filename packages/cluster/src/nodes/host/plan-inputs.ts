@@ -13,10 +13,7 @@ export function newToken(name: string): string {
   return `${name}-${Math.floor(systemClock.wallTime()).toString(36)}`;
 }
 
-/**
- * Chooses the runtime-independent inputs of `makePlan`. `usedPorts` holds the ports of the other
- * clusters in `home`.
- */
+/** `usedPorts` holds the ports of the other clusters in `home`. */
 export async function choosePlanInputs(
   home: string,
   name: string,

@@ -15,7 +15,6 @@ const freeBytesMin = 256 * 1024 * 1024;
 const listenAttemptsMax = 10;
 const listenRetryMs = 20;
 
-/** The host properties that the preflight checks read, apart from ports. */
 export type HostSystem = {
   readonly platform: string;
   freeBytes(path: string): number;
@@ -66,8 +65,8 @@ export async function preflight(
 }
 
 /**
- * Checks that a node's etcd can listen on all its URLs, and returns the number of ports checked.
- * Otherwise throws a ClusterError whose message ends with `messageSuffix`.
+ * Returns the number of ports checked. If the node's etcd cannot listen on one of its URLs, throws
+ * a ClusterError whose message ends with `messageSuffix`.
  */
 export async function requirePorts(node: NodePlan, messageSuffix = ''): Promise<number> {
   const { client, peer } = nodeUrls(node);
@@ -78,12 +77,11 @@ export async function requirePorts(node: NodePlan, messageSuffix = ''): Promise<
   return urls.length;
 }
 
-/** Whether this process can listen on the address. */
 export async function isPortFree(host: string, port: number): Promise<boolean> {
   return (await tryListen(host, port)) === undefined;
 }
 
-/** Checks the port of the cluster's discovery service. Throws ClusterError E_PORT_TAKEN if it is not available. */
+/** Throws ClusterError E_PORT_TAKEN. */
 export async function requireDiscoveryPort(host: string, port: number): Promise<void> {
   const failure = await findListenFailure(host, port);
   if (failure === undefined) return;
@@ -140,9 +138,8 @@ async function requireNodePort(host: string, port: number, messageSuffix: string
 type ListenFailure = { readonly error: Error; readonly owner: SocketOwner | undefined };
 
 /**
- * Tries to listen on the address, and returns the failure, or undefined on success. Retries on
- * EADDRINUSE, because another Corral command may be binding the port briefly while it looks for
- * free ones.
+ * Retries on EADDRINUSE, because another Corral command may be binding the port briefly while it
+ * looks for free ones.
  */
 async function findListenFailure(host: string, port: number): Promise<ListenFailure | undefined> {
   for (let attempt = 1; ; attempt += 1) {

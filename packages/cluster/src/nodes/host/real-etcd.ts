@@ -67,7 +67,7 @@ export function describeEtcd({ file, version }: RealEtcd): string {
   return `etcd ${version} (${file})`;
 }
 
-/** Runs `etcd --version`. Returns the binary's details, or a string that says why it is unsuitable. */
+/** Returns a string with the reason if the binary is unsuitable. */
 async function inspectEtcd(file: string): Promise<RealEtcd | string> {
   let output: string;
   try {
@@ -87,10 +87,7 @@ async function inspectEtcd(file: string): Promise<RealEtcd | string> {
   return isRecentEnough ? { file, version } : `is ${version}`;
 }
 
-/**
- * Lists the executables called `name` on `path`. Each file appears once, even if PATH directories
- * are symlinks to each other.
- */
+/** Each file appears once, even if PATH directories are symlinks to each other. */
 function findOnPath(path: string, name: string): readonly string[] {
   const filesByRealPath = new Map<string, string>();
   for (const dir of path.split(':').filter(isAbsolute)) {

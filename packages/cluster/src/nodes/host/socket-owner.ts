@@ -4,7 +4,6 @@ import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 
 export type SocketOwner = { readonly pid: number; readonly name: string };
 
-/** Returns the first process that has one of these sockets open, or undefined if none is found. */
 export function findSocketOwner(inodes: ReadonlySet<string>): SocketOwner | undefined {
   if (inodes.size === 0) return undefined;
   for (const pid of tryOrUndefined(() => readdirSync('/proc')) ?? []) {

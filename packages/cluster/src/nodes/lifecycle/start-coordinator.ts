@@ -5,8 +5,8 @@ import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { startNodeRemedy } from '../../model/status/boot-errors.js';
 
 /**
- * Starts a node. The function must call `throwIfCanceled` after each await. That throws
- * ClusterError E_FAILED if the node was stopped in the meantime.
+ * Must call `throwIfCanceled` after each await, which throws ClusterError E_FAILED if the node was
+ * stopped in the meantime.
  */
 export type StartFunction = (throwIfCanceled: () => void) => Promise<void>;
 
@@ -70,10 +70,7 @@ export class StartCoordinator {
   }
 }
 
-/**
- * Waits for a start attempt, or for the last one that superseded it. An attempt is superseded when,
- * for example, a unit reboots the node during its boot.
- */
+/** An attempt is superseded when, for example, a unit reboots the node during its boot. */
 async function waitForLastAttempt(attempt: StartAttempt): Promise<void> {
   await attempt.done.catch(() => undefined);
   return attempt.next === undefined ? attempt.done : waitForLastAttempt(attempt.next);

@@ -172,8 +172,8 @@ export class ProcessAccess implements NodeAccess {
   }
 
   /**
-   * Returns the environment of the node's units. These variables make Corral's programs connect to
-   * other nodes through this node's links, so that link faults affect them too.
+   * These variables make Corral's programs connect to other nodes through this node's links, so
+   * that link faults affect them too.
    */
   #nodeEnvironment(): Environment {
     const { plan, state, node } = this.#options;
@@ -196,10 +196,7 @@ export class ProcessAccess implements NodeAccess {
     return dir;
   }
 
-  /**
-   * Writes an rcfile that sets the prompt after loading ~/.bashrc, so that the user's settings
-   * cannot override it.
-   */
+  /** Sets the prompt after loading ~/.bashrc, so that the user's settings cannot override it. */
   #writeBashrc(): string {
     const path = join(this.#ensureShellDir(), 'bashrc');
     writeFileSync(

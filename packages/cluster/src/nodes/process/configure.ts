@@ -20,7 +20,6 @@ import { fleetDropIn, fleetDropInPath } from './environment/node-environment.js'
 import { writeInRoot, writeShippedFiles, writeShippedUnits } from './system-files.js';
 
 export type ConfigureResult = {
-  /** The unit commands that the cloud-config requests. */
   readonly commands: readonly UnitCommand[];
   /** The parts of the cloud-config that could not be applied. */
   readonly failures: readonly string[];

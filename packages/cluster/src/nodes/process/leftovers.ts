@@ -26,7 +26,6 @@ export function findLeftovers(dir: string): readonly Leftover[] {
   return leftovers;
 }
 
-/** Returns the processes that were started with `dir` as TMPDIR. */
 export function findProcessesByTmpDir(dir: string): readonly { readonly pid: number }[] {
   if (!hasProcFs()) return [];
   return readdirSync('/proc').flatMap((name) => {
@@ -53,7 +52,7 @@ function readMarker(pid: string): string | undefined {
   return marker?.slice(nodeMarkerVariable.length + 1);
 }
 
-/** Reads a process's environment. Returns an empty list if the process has exited or belongs to another user. */
+/** Returns an empty list if the process has exited or belongs to another user. */
 function readEnvironment(pid: string): readonly string[] {
   try {
     return readFileSync(`/proc/${pid}/environ`, 'latin1').split('\0');

@@ -40,8 +40,7 @@ export async function findLogStart(
     const startsMidLine = size - windowBytes > earliest.offset;
     const from = startsMidLine ? { offset: size - windowBytes, time: '' } : earliest;
     const starts = await findMatchingLineStarts(file, { from, size, startsMidLine }, last);
-    // Skip the last element of `starts`, which marks the end of the last complete line and not a
-    // matching line.
+    // The last element of `starts` does not count, because it marks the end of the last complete line.
     const tailStart = starts.at(-1 - last.count) ?? (startsMidLine ? undefined : starts[0]);
     if (tailStart !== undefined) return tailStart;
   }
@@ -75,8 +74,8 @@ async function findMatchingLineStarts(
 }
 
 /**
- * Finds a position before which all lines are older than `since`. Uses binary search, because the
- * lines are in time order.
+ * Finds a position before which all lines are older than `since`. The binary search relies on the
+ * lines being in time order.
  */
 async function seekToTime(file: LogFile, size: number, since: string): Promise<LogStart> {
   let [low, high] = [0, size];

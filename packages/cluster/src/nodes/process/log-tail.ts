@@ -17,8 +17,8 @@ export class LogTail implements LogSource {
   #history: Pick<LogQuery, 'since' | 'last'> | undefined;
   #offset = 0;
   /**
-   * The file's size when the current series of `next` calls began. Reading stops there and returns
-   * an empty batch, and appended data is left for the following calls.
+   * The file's size when the current series of `next` calls began. There, `next` returns an empty
+   * batch, and leaves appended data for the following calls.
    */
   #snapshotSize: number | undefined;
   #inode: number | undefined;
@@ -41,7 +41,7 @@ export class LogTail implements LogSource {
     return this.#inode !== undefined;
   }
 
-  /** Returns the next batch of lines. A truncated or replaced file is read from its start. */
+  /** A truncated or replaced file is read from its start. */
   async next(): Promise<readonly LogLine[]> {
     const history = this.#history ?? {};
     this.#history = undefined;

@@ -17,7 +17,6 @@ export type ProcessNodeOptions = {
   readonly clusterDir: string;
   readonly programs: ProgramPaths;
   readonly programsFingerprint: () => string;
-  /** Returns the ID of the installed build of the store. */
   readonly storeBuildId: () => string | undefined;
   readonly nodeBinary: string;
   readonly hostPath: string;

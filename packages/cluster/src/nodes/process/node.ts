@@ -73,9 +73,7 @@ export class ProcessNode implements NodeHandle {
   readonly #root: string;
   readonly #options: ProcessNodeOptions;
   #state: NodeState = 'stopped';
-  /** The fingerprint of the installed programs when the node booted. */
   #bootFingerprint = '';
-  /** The build ID that the store was last started with. */
   #storeBuildId: string | undefined;
   /** The boot ID, in the format of systemd's %b specifier. */
   #bootId = '';
@@ -158,11 +156,10 @@ export class ProcessNode implements NodeHandle {
     });
   }
 
-  /** Stops the node gracefully. Concurrent callers wait for the same shutdown. */
+  /** Concurrent callers wait for the same shutdown. */
   #shutDown(): Promise<NodeStopResult> {
     this.#resume();
-    // Only a node that is not running becomes 'stopped' here. A running one stays 'running' until
-    // its last process has exited.
+    // A running node stays `running` until its last process has exited.
     if (this.#state !== 'running') this.#state = 'stopped';
     this.#pendingShutdown ??= this.#stopAll().finally(() => {
       this.#pendingShutdown = undefined;
@@ -298,8 +295,8 @@ export class ProcessNode implements NodeHandle {
   }
 
   /**
-   * Rewrites the node's /etc/hosts. Call this before a new node is created, because a program that
-   * fails to resolve its name waits a while before retrying.
+   * Call this before a new node is created, because a program that fails to resolve the new node's
+   * name waits a while before retrying.
    */
   writeHosts(nodes: readonly NodePlan[]): void {
     const { plan, node } = this.#options;
@@ -307,8 +304,8 @@ export class ProcessNode implements NodeHandle {
   }
 
   /**
-   * Opens the control socket for systemctl and journalctl. If that fails, the node still runs, but
-   * its programs cannot manage units.
+   * Serves systemctl and journalctl. If the socket cannot be opened, the node still runs, but its
+   * programs cannot manage units.
    */
   async #openControl({ manager }: Supervisor): Promise<CallServer | undefined> {
     const control = {
@@ -332,10 +329,7 @@ export class ProcessNode implements NodeHandle {
     }
   }
 
-  /**
-   * Handles a reboot or poweroff request from a program on the node. The action is deferred, so
-   * that the program gets a response before it is stopped.
-   */
+  /** Defers a reboot or power-off, so that the program that requested it gets a response before it is stopped. */
   #schedulePowerAction(description: string, action: () => Promise<unknown>): Promise<void> {
     const { node, clock, logger, onShutdown } = this.#options;
     onShutdown();
@@ -421,7 +415,6 @@ export class ProcessNode implements NodeHandle {
     return this.#supervisor?.units().find((unit) => unit.name === name);
   }
 
-  /** Returns the environment variables that every unit of the node receives. */
   #baseEnvironment(): Record<string, string> {
     const { hostPath, discoveryProxy } = this.#options;
     return {

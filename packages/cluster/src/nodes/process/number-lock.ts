@@ -11,7 +11,7 @@ import type { Server } from 'node:net';
  */
 type LockOwner = 'maker' | 'keeper';
 
-/** Acquires the lock and returns its server, or undefined if another process holds it. */
+/** Returns undefined if another process holds the lock. */
 export function lockClusterNumber(number: number, owner: LockOwner): Promise<Server | undefined> {
   return new Promise((resolve) => {
     const server = createServer((socket) => socket.destroy());
@@ -32,10 +32,7 @@ export function isLockedByDaemon(number: number): Promise<boolean> {
   });
 }
 
-/**
- * Returns the name of the lock's abstract socket. It is padded to the maximum length, because
- * Node.js 20 pads shorter names with zeros and later versions do not.
- */
+/** Padded to the maximum length, because Node.js 20 pads shorter names with zeros and later versions do not. */
 function lockSocketName(number: number, owner: LockOwner): string {
   return `\0corral-addresses-127.${number}-${owner}`.padEnd(108, '.');
 }

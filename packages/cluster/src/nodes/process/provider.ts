@@ -27,7 +27,6 @@ export class ProcessProvider implements ClusterProvider {
     this.#environment = environment;
   }
 
-  /** Finds a cluster number whose addresses are unused, and returns a plan with that number. */
   async choose(home: string, spec: ClusterSpec): Promise<ChosenPlan> {
     checkSpec(spec);
     const etcd = spec.store === 'etcd' ? await findEtcd(spec, this.#environment) : undefined;
@@ -45,7 +44,7 @@ export class ProcessProvider implements ClusterProvider {
     throw new ClusterError('E_FAILED', 'all 249 cluster numbers are in use');
   }
 
-  /** Locks a cluster number. Returns false if a cluster in another Corral home directory uses it. */
+  /** Returns false if a cluster in another Corral home directory uses the number. */
   async #tryLockNumber(number: number): Promise<boolean> {
     this.release();
     // Skip the lock on other systems, which have no abstract sockets. The preflight check rejects
@@ -67,7 +66,7 @@ export class ProcessProvider implements ClusterProvider {
     this.#numberLock = undefined;
   }
 
-  /** Does nothing, because process nodes need no image. */
+  /** Process nodes need no image. */
   prepare(): Promise<void> {
     return Promise.resolve();
   }

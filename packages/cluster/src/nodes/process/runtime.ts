@@ -35,7 +35,6 @@ export type ProcessRuntimeOptions = {
   readonly programs: ProgramPaths;
   /** Returns a string that changes whenever the installed programs change. */
   readonly programsFingerprint: () => string;
-  /** Returns the ID of the installed build of the store. */
   readonly storeBuildId: () => string | undefined;
 };
 

@@ -35,7 +35,7 @@ nobody:x:65534:
 `,
 };
 
-/** Writes the account files and creates /home/core. Existing files are not overwritten. */
+/** Existing files are not overwritten. */
 export function writeAccounts(root: string): void {
   writeMissing(root, accounts);
   const home = resolveInRoot(root, '/home/core');
@@ -56,7 +56,7 @@ export function writeShippedUnits(root: string): void {
   }
 }
 
-/** Writes the standard system files and `nodeFiles`. Existing files are not overwritten. */
+/** Existing files are not overwritten. */
 export function writeShippedFiles(root: string, nodeFiles: Readonly<Record<string, string>>): void {
   writeMissing(root, { ...shippedFiles, ...nodeFiles });
 }
@@ -67,10 +67,7 @@ function writeMissing(root: string, files: Readonly<Record<string, string>>): vo
   }
 }
 
-/**
- * Writes a file under `root`. Symlinks are resolved within `root`, because a unit may have created
- * one anywhere.
- */
+/** Symlinks are resolved within `root`, because a unit may have created one anywhere. */
 export function writeInRoot(root: string, path: string, text: string): void {
   const target = resolveInRoot(root, path);
   mkdirSync(dirname(target), { recursive: true });

@@ -22,7 +22,6 @@ export class RelayedConnection {
     this.#forward = new ShapedPipe({ from: accepted, to: target, clock, prng });
     this.#backward = new ShapedPipe({ from: target, to: accepted, clock, prng });
     for (const socket of this.#sockets) {
-      // An error on one socket resets both.
       socket.on('error', () => this.reset());
       socket.on('close', () => this.#onSocketClosed());
     }

@@ -6,7 +6,7 @@ import type { Clock, Prng, Timer } from '@corral/kit';
 import { healthyLinkRule } from '../../model/runtime/runtime.js';
 import type { LinkRule } from '../../model/runtime/runtime.js';
 
-/** The queue limit. It is roughly what the kernel buffers for a connection that is not being read. */
+/** Roughly what the kernel buffers for a connection that is not being read. */
 const queuedBytesMax = 4 * 1024 * 1024;
 
 /** A socket, or a stream that behaves like one. */

@@ -6,10 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { Coalescer, listSourceDirs, watchSources } from '../../../src/client/dev/watch.js';
 import { createTestTree } from '../../daemon/dev/test-tree.js';
 
-/**
- * Watches `dirs` and records the changed paths. `next()` waits for a new change, and resolves at
- * once if one has arrived since the previous call.
- */
+/** `next()` waits for a new change, or resolves at once if one has arrived since the previous call. */
 function recordChanges(dirs: readonly string[]): {
   next(): Promise<void>;
   readonly paths: readonly string[];
@@ -51,7 +48,7 @@ describe('watching sources', () => {
     write('packages/kit/greeting.new', 'export const greeting = 2;\n');
     renameSync(join(dir, 'packages/kit/greeting.new'), join(dir, file));
     await changes.next();
-    // Write the same path again. A watch on the file itself would not have survived the rename.
+    // A watch on the file itself would miss this write, because the rename replaced the file.
     write(file, 'export const greeting = 3;\n');
     await changes.next();
     write('packages/kit/src/added.ts', 'export const added = 1;\n');

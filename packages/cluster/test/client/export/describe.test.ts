@@ -50,8 +50,8 @@ it('exports cloud-config settings and TLS paths, and lists what cannot be export
   });
   const cluster = describeForExport(plan);
 
-  // The export uses the plan's token. The cloud-config's `initial-cluster-token` is ignored,
-  // because several clusters may share one cloud-config.
+  // The cloud-config's `initial-cluster-token` is ignored, because several clusters may share one
+  // cloud-config.
   expect(cluster.token).toBe('tok');
   expect(cluster.nodes[0]).toMatchObject({
     clientPorts: [4001],

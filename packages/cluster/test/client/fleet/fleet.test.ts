@@ -7,7 +7,6 @@ import { serve } from '../../support/serve.js';
 
 const plan = testPlan({ name: 'a' });
 
-/** Returns a `Fleet` whose store responds to every request with status 400. */
 async function createFailingFleet(): Promise<{
   readonly fleet: Fleet;
   readonly requestCount: () => number;

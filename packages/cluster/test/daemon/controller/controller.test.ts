@@ -62,7 +62,7 @@ describe('Controller', () => {
   it('rejects an aborted boot with the abort reason', async () => {
     const { controller } = createFixture();
     const abort = new AbortController();
-    // In-memory nodes never elect a leader, so the boot would keep waiting unless it is aborted.
+    // In-memory nodes never elect a leader, so the boot keeps waiting until it is aborted.
     const booting = controller.boot((event) => {
       const { name, state } = event as { readonly name: string; readonly state: string };
       if (name === 'central nodes' && state === 'started')
@@ -72,8 +72,8 @@ describe('Controller', () => {
     await expect(booting).rejects.toThrow('aborted by test');
   });
 
-  // On a real etcd, workers run etcd's gateway. If a member is not up yet, the gateway waits a
-  // minute before it tries again, so it must start after the members.
+  // With real etcd, workers run the etcd gateway. It must start after the members, because it waits
+  // a minute before retrying a member that was not up.
   it.each([
     ['built-in proxies together with the members', undefined, 'running'],
     [

@@ -145,8 +145,7 @@ describe('FaultManager', () => {
     };
 
     expect(await injectCut(500)).toEqual({ wasCut: true, remainingMs: 1_500, isCut: false });
-    // If the probe takes longer than the fault's duration, the fault ends as soon as the probe has
-    // finished.
+    // A probe that outlasts the fault's duration leaves no time remaining.
     expect(await injectCut(3_000)).toEqual({ wasCut: true, remainingMs: 0, isCut: false });
   });
 

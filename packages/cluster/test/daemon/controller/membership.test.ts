@@ -13,7 +13,6 @@ import { serve } from '../../support/serve.js';
 const plan = testPlan({ name: 'm', central: 3 });
 const newNode = planAddedNode(plan, 'central');
 
-/** Returns the status of a healthy cluster whose members all have the client URL `url`. */
 function healthyStatus(url: string, clusterPlan = plan): ClusterStatus {
   const raft = { role: 'leader', term: 2, commit: 1, applied: 1 } as const;
   const stopped = stoppedStatus(clusterPlan);
@@ -27,7 +26,7 @@ function healthyStatus(url: string, clusterPlan = plan): ClusterStatus {
 }
 
 describe('adding a member', () => {
-  // A new member refuses to start unless its initial cluster lists as many members as the cluster has.
+  // A new member refuses to start unless its initial cluster has the same size as the real one.
   it('includes members that are down in the initial cluster', async () => {
     const members = [
       { id: 'a', name: 'one', peerURLs: ['http://10.0.0.1:2380'] },
@@ -133,8 +132,8 @@ describe('adding a member', () => {
   }
 
   /**
-   * An error response. Tests repeat it three times, because a request to list or remove members is
-   * tried on all three members before it fails.
+   * Tests repeat this response three times, because a request to list or remove members is tried on
+   * all three members before it fails.
    */
   const busy = [503, 'busy'] as const;
 

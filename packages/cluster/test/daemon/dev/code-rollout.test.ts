@@ -302,8 +302,8 @@ describe('removing rolled-out code', () => {
     let inspectCount = 0;
     n2.onInspect = async () => {
       inspectCount += 1;
-      // The rollout inspects the node once to get the PID that it will monitor. Simulate a manual
-      // restart during the second inspection.
+      // The first inspection gets the PID that the rollout monitors. Simulate a manual restart
+      // during the second.
       if (inspectCount !== 2) return;
       cluster.commandCounts.set('n2', 1);
       await n2.restartUnit('etcd2.service');

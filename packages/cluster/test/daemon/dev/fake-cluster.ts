@@ -19,7 +19,6 @@ import { nodeStatus } from '../../support/node-status.js';
 import { createTempDir } from '../../support/temp-dir.js';
 import { testPlan } from '../../support/plan.js';
 
-/** A clock that advances as soon as something sleeps on it. */
 class AutoAdvancingClock extends ManualClock {
   override sleep(delayMs: number): Promise<void> {
     return this.advance(delayMs);
@@ -31,9 +30,8 @@ class FakeNode extends MemoryNode {
   runsInstalledCode = (): boolean => false;
   /** Called on every start, stop and unit restart. */
   onEvent: (event: string) => void = () => undefined;
-  /** Runs at the start of each `inspect()` call. */
   onInspect: () => Promise<void> = () => Promise.resolve();
-  /** Whether the store process has crashed. It stays down until its unit is restarted. */
+  /** A crashed store stays down until its unit is restarted. */
   crashed = false;
   #inspectCount = 0;
 
@@ -70,7 +68,7 @@ export class FakeCluster {
   readonly #nodes: readonly FakeNode[];
   readonly #abortController = new AbortController();
   leader = 'n1';
-  /** Members that respond slowly, mapped to the number of status polls that they stay slow for. */
+  /** For each member, the number of further status polls in which it is reported as slow. */
   readonly slowPolls = new Map<string, number>();
   /** For each node, how many start and stop commands it has received from outside the rollout. */
   readonly commandCounts = new Map<string, number>();
@@ -108,7 +106,6 @@ export class FakeCluster {
     this.rolloutEvents.length = 0;
   }
 
-  /** The dependencies that a rollout needs, backed by this fake cluster. */
   get rolloutEnvironment(): RolloutEnvironment {
     let lastStates = new Map<string, NodeStatus['state']>();
     return {
@@ -134,7 +131,7 @@ export class FakeCluster {
     };
   }
 
-  /** Rolls out `code` for a component. Passing `undefined` removes the previously rolled-out code. */
+  /** An undefined `code` removes the code that was rolled out earlier. */
   rollOut(
     code: string | undefined,
     names?: readonly string[],
@@ -167,7 +164,7 @@ export class FakeCluster {
     };
   }
 
-  /** Records an event. If the leader stops or restarts its unit, the next member becomes the leader. */
+  /** If the leader stops or restarts its unit, the next member becomes the leader. */
   #onEvent(node: FakeNode, event: string): void {
     this.events.push(event);
     if (node.plan.name !== this.leader || event.startsWith('start')) return;

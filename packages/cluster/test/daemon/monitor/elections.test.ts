@@ -92,7 +92,7 @@ describe('elections in member logs', () => {
       },
       { at: timestamp(9_009), term: 3, leader: 'n2', before: 'n4', steps: { length: 3 } },
     ]);
-    // An election before the given start time is ignored, such as one from before a cluster restart.
+    // Elections before the given start time, such as those before a cluster restart, are ignored.
     expect(findElections([...n2, ...n3], { ...noKnownLeader, at: timestamp(5_000) })).toMatchObject(
       [{ leader: 'n2', before: null }],
     );

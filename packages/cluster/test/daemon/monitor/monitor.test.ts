@@ -63,7 +63,7 @@ class Fixture {
     return () => release();
   }
 
-  /** Starts a watcher and returns a function that stops it. */
+  /** Returns a function that stops the watcher. */
   async watch(after?: number): Promise<() => void> {
     const abortController = new AbortController();
     const emit = (update: ClusterUpdate): void => {
@@ -240,8 +240,7 @@ describe('cluster monitor', () => {
     expect(fixture.updates.splice(0)).toEqual(['status healthy', 'order', 'n1 after null']);
 
     // An ID from an earlier run of the cluster is unknown, so the watcher gets a `missed` update
-    // and then all events. Such an ID is usually too low, but can be too high if the clock was set
-    // back.
+    // and then all events. The ID is usually too low, but too high if the clock was set back.
     for (const unknownId of [id - 5, id + 5_000]) {
       fixture.updates.length = 0;
       (await fixture.watch(unknownId))();

@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { dispatchCall, parseCallName } from '../../../src/daemon/rpc/calls.js';
 import type { CallHandlers } from '../../../src/daemon/rpc/calls.js';
 
-/** RPC handlers that each return their parameters. */
 const echoHandlers = new Proxy({} as CallHandlers, { get: () => (params: unknown) => params });
 const context = { signal: new AbortController().signal, emit: () => true, onRead: () => undefined };
 

@@ -273,10 +273,7 @@ describe('an impostor listening on the control socket', () => {
   });
 });
 
-/**
- * A script that imitates the daemon of the first releases, which expects the secret in the request
- * and has no handshake.
- */
+/** Imitates the daemon of the first releases, which expects the secret in the request and has no handshake. */
 const legacyDaemonSource = `
 const { createServer } = require('node:net');
 const { readFileSync } = require('node:fs');

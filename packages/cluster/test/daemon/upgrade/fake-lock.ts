@@ -21,7 +21,7 @@ export class FakeLock implements GroupLock {
     return this.#holder === undefined ? [] : [this.#holder.id];
   }
 
-  /** Acquires the lock for a node, as another process would. */
+  /** Simulates another process taking the lock for a node. */
   acquireFor(name: string, reason: string): void {
     const id = this.#nodes.find((node) => node.name === name)?.machineId ?? '';
     this.#holder = { id, reason };

@@ -50,7 +50,6 @@ class UpgradeFixture {
     return upgradeNodes({ system, isNamed }, this.context);
   }
 
-  /** Returns the code that a node's etcd2 runs, which it will also use on its next start. */
   getCode(name: string): string | undefined {
     return this.cluster.node(name).code;
   }
@@ -153,8 +152,8 @@ describe('rolling upgrade', () => {
     const { nodes } = await fixture.run(createSystem('good'));
 
     expect(nodes).toEqual([]);
-    // The daemon records the lock (here of the default group, '') before it tries to acquire it. If
-    // the daemon is killed, every lock that it might hold is therefore on record.
+    // The daemon records the lock before trying to acquire it, so that any lock it holds when
+    // killed is on record. `''` is the default group.
     expect([...recordedLocks, readSystemRecord(fixture.cluster.node('n2'))?.lock]).toEqual([
       '',
       null,
@@ -218,7 +217,7 @@ describe('an upgrade that fails the health check', () => {
 });
 
 describe('an upgrade whose daemon was killed', () => {
-  /** Sets up a cluster in which n2 has booted the new version, but the upgrade ended before n2's health check. */
+  /** n2 has booted the new version, but the upgrade ended before its health check. */
   async function startInterruptedUpgrade(): Promise<UpgradeFixture> {
     const fixture = await UpgradeFixture.start();
     const node = fixture.cluster.node('n2');

@@ -11,7 +11,7 @@ function createFsError(code: string, path: string): Error {
 
 it.each([
   ['EACCES', '/var/lib/corral/clusters', 'E_FOLDER_UNFIT', 'CORRAL_HOME'],
-  // The path in the error can be a parent directory, if CORRAL_HOME does not exist yet.
+  // If CORRAL_HOME does not exist yet, the error can name a parent directory.
   ['EROFS', '/var/lib', 'E_FOLDER_UNFIT', 'CORRAL_HOME'],
   ['ENOSPC', '/var/lib/corral/clusters/a/plan.json', 'E_DISK_LOW', 'CORRAL_HOME'],
   ['EACCES', join(tmpdir(), 'corral-a'), 'E_FOLDER_UNFIT', 'TMPDIR'],

@@ -1,5 +1,4 @@
-// Tests finding external members: members of the etcd cluster that do not run on any of Corral's
-// nodes. The member lists come from fake etcd servers.
+// Tests finding external members, which belong to the etcd cluster but run on none of Corral's nodes.
 import { once } from 'node:events';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -13,7 +12,7 @@ import { serve } from '../../support/serve.js';
 const { nodes: nodePlans } = testPlan({ name: 'm', central: 3 });
 const nodePeerUrl = (i: number): string => `http://${nodePlans[i]?.address}:2380`;
 
-/** Starts a fake store and returns its URL. It serves `responses` by path, and 404 for any other path. */
+/** Serves `responses` by path, and 404 for any other path. Returns the server's URL. */
 async function startFakeStore(responses: Readonly<Record<string, unknown>>): Promise<string> {
   const { url: serverUrl } = await serve(({ url = '' }, response) => {
     const body = responses[url];
@@ -41,7 +40,7 @@ describe('external members', () => {
     });
     const addedMembers = [
       { id: 'd4', name: 'n4', peerURLs: ['http://127.0.0.1:1'], clientURLs: [externalUrl] },
-      // e5 advertises a client URL at which d4 responds. d4's status must not be reported for e5.
+      // Member `e5` advertises the client URL of `d4`, but must not be given `d4`'s status.
       { id: 'e5', name: 'n5', peerURLs: ['http://127.0.0.1:2'], clientURLs: [externalUrl] },
       { id: 'f6', name: '', peerURLs: ['http://127.0.0.1:3'] },
     ];

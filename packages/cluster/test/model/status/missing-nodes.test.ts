@@ -1,5 +1,5 @@
 // Tests the explanation for a lost quorum: which nodes are missing, why, and which command restores
-// each one. No cluster runs, because the only inputs are a status and a list of faults.
+// each one.
 import { describe, expect, it } from 'vitest';
 import type { Fault, FaultRecord } from '@corral/trials';
 import { linksBetween } from '@corral/trials';

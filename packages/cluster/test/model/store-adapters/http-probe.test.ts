@@ -1,5 +1,5 @@
-// Tests HTTP requests to members. Connections are reused, so a request can hit one that the server
-// has closed. That must not be mistaken for an unresponsive member.
+// Tests HTTP probes of members. A probe can reuse a connection that the server has closed, which
+// must not be mistaken for an unresponsive member.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
@@ -13,10 +13,7 @@ import {
 } from '../../../src/model/store-adapters/http-probe.js';
 import { serve } from '../../support/serve.js';
 
-/**
- * Starts a server that responds to the first request on each connection, and drops the connection
- * on the second.
- */
+/** The server responds to the first request on each connection, and drops the connection on the second. */
 async function startOneShotServer(): Promise<{ readonly url: string; readonly methods: string[] }> {
   const usedSockets = new WeakSet<Socket>();
   const methods: string[] = [];

@@ -17,7 +17,7 @@ const notFound: FakeResponse = [404, '404 page not found\n'];
 const missingUser: FakeResponse = [400, '{"error":"etcdserver: user name is empty","code":3}'];
 const v2Keys: FakeResponse = [200, '{"action":"get","node":{"dir":true,"nodes":[{"key":"/a"}]}}'];
 
-/** Returns a request handler that serves `responses` by path, and drops the connection for any other path. */
+/** Serves `responses` by path, and drops the connection for any other path. */
 const fakeStore =
   (responses: Readonly<Record<string, FakeResponse>>): RequestListener =>
   ({ url = '' }, response) => {

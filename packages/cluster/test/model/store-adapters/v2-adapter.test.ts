@@ -1,5 +1,4 @@
-// Tests querying the Raft status of members that respond in time, late or never. The members are
-// fake servers, and each test controls when they respond.
+// Tests querying the Raft status of members that respond in time, late or never.
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { systemClock } from '@corral/kit';
@@ -24,10 +23,7 @@ type RaftStatus = {
 const deposedLeader = { id: 'a1', term: 4, commit: 12, leader: 'b2', role: 'follower' };
 const defaultFields = { applied: 11, serves: true, learners: [], alarms: [] };
 
-/**
- * Starts a fake member that does not respond while `isHanging` is set. `nextRequest()` resolves
- * when the next request arrives.
- */
+/** The member does not respond while `isHanging` is set. */
 async function startMember(raft: RaftStatus): Promise<{
   readonly url: string;
   raft: RaftStatus;
@@ -151,9 +147,8 @@ describe('querying the Raft status of a member', () => {
 });
 
 /**
- * The source of a fake member that runs in a worker thread. It posts its port on startup, and
- * "received" for each request. It then waits until `flags[0]` is set, responds, and sets
- * `flags[1]`.
+ * A fake member for a worker thread. It posts its port on startup. For each request, it posts
+ * "received", waits until `flags[0]` is set, responds, and sets `flags[1]`.
  */
 const serverWorkerSource = `
   const { parentPort, workerData: flags } = require('node:worker_threads');

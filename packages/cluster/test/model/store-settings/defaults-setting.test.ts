@@ -23,16 +23,13 @@ const configWithUnitOnly = {
 const defaultsVersion = (node: NodePlan): string =>
   storeVariables(node)?.get('ETCD_DEFAULTS') ?? '2.3';
 
-/**
- * Returns the distinct values of ETCD_DEFAULTS ("3.6" or "2.3") across all members, including a
- * newly added one.
- */
+/** Returns the distinct values of ETCD_DEFAULTS across all members, including a newly added one. */
 function memberDefaults(plan: ClusterPlan): readonly string[] {
   const members = plan.nodes.filter(({ role }) => role === 'central');
   return [...new Set([...members, planAddedNode(plan, 'central')].map(defaultsVersion))];
 }
 
-/** Returns a plan as an earlier release stored it, with `extraEnvironment` added to each node. */
+/** Returns a plan as an earlier release stored it. */
 function createLegacyPlan(extraEnvironment: Record<string, string> = {}): ClusterPlan {
   const plan = testPlan({ central: 3, workers: 0 });
   const nodes = plan.nodes.map((node) => {

@@ -1,5 +1,5 @@
-// Tests how the failover setting is requested, stored and passed to the nodes. The setting controls
-// what clients see when the leader is lost.
+// Tests how the failover setting, which controls what clients see when the leader is lost, is
+// requested, stored and passed to the nodes.
 import { describe, expect, it } from 'vitest';
 import { describeForExport } from '../../../src/client/export/describe.js';
 import { listDifferences, clusterExistsError } from '../../../src/model/planner/differences.js';

@@ -31,8 +31,8 @@ const nodesHaveVariable = (
 const txnLimit = 'ETCD_MAX_TXN_OPS=64';
 
 /**
- * Returns the warnings about ineffective or overridden settings for a central cloud-config that has
- * `lines` in a drop-in of etcd2.service.
+ * Returns the warnings about ineffective or overridden settings when a drop-in of `etcd2.service`
+ * contains `lines`.
  */
 function dropInWarnings(lines: readonly string[], set?: ClusterSpec['set']): readonly string[] {
   const text = `#cloud-config

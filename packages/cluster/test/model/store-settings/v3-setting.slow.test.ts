@@ -1,5 +1,4 @@
-// Tests the v3 API of Corral's store: how it is requested, how the setting is kept, and that it
-// serves clients.
+// Tests enabling the v3 API of Corral's store, keeping that setting, and serving v3 clients.
 import { describe, it, onTestFinished } from 'vitest';
 import { withCloudConfigs } from '../../../src/model/planner/reload.js';
 import { listDifferences, clusterExistsError } from '../../../src/model/planner/differences.js';

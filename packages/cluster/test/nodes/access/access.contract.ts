@@ -135,7 +135,6 @@ export function describeAccess(name: string, getFixture: () => AccessUnderTest):
   });
 
   describe(`copying files on a ${name} node`, () => {
-    /** Creates a directory with file modes and a symlink that copying must preserve. */
     const createSampleDir = (): string => {
       const dir = join(createTempDir(), 'sample');
       mkdirSync(join(dir, 'sub'), { recursive: true });

@@ -1,4 +1,3 @@
-// Tests parsing log timestamps and merging the logs of several nodes.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

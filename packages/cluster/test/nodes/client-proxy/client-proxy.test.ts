@@ -41,7 +41,6 @@ describe.each([
   ['without a fault proxy', noFaultProxy],
   ['with a fault proxy', withFaultProxy],
 ])('a client proxy %s', (_, intercept) => {
-  /** Starts an echo server and an open client proxy in front of it. */
   async function startEchoBehindProxy(): Promise<Fixture> {
     const sockets: Socket[] = [];
     const server = createServer({ allowHalfOpen: true }, (socket) => {

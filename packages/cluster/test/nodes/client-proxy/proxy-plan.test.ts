@@ -1,4 +1,3 @@
-// Tests the addresses and URLs of client proxies.
 import { expect, it } from 'vitest';
 import { clientProxyUrls, planClientProxy } from '../../../src/nodes/client-proxy/proxy-plan.js';
 import { testPlan } from '../../support/plan.js';

@@ -80,7 +80,6 @@ afterAll(async () => {
 if (containers !== undefined) {
   describeAccess('docker', () => ({
     access: openNode('n1', 'running'),
-    // The worker was killed before it started serving.
     stopped: openNode('w1', 'killed'),
     writeLog: async (unit, lines) => {
       const script = lines.map((line) => `echo '${line}'`).join('; ');
@@ -93,7 +92,6 @@ if (containers !== undefined) {
 }
 
 describe.runIf(containers !== undefined)('running a command in a container', () => {
-  /** Creates a fake terminal of 100 columns that captures its output. */
   const createFakeTerminal = () => {
     const rawModeCalls: boolean[] = [];
     const stdin = Object.assign(new PassThrough(), {

@@ -1,4 +1,3 @@
-// Tests the cluster's ssh key, including that OpenSSH can read it.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { join } from 'node:path';

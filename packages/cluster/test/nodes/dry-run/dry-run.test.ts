@@ -1,4 +1,3 @@
-// Tests dry runs of a cloud-config without a cluster.
 import { readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { parseUserData, planCloudConfig } from '@corral/cloudinit';

@@ -1,4 +1,3 @@
-// Tests which `etcd` on PATH is accepted as a real one, using shell scripts as fakes.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -10,7 +9,6 @@ import { createTempDir } from '../../support/temp-dir.js';
 const spec = { name: 'e', central: 3, workers: 2, cloudConfigs: {}, ignoreUnknown: false };
 const realEtcdSpec = { ...spec, store: 'etcd', runtime: 'process' } as const;
 
-/** Creates a directory for PATH whose `etcd` runs `script`. */
 function createEtcdDir(script: string): string {
   const dir = join(createTempDir(), 'bin');
   mkdirSync(dir);

@@ -1,4 +1,4 @@
-// Tests node and link faults on a cluster whose members run the host's real etcd, if it has one.
+// Skipped unless the host has a real etcd.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { reportNotTested } from '@corral/kit/testing';
@@ -16,7 +16,6 @@ const skipReason = await findEtcd({ ...spec, store }, process.env).then(
 if (skipReason !== undefined)
   reportNotTested(`clusters of real etcd are not tested here: ${skipReason}`);
 
-/** Sends a v3 API request to a node's store, and returns the response body. */
 async function postV3(
   cluster: Cluster,
   node: string,

@@ -4,7 +4,7 @@ import { StartCoordinator } from '../../../src/nodes/lifecycle/start-coordinator
 import { MemoryNode } from '../../support/memory-runtime.js';
 import { testPlan } from '../../support/plan.js';
 
-/** Returns a coordinator whose starts block until `release` is called. `startCount` counts the starts that ran. */
+/** Returns a coordinator whose starts block until `release` is called. */
 function createFixture(): {
   readonly coordinator: StartCoordinator;
   readonly start: () => Promise<void>;

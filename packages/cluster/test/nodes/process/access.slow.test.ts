@@ -1,4 +1,3 @@
-// Tests access to a process node: commands, files and logs.
 import {
   appendFileSync,
   existsSync,

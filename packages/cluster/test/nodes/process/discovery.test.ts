@@ -1,4 +1,3 @@
-// Tests stopping a cluster's discovery service while it starts, as a canceled boot does.
 import { existsSync, rmSync } from 'node:fs';
 import { seededPrng, silentLogger, systemClock } from '@corral/kit';
 import { freePort } from '@corral/kit/testing';

@@ -1,4 +1,3 @@
-// Tests reading log files that grow, appear late, are truncated or are replaced.
 import { appendFileSync, renameSync, truncateSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -81,7 +80,6 @@ describe('LogTail on a large file', () => {
     appendFileSync(file, `\n${lines.join('')}`);
     return file;
   };
-  /** Returns an `openFile` function that counts the bytes read. */
   const createCountingOpener = () => {
     const counter = { bytesRead: 0 };
     const openFile = async (file: string): Promise<LogFile> => {

@@ -7,7 +7,10 @@ import { createTempDir } from '../../support/temp-dir.js';
 
 const spec = { name: 'one', central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
 
-/** Chooses and locks a number as `corral up` would. The same home and name always try the same number first. */
+/**
+ * Chooses and locks a number as `corral up` does. The first number tried depends on `home` and the
+ * cluster name.
+ */
 async function chooseNumber(
   home: string,
 ): Promise<{ readonly number: number; readonly release: () => void }> {
@@ -57,6 +60,6 @@ it('chooses a number on macOS too, so that a plan can be shown', async () => {
   onTestFinished(() => void Object.defineProperty(process, 'platform', { value: platform }));
   Object.defineProperty(process, 'platform', { value: 'darwin' });
 
-  // Other platforms have no locks, so the same number is chosen again.
+  // Numbers are not locked on macOS, so the same one is chosen again.
   expect((await chooseNumber(home)).number).toBe(number);
 });

@@ -1,4 +1,3 @@
-// Tests a process node that is rebooted and powered off by its own programs.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

@@ -1,4 +1,3 @@
-// Tests starting an existing node after another program has taken its port.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';

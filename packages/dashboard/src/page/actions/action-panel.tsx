@@ -181,7 +181,6 @@ function isolate(node: string): Promise<void> {
   return performAction({ kind: 'isolate', node, others, forMs: faultDurationMs.value });
 }
 
-/** Shows the CLI command that is equivalent to the last action. */
 function LastCommand() {
   const lastStep = steps.value.at(-1);
   const name = clusterState.value?.status.name;
@@ -189,10 +188,9 @@ function LastCommand() {
   return <CopyableCommand title="Equivalent command" text={formatCommand(lastStep.order, name)} />;
 }
 
-/** The list shows at most this many faults. `corral fault ls` and the timeline show the rest. */
+/** `corral fault ls` and the timeline show the faults beyond this limit. */
 const visibleFaultsMax = 8;
 
-/** Lists the active faults, each with a Heal button. */
 function FaultList() {
   const { faults } = clusterState.value ?? { faults: [] };
   if (faults.length === 0) return null;

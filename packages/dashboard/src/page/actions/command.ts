@@ -11,10 +11,7 @@ import type { Fault, LinkFault } from '@corral/trials/faults';
 import { formatPercent } from '@corral/cluster/words';
 import type { UserAction } from './user-action.js';
 
-/**
- * Returns the shell command line that performs the action. If that takes several commands, they are
- * joined with `&&`.
- */
+/** If the action takes several commands, they are joined with `&&`. */
 export function formatCommand(action: UserAction, cluster: string): string {
   const corral = (...args: readonly string[]): string =>
     `corral ${args.map(shellQuote).join(' ')}${nameFlag(cluster)}`;

@@ -1,7 +1,7 @@
 // The selector for the duration of the next fault.
 import { signal } from '@preact/signals';
 
-/** The selected duration. Undefined means that the fault lasts until it is healed. */
+/** Undefined means that the fault lasts until it is healed. */
 export const faultDurationMs = signal<number | undefined>(undefined);
 
 const durations = [

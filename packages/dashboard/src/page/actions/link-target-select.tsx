@@ -5,7 +5,7 @@ import { clusterState } from '../common/state.js';
 
 type LinkTargetSelectProps = {
   readonly from: string;
-  /** The link's target. Undefined while the node itself is selected. */
+  /** Undefined while the node `from` itself is selected. */
   readonly to?: string;
 };
 

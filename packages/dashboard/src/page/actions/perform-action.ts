@@ -8,7 +8,7 @@ import { clusterState } from '../common/state.js';
 import type { UserAction } from './user-action.js';
 import { toApiRequest } from './user-action.js';
 
-/** The error from the last action, or null if it did not fail. */
+/** Null if the last action did not fail. */
 export const actionError = signal<unknown>(null);
 
 /** Resolves when the action has completed or failed. A failure is stored in `actionError`. */

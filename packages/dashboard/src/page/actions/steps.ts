@@ -15,7 +15,7 @@ export type Step = {
   /** The action that the user performed. */
   readonly order: UserAction;
   readonly before: StepContext;
-  /** The ID of the fault that the step injected, or null. */
+  /** The ID of the fault that the step injected, if any. */
   readonly fault: number | null;
   /** Unix time in milliseconds. */
   readonly at: number;

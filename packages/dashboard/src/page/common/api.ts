@@ -4,7 +4,7 @@ import type { Remedy } from '@corral/kit/page';
 import type { ErrorResponse } from '../../server/api-types.js';
 import { clusterState } from './state.js';
 
-/** An error response from the API. The message is written for the user. */
+/** An error response from the API, with a message for the user. */
 export class ApiError extends Error {
   readonly id: string;
   readonly remedies: readonly Remedy[];

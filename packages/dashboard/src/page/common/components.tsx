@@ -67,12 +67,11 @@ export function useSize(
   return size;
 }
 
-/** A placeholder that explains why there is nothing to show, or what to do. */
 export function EmptyState({ children }: { readonly children: ComponentChildren }) {
   return <p class="empty">{children}</p>;
 }
 
-/** Shows an error and the commands that may fix it. Renders nothing if `error` is undefined or null. */
+/** Renders nothing if `error` is undefined or null. */
 export function ErrorMessage({ error }: { readonly error: unknown }) {
   if (error === undefined || error === null) return null;
   const remedies = error instanceof ApiError ? error.remedies : [];
@@ -86,13 +85,12 @@ export function ErrorMessage({ error }: { readonly error: unknown }) {
   );
 }
 
-/** A placeholder for a pending request. Shows the error if there is one. */
 export function Loading({ error }: { readonly error: unknown }) {
   if (error !== undefined && error !== null) return <ErrorMessage error={error} />;
   return <EmptyState>Loading …</EmptyState>;
 }
 
-/** Shows a shell command with a copy button. `title` says what the command does. */
+/** `title` says what the command does. */
 export function CopyableCommand({ title, text }: CopyableCommandProps) {
   return (
     <div role="group" aria-label={title}>
@@ -107,7 +105,6 @@ export function CopyableCommand({ title, text }: CopyableCommandProps) {
 
 type CopyableCommandProps = { readonly title: string; readonly text: string };
 
-/** Copies `text` to the clipboard, and then changes its label to "Copied". */
 export function CopyButton({ text, children = 'Copy' }: CopyButtonProps) {
   const [copied, setCopied] = useState('');
   return (

@@ -80,8 +80,8 @@ async function diagnoseConnection(): Promise<ApiError | undefined> {
 }
 
 /**
- * Calls `start` each time the tab becomes visible. `start` returns a cleanup function, which is
- * called when the tab is hidden.
+ * Calls `start` now if the tab is visible, and each time it becomes visible. `start` returns a
+ * cleanup function, which is called when the tab is hidden.
  */
 export function whileVisible(start: () => () => void): () => void {
   let stop: (() => void) | undefined;

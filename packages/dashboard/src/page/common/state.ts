@@ -5,16 +5,16 @@ import { sortByTime } from '@corral/cluster/words';
 import { batch, signal } from '@preact/signals';
 import type { StatusResponse } from '../../server/api-types.js';
 
-/** A tab that stays open for weeks drops its oldest events beyond this limit. The daemon itself keeps fewer. */
+/** Bounds the history of a tab that stays open for weeks. The daemon keeps fewer events. */
 const eventsMax = 20_000;
 /** About ten minutes of samples, at one sample per second. */
 const ratesMax = 600;
 
-/** The cluster's status and active faults. Null until the first status update arrives. */
+/** Null until the first status update arrives. */
 export const clusterState = signal<StatusResponse | null>(null);
-/** The cluster's events, oldest first. */
+/** Oldest first. */
 export const events = signal<readonly ClusterEvent[]>([]);
-/** Marks where events are missing from the history. Each entry is the ID of the first event after a gap. */
+/** The ID of the first event after each gap in the history. */
 export const gaps = signal<readonly number[]>([]);
 export const rates = signal<readonly WriteRates[]>([]);
 /** The error that keeps updates from arriving, or null while connected. */

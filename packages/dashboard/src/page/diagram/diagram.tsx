@@ -91,7 +91,6 @@ function Nodes({ width }: { readonly width: number }) {
   );
 }
 
-/** Arrow keys select the next or previous node, and Escape clears the selection. */
 function handleSelectionKey(event: KeyboardEvent, endpoints: readonly string[]): void {
   const step = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 }[event.key];
   if (event.key === 'Escape') select(null);
@@ -104,7 +103,6 @@ function handleSelectionKey(event: KeyboardEvent, endpoints: readonly string[]):
   if (name !== undefined) select({ kind: 'node', name });
 }
 
-/** Returns pointer handlers that draw a line from the node where a drag starts, until the pointer is released. */
 function createDragHandlers(dragLine: Signal<DragLine | null>) {
   return {
     onPointerDown(event: PointerEvent): void {

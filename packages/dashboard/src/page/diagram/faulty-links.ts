@@ -18,7 +18,7 @@ export type FaultyLink = {
 /** Most severe first. A link with several faults is drawn with the most severe one. */
 const kindsBySeverity = ['cut', 'refuse', 'drop', 'slow'] as const;
 
-/** Returns the links that the faults affect. A `no-leader` fault is drawn as cuts between all `central` nodes. */
+/** A `no-leader` fault is drawn as cuts between all `central` nodes. */
 export function findFaultyLinks(
   faults: readonly FaultRecord[],
   central: readonly string[],

@@ -13,8 +13,8 @@ const centralCell = { width: 132, height: 116 };
 const workerCell = { width: 84, height: 72 };
 const topMargin = 48;
 /**
- * On a wide page, the workers stand beside the ring if there are at most this many. Otherwise all
- * of them go in rows below it.
+ * On a wide page, up to this many workers are placed beside the ring. Otherwise, all of them go in
+ * rows below it.
  */
 const sideWorkersMax = 4;
 
@@ -77,7 +77,6 @@ function layOutRing(names: readonly string[], width: number): Ring {
   return { rx, centerY, bottom: lowestY + centralCell.height - topMargin + 8, positions };
 }
 
-/** Places the workers alternately to the left and the right of the ring. */
 function placeBesideRing(
   workers: readonly string[],
   { centerY }: Ring,

@@ -97,7 +97,6 @@ export function ClientShape({ name, position, isSelected }: ClientShapeProps) {
   );
 }
 
-/** Returns the lines of text below a node. Screen readers get the same text. */
 function formatCaption(
   node: NodeStatus,
   condition: Condition,

@@ -11,7 +11,7 @@ export type Selection =
 
 const requestedSelection = signal<Selection | null>(null);
 
-/** The current selection. Null if nothing is selected, or if a selected node has left the cluster. */
+/** Null if nothing is selected, or if a selected node has left the cluster. */
 export const selection = computed(() => {
   const endpoints = listLinkEndpoints(clusterState.value?.status);
   return selectedNames(requestedSelection.value).every((name) => endpoints.includes(name))
@@ -20,8 +20,8 @@ export const selection = computed(() => {
 });
 
 /**
- * Returns the names that a link can connect. These are all nodes, plus `client` (the applications
- * on the host) if the cluster has client proxies that can inject faults.
+ * Returns the names of all nodes, plus `client` (the applications on the host) if the cluster has
+ * client proxies that can inject faults.
  */
 export function listLinkEndpoints(
   status: Pick<ClusterStatus, 'nodes'> | undefined,

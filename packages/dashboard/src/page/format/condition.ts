@@ -16,7 +16,7 @@ export type Condition =
   /** The node is running but does not respond. */
   | 'unresponsive';
 
-/** Returns the condition of each unhealthy node. Healthy nodes are omitted. */
+/** Healthy nodes are omitted from the result. */
 export function findNodeConditions(
   { status, faults }: StatusResponse,
   wallTime: number,
@@ -64,7 +64,6 @@ const titles = {
   STOPPED: 'Stopped',
 } as const;
 
-/** A headline lists at most this many reasons, followed by "N more". */
 const reasonsMax = 3;
 
 export function buildHeadline(cluster: StatusResponse, wallTime: number): Headline {
@@ -100,7 +99,6 @@ function formatSuffix(
   return visibleReasons.length === 0 ? '' : `: ${visibleReasons.join(', ')}`;
 }
 
-/** Returns a role such as "leader", "follower", "candidate", "learner" or "worker". */
 export function describeRole({ role, raft }: ClusterStatus['nodes'][number]): string {
   if (role === 'worker') return 'worker';
   if (raft === null) return 'central node';

@@ -13,7 +13,7 @@ import { formatDuration } from './time.js';
 
 export type Election = Extract<ClusterEvent, { readonly kind: 'election' }>;
 
-/** Describes an election and its cause. `events` must contain all known events, sorted by time. */
+/** `events` must contain all known events, sorted by time. */
 export function describeElection(election: Election, events: readonly ClusterEvent[]): string {
   const { leader, before: previousLeader, waitedMs, term, steps } = election;
   const cause = findCause(election, events);
@@ -121,7 +121,7 @@ function describeCandidates(steps: readonly ElectionStep[], leader: string): str
     .join('; ');
 }
 
-/** Counts the events at or before `time` by binary search. `events` must be sorted by time. */
+/** `events` must be sorted by time. */
 function countEventsUpTo(events: readonly ClusterEvent[], time: number): number {
   let [low, high] = [0, events.length];
   while (low < high) {

@@ -11,7 +11,7 @@ const height = 110;
 
 export type ChartProps = {
   readonly color: 'accent' | 'warning';
-  /** Extracts the charted value from a sample. Returns null if the sample has none. */
+  /** Returns null if the sample has no value for this chart. */
   readonly getValue: (rates: WriteRates) => number | null;
 };
 

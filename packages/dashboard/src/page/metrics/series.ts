@@ -7,10 +7,7 @@ const timeRangeMinSeconds = 60;
 
 export type Series = [seconds: number[], values: (number | null)[]];
 
-/**
- * Builds the time and value columns of a chart. Where samples are missing, for example because the
- * dashboard was closed, it inserts a null to break the line.
- */
+/** Inserts a null to break the line where samples are missing, for example because the dashboard was closed. */
 export function toSeries(
   rates: readonly WriteRates[],
   getValue: (rates: WriteRates) => number | null,

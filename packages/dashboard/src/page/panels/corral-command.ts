@@ -2,7 +2,10 @@
 import { nameFlag } from '@corral/cluster/status';
 import { clusterState } from '../common/state.js';
 
-/** Returns `corral COMMAND -n NAME REST`. `-n` precedes `rest`, which may be passed on to another program. */
+/**
+ * Returns `corral COMMAND -n NAME REST`. The flag precedes `rest`, because `rest` may be passed on
+ * to another program.
+ */
 export function formatCorralCommand(command: string, rest: string): string {
   return `corral ${command}${nameFlag(clusterState.value?.status.name ?? 'default')} ${rest}`;
 }

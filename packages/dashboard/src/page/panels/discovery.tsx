@@ -68,7 +68,7 @@ export function DiscoveryPanel() {
 
 export type Slot = {
   readonly number: number;
-  /** The member's name, or undefined for a free slot. */
+  /** Undefined for a free slot. */
   readonly name: string | undefined;
   readonly url: string | undefined;
   /** Whether the member registered after all slots were taken, and so became a proxy. */
@@ -85,7 +85,7 @@ export function listSlots({
   });
 }
 
-/** Returns the names of the central nodes that have not registered yet. Empty once all slots are taken. */
+/** Considers only central nodes. Empty once all slots are taken. */
 export function findUnregisteredNodes(
   { size, seats: registrations }: Pick<Discovery, 'size' | 'seats'>,
   nodes: readonly Pick<ClusterStatus['nodes'][number], 'name' | 'role'>[],

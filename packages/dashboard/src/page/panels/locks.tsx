@@ -55,7 +55,6 @@ function describeLock(max: number, holderCount: number): string {
   return `${holderCount} of ${max} reboot slots in use${holderCount < max ? '' : ': other machines must wait'}.`;
 }
 
-/** Formats the command that releases the lock of machine `id`. Any running node can execute it. */
 function formatUnlockCommand(group: string, id: string): string {
   const nodes = clusterState.value?.status.nodes ?? [];
   const runningNode = nodes.find(({ role, state }) => role === 'central' && state === 'running');

@@ -9,7 +9,7 @@ import type { StepContext, Step } from '../actions/steps.js';
 
 export const testFileName = 'by-hand.test.ts';
 
-/** Returns the source of the test file. `finalState` is the cluster's state after the last step. */
+/** `finalState` is the cluster's state after the last step. */
 export function generateTestFile(
   status: ClusterStatus,
   steps: readonly Step[],
@@ -72,8 +72,8 @@ type ReplayContext = {
 function generateStep(step: Step, context: ReplayContext): readonly string[] {
   const { variables } = context;
   const { order: action, before } = step;
-  // A heal or a start must target the same node as the earlier fault. Pass no leader, or the node
-  // would be replaced by the test's current leader.
+  // A `heal` or `start` action must target the same node as the earlier fault, so do not rebind
+  // that node to the test's current leader.
   const binding = variables.bind(
     listAffectedNodes(step),
     isRecovery(action) ? null : before.leader,
@@ -202,7 +202,6 @@ function formatArgs(
   return [...(firstArg === '' ? [] : [firstArg]), ...optionsArg].join(', ');
 }
 
-/** Returns statements that heal the remaining faults and start the nodes that are still stopped. */
 function generateCleanup(steps: readonly Step[], variables: NodeVariables): readonly string[] {
   let unhealed: readonly Step[] = [];
   const stopped = new Set<string>();
@@ -239,7 +238,7 @@ function listAffectedNodes({ order: action }: Step): readonly string[] {
   }
 }
 
-/** Formats a number with separators, such as `60_000`. */
+/** Adds separators, as in `60_000`. */
 function formatNumberLiteral(value: number): string {
   if (!Number.isInteger(value)) return String(value);
   return String(value).replace(/\B(?=(\d{3})+$)/g, '_');

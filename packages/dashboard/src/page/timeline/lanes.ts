@@ -11,7 +11,6 @@ export type LaneItem = {
   readonly to: number;
   readonly kind: 'leader' | 'gap' | 'fault' | 'mark' | 'step';
   readonly text: string;
-  /** The ID of the event that the item represents. */
   readonly eventId: number;
 };
 
@@ -22,7 +21,7 @@ export type Lane = {
   readonly layers: readonly (readonly LaneItem[])[];
 };
 
-/** The most rows for overlapping faults. Any further faults share the last row. */
+/** Overlapping faults beyond this many share the last row. */
 const faultRowsMax = 3;
 
 export type CurrentState = {
@@ -90,7 +89,6 @@ function buildLeaderItems(
   return { leaders, gaps };
 }
 
-/** Packs the faults into as few rows as possible without overlap, up to `faultRowsMax`. */
 function buildFaultRows(
   events: readonly ClusterEvent[],
   activeFaultIds: readonly number[],
@@ -119,10 +117,7 @@ function buildFaultRows(
   return rows;
 }
 
-/**
- * Election steps are shown only in time ranges up to this long. In a longer one they would collapse
- * into one dot.
- */
+/** In a longer time range, election steps are hidden, because they would collapse into one dot. */
 const stepRangeMaxMs = 10_000;
 
 /** When the chart is zoomed in far enough, adds a lane for each member with its election steps. */
@@ -169,7 +164,7 @@ function describeStep({ did: action, about: subject = '' }: ElectionStep): strin
 export type Box = {
   readonly x: number;
   readonly width: number;
-  /** The item that the box represents, or the first of them if several were merged. */
+  /** The first item, if several were merged. */
   readonly item: LaneItem;
   readonly count: number;
 };

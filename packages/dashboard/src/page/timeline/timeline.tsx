@@ -19,7 +19,6 @@ import { computeTicks } from './time-range.js';
 
 const rowHeight = 26;
 const axisHeight = 24;
-/** The width reserved for the lane titles. */
 const titleWidthPx = 60;
 /** A tick label this close to an edge is aligned to the edge, because centering would clip it. */
 const edgeMarginPx = 30;
@@ -176,7 +175,7 @@ type BarProps = {
   readonly spaceAfter: number;
 };
 
-/** Draws one box. If its text does not fit inside, the text goes next to the box when there is room. */
+/** If the text does not fit inside the box, it goes next to the box when there is room. */
 function Bar({ box, spaceBefore, spaceAfter }: BarProps) {
   const { x, width, item, count } = box;
   const text = count === 1 ? item.text : `${count}×`;

@@ -72,7 +72,6 @@ export function showRange(range: TimeRange): void {
   fixedRange.value = range;
 }
 
-/** Resets the zoom, and makes the timeline follow the current time again. */
 export function resetToLive(): void {
   fixedRange.value = null;
   liveLengthOverrideMs.value = null;

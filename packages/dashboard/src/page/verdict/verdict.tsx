@@ -13,7 +13,7 @@ const lastElection = computed(() =>
   events.value.findLast((event): event is Election => event.kind === 'election'),
 );
 
-/** The document title, which shows the cluster's health even while the tab is in the background. */
+/** Shows the cluster's health even while the tab is in the background. */
 export const tabTitle = computed(() => {
   const cluster = clusterState.value;
   if (cluster === null) return 'Corral';
@@ -51,7 +51,7 @@ export function VerdictBanner() {
   );
 }
 
-/** Shown instead of the health banner while the connection is down, because the last known health may be stale. */
+/** Replaces the health banner, because the last known health may be stale. */
 function DisconnectedBanner() {
   return (
     <section class="verdict" data-state="lost" aria-label="Cluster health">

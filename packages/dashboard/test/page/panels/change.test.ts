@@ -4,7 +4,6 @@ import { describe, expect, it } from 'vitest';
 import { toChangeRequest, formatEtcdctlArgs } from '../../../src/page/panels/keys/change.js';
 import type { Change } from '../../../src/page/panels/keys/change.js';
 
-/** Splits a command line into arguments with a real shell. */
 function splitWithShell(commandLine: string): readonly string[] {
   const script = `for word in ${commandLine}; do printf '%s\\0' "$word"; done`;
   return execFileSync('sh', ['-c', script], { encoding: 'utf8' }).split('\0').slice(0, -1);

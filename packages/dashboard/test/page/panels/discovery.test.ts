@@ -1,4 +1,3 @@
-// Tests the discovery panel's list of slots.
 import { describe, expect, it } from 'vitest';
 import { findUnregisteredNodes, listSlots } from '../../../src/page/panels/discovery.js';
 

@@ -1,4 +1,3 @@
-// Tests the buffering and filtering of log lines.
 import { describe, expect, it } from 'vitest';
 import {
   matchesFilter,

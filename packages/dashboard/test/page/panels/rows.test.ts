@@ -1,4 +1,3 @@
-// Tests the key tree's rows and keyboard navigation.
 import { describe, expect, it } from 'vitest';
 import { KeyTree } from '../../../src/page/panels/keys/key-tree.js';
 import { findByPrefix, flattenTree, resolveKeyPress } from '../../../src/page/panels/keys/rows.js';

@@ -14,7 +14,7 @@ export class BoundedBody {
     else this.#chunks = [];
   }
 
-  /** Returns the buffered message, or undefined if it exceeded the limit. The next chunk starts a new message. */
+  /** Returns undefined if the message exceeded the limit. The next chunk starts a new message. */
   take(): string | undefined {
     const text =
       this.#byteCount > inspectedBytesMax ? undefined : Buffer.concat(this.#chunks).toString();

@@ -13,11 +13,11 @@ export interface Exchange {
   onResponse(status: number, body: Buffer, isLast: boolean): FaultAction | undefined;
   /** Transforms the response body. If set, the response is buffered until it is complete. */
   readonly rewrite: ((body: string) => string) | undefined;
-  /** Formats the body of an error response. Only APIs that use gRPC errors implement this. */
+  /** Only APIs that use gRPC errors implement this. */
   formatError?(error: Failure): string;
 }
 
-/** The method, URL and source of a request. `token` is the value of its Authorization header. */
+/** `token` is the value of the Authorization header. */
 export type RequestHead = EtcdRequestSource & { readonly method: string; readonly url: URL };
 
 /** Splits a stream of chunks into complete, non-empty lines. */

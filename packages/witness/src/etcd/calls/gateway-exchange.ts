@@ -88,7 +88,7 @@ export class GatewayExchange implements Exchange {
     return this.#isStream ? writeJsonStreamFailure(error) : writeJsonFailure(error);
   }
 
-  /** Parses a streaming response, which has one result or error per line. */
+  /** A streaming response has one result or error per line. */
   #readStreamResults(body: Buffer, isLast: boolean): FaultAction | undefined {
     let action: FaultAction | undefined;
     for (const line of this.#lines.read(body, isLast)) {

@@ -15,7 +15,7 @@ export function returnsMemberList(name: RpcName): boolean {
 }
 
 export class MemberUrlRewriter {
-  /** True if no member URLs were given. Responses then pass through unchanged. */
+  /** If true, responses pass through unchanged. */
   readonly isDisabled: boolean;
   readonly #proxyUrlByOrigin: ReadonlyMap<string, string>;
 

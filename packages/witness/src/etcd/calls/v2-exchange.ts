@@ -108,10 +108,7 @@ export class V2Exchange implements Exchange {
     return faultAction;
   }
 
-  /**
-   * This request's key as a range. The `/v2/keys` prefix keeps it from matching a v3 key, since the
-   * two APIs have separate keyspaces.
-   */
+  /** The `/v2/keys` prefix keeps the range from matching a v3 key, since the two APIs have separate keyspaces. */
   get #keyRange(): KeyRange {
     return singleKeyRange(`${keysPath}/${this.#key}`);
   }

@@ -17,11 +17,9 @@ export class GrpcStream {
    * Undefined when the request is not delayed.
    */
   deferredFrames: (() => void)[] | undefined;
-  /** Whether the response is being dropped instead of forwarded to the client. */
   dropsResponse = false;
-  /** Whether the call has ended for the client. No further frames are forwarded. */
+  /** True once the call has ended for the client. No further frames are forwarded. */
   isClosed = false;
-  /** Whether the response headers have been forwarded to the client. */
   hasSentHeaders = false;
   /** Whether the client has finished sending. */
   isHalfClosed = false;

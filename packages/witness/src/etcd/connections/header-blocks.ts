@@ -35,13 +35,10 @@ export class HeaderBlocks {
   readonly #decoder = new HpackDecoder({ tableBytesMax, listBytesMax });
   #partial: PartialBlock | undefined;
   #mustReencode = false;
-  /**
-   * Whether the receiver has asked for a smaller HPACK table. If so, the next block must announce
-   * the new size, or the receiver closes the connection.
-   */
+  /** If true, the next block must announce the new HPACK table size, or the receiver closes the connection. */
   isTableSizeReduced = false;
 
-  /** Adds a HEADERS or CONTINUATION frame and its header block fragment. Returns the block once it is complete. */
+  /** Takes a HEADERS or CONTINUATION frame. Returns the header block once it is complete. */
   read(id: number, flags: number, frame: Buffer, fragment: Buffer): HeaderBlock | undefined {
     const endsStream = (flags & frameFlag.endStream) !== 0;
     const partial = (this.#partial ??= { id, endsStream, frames: [], fragments: [], bytes: 0 });
@@ -70,7 +67,7 @@ export class HeaderBlocks {
     return this.#reencode(block);
   }
 
-  /** Prepares a HEADERS frame that the proxy built itself, and returns the frames to send to the receiver. */
+  /** Returns the frames to send for a HEADERS frame that the proxy built itself. */
   inject(frame: Buffer): readonly Buffer[] {
     if (!this.isTableSizeReduced) return [frame];
     // This block empties the receiver's table, so later blocks must not refer to that table.
@@ -102,7 +99,6 @@ function prependTableReset([first, ...rest]: readonly Buffer[]): readonly Buffer
   ];
 }
 
-/** Encodes a block as frames that do not refer to the HPACK dynamic table. */
 function encodeWithoutTable({ id, endsStream, fields }: HeaderBlock): readonly Buffer[] {
   const frames = headerFrames(fields.map(({ name, value }) => [name, value] as const));
   for (const frame of frames) writeStreamId(frame, 0, id);

@@ -35,7 +35,7 @@ export class Http1Reader {
   readonly #hasBody: (head: MessageHead) => boolean;
   readonly #defaultBodyLength: number;
 
-  /** `hasBody` is called for each message head. `defaultBodyLength` applies if the head specifies no length. */
+  /** `defaultBodyLength` applies if the head specifies no length. */
   constructor(hasBody: (head: MessageHead) => boolean, defaultBodyLength: number) {
     this.#hasBody = hasBody;
     this.#defaultBodyLength = defaultBodyLength;
@@ -105,7 +105,7 @@ class ChunkedBodyReader {
   #remainingBytes = 0;
   #line = '';
 
-  /** Decodes `bytes` from offset `start`. Returns the body data and the offset at which reading stopped. */
+  /** `end` is the offset at which reading stopped. */
   read(bytes: Buffer, start: number): { body: Buffer; end: number; isLast: boolean } {
     const parts: Buffer[] = [];
     let offset = start;
@@ -132,7 +132,7 @@ class ChunkedBodyReader {
     return { body: parts.length > 1 ? Buffer.concat(parts) : first, end: offset, isLast };
   }
 
-  /** Handles one framing line. Returns true if it ends the body. */
+  /** Returns true if this framing line ends the body. */
   #handleLine(line: string): boolean {
     if (this.#expecting === 'trailer') return line === '';
     if (this.#expecting === 'end') {

@@ -19,7 +19,6 @@ type PendingRequest = {
   readonly exchange: Exchange | undefined;
   /** Whether any part of the request has been forwarded to the member. */
   isSent: boolean;
-  /** Whether the response is being dropped instead of forwarded to the client. */
   dropsResponse: boolean;
   status: number;
   /** The parts of a response that is buffered for rewriting. */
@@ -30,7 +29,7 @@ export class Http1Relay {
   readonly #connection: ProxiedConnection;
   readonly #run: EtcdRun;
   readonly #urlRewriter: MemberUrlRewriter;
-  /** Pending requests in arrival order, which is also the order of their responses. */
+  /** In arrival order, which is also the order of the responses. */
   readonly #pending: PendingRequest[] = [];
   /** Client data that is queued behind a request that a fault is delaying. Undefined if no request is delayed. */
   #queuedParts: MessagePart[] | undefined;
@@ -70,7 +69,6 @@ export class Http1Relay {
     }
   }
 
-  /** Runs `handle`. If it throws, reports the error, destroys the connection and returns false. */
   #runGuarded(handle: () => void): boolean {
     try {
       handle();
@@ -116,7 +114,6 @@ export class Http1Relay {
     this.#connection.send(this.#connection.member, part.raw);
   }
 
-  /** Injects a fault into the request that `part` completes. */
   #injectFault(
     part: MessagePart,
     request: PendingRequest,
@@ -222,7 +219,6 @@ function parseStatus(startLine: string): number {
   return Number(startLine.split(' ')[1]);
 }
 
-/** Reassembles a complete response with a rewritten body and a matching Content-Length. */
 function rewriteResponse(parts: readonly MessagePart[], rewrite: (body: string) => string): Buffer {
   const body = rewrite(Buffer.concat(parts.map((part) => part.body)).toString());
   const [head = ''] = parts[0]?.raw.toString('latin1').split('\r\n\r\n') ?? [];

@@ -35,25 +35,21 @@ const rpcsByPath: ReadonlyMap<string, RpcName> = new Map(
   (Object.keys(rpcs) as RpcName[]).map((name) => [rpcs[name].path, name]),
 );
 
-/**
- * Upper bounds for the values in forwarded SETTINGS frames. They keep frames and HPACK tables
- * within the sizes that the proxy can decode.
- */
+/** These bounds on forwarded SETTINGS keep frames and HPACK tables within the sizes that the proxy can decode. */
 const settingLimits: ReadonlyMap<number, number> = new Map([
   [settingId.headerTableSize, tableBytesMax],
   [settingId.maxFrameSize, 16_384],
 ]);
 
 /**
- * The error that a call fails with when a fault is injected: etcd's error for a member that is
- * shutting down. The text must stay exact, because the Go client maps it to `ErrStopped`.
+ * Injected faults use etcd's error for a member that is shutting down. The text must stay exact,
+ * because the Go client maps it to `ErrStopped`.
  */
 const serverStopped: Failure = failures.serverStopped;
 
-/** The names of the errors that are thrown when a peer violates the protocol. */
 const protocolErrorNames: ReadonlySet<string> = new Set(['ConnectionError', 'HpackError']);
 
-/** An HTTP/2 frame. Its payload is the range of `bytes` from `start` to `end`. */
+/** The payload is the range of `bytes` from `start` to `end`. */
 type Frame = {
   readonly type: number;
   readonly flags: number;
@@ -122,7 +118,7 @@ export class Http2Relay {
     if (!this.#connection.client.writableEnded) this.#runGuarded(() => reader.read(chunk));
   }
 
-  /** Runs `handle` and flushes the frames that it queued. If it throws, destroys the connection. */
+  /** Flushes the frames that `handle` queued, or destroys the connection if it throws. */
   #runGuarded(handle: () => void): void {
     try {
       handle();
@@ -174,16 +170,12 @@ export class Http2Relay {
     }
   }
 
-  /** Handles RST_STREAM from the client, which cancels the call. */
   #onClientReset(stream: GrpcStream): void {
     stream.onEnd(undefined);
     this.#removeStream(stream);
   }
 
-  /**
-   * Removes a stream that either side has ended. It is marked as closed because a fault may still
-   * be delaying its request.
-   */
+  /** Marks the stream as closed too, because a fault may still be delaying its request. */
   #removeStream(stream: GrpcStream): void {
     stream.isClosed = true;
     this.#streams.delete(stream.id);
@@ -232,7 +224,6 @@ export class Http2Relay {
     }
   }
 
-  /** Injects a fault into the request that `frame` completes. */
   #injectFault(frame: Frame, stream: GrpcStream, { kind, ready, error }: FaultAction): void {
     if (kind === 'answer-lost' && rpcs[stream.name].streams === 'none') {
       stream.dropsResponse = true;
@@ -377,8 +368,8 @@ export class Http2Relay {
 }
 
 /**
- * Builds a GOAWAY frame with the highest possible last stream ID. With a lower ID, clients would
- * treat later calls as unprocessed and retry them automatically.
+ * Uses the highest possible last stream ID. With a lower ID, clients would treat later calls as
+ * unprocessed and retry them automatically.
  */
 function buildGoAwayFrame(): Buffer {
   const head = Buffer.alloc(8);
@@ -395,7 +386,6 @@ function getPayload({ flags, bytes, start, end }: Frame): Buffer {
   return bytes.subarray(data.begin, data.end);
 }
 
-/** Returns the header block fragment of a frame, without the priority fields. */
 function getHeaderFragment(frame: Frame): Buffer {
   if (frame.type === frameType.continuation) return getPayload({ ...frame, flags: 0 });
   const fragment = getPayload(frame);

@@ -18,15 +18,14 @@ const pollIntervalMs = 20;
 export type MemberProxyOptions = {
   readonly clock: Clock;
   readonly member: Address;
-  /** Called with each client connection, paired with its connection to the member. */
   readonly onConnection: (connection: ProxiedConnection) => void;
-  /** Called for each new connection. If it returns false, the connection is reset. */
+  /** If this returns false, the new connection is reset. */
   readonly admitConnection?: () => boolean;
-  /** If undefined, clients connect without TLS, as they would to the member. */
+  /** If undefined, clients connect without TLS. */
   readonly tls: ProxyTlsOptions | undefined;
 };
 
-/** The proxy's TLS settings, in PEM format. */
+/** All values are in PEM format. */
 export type ProxyTlsOptions = {
   readonly cert: string;
   readonly key: string;
@@ -98,7 +97,6 @@ export class MemberProxy {
     for (const connection of this.#connections) connection.destroy();
   }
 
-  /** Closes or reopens the port. While it is closed, connections are refused. */
   setPortClosed(isClosed: boolean): void {
     this.#isPortClosed = isClosed;
     this.#updateListener();
@@ -127,7 +125,6 @@ export class MemberProxy {
     this.#server = server;
   }
 
-  /** Starts or stops listening to match the current state. */
   #updateListener(): void {
     if (this.#opening !== undefined) return;
     const shouldListen = !this.#isPortClosed && !this.#isMemberDown && !this.#isClosed;
@@ -145,7 +142,7 @@ export class MemberProxy {
     }
   }
 
-  /** Proxies a client connection, which may have been accepted on another port. */
+  /** The connection may have been accepted on another port. */
   accept(rawSocket: Socket): void {
     if (!this.#admitConnection()) {
       rejectConnection(rawSocket);
@@ -172,7 +169,7 @@ export class MemberProxy {
     client.resume();
   }
 
-  /** Checks whether the member is still up after it has closed a connection. */
+  /** Called after the member has closed a connection. */
   async #checkMemberUp(): Promise<boolean> {
     if (!this.#isMemberDown && !this.#isClosed) await this.syncWithMember();
     return !this.#isMemberDown;

@@ -19,7 +19,6 @@ export class ProxiedConnection implements Connection {
   /** The member's client URL. */
   readonly url: string;
   readonly ports: ConnectionPorts;
-  /** Calls `callback` when the client closes its connection. */
   readonly onClientClose = (callback: () => void): void => {
     // 'end' fires first. 'close' follows only after the member has closed its side too.
     for (const event of ['end', 'close']) this.client.once(event, callback);
@@ -49,14 +48,14 @@ export class ProxiedConnection implements Connection {
     member.on('drain', () => client.resume());
   }
 
-  /** Writes to one of the two sockets. If its buffer is full, pauses the other socket until it drains. */
+  /** If the target's buffer is full, pauses the other socket until it drains. */
   send(target: Socket, bytes: Uint8Array): void {
     if (target.destroyed || target.writableEnded || target.write(bytes)) return;
     (target === this.client ? this.member : this.client).pause();
   }
 
   /**
-   * Closes the client's side. If the client uses TLS and the member is down, resets it instead,
+   * If the client uses TLS and the member is down, resets the connection instead of closing it,
    * because a killed member would send no close_notify alert.
    */
   #endClient(isMemberUp: boolean): void {

@@ -68,7 +68,7 @@ export class EtcdRun extends Run {
     const extraFields = { connection, leases: this.leases.size, isV2: request.isV2 ?? false };
     const [entry, initialAction] = super.intercept({ ...request, parts, extraFields });
     this.#leaseLosses?.onSent(entry, this.#getOwnerId(request.source));
-    // A fault on a watch event always ends the watch, even if the fault itself cannot be injected.
+    // If a fault on a watch event fails after it has started, the watch is still ended, so record that.
     if (entry.sort === 'event')
       void initialAction?.ready?.then(() => (entry.failure ??= 'watch-ended'));
     const action =
@@ -76,7 +76,6 @@ export class EtcdRun extends Run {
     return action === undefined ? [entry] : [entry, action];
   }
 
-  /** Called after the store has applied a v3 request. */
   onApplied(
     entry: RequestEntry | undefined,
     changes: readonly KeyChange[],
@@ -157,8 +156,8 @@ export class EtcdRun extends Run {
     { leaderRequirement, source }: EtcdRequest,
   ): FaultAction | undefined {
     const action = this.#leaderOutage.decideAction(leaderRequirement, source.connection.url);
-    // When the fault was planned by a search, mark only requests that the outage affects.
-    // `getOngoingFault` marks the later requests of the outage.
+    // A planned `no-leader` fault is recorded only on requests that the outage affects, which may
+    // be later ones (see `getOngoingFault`).
     if (action === undefined && this.#hasPlannedFault) delete entry.failure;
     if (action?.error !== undefined) {
       void Promise.resolve(action.ready).then(() => this.onSettled(entry));

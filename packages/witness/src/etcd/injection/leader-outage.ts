@@ -30,7 +30,7 @@ export class LeaderOutage {
     });
   }
 
-  /** Decides what happens to a request during the outage. Returns undefined if the member can serve it normally. */
+  /** Returns undefined if the member can serve the request normally. */
   decideAction(
     requirement: LeaderRequirement | undefined,
     member: string,

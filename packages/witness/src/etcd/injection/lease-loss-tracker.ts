@@ -21,7 +21,7 @@ export class LeaseLossTracker {
    */
   readonly #sentAfterExpiry = new WeakSet<RequestEntry>();
 
-  /** Records that a request was sent. `owner` uniquely identifies the sending client. */
+  /** `owner` uniquely identifies the sending client. */
   onSent(entry: RequestEntry, owner: string): void {
     this.#owners.set(entry, owner);
     if (this.#revoked !== undefined) this.#sentAfterExpiry.add(entry);

@@ -2,12 +2,9 @@
 import { formatLeaseId } from '../requests/v3-requests.js';
 import type { StoreAdmin } from './store-admin.js';
 
-/**
- * The maximum number of leases to track. Most leases expire without the proxy noticing, so the
- * oldest are evicted.
- */
+/** Most leases expire without the proxy noticing, so the oldest are evicted beyond this limit. */
 const leasesMax = 10_000;
-/** The number of ways to format a lease ID: decimal, hex and zero-padded hex. */
+/** Decimal, hex and zero-padded hex. */
 const formatsPerLease = 3;
 
 export class LeaseTracker {
@@ -20,7 +17,6 @@ export class LeaseTracker {
     this.#storeAdmin = storeAdmin;
   }
 
-  /** The number of leases that the application holds. */
   get size(): number {
     return this.#activeIds.size;
   }
@@ -41,7 +37,6 @@ export class LeaseTracker {
     this.#activeIds.delete(id);
   }
 
-  /** Replaces each known lease ID in `key` with `{lease}`. */
   maskLeaseIds(key: string): string {
     if (this.#formattedIds.size === 0) return key;
     const maskIfLease = (digits: string): string =>
@@ -66,7 +61,6 @@ export class LeaseTracker {
   }
 }
 
-/** Adds `value` as the newest element, and evicts the oldest ones beyond `max`. */
 function addAsNewest<T>(set: Set<T>, value: T, max: number): void {
   set.delete(value);
   set.add(value);

@@ -22,7 +22,7 @@ export class RestartOutage {
     for (const listener of this.#listeners) listener();
   }
 
-  /** Registers a listener for the start of the outage. Returns a function that removes it. */
+  /** Returns a function that removes the listener. */
   onStart(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);

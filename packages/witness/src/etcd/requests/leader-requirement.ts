@@ -11,7 +11,7 @@ import type { RequestOf } from './v3-requests.js';
  */
 export type LeaderRequirement = 'hasleader' | 'read-index' | 'leader';
 
-/** Classifies a request that has no `hasleader` metadata. Returns undefined if a member can serve it locally. */
+/** For requests without `hasleader` metadata. Returns undefined if a member can serve the request locally. */
 export function getLeaderRequirement(
   name: RpcName,
   request: object,

@@ -10,10 +10,7 @@ import { canDelayFor, computeDelayMs } from '../../requests/race-delay.js';
 import type { KeyVocabulary } from '../../requests/vocabulary.js';
 import { RequestNamer } from '../../requests/vocabulary.js';
 
-/**
- * How many requests to scan when looking for a competing request. Competing requests are close
- * together, so a long run need not be scanned in full.
- */
+/** Competing requests are close together, so a long run need not be scanned in full. */
 const scannedRequestsMax = 1_000;
 
 type Candidate = {
@@ -67,10 +64,10 @@ function findAllClasses(
 /**
  * Finds `overtaken` faults. A candidate is a write or watch of a key that was read earlier. It has
  * a race if, later in the run, either:
- * - a request writes the key. If that write came first, the application might lose it.
- * - another client reads the key. If that read came first, the client might act differently.
- * Races with a write are listed first. The shortest gap comes first, since it is the most likely to
- * recur.
+ * - a request writes the key. Had that write come first, the application might have lost it.
+ * - another client reads the key. Had that read come first, the client might have acted
+ *   differently.
+ * Races with a write are listed first, and then by shortest gap, which is the most likely to recur.
  */
 function findRaceClasses({ requests: namedRequests, root }: NamedRequests): readonly FaultClass[] {
   const counts = new Map<string, number>();
@@ -239,10 +236,7 @@ type FaultRule = {
 const isKillableWrite = ({ sort, isKillable }: EtcdRequestRecord): boolean =>
   sort === 'write' && isKillable === true;
 
-/**
- * An outage can start at a read, a write or a watch. Watches are included to check that the
- * application does not miss changes made before its watch starts.
- */
+/** Watches are included to check that the application does not miss changes made before its watch starts. */
 const canStartOutage = ({ sort }: EtcdRequestRecord): boolean =>
   unaryTypes.includes(sort) || sort === 'watch';
 
@@ -272,8 +266,8 @@ const faultRules: readonly FaultRule[] = [
 ];
 
 /**
- * Returns the key by which similar requests are grouped. It ignores digits in the request name, and
- * keeps only the first path segment below `root` of each etcd key.
+ * Groups similar requests: ignores digits in the request name, and keeps only the first path
+ * segment below `root` of each etcd key.
  */
 function getGroupKey(sort: RequestType, parts: LabelParts, root: string): string {
   const firstSegment = (key: string): string => {

@@ -38,7 +38,6 @@ function getOperationKeys(operation: Operation): readonly KeyRange[] {
  */
 export type KeyChange = { readonly keys: KeyRange; readonly lease: bigint | 'kept' | 'deleted' };
 
-/** Returns the changes that a request made, according to its response. */
 export function getChanges(name: RpcName, request: object, response: object): readonly KeyChange[] {
   switch (name) {
     case 'put': {

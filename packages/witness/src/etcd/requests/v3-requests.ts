@@ -28,7 +28,6 @@ export function labelRequest(name: RpcName, request: object): RequestLabel {
 
 type Range = { readonly key: string; readonly rangeEnd: string };
 
-/** Appends a single key, or a description of the range. */
 export function appendRange(label: RequestLabel, { key, rangeEnd }: Range): RequestLabel {
   if (rangeEnd === '') return label.appendKey(key);
   if (rangeEnd === '\0') {
@@ -40,7 +39,6 @@ export function appendRange(label: RequestLabel, { key, rangeEnd }: Range): Requ
   return label.append('all from ').appendKey(key).append(' to ').appendKey(rangeEnd);
 }
 
-/** Returns the first key that sorts after all keys that start with `prefix`. */
 function prefixRangeEnd(prefix: string): string {
   const trimmed = prefix.replace(/\u00ff+$/, '');
   return trimmed.slice(0, -1) + String.fromCharCode(trimmed.charCodeAt(trimmed.length - 1) + 1);
@@ -94,7 +92,6 @@ function appendOperations(label: RequestLabel, operations: readonly Operation[])
   }
 }
 
-/** Appends the RPC's method name and the key, name or lease that the request refers to. */
 function appendOtherCall(label: RequestLabel, name: RpcName, request: object): RequestLabel {
   label.append(rpcs[name].path.split('/')[2] ?? name);
   const {
@@ -115,7 +112,7 @@ function appendOtherCall(label: RequestLabel, name: RpcName, request: object): R
   return label;
 }
 
-/** Formats a lease ID in hexadecimal, as etcdctl prints it and as it appears in lock keys. */
+/** etcdctl prints lease IDs in hexadecimal, and lock keys contain them in that form. */
 export function formatLeaseId(id: bigint): string {
   return id.toString(16);
 }

@@ -28,7 +28,7 @@ export type ForwardedRequest = {
   readonly user: User | undefined;
 };
 
-/** Returns the flags that make an API server trust the proxy's user headers. `caFile` must contain `ca`. */
+/** `caFile` must contain the CA of the `ApiServerAddress`. */
 export function frontProxyFlags(caFile: string): Readonly<Record<string, string>> {
   return {
     'requestheader-client-ca-file': caFile,
@@ -60,7 +60,7 @@ export class ApiServerClient {
     this.#frontProxyAgent = new Agent({ ...agentOptions, ...front });
   }
 
-  /** Sends a request, and resolves once the response headers have arrived. */
+  /** Resolves once the response headers have arrived. */
   async send(
     forwarded: ForwardedRequest,
     body: Buffer,

@@ -36,10 +36,7 @@ export class Exchange {
   readonly #context: ExchangeContext;
   /** Aborted when the client stops waiting for the response. */
   readonly #clientGone = new AbortController();
-  /**
-   * Whether a simulated restart aborts this request. True for the operator's requests, and false
-   * for the test's.
-   */
+  /** True for the operator's requests, and false for the test's. */
   abortsOnRestart = false;
 
   constructor(forwarded: ForwardedRequest, response: ServerResponse, context: ExchangeContext) {
@@ -49,10 +46,7 @@ export class Exchange {
     response.once('close', () => this.#clientGone.abort());
   }
 
-  /**
-   * Forwards the request. Never rejects: if the server or the client disconnects, the other side is
-   * disconnected too.
-   */
+  /** Never rejects: if the server or the client disconnects, the other side is disconnected too. */
   async forward(request: IncomingMessage): Promise<void> {
     const { method, target } = this.#request;
     try {
@@ -73,7 +67,7 @@ export class Exchange {
     }
   }
 
-  /** Aborts the response stream. With HTTP/1.1, this closes the connection. */
+  /** With HTTP/1.1, this closes the connection. */
   abort(): void {
     this.#response.destroy(Object.assign(new Error('aborted'), { code: 'ECONNRESET' }));
   }
@@ -193,13 +187,12 @@ export class Exchange {
 }
 
 /**
- * Whether the error comes from a socket or stream. Such errors have a code. Node's invalid-argument
- * errors have one too, so `TypeError` and `RangeError` are excluded.
+ * Socket and stream errors have a code. Node's invalid-argument errors have one too, so `TypeError`
+ * and `RangeError` are excluded.
  */
 function isConnectionError(error: unknown): boolean {
   const isMisuse = error instanceof TypeError || error instanceof RangeError;
   return !isMisuse && systemErrorCode(error) !== undefined;
 }
 
-/** A range that matches no object. */
 const emptyKeyRange = { from: '', to: '' };

@@ -11,7 +11,6 @@ const hopByHopHeaderPattern =
 const singleValueHeaderPattern =
   /^(access-control-(allow-credentials|max-age|request-method)|age|(proxy-)?authorization|content-(encoding|language|length|location|md5|range|type)|date|dnt|etag|expires|from|host|if-.+|last-modified|location|max-forwards|range|referer|retry-after|tk|upgrade-insecure-requests|user-agent|x-content-type-options)$/;
 
-/** Returns the headers to forward, which are all except the hop-by-hop headers. */
 export function getEndToEndHeaders({
   rawHeaders,
 }: {
@@ -28,7 +27,7 @@ export function getEndToEndHeaders({
   return Object.fromEntries(headers);
 }
 
-/** Returns the first value of a header. An API server does the same when a single-value header is repeated. */
+/** An API server also uses the first value if a single-value header is repeated. */
 export function getFirstHeader(headers: Headers, name: string): string | undefined {
   return [headers[name] ?? []].flat()[0];
 }

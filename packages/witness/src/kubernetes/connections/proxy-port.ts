@@ -74,7 +74,7 @@ export class ProxyPort {
     return `https://${this.#options.host}:${this.#options.port}`;
   }
 
-  /** Starts listening. This also ends a simulated restart early. */
+  /** Also ends a simulated restart early. */
   async listen(): Promise<void> {
     this.#restartTimer?.cancel();
     const { host, port } = this.#options;
@@ -179,7 +179,10 @@ export class ProxyPort {
   }
 }
 
-/** Returns the user in the client certificate, or `unknown` if the CA did not sign it or it names no user. */
+/**
+ * Returns `unknown` if the CA did not sign the client certificate or it names no user, and
+ * undefined if there is no certificate.
+ */
 function getCertificateUser(socket: TLSSocket): User | 'unknown' | undefined {
   const { subject } = socket.getPeerCertificate() as {
     subject?: { CN?: string; O?: string | string[] };
@@ -202,10 +205,7 @@ function getCredentials({ headers }: ForwardedRequest): string | undefined {
   return getFirstHeader(headers, 'authorization') ?? findProtocolToken(headers);
 }
 
-/**
- * Returns the request's user name, which is used only to tell callers apart. The token is therefore
- * not verified here; the API server does that.
- */
+/** The name is used only to tell callers apart, so the token is not verified here. The API server does that. */
 function getUserName(forwarded: ForwardedRequest): string | undefined {
   const [, claims = ''] = getCredentials(forwarded)?.split('.') ?? [];
   const account = tryRead(

@@ -28,7 +28,7 @@ export const unauthorizedStatus: Status = {
   message: 'Unauthorized',
 };
 
-/** Sends a Status response. Clients accept it as JSON, whichever content type they requested. */
+/** Clients accept a JSON Status, whichever content type they requested. */
 export function sendStatus(response: ServerResponse, status: Status): void {
   const { code, details } = status;
   const retryHeader = details && { 'retry-after': String(details.retryAfterSeconds) };
@@ -36,12 +36,11 @@ export function sendStatus(response: ServerResponse, status: Status): void {
   response.end(`${JSON.stringify(toStatusObject(status))}\n`);
 }
 
-/** Like `sendStatus`, but marks the message as an injected fault. */
 export function sendInjectedStatus(response: ServerResponse, status: Status): void {
   sendStatus(response, { ...status, message: markAsInjected(status.message) });
 }
 
-/** Returns the 410 status for a watch that starts at a resource version before `oldest`. */
+/** For a watch that starts at a resource version before `oldest`. */
 export function createExpiredStatus({ query }: ApiRequest, oldest: bigint): Status {
   const message = `too old resource version: ${query.get('resourceVersion') ?? ''} (${oldest})`;
   return { message, reason: 'Expired', code: 410 };
@@ -87,7 +86,6 @@ function toStatusObject(status: Status): object {
   return { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', ...status };
 }
 
-/** Summarizes a response in a few words. */
 export function summarizeResponse({ verb }: ApiRequest, code: number): string {
   if (code === 409 && verb === 'create') return '409 Already Exists';
   if (code >= 300) return `${code} ${STATUS_CODES[code] ?? ''}`.trim();

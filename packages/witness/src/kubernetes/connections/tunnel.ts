@@ -6,7 +6,6 @@ import { pipeline } from 'node:stream';
 import type { ApiServerClient, ForwardedRequest } from './api-server-client.js';
 import { getEndToEndHeaders } from './headers.js';
 
-/** A request to switch protocols. */
 export type Upgrade = {
   readonly request: IncomingMessage;
   /** Data that the client sent after the request headers. */
@@ -15,7 +14,7 @@ export type Upgrade = {
   readonly response: ServerResponse;
 };
 
-/** Wraps an upgrade request, whose socket Node's HTTP server no longer manages. */
+/** Node's HTTP server no longer manages the socket of an upgrade request. */
 export function createUpgrade(request: IncomingMessage, head: Buffer): Upgrade {
   const { socket } = request;
   const response = new ServerResponse(request);

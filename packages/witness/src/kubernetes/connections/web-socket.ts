@@ -30,10 +30,7 @@ const socketOptions = { perMessageDeflate: false, maxPayload: 0 };
 /** A generous limit, since the client of a watch has nothing to send. */
 const clientMessageBytesMax = 64 * 1024 * 1024;
 
-/**
- * Whether the request is a well-formed WebSocket handshake for a watch. A malformed one is tunneled
- * instead, so that the API server rejects it with its own error.
- */
+/** A malformed handshake is tunneled instead, so that the API server rejects it with its own error. */
 export function isWebSocketWatch(request: IncomingMessage, forwarded: ForwardedRequest): boolean {
   const { method, target, headers } = forwarded;
   const apiRequest = parseRequest(method, target);
@@ -186,10 +183,7 @@ function accept({ request, head }: Upgrade, protocol: string | undefined): WebSo
   return client;
 }
 
-/**
- * Creates an error with the code ECONNRESET, so that it is treated as a lost connection and not as
- * a bug in the proxy.
- */
+/** The code ECONNRESET makes this count as a lost connection, and not as a bug in the proxy. */
 function createConnectionError(cause?: unknown): Error {
   const error = new Error('the WebSocket connection to the API server failed', { cause });
   return Object.assign(error, { code: 'ECONNRESET' });

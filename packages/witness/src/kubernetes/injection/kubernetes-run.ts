@@ -23,10 +23,7 @@ import type { Pause } from './test-pauser.js';
 import { SenderDetector } from './sender-detector.js';
 import type { InspectTest, RequestOrigin } from './sender-detector.js';
 
-/**
- * How often to scan for the operator's listening ports. One scan is not enough, because the
- * operator opens its ports one by one during startup.
- */
+/** One scan is not enough, because the operator opens its ports one by one during startup. */
 const portScanIntervalMs = 250;
 const cliToolPattern = /(^|\/)(kubectl|curl)$/;
 
@@ -38,7 +35,6 @@ export type KubernetesRunOptions = RunOptions & {
   readonly pause?: Pause | undefined;
 };
 
-/** An API request, with the context needed to inject a fault into it. */
 export type ApiCall = RequestSource & {
   readonly apiRequest: ApiRequest;
   readonly user: string | undefined;
@@ -177,7 +173,6 @@ export class KubernetesRun extends Run {
     this.#staleUntil.set(resource, pendingResponse.then(delay, delay));
   }
 
-  /** Resolves when the resource's watch events may be forwarded. */
   async waitUntilFresh(resource: string): Promise<void> {
     await this.#staleUntil.get(resource);
   }
@@ -187,10 +182,7 @@ export class KubernetesRun extends Run {
     if (/^\d+$/.test(resourceVersion)) this.#oldestVersions.set(resource, BigInt(resourceVersion));
   }
 
-  /**
-   * Returns the oldest available resource version if the watch starts from an older, expired one.
-   * Otherwise returns undefined.
-   */
+  /** Returns undefined unless the watch starts from an expired resource version. */
   findOldestVersionIfExpired({ resource, query }: ApiRequest): bigint | undefined {
     const startVersion = query.get('resourceVersion') ?? '';
     if (!/^[1-9]\d*$/.test(startVersion) || query.get('sendInitialEvents') === 'true')
@@ -277,10 +269,7 @@ export class KubernetesRun extends Run {
     return { name: nameParts.filter(Boolean).join(' '), program, agent, isTest };
   }
 
-  /**
-   * Returns the client, with a letter as its ID. Letters are assigned per caller and not per
-   * connection, because an HTTP/1.1 client has many connections.
-   */
+  /** Letters are assigned per caller and not per connection, because an HTTP/1.1 client has many connections. */
   #identifyClient({ connection, isDirect }: ApiCall, { caller, sender }: RequestInfo): Client {
     const name = sender === 'test' ? 'the test' : caller.name;
     const letter = this.#letters.get(name) ?? indexToLetters(this.#letters.size);

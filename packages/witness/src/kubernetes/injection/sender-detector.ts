@@ -27,15 +27,14 @@ const pollCountMin = 3;
 /** One in this many polls is still inspected, in case the operator has started to read the same object. */
 const pollsPerInspection = 8;
 /**
- * The maximum number of stack inspections per request. One may not be enough, because the test may
- * be waiting for another request that is about to finish.
+ * One stack inspection per request may not be enough, because the test may be waiting for another
+ * request that is about to finish.
  */
 const inspectionsMax = 5;
 const inspectionIntervalMs = 20;
 
 const clientGoFramePattern = /client-go\/rest\.\(\*Request\)\./;
 const httpFramePattern = /^net\/http\.\(\*Client\)\.do$/;
-/** Maps the prefix of a client method's name to its API verb. */
 const verbsByMethodPrefix: readonly (readonly [RegExp, Verb])[] = [
   [/^get/i, 'get'],
   [/^list/i, 'list'],
@@ -54,7 +53,6 @@ export class SenderDetector {
    * operator has sent the same request.
    */
   readonly #pollCounts = new Map<string, number>();
-  /** The number of requests received for each verb. */
   readonly #requestCounts = new Map<Verb, number>();
   /** The test's requests that are waiting for a pause to end. */
   readonly #held = new Set<{ readonly verb: Verb }>();

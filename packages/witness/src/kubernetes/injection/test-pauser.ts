@@ -16,14 +16,11 @@ export type Pause = {
 };
 
 /**
- * Every test's cleanup is delayed until the operator has been idle for this many milliseconds. This
- * makes the final objects of different runs comparable.
+ * Unless the test has already been paused, its cleanup waits until the operator has been idle for
+ * this long. This makes the final objects of different runs comparable.
  */
 export const settledMs = 300;
-/**
- * The maximum time that a pause may last beyond `quietMs`. A limit is needed because some operators
- * are never idle, and some never resume a watch.
- */
+/** How long a pause may last beyond `quietMs`. Some operators are never idle, and some never resume a watch. */
 const extraWaitMs = { short: 1_500, long: 6_000 };
 const pollMs = 25;
 

@@ -83,7 +83,7 @@ export function labelRequest({
   return namespace === undefined ? label : label.append(' in ').appendKey(namespace);
 }
 
-/** Appends the object's name and namespace. As is customary, the `default` namespace is omitted. */
+/** As is customary, the `default` namespace is omitted. */
 export function appendObject(
   label: RequestLabel,
   name: string,
@@ -95,7 +95,6 @@ export function appendObject(
     : label.append(' in ').appendKey(namespace);
 }
 
-/** Returns the objects that a request refers to, as key ranges. */
 export function getObjectKeys({
   resource,
   namespace,
@@ -108,8 +107,8 @@ export function getObjectKeys({
 }
 
 /**
- * Derives the singular from English plural rules. API discovery is not used, because it lags behind
- * for a new kind, and request names must be the same in every run.
+ * Uses English plural rules instead of API discovery, which lags behind for a new kind. Request
+ * names must be the same in every run.
  */
 function singularize(plural: string): string {
   if (plural === 'endpoints') return plural;

@@ -11,7 +11,7 @@ export type Caller = {
   readonly isTest: boolean;
 };
 
-/** The program name used if the operating system does not reveal which process owns a connection. */
+/** Used if the operating system does not reveal which process owns a connection. */
 export const unknownProgram = 'a program';
 
 export type Phase = 'set-up' | 'body' | 'clean-up';
@@ -45,15 +45,12 @@ export function mayBeTest({ isTest, program }: Caller): boolean {
   return isTest || program === unknownProgram;
 }
 
-/** Whether the resource is a CRD or webhook configuration, which envtest installs and removes. */
+/** envtest installs and removes CRDs and webhook configurations. */
 export function isEnvtestResource({ resource }: Pick<RequestInfo, 'resource'>): boolean {
   return /^(customresourcedefinitions\.|\w+webhookconfigurations\.)/.test(resource);
 }
 
-/**
- * Whether the resource is an Event or a Lease. Operators write these in the background with
- * separate clients, independently of reconciliation.
- */
+/** Operators write Events and Leases in the background with separate clients, independently of reconciliation. */
 export function isBackgroundResource({ resource }: Pick<RequestInfo, 'resource'>): boolean {
   return ['events', 'events.events.k8s.io', 'leases.coordination.k8s.io'].includes(resource);
 }

@@ -2,16 +2,13 @@
 import { isBackgroundResource, mayBeTest } from './request-record.js';
 import type { Caller, RequestInfo, KubernetesRequestRecord } from './request-record.js';
 
-/** The callers of a run by role. The arrays hold caller names. */
+/** The arrays hold caller names. */
 export type Roles = {
   readonly operators: readonly string[];
   /** The operator's callers that the test uses too, as when both use envtest's single client configuration. */
   readonly shared: readonly string[];
   readonly others: readonly string[];
-  /**
-   * Whether a caller belongs to the operator. Also works for callers that no run has recorded, such
-   * as one with a random user name.
-   */
+  /** Also works for callers that no run has recorded, such as one with a random user name. */
   readonly isOperator: (caller: Caller) => boolean;
   /**
    * Whether the operator runs in the test's process. If so, any request from that process that the
@@ -80,20 +77,14 @@ export function inferRoles(
   };
 }
 
-/**
- * Whether the test sent the request. An operator reads from its cache, so a `get` through a shared
- * client is attributed to the test.
- */
+/** An operator reads from its cache, so a `get` through a shared client is attributed to the test. */
 export function isTestRequest(roles: Roles, { caller, verb, sender }: RequestInfo): boolean {
   const { isOperator, shared, isInTest = false } = roles;
   if (sender !== undefined) return sender === 'test' || !(isInTest || isOperator(caller));
   return !isOperator(caller) || (verb === 'get' && shared.includes(caller.name));
 }
 
-/**
- * Whether the request watches all objects of a kind, as an informer does. kubectl is excluded,
- * because `kubectl wait` also opens watches.
- */
+/** An informer watches all objects of a kind. kubectl is excluded, because `kubectl wait` also opens watches. */
 function isInformerWatch({
   sort,
   isOfOne: isSingleObject,

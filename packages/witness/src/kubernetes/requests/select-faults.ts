@@ -30,7 +30,7 @@ type FaultRule = {
   readonly groupsByType?: boolean;
 };
 
-/** Selects faults based on the requests of the baseline runs. */
+/** `runs` holds the requests of the baseline runs. */
 export function selectFaults(
   runs: readonly (readonly KubernetesRequestRecord[])[],
   vocabulary: KeyVocabulary,
@@ -79,8 +79,8 @@ export function selectFaults(
 }
 
 /**
- * Returns the time at which the test's cleanup started. If no phases were recorded, assumes that
- * the cleanup is the trailing run of deletes sent through a shared client.
+ * If no phases were recorded, assumes that the cleanup consists of the final deletes sent through a
+ * shared client.
  */
 function findCleanupStart(
   run: readonly KubernetesRequestRecord[],
@@ -177,9 +177,8 @@ function createFaultRules(
 }
 
 /**
- * Groups the requests by class, and creates a fault for each. `boundaries` targets the first and
- * last request of a class. The last one matters because no later reconciliation can repair its
- * effects.
+ * Creates one fault per request, grouped by request class. `boundaries` targets the first and last
+ * request of a class. The last one matters because no later reconciliation can repair its effects.
  */
 function groupFaults(
   { kind, appliesTo, groupsByType = false }: FaultRule,

@@ -31,10 +31,7 @@ export function findFaultEnd(requests: readonly KubernetesRequestRecord[]): numb
   return endedAt + (fault === 'stale-cache' ? staleMs : fault === 'throttled' ? retryAfterMs : 0);
 }
 
-/**
- * Returns when the operator's last watch ended. Returns Infinity if a watch is still open, or if
- * there never was one.
- */
+/** Returns Infinity if one of the operator's watches is still open, or if there never was one. */
 export function findWatchesEnd(requests: readonly KubernetesRequestRecord[]): number {
   const watches = requests.filter(
     ({ sort, isOfOne: isSingleObject }) => sort === 'watch' && !isSingleObject,

@@ -30,8 +30,8 @@ export async function rewriteBlockedWildcards(settings: Settings): Promise<Setti
 }
 
 /**
- * Converts an etcd's client URLs to the addresses on which the fault proxy listens instead. Throws
- * an error with the reason if the proxy cannot serve them.
+ * Returns the addresses on which the fault proxy listens in place of an etcd with these client
+ * URLs. Throws if the proxy cannot serve them.
  */
 export function toProxyAddresses(urls: string): readonly ListenAddress[] {
   const addresses = urls.split(',').flatMap((text) => {

@@ -30,8 +30,8 @@ export function fifoPath(dir: string, pid: number | '$$'): string {
 }
 
 /**
- * Writes the shim and its client script. The shim runs `server` directly if it cannot reach Corral.
- * All paths are absolute, because a test suite may pass an empty environment.
+ * The shim runs `server` directly if it cannot reach Corral. The scripts use absolute paths,
+ * because a test suite may pass an empty environment.
  */
 export function writeScripts(
   dir: string,
@@ -53,7 +53,6 @@ exec ${toCommandLine(server)} "$@"
   writeFileSync(join(dir, 'etcd'), script, { mode: 0o700 });
 }
 
-/** Renders the response as shell code for the shim to evaluate. */
 export function renderResponse({ command, unset, notes }: ShimResponse): string {
   return [
     ...notes.map((note) => `printf '%s\\n' ${shellQuote(`corral: ${note}`)} >&2\n`),

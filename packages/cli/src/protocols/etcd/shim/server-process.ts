@@ -44,7 +44,7 @@ export class ServerProcess {
     this.exited = new Promise((resolve) => fifo.once('close', () => resolve()));
   }
 
-  /** Returns true once the server accepts connections on 127.0.0.1 at `port`, or false if it exits first. */
+  /** Returns false if the server exits first. */
   async waitUntilListening(port: number): Promise<boolean> {
     while (!this.#fifo.destroyed) {
       const socket = connect(port, '127.0.0.1');
@@ -70,10 +70,7 @@ export class ServerProcess {
     timer.cancel();
   }
 
-  /**
-   * Checks that the PID still refers to this server. It may have been reused, or belong to another
-   * PID namespace.
-   */
+  /** The PID may have been reused, or belong to another PID namespace. */
   #ownsPid(): boolean {
     if (this.#fifo.destroyed) return false;
     if (!existsSync('/proc/self/fd')) return true;
@@ -81,10 +78,7 @@ export class ServerProcess {
   }
 }
 
-/**
- * Returns true if the FIFO has a writer. A FIFO that is opened without one never signals EOF, so
- * waiting for EOF would hang.
- */
+/** A FIFO that is opened without a writer never signals EOF, so waiting for EOF would hang. */
 function hasWriter(fd: number): boolean {
   try {
     return readSync(fd, Buffer.alloc(1)) > 0;

@@ -92,7 +92,7 @@ export class EtcdShim {
     return { ...environment, PATH: `${this.#dir}${delimiter}${PATH}`, CORRAL_ETCD_SHIM };
   }
 
-  /** Kills any servers that the test suite left running, and resolves when their ports are free. */
+  /** Resolves when the ports of the killed servers are free. */
   async stopServers(): Promise<void> {
     await this.#queue;
     await Promise.all([...this.#processes].map((server) => server.kill()));

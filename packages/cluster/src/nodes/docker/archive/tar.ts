@@ -23,7 +23,6 @@ export async function createTar(files: readonly ArchiveFile[]): Promise<Buffer> 
   return Buffer.concat(chunks);
 }
 
-/** Returns the contents of an archive that holds a single file. */
 export async function readSingleFile(archive: NodeJS.ReadableStream): Promise<string> {
   const chunks: Buffer[] = [];
   for await (const entry of archive.pipe(extract())) {
@@ -40,7 +39,7 @@ const blockSize = 512;
  */
 const [paxHeaderType, longNameType, longLinkType] = ['x', 'L', 'K'];
 
-/** Yields `entries` followed by tar's end-of-archive marker. The entries may come from several archives. */
+/** Appends tar's end-of-archive marker. The entries may come from several archives. */
 export async function* terminateArchive(
   entries: AsyncIterable<Buffer>,
 ): AsyncGenerator<Buffer, void> {
@@ -134,7 +133,7 @@ function parsePath(header: Buffer): string {
   return prefix === '' ? name : `${prefix}/${name}`;
 }
 
-/** Parses the size field. It is octal, or binary if the first bit is set (a GNU extension for large sizes). */
+/** The size field is octal, or binary if its first bit is set (a GNU extension for large sizes). */
 function parseSize(header: Buffer): number {
   const field = header.subarray(124, 136);
   if (((field[0] ?? 0) & 0x80) !== 0) return field.readUIntBE(6, 6);

@@ -15,7 +15,6 @@ import type { ClusterKey } from '../engine/labels.js';
 import { removeContainer } from '../engine/removal.js';
 import { terminateArchive, readSingleFile, pickEntries, createTar } from '../archive/tar.js';
 
-/** Identifies a node's container on a Docker daemon. */
 export type ContainerRef = {
   readonly engine: Engine;
   readonly key: ClusterKey;
@@ -30,7 +29,7 @@ const remedies = ['corral image ls', 'corral image build node'] as const;
 const newContainerName = (name: string): string => `${name}-next`;
 const oldContainerName = (name: string): string => `${name}-former`;
 
-/** Checks that `image` exists and is a node image. Throws ClusterError E_IMAGE_MISSING or E_CONFIG. */
+/** Throws ClusterError E_IMAGE_MISSING or E_CONFIG. */
 export async function requireNodeImage({ docker }: Engine, image: string): Promise<void> {
   const imageInfo = await docker
     .getImage(image)
@@ -109,10 +108,7 @@ export async function recoverImageChange({ engine, key, node, name }: ContainerR
   }
 }
 
-/**
- * Whether the old container was started after the new one was created. If so, the new one lacks the
- * latest writes.
- */
+/** If the old container was started after the new one was created, the new one lacks the latest writes. */
 async function hasRunSince(docker: Docker, oldId: string, newId: string): Promise<boolean> {
   const [{ State: state }, { Created: createdAt }] = await Promise.all([
     docker.getContainer(oldId).inspect(),
@@ -207,8 +203,8 @@ async function deletePaths(container: Docker.Container, paths: readonly string[]
 }
 
 /**
- * Extracts `entries` into the container. If reading `entries` fails, the request is aborted
- * explicitly, because dockerode does not notice a failed body stream.
+ * If reading `entries` fails, the request is aborted explicitly, because dockerode does not notice
+ * a failed body stream.
  */
 async function uploadEntries(
   container: Docker.Container,

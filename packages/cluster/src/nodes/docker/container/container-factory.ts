@@ -30,8 +30,8 @@ export class NodeContainerFactory {
   }
 
   /**
-   * Creates the node's container. `existing` is removed first, so it must never have run and must
-   * hold no data. `image` defaults to the image that the node is pinned to.
+   * `existing` is removed first, so it must never have run and must hold no data. `image` defaults
+   * to the image that the node is pinned to.
    */
   async recreate(existing: Docker.ContainerInspectInfo | undefined, image?: string): Promise<void> {
     const { engine, pinnedImage } = this.#options;
@@ -40,7 +40,7 @@ export class NodeContainerFactory {
     await this.create(this.name, selectedImage);
   }
 
-  /** Creates a container from `pinnedImage`. The default is the node image of this Corral build. */
+  /** Without `pinnedImage`, uses the node image of this Corral build. */
   async create(name: string, pinnedImage: string | undefined): Promise<Docker.Container> {
     const { engine, key, ensureNetwork, node, plan, clusterDir } = this.#options;
     const configFiles = await this.#configFiles();
@@ -66,10 +66,7 @@ export class NodeContainerFactory {
     });
   }
 
-  /**
-   * Copies the current configuration files into the container. The cloud-config is applied at each
-   * boot, and may have changed since the last one.
-   */
+  /** The cloud-config is applied at each boot, and may have changed since the last one. */
   async updateConfigFiles(container: Docker.Container): Promise<void> {
     const { node } = this.#options;
     const dropIn = {

@@ -6,7 +6,6 @@ import type Docker from 'dockerode';
 import { createTar } from '../archive/tar.js';
 import type { ArchiveFile } from '../archive/tar.js';
 
-/** The mount points of the two directories inside the container. */
 const mountPoints = { dev: '/usr/lib/corral/dev', initialFiles: '/usr/lib/corral/given' };
 
 export class MountedDirs {
@@ -28,8 +27,8 @@ export class MountedDirs {
   }
 
   /**
-   * Creates the directories. Docker refuses to start a container if its mount sources are missing,
-   * for example because the cluster's directory was lost.
+   * Docker refuses to start a container if its mount sources are missing, for example because the
+   * cluster's directory was lost.
    */
   create(): void {
     for (const path of [this.dev, this.#initialFilesDir]) {

@@ -132,12 +132,12 @@ function nodeMounts(spec: NodeContainerSpec): Docker.MountConfig {
   ];
 }
 
-/** Formats a 32-digit machine ID as a UUID, which is the form in which systemd reads it. (machine-id(5)) */
+/** systemd reads the machine ID in this form. See machine-id(5). */
 function toUuid(machineId: string): string {
   return machineId.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
 }
 
-/** Maps a container's state to a node state. Exit code 137 means SIGKILL, whoever sent it. */
+/** Exit code 137 means SIGKILL, whoever sent it. */
 export function toNodeState(state: Docker.ContainerInspectInfo['State']): NodeState {
   if (state.Paused) return 'paused';
   if (state.Running && !state.Restarting) return 'running';

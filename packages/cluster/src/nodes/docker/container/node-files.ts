@@ -18,7 +18,6 @@ export type NodeFilesOptions = {
   readonly node: NodePlan;
   /** The command that starts etcd, if the node does not run Corral's builtin store. */
   readonly command?: readonly string[];
-  /** A command that runs before the store starts. */
   readonly preStartCommand?: string;
   /** The certificate of the cluster's CA (PEM). */
   readonly caCert: string;
@@ -130,7 +129,7 @@ function nodeVariables(node: NodePlan): Readonly<Record<string, string>> {
   };
 }
 
-/** Formats the variables as the default environment of all units. (systemd-system.conf(5), DefaultEnvironment=) */
+/** See DefaultEnvironment= in systemd-system.conf(5). */
 function systemdManagerConfig(environment: Readonly<Record<string, string>>): string {
   const assignments = Object.entries(environment).map(([name, value]) =>
     quoteUnitFileWord(`${name}=${value}`),

@@ -22,7 +22,6 @@ export type DockerNodeOptions = {
   readonly isNew: () => boolean;
   /** Called after the node has started. A restart clears the node's link rules, so they must be reapplied. */
   readonly onStarted: (node: NodePlan) => Promise<void>;
-  /** Called after a paused node has resumed. */
   readonly onResumed: (node: NodePlan) => Promise<void>;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -18,8 +18,8 @@ import { removeNetwork } from './network.js';
 import { removeContainer, removeVolume } from './removal.js';
 
 /**
- * Returns the plans of the clusters in `home` that have a network and at least one node on the
- * engine. If a plan cannot be read, returns only the cluster's name.
+ * Covers the clusters in `home` that have a network and at least one node on the engine. If a plan
+ * cannot be read, returns only the cluster's name.
  */
 export async function recoverPlans(
   { docker }: Engine,
@@ -63,7 +63,7 @@ export async function listClusterNames(
   };
 }
 
-/** Whether at least one of the cluster's nodes is running, paused or restarting, regardless of who started it. */
+/** Also counts nodes that are paused or restarting. */
 export async function hasRunningNode(engine: Engine, key: ClusterKey): Promise<boolean> {
   const nodes = await listNodes(engine, key);
   return nodes.some(({ State: state }) => ['running', 'paused', 'restarting'].includes(state));
@@ -121,9 +121,8 @@ async function listAll(
 }
 
 /**
- * Removes all Docker resources of a cluster, and repeats until none is left. A resource can still
- * appear afterwards if a process died while Docker was creating it. Throws ClusterError E_FAILED if
- * some remain.
+ * Repeats until no resource is left, because one can appear late if a process died while Docker was
+ * creating it. Throws ClusterError E_FAILED if some remain.
  */
 export async function destroyCluster(
   engine: Engine,

@@ -27,7 +27,6 @@ export type EngineEventHandlers = NodeEventHandlers & {
  */
 const shutdownExitCodes = ['133', '0'];
 
-/** Calls `handlers` with the name of each node that starts or exits, until the watcher is closed. */
 export function watchContainerEvents(
   { docker }: Engine,
   key: ClusterKey,
@@ -68,7 +67,7 @@ export function watchContainerEvents(
   };
 }
 
-/** Dispatches the events in `stream` until it ends. A chunk may hold several lines or part of one. */
+/** A chunk may hold several lines or part of one. */
 export async function readEvents(
   stream: AsyncIterable<unknown>,
   { onStart, onExit, onShutdown }: NodeEventHandlers,

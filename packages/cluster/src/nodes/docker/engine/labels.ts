@@ -18,7 +18,6 @@ export const nodeLabel = 'io.corral.node';
 export const pinnedImageLabel = 'io.corral.node-image';
 const planLabel = 'io.corral.plan';
 const nodePlanLabel = 'io.corral.node-plan';
-/** The certificate of the cluster's CA. */
 export const caCertLabel = 'io.corral.ca';
 /**
  * Marks a node that reports the result of its boot on stdout. The label is inherited from the
@@ -26,7 +25,6 @@ export const caCertLabel = 'io.corral.ca';
  */
 export const reportsBootLabel = 'io.corral.tells-boot';
 
-/** Identifies a cluster by its Corral home directory and its name. */
 export type ClusterKey = { readonly home: string; readonly name: string };
 
 export function toClusterKey({ dir, name }: Pick<ClusterState, 'dir' | 'name'>): ClusterKey {
@@ -40,8 +38,8 @@ export function clusterLabels({ home, name }: ClusterKey): Labels {
 }
 
 /**
- * Returns the labels of the cluster's network, which store the cluster plan without its nodes. Each
- * node's plan is stored in that node's labels.
+ * The network's labels store the cluster plan without its nodes. Each node's plan is stored in that
+ * node's labels.
  */
 export function networkLabels(key: ClusterKey, plan: ClusterPlan): Labels {
   return { ...clusterLabels(key), [planLabel]: JSON.stringify({ ...plan, nodes: [] }) };
@@ -55,17 +53,15 @@ export function nodeLabels(key: ClusterKey, node: NodePlan): Labels {
   };
 }
 
-/** Returns the filter that matches all Docker resources of a cluster. */
 export function clusterFilter(key: ClusterKey): { readonly label: string[] } {
   return { label: Object.entries(clusterLabels(key)).map(([name, value]) => `${name}=${value}`) };
 }
 
-/** Returns the filter that matches the Docker resources of all clusters in `home`. */
 export function homeFilter(home: string): { readonly label: string[] } {
   return { label: [clusterLabel, `${homeLabel}=${home}`] };
 }
 
-/** Rebuilds the cluster's plan from the labels of its network and its nodes. Throws ClusterError E_CONFIG. */
+/** Throws ClusterError E_CONFIG. */
 export function planFromLabels(network: Labels, nodes: readonly Labels[]): ClusterPlan {
   try {
     const plan = JSON.parse(network[planLabel] ?? '') as ClusterPlan;
@@ -86,9 +82,8 @@ export function planFromLabels(network: Labels, nodes: readonly Labels[]): Clust
 }
 
 /**
- * Returns the name of one of a cluster's Docker resources. The name includes a hash of the Corral
- * home directory, because clusters in different homes (of other users or of tests) may share a
- * name.
+ * The name includes a hash of the Corral home directory, because clusters in different homes (of
+ * other users or of tests) may share a name.
  */
 export function resourceName({ home, name }: ClusterKey, suffix: string | undefined): string {
   const homeHash = createHash('sha256').update(home).digest('hex').slice(0, 6);

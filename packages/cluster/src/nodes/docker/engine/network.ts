@@ -9,7 +9,7 @@ import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
 import { clusterFilter, resourceName, networkLabels } from './labels.js';
 import type { ClusterKey } from './labels.js';
 
-/** Creates the cluster's network if it does not exist. Throws ClusterError E_FAILED. */
+/** Throws ClusterError E_FAILED. */
 export async function ensureNetwork(
   engine: Engine,
   key: ClusterKey,
@@ -47,7 +47,7 @@ export async function ensureNetwork(
   }
 }
 
-/** Disconnects the remaining containers and removes the network. Does nothing if the network does not exist. */
+/** Does nothing if the network does not exist. */
 export async function removeNetwork({ docker }: Engine, name: string): Promise<void> {
   const network = docker.getNetwork(name);
   try {

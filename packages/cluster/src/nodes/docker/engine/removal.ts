@@ -3,10 +3,7 @@ import { engineErrorMessage, engineStatusCode } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError, systemErrorCode } from '@corral/kit';
 
-/**
- * Converts a Docker error to a ClusterError with a suitable error code. `action` is a participle
- * such as "started", as in "n1 cannot be started".
- */
+/** `action` is a participle such as "started", as in "n1 cannot be started". */
 export function toNodeError(node: string, action: string, error: unknown): ClusterError {
   const message = engineErrorMessage(error);
   const description = `${node} cannot be ${action}: ${message}`;
@@ -43,7 +40,7 @@ function isConnectionError(code: string | undefined): boolean {
   return ['ECONNREFUSED', 'ECONNRESET', 'ENOENT', 'EPIPE'].includes(code ?? '');
 }
 
-/** Force-removes a container. Does nothing if it does not exist. */
+/** Does nothing if the container does not exist. */
 export async function removeContainer({ docker }: Engine, name: string): Promise<void> {
   await docker
     .getContainer(name)

@@ -17,10 +17,7 @@ export type BootReport = {
   close(): void;
 };
 
-/**
- * Attaches to the container's output to read its boot report. Start the container only after this
- * resolves, because the report is printed only once.
- */
+/** Start the container only after this resolves, because the report is printed only once. */
 export async function attachBootReport(
   { docker }: Engine,
   container: Docker.Container,

@@ -52,7 +52,6 @@ export async function execInContainer(
   }
 }
 
-/** Returns a stream that buffers a program's output, up to `bytesMax`. */
 export function collectOutput(bytesMax = outputBytesMax): {
   readonly stream: PassThrough;
   text(): string;

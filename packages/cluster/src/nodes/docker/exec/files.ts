@@ -130,10 +130,7 @@ export class DockerFiles implements FileAccess {
     }
   }
 
-  /**
-   * Extracts an archive through Docker's archive API. That API preserves file owners, so the
-   * entries are changed to root first.
-   */
+  /** Docker's archive API preserves file owners, so the entries are changed to root first. */
   async #unpackViaArchiveApi(dir: string, archive: Readable): Promise<void> {
     const container = await this.#options.container();
     try {

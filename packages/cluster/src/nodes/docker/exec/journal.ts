@@ -41,7 +41,7 @@ const jsonFlags = [
  * lines match.
  */
 const initialSearchLines = 1_000;
-/** The maximum number of unread lines. At this limit, backpressure pauses journalctl. */
+/** At this many unread lines, backpressure pauses journalctl. */
 const bufferedLinesMax = 10_000;
 /**
  * Runs journalctl, and kills it when stdin closes. Stdin closes even if the reader crashes, so
@@ -96,7 +96,7 @@ export class Journal {
     return entries.map(({ text }) => text);
   }
 
-  /** Lists the units in the journal, except for scopes and slices, which run no programs of their own. */
+  /** Omits scopes and slices, which run no programs of their own. */
   async units(): Promise<readonly string[]> {
     const text = await this.#read(['-q', '--no-pager', '-F', '_SYSTEMD_UNIT']);
     return text.split('\n').filter((name) => /\.(?!scope$|slice$)[a-z]+$/.test(name));
@@ -117,7 +117,7 @@ export class Journal {
     }
   }
 
-  /** Runs journalctl in the node. Returns undefined if that fails because the node has stopped or been paused. */
+  /** Returns undefined if journalctl fails because the node has stopped or been paused. */
   async #readFromRunningNode(args: readonly string[]): Promise<string | undefined> {
     const container = await this.#options.container();
     const options = { environment: {}, cwd: '/', tty: false };
@@ -182,7 +182,7 @@ function canExec({ State: state }: Docker.ContainerInspectInfo): boolean {
   return state.Running && !state.Paused;
 }
 
-/** Whether the container does not exist, because it was removed or has not been created yet. */
+/** Also true if the container has not been created yet. */
 function isGone(container: Docker.Container): Promise<boolean> {
   return container.inspect().then(
     () => false,
@@ -365,12 +365,11 @@ class JournalFollower implements LogSource {
   }
 }
 
-/** Converts an ISO 8601 time to journalctl's `--since=@SECONDS` flag. (systemd.time(7)) */
+/** See systemd.time(7) for the `@SECONDS` syntax. */
 function sinceArgs(since: string | undefined): readonly string[] {
   return since === undefined ? [] : [`--since=@${Math.floor(Date.parse(since) / 1000)}`];
 }
 
-/** A journal entry as `corral logs` shows it, with the cursor that locates it in the journal. */
 type JournalEntry = LogLine & { readonly cursor: string };
 
 /**
@@ -392,7 +391,7 @@ export function parseEntries(text: string, node: string): readonly JournalEntry[
   });
 }
 
-/** Decodes a journal field. journalctl prints a value that is not valid UTF-8 as an array of bytes. */
+/** journalctl prints a value that is not valid UTF-8 as an array of bytes. */
 function decodeField(value: unknown): string {
   if (typeof value === 'string') return value;
   if (!Array.isArray(value)) return '';

@@ -72,10 +72,7 @@ export function isTerminal({ stdin, stdout }: Stdio): boolean {
   );
 }
 
-/**
- * Pipes `stdin` to the program. EOF closes only the program's input, so its output continues.
- * Returns a function that stops the piping.
- */
+/** EOF closes only the program's input, so its output continues. Returns a function that stops the piping. */
 function forwardInput(stdin: Readable, stream: Duplex): () => void {
   // Ignore write errors, because a program may exit before it has read all its input.
   stream.on('error', () => undefined);
@@ -154,7 +151,7 @@ async function write(sink: Writable, data: Buffer): Promise<void> {
   if (!sink.write(data)) await once(sink, 'drain');
 }
 
-/** Polls for the exit code, because the output may end just before Docker notices the exit. */
+/** The output may end just before Docker notices the exit. */
 async function waitForExitCode(exec: Docker.Exec): Promise<number> {
   return poll(
     async () => {

@@ -93,13 +93,12 @@ export class UnitCache {
     return this.#text;
   }
 
-  /** Caches a unit list that came with the node's boot report or with the output of another command. */
+  /** For a unit list that came with the node's boot report or with the output of another command. */
   set(text: string): void {
     this.#text = text;
     this.#lastQuery = { startedAt: this.#clock.now(), done: Promise.resolve() };
   }
 
-  /** Makes the next `refresh` query the node again. */
   invalidate(): void {
     this.#lastQuery = undefined;
   }

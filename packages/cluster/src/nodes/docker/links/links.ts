@@ -48,7 +48,7 @@ export class DockerLinks {
     }
   }
 
-  /** Sets the rule of a link. Throws ClusterError E_FAULT_UNAVAILABLE if the kernel does not support it. */
+  /** Throws ClusterError E_FAULT_UNAVAILABLE if the kernel does not support the rule. */
   async setRule(link: DirectedLink, rule: LinkRule): Promise<void> {
     if (isDelayed(rule)) await this.#checkDelaySupport(link);
     if (rule === healthyLinkRule) this.#rules.delete(linkKey(link));
@@ -56,10 +56,7 @@ export class DockerLinks {
     await Promise.all([this.apply(link.from), this.apply(link.to)]);
   }
 
-  /**
-   * Sets the packet loss between clients and a node. The client proxy only relays bytes, so the
-   * node has to drop the packets.
-   */
+  /** The client proxy only relays bytes, so the node has to drop the packets. */
   async setClientLoss(link: DirectedLink, lossRatio: number): Promise<void> {
     if (lossRatio === (this.#rules.get(linkKey(link))?.lossRatio ?? 0)) return;
     await this.setRule(link, lossRatio === 0 ? healthyLinkRule : { ...healthyLinkRule, lossRatio });
@@ -82,7 +79,7 @@ export class DockerLinks {
     return update;
   }
 
-  /** Reapplies the rules of a node that has restarted and lost them. Does nothing if it has no rules. */
+  /** For a node that has restarted and lost its rules. */
   async reapply(node: string): Promise<void> {
     const hasRules = [...this.#rules.keys()].some((key) => key.split('>').includes(node));
     if (hasRules) await this.apply(node);
@@ -176,7 +173,7 @@ exit $filter`;
     });
   }
 
-  /** Checks that the kernel supports netem, by briefly adding it to the loopback device. */
+  /** Briefly adds netem to the loopback device, to see whether the kernel supports it. */
   async #checkDelaySupport({ from, to }: DirectedLink): Promise<void> {
     const script =
       'tc qdisc add dev lo root netem delay 1ms 2>&1 && tc qdisc del dev lo root 2>/dev/null';
@@ -204,10 +201,7 @@ exit $filter`;
   }
 }
 
-/**
- * Returns the client URL of the node's etcd member. Returns undefined for a worker node, which only
- * runs a proxy to the members.
- */
+/** Returns undefined for a worker, which only runs a proxy to the members. */
 function memberUrl(node: NodePlan): string | undefined {
   return node.role === 'central' ? nodeUrls(node).client[0] : undefined;
 }

@@ -123,7 +123,6 @@ export const hookScript = [
   )
   .join('\n');
 
-/** The rate of the traffic class that is not throttled. */
 const unlimitedRate = '10gbit';
 
 /**

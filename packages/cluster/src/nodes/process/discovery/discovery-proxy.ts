@@ -81,7 +81,6 @@ export async function startDiscoveryProxy(options: {
   };
 }
 
-/** Parses the HOST:PORT of a CONNECT request. Returns undefined if it is invalid. */
 function parseTarget(text: string): { readonly host: string; readonly port: number } | undefined {
   const match = /^(?:\[([0-9A-Fa-f:.]+)\]|([^:[\]]+))(?::(\d{1,5}))?$/.exec(text);
   const host = match?.[1] ?? match?.[2];

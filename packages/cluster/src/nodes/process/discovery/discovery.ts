@@ -44,17 +44,15 @@ export class ClusterDiscovery implements DiscoveryHandle {
   /** Nodes must not start before this service, because they are given its proxy's port when they start. */
   readonly canStartAfterNodes = false;
 
-  /** The service's URL, or undefined while it is stopped. */
+  /** Undefined while the service is stopped. */
   get url(): string | undefined {
     return this.#service?.url;
   }
 
-  /** The host:port that nodes use as their discovery proxy. */
   get proxyAddress(): string {
     return `127.0.0.1:${this.#proxyPort}`;
   }
 
-  /** Starts the service. Tokens and registrations from earlier runs are preserved. */
   start(): Promise<void> {
     this.#starting = this.#start();
     return this.#starting;
@@ -97,10 +95,7 @@ export class ClusterDiscovery implements DiscoveryHandle {
     }
   }
 
-  /**
-   * Stops the service. First waits for a start in progress, which could otherwise write to a
-   * directory that has been removed.
-   */
+  /** First waits for a start in progress, which could otherwise write to a directory that has been removed. */
   async stop(): Promise<void> {
     await this.#starting?.catch(() => undefined);
     const publicProxy = this.#publicProxy;

@@ -25,7 +25,6 @@ const pathVariables = /^(ETCD|DISC)_(\w+_)?DIR$|_FILE$/;
 /** Variables that the runtime sets to a host path, so they must not be mapped. */
 const hostPathVariables = new Set(['SSL_CERT_FILE']);
 
-/** A node's address and root directory on the host. */
 type NodeLocation = {
   readonly address: string;
   readonly root: string;
@@ -56,9 +55,8 @@ export function mapEnvironment(
 }
 
 /**
- * Throws if `dir` contains a symlink that points outside the node. `toHostPath` only resolves the
- * symlinks on the way to `dir`. Corral's servers open the files inside it directly, so the host
- * would follow those symlinks.
+ * `toHostPath` only resolves the symlinks on the way to `dir`. Corral's servers open the files
+ * inside it directly, so the host would follow a symlink there that points outside the node.
  */
 function rejectEscapingLinks(root: string, dir: string): void {
   const escape = findEscapingLink(root, dir);
@@ -88,7 +86,6 @@ export function builtinEnvironment(
   ]);
 }
 
-/** Maps the local addresses in the URL variables to the node's address. Other variables are unchanged. */
 export function mapAddresses(
   environment: Readonly<Record<string, string>>,
   address: string,
@@ -216,8 +213,8 @@ export function ignoredCodeWarnings(
 const serverNames = new Set(['etcd2', 'discovery-service']);
 
 /**
- * Whether the command is one of Corral's servers. These run on the host instead of in the sandbox,
- * because they hold a pipe to the daemon. `etcd2 backup` is not a server.
+ * Corral's servers run on the host instead of in the sandbox, because they hold a pipe to the
+ * daemon. `etcd2 backup` is not a server.
  */
 export function isBuiltinServer(
   path: string,

@@ -24,7 +24,6 @@ export function controlSocketPath(root: string): string {
   );
 }
 
-/** Returns the path of the cluster's CA certificate, which the nodes trust. */
 export function caCertPath(clusterDir: string): string {
   return join(clusterDir, 'ca.pem');
 }
@@ -65,10 +64,7 @@ Environment=FLEET_REPORTS_PORT=${fleetReportsPort}
 ExecStartPost=/bin/sh -c 'until [ -S ${fleetSocket} ] || ! kill -0 \${MAINPID}; do sleep 0.02; done'
 `;
 
-/**
- * Returns the environment variables that point fleetctl at a node's fleetd. `root` is the node's
- * root directory, as fleetctl sees it.
- */
+/** Points fleetctl at a node's fleetd. `root` is the node's root directory, as fleetctl sees it. */
 export function fleetEnvironment(root: string): Readonly<Record<string, string>> {
   return { FLEETCTL_ENDPOINT: pathToFileURL(join(root, fleetSocket)).href };
 }

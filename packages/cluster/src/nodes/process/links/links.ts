@@ -10,7 +10,7 @@ import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
 import { fleetReportsPort } from '../environment/node-environment.js';
 import { LinkRelay } from './relay.js';
 
-/** The services that nodes connect to. Each has its own relays, because one can be up while the other is down. */
+/** Each service has its own relays, because one can be up while the other is down. */
 export type LinkedService = 'store' | 'fleet';
 const linkedServices = ['store', 'fleet'] as const satisfies readonly LinkedService[];
 
@@ -19,7 +19,7 @@ export class ProcessLinks {
   readonly #prng: Prng;
   readonly #relays = new Map<string, LinkRelay>();
   readonly #rules = new Map<string, LinkRule>();
-  /** The services that are up and accept connections, keyed by `endpointKey`. */
+  /** Keyed by `endpointKey`. */
   readonly #upEndpoints = new Set<string>();
   #plan: ClusterPlan;
 
@@ -30,17 +30,13 @@ export class ProcessLinks {
     this.#syncRelays();
   }
 
-  /** Updates the relays after nodes were added or removed. */
   async setPlan(plan: ClusterPlan): Promise<void> {
     this.#plan = plan;
     await Promise.all(this.#syncRelays().map((link) => this.#applyRules(link)));
     await Promise.all([...this.#upEndpoints].map((endpoint) => this.#openRelaysTo(endpoint)));
   }
 
-  /**
-   * Records whether a node's etcd or fleetd is up. The relays to that service refuse connections
-   * while it is down.
-   */
+  /** The relays to a service refuse connections while it is down. */
   async setServing(node: string, service: LinkedService, isUp: boolean): Promise<void> {
     const endpoint = endpointKey(node, service);
     if (isUp) {
@@ -106,10 +102,7 @@ export class ProcessLinks {
     return newLinks;
   }
 
-  /**
-   * Lists each combination of source, target and service that needs a relay. A worker's etcd needs
-   * none, because no other node connects to it.
-   */
+  /** A worker's etcd needs no relay, because no other node connects to it. */
   #listRoutes(): (readonly [source: NodePlan, target: NodePlan, service: LinkedService])[] {
     const { nodes } = this.#plan;
     return nodes.flatMap((target) =>

@@ -48,13 +48,13 @@ export class LinkRelay {
     return this.#options.ports.join() === ports.join();
   }
 
-  /** Marks the target as up. Connections are then accepted, unless a rule refuses them. */
+  /** From now on, connections are accepted unless a rule refuses them. */
   async markUp(): Promise<void> {
     this.#isTargetUp = true;
     await this.#listen();
   }
 
-  /** Marks the target as down. Connections are then refused, as they would be without a relay. */
+  /** From now on, connections are refused, as they would be without a relay. */
   markDown(): void {
     this.#isTargetUp = false;
     this.#closeServers();

@@ -19,7 +19,6 @@ export type ChrootMappingOptions = {
   readonly sandbox: NodeSandbox;
   /** Environment variables whose host value (`from`) is replaced by another value (`to`) in the sandbox. */
   readonly substitutions: Readonly<Record<string, { readonly from: string; readonly to: string }>>;
-  /** Maps the URLs in an environment to the node's address. */
   mapUrls(environment: Readonly<Record<string, string>>): Record<string, string>;
 };
 
@@ -78,9 +77,8 @@ function mayRunUnsandboxed(
 const unsafeEtcdctlCommands = new Set(['exec-watch', 'backup', 'import']);
 
 /**
- * Whether the command is a Corral client that cannot affect the host. To be safe, etcdctl is
- * rejected if any argument is the name of an unsafe subcommand, even if that argument is only a
- * key.
+ * Whether the command is a Corral client that cannot affect the host. etcdctl is rejected if one of
+ * its arguments names an unsafe subcommand, even if that argument is only a key.
  */
 function isSafeClient(path: string, args: readonly string[]): boolean {
   const name = basename(path);

@@ -15,7 +15,7 @@ export const systemPath = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'].join(delimi
 
 export type NamespaceOptions = {
   /**
-   * `unit` is for a node's units, and isolates files, the host name and processes. `person` is for
+   * `unit` is for a node's units, and isolates files, the host name and processes. `session` is for
    * a user's command, and does not isolate processes.
    */
   readonly kind: 'unit' | 'person';
@@ -35,7 +35,7 @@ export type NamespaceProcess = {
   /** The nsenter command line. Append the command to run. */
   readonly enterCommand: readonly string[];
   readonly isAlive: () => boolean;
-  /** Sends SIGKILL to the namespace process, which also kills everything in its PID namespace. */
+  /** Also kills everything in the process's PID namespace. */
   readonly kill: () => void;
   readonly exited: Promise<void>;
 };
@@ -53,8 +53,8 @@ export class NamespacesDeniedError extends ClusterError {
 }
 
 /**
- * Creates the namespaces and runs the script in them. Rejects with `NamespacesDeniedError` if they are not
- * allowed, or with the script's error if it fails later.
+ * Rejects with `NamespacesDeniedError` if namespaces are not allowed, or with the script's error if
+ * it fails later.
  */
 export async function createNamespaces(options: NamespaceOptions): Promise<NamespaceProcess> {
   const { kind, script, args, environment } = options;
@@ -131,8 +131,8 @@ function waitUntilReady(child: ChildProcess, progress: { text: string }): Promis
 }
 
 /**
- * Writes the UID and GID mappings of a user namespace. If Corral runs as root, all IDs map to
- * themselves. Otherwise only the current user is mapped, to root. (user_namespaces(7))
+ * If Corral runs as root with a full range of IDs, all IDs map to themselves. Otherwise only the
+ * current user is mapped, to root. See user_namespaces(7).
  */
 function mapIds(pid: number): void {
   const identityMap = (file: string): string =>
@@ -157,10 +157,7 @@ export function hasFullIdRange(): boolean {
   return lines.some((line) => Number(line.trim().split(/\s+/)[2]) > 65_000);
 }
 
-/**
- * Returns the PID of a process's first child. On kernels without CONFIG_PROC_CHILDREN, this scans
- * all processes. (proc(5))
- */
+/** On kernels without CONFIG_PROC_CHILDREN, this scans all processes. See proc(5). */
 export function findFirstChild(pid: number): number | undefined {
   try {
     const [firstPid] = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ');
@@ -192,8 +189,8 @@ function trySignal(pid: number, name: NodeJS.Signals): void {
 const probeScript = 'echo given >&3; mount -t proc proc /proc; echo ready >&3; exec cat >/dev/null';
 
 /**
- * Checks that namespaces are available. A real etcd needs them to see its node's host names and
- * files. Throws ClusterError E_UNSUPPORTED_SYSTEM with a hint on how to allow them.
+ * A real etcd needs namespaces to see its node's host names and files. Throws ClusterError
+ * E_UNSUPPORTED_SYSTEM with a hint on how to allow them.
  */
 export async function requireNamespaces(plan: ClusterPlan): Promise<void> {
   try {
@@ -218,7 +215,6 @@ export async function requireNamespaces(plan: ClusterPlan): Promise<void> {
 /** Reads a file, or returns undefined if it does not exist. */
 type ReadSetting = (path: string) => string | undefined;
 
-/** The kernel settings that can block namespaces. */
 const blockingSysctls = [
   {
     file: '/proc/sys/kernel/apparmor_restrict_unprivileged_userns',

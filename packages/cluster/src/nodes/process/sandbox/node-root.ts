@@ -30,18 +30,15 @@ export type RootPlan = {
   readonly nodeDir: string;
   readonly hostname: string;
   readonly address: string;
-  /** The entries of the node's /etc/hosts. */
   readonly hosts: readonly HostsEntry[];
   /** The host path of the etcd binary, if the node runs real etcd. */
   readonly etcd?: string | undefined;
   readonly programs: ProgramPaths;
   readonly nodeBinary: string;
-  /** The path of the cluster's CA certificate. */
   readonly caCertFile: string;
 };
 
 export type RootMounts = {
-  /** Mounts that must succeed for the root file system to work. */
   readonly required: readonly Mount[];
   /** Mounts that may fail, because some hosts do not support them. */
   readonly optional: readonly Mount[];
@@ -110,16 +107,13 @@ function writeEtcFiles(root: string, plan: RootPlan): void {
   ensureSymlink('../run', resolveInRoot(root, '/var/run', { followLast: false }));
 }
 
-/** Writes the node's /etc/hosts. Running programs pick up the change. */
+/** Running programs pick up the change. */
 export function writeHosts(root: string, hosts: readonly HostsEntry[]): void {
   const entries = hosts.map(({ name, address }) => `${address} ${name}\n`).join('');
   writeManagedFile(root, '/etc/hosts', `127.0.0.1 localhost\n::1 localhost\n${entries}`);
 }
 
-/**
- * Writes a file with `generatedHeader`. An existing file without that header belongs to the user,
- * and is not overwritten.
- */
+/** An existing file without `generatedHeader` belongs to the user, and is not overwritten. */
 export function writeManagedFile(root: string, path: string, text: string): void {
   const hostPath = resolveInRoot(root, path);
   mkdirSync(dirname(hostPath), { recursive: true });
@@ -215,7 +209,7 @@ function prepareCodeMounts(
   };
 }
 
-/** Mounts the etcd binary at a fixed path, because it can be anywhere on the host. */
+/** The path on the node is fixed, because the binary can be anywhere on the host. */
 function prepareEtcdMount({ etcd }: RootPlan, sandboxDir: string, root: string): readonly Mount[] {
   if (etcd === undefined) return [];
   touch(join(sandboxDir, 'own', relative(runtimeDir, etcdPathOnNode.process)));

@@ -78,14 +78,12 @@ export class NodeSandbox {
   readonly #options: NodeSandboxOptions;
   #starting: Promise<NamespaceProcess | undefined> | undefined;
   #namespaces: NamespaceProcess | undefined;
-  /** The reason why this node's root file system could not be created. */
   #setupProblem: string | undefined;
 
   constructor(options: NodeSandboxOptions) {
     this.#options = options;
   }
 
-  /** The namespace process, or undefined if none is running. */
   get current(): NamespaceProcess | undefined {
     return this.#namespaces?.isAlive() === true ? this.#namespaces : undefined;
   }
@@ -96,7 +94,7 @@ export class NodeSandbox {
     return this.#options.namespaceSupport.deniedReason ?? this.#setupProblem;
   }
 
-  /** Creates the sandbox if it does not exist. If that fails, `problem` says why. */
+  /** If the sandbox cannot be created, `problem` says why. */
   async prepare(): Promise<void> {
     if (this.current !== undefined || this.#options.namespaceSupport.deniedReason !== undefined)
       return;

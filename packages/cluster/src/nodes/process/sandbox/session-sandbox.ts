@@ -63,7 +63,7 @@ export function isVisibleInSession(program: string, nodeDir: string, user: UserC
   return searchPath.some((dir) => isAvailable(join(dir, program)));
 }
 
-/** Creates the namespaces for a user's command. Rejects if the host does not allow namespaces. */
+/** Rejects if the host does not allow namespaces. */
 export async function createSessionSandbox(
   plan: RootPlan,
   user: UserContext,

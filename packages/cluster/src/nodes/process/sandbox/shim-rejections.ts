@@ -28,10 +28,7 @@ export const rejectFunction = `refuse() {
   exit 1
 }`;
 
-/**
- * Creates the directory for rejections and returns its mount. Every user of the node may write to
- * it, but only the supervisor may list it.
- */
+/** Every user of the node may write to the directory for rejections, but only the supervisor may list it. */
 export function prepareRejectionsMount(nodeDir: string): Mount {
   const dir = join(nodeDir, 'inside', dirName);
   rmSync(dir, { recursive: true, force: true });
@@ -41,10 +38,7 @@ export function prepareRejectionsMount(nodeDir: string): Mount {
   return bindReadWrite(dir, join(ensureDirInRoot(join(nodeDir, 'root'), runtimeDir), dirName));
 }
 
-/**
- * Reads and deletes the rejection reason that was recorded for a unit invocation. The file is
- * untrusted, because a unit can put anything there, including a symlink.
- */
+/** The file is untrusted, because a unit can put anything there, including a symlink. */
 export function takeRejection(nodeDir: string, invocationId: string): string | undefined {
   if (invocationId === '') return undefined;
   const path = join(nodeDir, 'inside', dirName, invocationId);

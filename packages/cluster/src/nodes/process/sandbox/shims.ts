@@ -123,10 +123,7 @@ function unsupportedShim(name: string, reason: string): string {
   return `#!/bin/sh\n${rejectFunction}\nrefuse '${text}'\n`;
 }
 
-/**
- * Returns a wrapper script for one of Corral's programs. Like a unit, it prefers development code
- * to the installed code.
- */
+/** Like a unit, the wrapper prefers development code to the installed code. */
 function builtinWrapper(name: string, file: string): string {
   return `#!/bin/sh
 code=${runtimeDir}/dev/${name}.mjs
@@ -153,7 +150,7 @@ export function sandboxPrograms(builtins: ProgramPaths): Readonly<Record<string,
   return programs;
 }
 
-/** Writes a file only if its contents differ, so that concurrent readers are not disturbed needlessly. */
+/** Avoids disturbing concurrent readers needlessly. */
 export function writeIfChanged(
   path: string,
   text: string,
@@ -169,10 +166,7 @@ export function writePrograms(dir: string, programs: Readonly<Record<string, str
   }
 }
 
-/**
- * Returns the reboot, poweroff, halt and shutdown scripts, keyed by name. Each calls the node's
- * systemctl, whose path is `systemctl`. (halt(8), shutdown(8))
- */
+/** Each script calls the node's systemctl at the path `systemctl`. See halt(8) and shutdown(8). */
 export function powerPrograms(systemctl: string): Readonly<Record<string, string>> {
   const file = shellQuote(systemctl);
   return {
@@ -183,10 +177,7 @@ export function powerPrograms(systemctl: string): Readonly<Record<string, string
   };
 }
 
-/**
- * Returns a script that runs `command`. Options such as --force and --no-sync are accepted and
- * ignored, because they only matter on a real machine.
- */
+/** Options such as --force and --no-sync are accepted and ignored, because they only matter on a real machine. */
 function powerShim(command: string): string {
   return `#!/bin/sh
 for word; do
@@ -199,10 +190,7 @@ exec ${command}
 `;
 }
 
-/**
- * Returns the `shutdown` script. It ignores the arguments after the time, which are the message for
- * logged-in users.
- */
+/** Ignores the arguments after the time, which are the message for logged-in users. */
 function shutdownShim(systemctl: string): string {
   return `#!/bin/sh
 verb=poweroff

@@ -48,7 +48,7 @@ export class UnitProcesses implements ProcessManager {
   readonly #environment: Readonly<Record<string, string>>;
   readonly #sandboxed = new Map<number, SandboxedProcess>();
 
-  /** `environment` is the environment of the wrapper processes. It marks them as belonging to the node. */
+  /** `environment` marks the wrapper processes as belonging to the node. */
   constructor(sandbox: NodeSandbox, environment: Readonly<Record<string, string>>) {
     this.#sandbox = sandbox;
     this.#environment = environment;
@@ -191,7 +191,7 @@ exit 217`;
 /** Variables that are read-only in some shells. */
 const readOnlyShellVariables = new Set(['UID', 'EUID', 'PPID', 'SHELLOPTS', 'BASHOPTS']);
 
-/** Returns the file descriptor of the control pipe. It is the first one after stdio and the program's sockets. */
+/** The first descriptor after stdio and the program's sockets. */
 function controlPipeFd({ sockets = [] }: ProcessRequest): number {
   return 3 + sockets.length;
 }

@@ -36,7 +36,6 @@ class ImageChangeFixture {
     );
   }
 
-  /** The containers that still exist, each with its name, its files and whether it has ever run. */
   get remainingContainers(): unknown {
     return this.containers.all.map(({ name, files, startedAt }) => ({
       name,

@@ -32,7 +32,7 @@ export class FakeContainer {
     this.files = new Map(this.#imageFiles);
   }
 
-  /** Simulates a start, which deletes the listed paths as the temporary entrypoint script does. */
+  /** Simulates a start: deletes the paths listed in `deletedListPath`, as the temporary entrypoint script does. */
   run(now: string): void {
     this.startedAt = now;
     const deleted = this.files.get(deletedListPath)?.split('\0') ?? [];

@@ -1,4 +1,3 @@
-// Tests which files migrate to another image, and how they are picked from archives.
 import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { extract, pack } from '@corral/images/tar';

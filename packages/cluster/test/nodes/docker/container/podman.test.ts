@@ -1,5 +1,4 @@
-// Tests adapting a node's container options to Podman. These tests do not boot a node. Booting has
-// been verified with Debian's Podman 4.3.
+// These tests do not boot a node. Booting has been verified with Debian's Podman 4.3.
 import { readFileSync } from 'node:fs';
 import type { Engine } from '@corral/images/engine';
 import { expect, it } from 'vitest';

@@ -1,5 +1,4 @@
-// Tests a node whose container already exists, using a fake Docker daemon. Covers the files that it
-// receives when it starts again, and its unit status after a unit restart.
+// Tests restarting a node or one of its units, using a fake Docker daemon.
 import { silentLogger, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
@@ -14,7 +13,6 @@ import { planAddedNode } from '../../../../src/model/planner/plan.js';
 import { createTempDir } from '../../../support/temp-dir.js';
 import { testPlan } from '../../../support/plan.js';
 
-/** Returns node options for a fake container that reports `state` and has the given `methods`. */
 function createNodeOptions(
   state: Readonly<Record<string, unknown>>,
   methods: Readonly<Record<string, unknown>>,

@@ -1,4 +1,3 @@
-// Tests the errors for a Docker daemon that cannot run a cluster, or that rejects a request.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

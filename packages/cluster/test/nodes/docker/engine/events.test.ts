@@ -1,4 +1,3 @@
-// Tests parsing Docker's container events.
 import { Readable } from 'node:stream';
 import { expect, it } from 'vitest';
 import { readEvents } from '../../../../src/nodes/docker/engine/events.js';

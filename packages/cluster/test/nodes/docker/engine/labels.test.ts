@@ -1,4 +1,3 @@
-// Tests a cluster's Docker labels, and rebuilding its plan from them.
 import { describe, expect, it } from 'vitest';
 import { ClusterError } from '../../../../src/model/errors.js';
 import {

@@ -1,4 +1,3 @@
-// Tests reading the boot report from a container's output, using a fake Docker daemon.
 import { createServer } from 'node:http';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,3 @@
-// Tests parsing a container node's unit list and journal.
 import { expect, it } from 'vitest';
 import { parseEntries } from '../../../../src/nodes/docker/exec/journal.js';
 import {

@@ -53,7 +53,6 @@ async function startContainer(
   };
 }
 
-/** Retries `action` until it succeeds. */
 const eventually = (description: string, action: () => Promise<string>): Promise<string> =>
   poll(() => action().catch(() => undefined), {
     clock: systemClock,
@@ -62,7 +61,6 @@ const eventually = (description: string, action: () => Promise<string>): Promise
     intervalMaxMs: 200,
   });
 
-/** Waits for the container to exit, and returns its exit code and log. */
 async function waitForExit({
   container,
 }: RunningContainer): Promise<{ readonly code: number; readonly log: string }> {

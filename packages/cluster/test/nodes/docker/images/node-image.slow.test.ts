@@ -8,7 +8,7 @@ import { startStandaloneNode } from './standalone-node.js';
 const containers = await detectContainerSupport();
 const minuteMs = 60_000;
 
-/** Replaces Docker's cgroup mounts with a read-only v2 tree, as on a cgroup v2 host, and then boots the node. */
+/** Replaces Docker's cgroup mounts with a read-only v2 tree, as on a cgroup v2 host, then boots. */
 const cgroupV2Entrypoint =
   'umount /sys/fs/cgroup/* /sys/fs/cgroup; mount -t cgroup2 -o ro none /sys/fs/cgroup && ' +
   'exec /usr/lib/corral/node-init';
@@ -28,7 +28,7 @@ async function runInContainer(
 
 describe.runIf(containers !== undefined)('the node image', () => {
   let containerId = '';
-  /** Runs a script in a container of the image that has not booted, and returns its output. */
+  /** Runs a script in a container that has not booted. */
   const shell = async (script: string): Promise<string> =>
     (await runInContainer(containerId, ['sh', '-c', script])).output.trim();
 

@@ -16,10 +16,7 @@ export type StandaloneNode = {
   readonly sshPort: number;
 } & AsyncDisposable;
 
-/**
- * Starts a node with a cloud-config. `entrypointScript` replaces the image's entrypoint. Disposing
- * of the node removes its container and volume.
- */
+/** `entrypointScript` replaces the image's entrypoint. Disposing of the node removes its container and volume. */
 export async function startStandaloneNode(
   { engine, image }: DetectedContainers,
   cloudConfig: string,

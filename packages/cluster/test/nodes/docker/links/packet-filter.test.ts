@@ -1,4 +1,3 @@
-// Tests the iptables-restore and tc input that is generated for link rules.
 import { describe, expect, it } from 'vitest';
 import { filterTable, trafficScript } from '../../../../src/nodes/docker/links/packet-filter.js';
 import { healthyLinkRule } from '../../../../src/model/runtime/runtime.js';

@@ -104,8 +104,8 @@ export function describeIsolation(userDescription: string, startNode: StartNode)
         script: oneshot('/bin/sh -c "docker ps >/dev/null 2>&1 || exit 4"'),
         core: `User=core\n${oneshot('/bin/sh -c "loginctl"')}`,
         simple: 'ExecStart=/bin/sh -c "exec kexec"',
-        // This unit's failure reason must not include the ignored loginctl rejection, or the output
-        // that only looks like a rejection.
+        // This unit's failure reason must include neither the ignored loginctl error nor the output
+        // that only looks like a shim's error.
         other: oneshot('-/usr/bin/loginctl', `/bin/sh -c "echo '${lookalikeMessage}' >&2; exit 5"`),
       });
 

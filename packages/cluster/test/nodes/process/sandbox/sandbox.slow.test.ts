@@ -1,4 +1,3 @@
-// Runs the sandbox contract tests as the current user.
 import { describeUnitLifecycle } from './unit-lifecycle.contract.js';
 import { describeServiceTypes } from './service-types.contract.js';
 import { describeIsolation } from './isolation.contract.js';

@@ -1,4 +1,3 @@
-// Contract tests for sandboxed services that fork, send notifications or have resource limits.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,3 @@
-// Tests writing the shim programs that a node's scripts use.
 import { closeSync, openSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

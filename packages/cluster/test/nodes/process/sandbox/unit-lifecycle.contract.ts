@@ -1,4 +1,3 @@
-// Contract tests for the lifecycle, users and programs of units that run in a node's sandbox.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

@@ -1,5 +1,3 @@
-// Tests that the timer, path and socket units of a cloud-config activate their services on a
-// process node.
 import { createSocket } from 'node:dgram';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,3 @@
-// Tests how a process node's own programs manage its units.
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { defaultControlSocketPath, localUnitManager } from '@corral/units';

@@ -1,4 +1,3 @@
-// Tests that locksmithd on a process node follows the cloud-config's reboot strategy.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

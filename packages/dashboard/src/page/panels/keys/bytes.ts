@@ -29,10 +29,7 @@ export function formatBytes(bytes: Bytes): string {
   );
 }
 
-/**
- * Formats a hex dump with 16 bytes per line and an ASCII column. A long value is truncated to
- * `hexDumpBytesMax`.
- */
+/** Formats the first `hexDumpBytesMax` bytes, 16 per line, with an ASCII column. */
 export function hexDump(bytes: Bytes): string {
   const lines = bytes.slice(0, hexDumpBytesMax).match(/[^]{1,16}/g) ?? [];
   return lines

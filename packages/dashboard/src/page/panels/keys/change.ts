@@ -3,8 +3,8 @@
 import { shellQuote } from '@corral/kit/page';
 
 /**
- * A change to a key or directory. `index` is the key's `modifiedIndex` as the user last saw it. The
- * change fails if another client has written the key since.
+ * `index` is the key's `modifiedIndex` as the user last saw it. A change that has an `index` fails
+ * if another client has written the key since.
  */
 export type Change =
   | {
@@ -56,7 +56,6 @@ export function toChangeRequest(change: Change): ChangeRequest {
   }
 }
 
-/** Returns the arguments of `corral etcdctl` that make the change. */
 export function formatEtcdctlArgs(change: Change): string {
   const { kind, path } = change;
   const ttl = 'ttl' in change ? ` --ttl ${change.ttl}` : '';
@@ -76,8 +75,8 @@ export function formatEtcdctlArgs(change: Change): string {
 }
 
 /**
- * Formats the key and value arguments. A long or binary value is shown as `<FILE`, which etcdctl
- * reads from stdin. A value that starts with "-" needs `--`, or it is parsed as a flag.
+ * A long or binary value is shown as `<FILE`, a shell redirection to the stdin of etcdctl. A value
+ * that starts with "-" needs `--`, or it is parsed as a flag.
  */
 function formatKeyAndValue(key: string, value: string): string {
   if (value.length > inlineValueLengthMax || value.includes('\0')) return `${key} <FILE`;

@@ -12,7 +12,7 @@ type EditKeyProps = {
   /** The key's current state. */
   readonly item: Key;
   readonly isDeleted: boolean;
-  /** Applies the change. Rejects with the store's error. */
+  /** Rejects with the store's error. */
   readonly onChange: (change: Change) => Promise<void>;
   readonly onDone: () => void;
 };

@@ -22,12 +22,11 @@ type KeyDetailProps = {
   readonly isDeleted: boolean;
   /** For a directory, the number of keys in it. Undefined if it has not been loaded. */
   readonly childCount: number | undefined;
-  /** Applies the change. Rejects with the store's error. */
+  /** Rejects with the store's error. */
   readonly onChange: (change: Change) => Promise<void>;
   readonly onNew: () => void;
 };
 
-/** For each mode, the selector of the element that gets the focus. */
 const focusSelectors = {
   read: '.actions .button',
   edit: 'textarea',

@@ -38,20 +38,20 @@ type Directory = {
   sorted: readonly string[] | undefined;
 };
 
-/** The number of recent events to keep, which matches the size of the store's own watch history. */
+/** Matches the size of the store's own watch history. */
 const eventsMax = 1_000;
 
 export class KeyTree {
   readonly #keys = new Map<string, Key>();
   readonly #directories = new Map<string, Directory>();
-  /** Recent watch events. They are replayed after a directory is loaded, since its listing may predate them. */
+  /** Replayed after a directory is loaded, since its listing may predate them. */
   #recentEvents: StoreEvent[] = [];
 
   getKey(path: string): Key | undefined {
     return this.#keys.get(path);
   }
 
-  /** Returns the sorted names of a directory's children, or undefined if the directory has not been loaded. */
+  /** Returns the names in sorted order, or undefined if the directory has not been loaded. */
   listNames(path: string): readonly string[] | undefined {
     const directory = this.#directories.get(path);
     if (directory === undefined) return undefined;
@@ -150,7 +150,6 @@ export class KeyTree {
     return path;
   }
 
-  /** Returns the nearest ancestor of `path` that has been loaded, or the root. */
   #findLoadedAncestor(path: string): string {
     let directory = dirname(path);
     while (directory !== '/' && !this.#directories.has(directory)) directory = dirname(directory);

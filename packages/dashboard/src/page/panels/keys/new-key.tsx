@@ -5,9 +5,9 @@ import type { Change } from './change.js';
 import { Form, TtlField, ValueField } from './fields.js';
 
 type NewKeyProps = {
-  /** The directory with which the path field is prefilled. */
+  /** The initial value of the path field. */
   readonly directory: string;
-  /** Applies the change. Rejects with the store's error. */
+  /** Rejects with the store's error. */
   readonly onChange: (change: Change) => Promise<void>;
   readonly onDone: () => void;
 };

@@ -9,7 +9,7 @@ export type Row = {
   /** The position among the key's siblings, starting at 1. */
   readonly position: number;
   readonly siblingCount: number;
-  /** Whether the directory is expanded. Undefined for a key that is not a directory. */
+  /** Undefined for a key that is not a directory. */
   readonly isExpanded?: boolean;
 };
 

@@ -95,10 +95,6 @@ type NavigationOptions = {
   readonly rowsPerPage: number;
 };
 
-/**
- * Returns the tree's keydown handler, which moves the selection and expands or collapses
- * directories. Letters typed in quick succession search for a name.
- */
 function useKeyboardNavigation({
   rows,
   selected,
@@ -171,15 +167,12 @@ function TreeRow({ row, isSelected, changedAt = 0, onSelect }: RowProps) {
   );
 }
 
-/** Moves the focus to the tree. Call it when the focused element has been removed. */
+/** Call this when the focused element has been removed. */
 export function focusTree(): void {
   document.querySelector<HTMLElement>('[role="tree"]')?.focus();
 }
 
-/**
- * Shows the time until a key expires. It is a separate component so that only this text re-renders
- * every second.
- */
+/** A separate component, so that only this text re-renders every second. */
 export function Countdown({ expiresAt }: { readonly expiresAt: number }) {
   return <>{formatRemaining(expiresAt, now.value)}</>;
 }

@@ -22,7 +22,6 @@ export class StoreError extends Error {
   }
 }
 
-/** Error codes of the v2 API. */
 export const storeErrorCodes = {
   keyNotFound: 100,
   compareFailed: 101,

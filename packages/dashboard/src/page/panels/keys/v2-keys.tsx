@@ -23,10 +23,9 @@ import { NewKey } from './new-key.js';
 import { StoreError, sendChange, storeErrorCodes } from './v2-client.js';
 import { TreeView, focusTree } from './tree-view.js';
 
-/** The model is module-level, so that directories stay expanded while the user visits another view. */
+/** Module-level, so that directories stay expanded while the user visits another view. */
 const model = new V2KeysModel(browserClock);
 
-/** The user's last change, and its equivalent command. */
 type AppliedChange = { readonly path: string; readonly command: string };
 
 export function V2Keys() {

@@ -8,10 +8,7 @@ import { StoreError, nextEvent, readKey, storeErrorCodes } from './v2-client.js'
 
 /** fleet's hidden directory. It is requested by name, because the store does not list hidden keys. */
 const wellKnownHiddenPaths = ['/_coreos.com'];
-/**
- * The most watches to run at once. Each holds one of the six connections that a browser allows per
- * server, across all tabs.
- */
+/** Each watch holds one of the six connections that a browser allows per server, across all tabs. */
 const watchesMax = 3;
 const retryMs = 1_000;
 /**
@@ -27,7 +24,6 @@ export class V2KeysModel {
   readonly expanded = signal<ReadonlySet<string>>(new Set());
   readonly selected = signal<string | undefined>(undefined);
   readonly includeHidden = signal(false);
-  /** The highest store index seen so far. */
   readonly storeIndex = signal(0);
   /**
    * The error that interrupted a watch, in which case the tree may be stale. Null while the watches
@@ -61,7 +57,7 @@ export class V2KeysModel {
     };
   }
 
-  /** Expands a directory and loads it if necessary. Rejects with the store's error. */
+  /** Loads the directory if necessary. Rejects with the store's error. */
   async expand(path: string): Promise<void> {
     this.expanded.value = new Set([...this.expanded.value, path]);
     if (this.tree.listNames(path) === undefined) await this.#read(path);
@@ -96,12 +92,11 @@ export class V2KeysModel {
     }
   }
 
-  /** Reloads a key, ignoring errors. */
   async refresh(path: string): Promise<void> {
     await this.#read(path).catch(() => undefined);
   }
 
-  /** Applies the response to the user's own change, without waiting for the watch to report it. */
+  /** Shows the result of the user's own write without waiting for the watch to report it. */
   applyResponse(event: StoreEvent): void {
     this.#pendingEvents.push(event);
     this.#flushEvents();
@@ -211,7 +206,6 @@ export class V2KeysModel {
     const [events, now] = [this.#pendingEvents, this.#clock.wallTime()];
     this.#pendingEvents = [];
     batch(() => {
-      // Forget older changes, so that only recent ones are highlighted in the tree.
       for (const [path, changedAt] of this.changeTimes)
         if (changedAt < now - overdueMs) this.changeTimes.delete(path);
       for (const event of events) {

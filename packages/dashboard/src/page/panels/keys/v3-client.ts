@@ -45,7 +45,7 @@ type KeyValue = {
   readonly lease?: string;
 };
 
-/** Lists the first `limit` keys with `prefix`, without their values, in the store's order. */
+/** Omits the values. */
 export function listKeys(prefix: Bytes, limit: number): Promise<RangeResult> {
   return range({ ...toPrefixRange(prefix), keys_only: true, limit });
 }

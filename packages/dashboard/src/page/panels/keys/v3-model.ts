@@ -11,7 +11,6 @@ export class V3KeysModel {
   readonly prefix = signal<Bytes>('');
   /** The listed keys without their values, in the store's order. Undefined before the first response. */
   readonly keys = signal<readonly V3Key[] | undefined>(undefined);
-  /** Whether more keys match than are listed. */
   readonly hasMore = signal(false);
   readonly selected = signal<V3Key | undefined>(undefined);
   readonly isSelectedDeleted = signal(false);
@@ -25,7 +24,6 @@ export class V3KeysModel {
     this.#clock = clock;
   }
 
-  /** Starts watching, and returns a function that stops the watch. */
   start(): () => void {
     this.#restart();
     return () => {
@@ -102,7 +100,7 @@ export class V3KeysModel {
   }
 }
 
-/** Drops the value, which is kept in memory only for the selected key. */
+/** Only the selected key's value is kept in memory. */
 function withoutValue({ key, createRevision, modRevision, version }: V3Key): V3Key {
   return { key, createRevision, modRevision, version };
 }

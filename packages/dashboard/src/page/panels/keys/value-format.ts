@@ -3,7 +3,6 @@ import { escapeControls } from '@corral/kit/page';
 
 /** Longer values are truncated for display, because browsers are slow to lay out that much text. */
 export const displayLengthMax = 64 * 1024;
-/** Longer values are too large to edit in the browser. */
 export const editableLengthMax = 256 * 1024;
 
 /** Formats the start of a value as one line, for a row of the tree. */

@@ -11,7 +11,6 @@ import type { LogBuffer, DisplayLine } from './log-buffer.js';
 type LineListProps = {
   readonly lines: ReadonlySignal<LogBuffer>;
   readonly filter: ReadonlySignal<string>;
-  /** Whether the log stream is connected. */
   readonly isConnected: boolean;
 };
 
@@ -90,7 +89,6 @@ type BlockProps = {
   readonly nodeOrder: string;
 };
 
-/** Renders a block of log lines. Memoized, so that unchanged blocks are not rendered again. */
 function Block({ lines, filter, nodeOrder }: BlockProps) {
   return useMemo(() => {
     const terms = parseFilter(filter);

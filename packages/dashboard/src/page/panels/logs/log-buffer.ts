@@ -4,7 +4,6 @@ import type { LogLine } from '@corral/cluster';
 import { escapeControls, splitLogLine } from '@corral/kit/page';
 
 export type DisplayLine = {
-  /** A sequence number that increases with every line. */
   readonly id: number;
   readonly node: string;
   /** The time of day at which the line was logged, formatted for display. */
@@ -17,7 +16,7 @@ export type DisplayLine = {
 };
 
 export type LogBuffer = {
-  /** The blocks of lines, oldest first. */
+  /** Oldest first. */
   readonly blocks: readonly (readonly DisplayLine[])[];
   /** The total number of lines ever added, including dropped ones. */
   readonly count: number;

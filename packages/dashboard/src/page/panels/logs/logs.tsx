@@ -49,7 +49,7 @@ export function LogsPanel() {
 
 type NodeFilterProps = {
   readonly allNodes: readonly string[];
-  /** The selected nodes. Empty means all nodes. */
+  /** Empty means all nodes. */
   readonly selected: readonly string[];
   readonly onChange: (selected: readonly string[]) => void;
 };

@@ -8,12 +8,12 @@ import { subscribe } from '../../common/event-stream.js';
 import { bufferedLinesMax, emptyLogBuffer, appendLines } from './log-buffer.js';
 import type { LogBuffer } from './log-buffer.js';
 
-/** The most log lines to parse per animation frame. More would block the browser. */
+/** Parsing more lines in one animation frame would block the browser. */
 const linesPerFrame = 500;
 const historyMs = 10 * 60_000;
 
 export type LogSelection = {
-  /** The nodes whose logs are shown. Empty means all nodes. */
+  /** Empty means all nodes. */
   readonly nodes: readonly string[];
   readonly unit: string;
 };

@@ -25,7 +25,7 @@ export type UnitRow = {
 };
 
 const desiredStateLabels = { inactive: 'stored', loaded: 'loaded', launched: 'running' } as const;
-/** Ordered from worst to best. */
+/** Worst first. */
 const healthBySeverity: readonly UnitHealth[] = ['bad', 'busy', 'good', 'off'];
 
 export function buildUnitGrid({ nodes, units }: FleetStatus): readonly UnitRow[] {
